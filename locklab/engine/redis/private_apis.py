@@ -178,6 +178,10 @@ class FakeConnection(FakeSocket):
         """Look up a custom command. Its function receives this connection as first argument."""
         raise NotImplementedError
 
+    def script_command(self, words: tuple[Any, ...]) -> tuple[Any, ...]:
+        """Return the command to run for a script's `redis.call`. Arguments are Lua values."""
+        return words
+
     def libraries(self, runtime: Any) -> Mapping[bytes, Mapping[bytes, Any]]:
         """Return Lua libraries that extend or override those of fakeredis."""
         return {}
@@ -265,6 +269,12 @@ class FakeConnection(FakeSocket):
             untyped: Any = server
             untyped._lua_expected_globals.update(lua_globals.keys())  # the allowlist of globals
         return runtime
+
+    def _lua_redis_call(
+        self, runtime: Any, expected_globals: set[Any], op: bytes, *args: Any
+    ) -> Any:
+        words = self.script_command((op, *args))
+        return super()._lua_redis_call(runtime, expected_globals, *words)
 
     def _convert_lua_result(self, result: Any, nested: bool = True) -> Any:
         """Keep only the first of a script's return values, as Redis does."""

@@ -263,19 +263,7 @@ class FakeRedis:
             name in _MAY_BLOCK and b"BLOCK" in map(bytes.upper, words)
         ):
             raise NotModelled(f"{name} blocks the connection, which is not modelled yet.")
-        if name in _NONDETERMINISTIC:
-            raise NotModelled(
-                f"{name} is nondeterministic, so a schedule that uses it cannot be replayed."
-            )
-        # fakeredis 2.41 truncates the deadlines of these three commands to whole seconds. PSETEX
-        # and SETEX can be rewritten as SET, but GETEX has no equivalent.
-        if name == "GETEX" and len(words) > 2:
-            raise NotModelled("GETEX with an expiry is not modelled: use GET and PEXPIRE.")
-        if name == "PSETEX" and len(words) == 4:
-            return (b"SET", words[1], words[3], b"PX", words[2])
-        if name == "SETEX" and len(words) == 4:
-            return (b"SET", words[1], words[3], b"EX", words[2])
-        return words
+        return _normalize_nonblocking(words)
 
     def _unsupported_message(self, command: Command) -> str:
         return (
@@ -283,6 +271,24 @@ class FakeRedis:
             f'"{command.name}". {self.dialect.version_hint(command.name)}To run it on a real '
             "server, without a schedule, use locklab.servers.race(...) or server.client()."
         )
+
+
+def _normalize_nonblocking(words: Words) -> Words:
+    """Apply the checks and rewrites that are also needed in scripts, where nothing blocks."""
+    name = words[0].decode("utf-8", "replace").upper()
+    if name in _NONDETERMINISTIC:
+        raise NotModelled(
+            f"{name} is nondeterministic, so a schedule that uses it cannot be replayed."
+        )
+    # fakeredis 2.41 truncates the deadlines of these three commands to whole seconds. PSETEX
+    # and SETEX can be rewritten as SET, but GETEX has no equivalent.
+    if name == "GETEX" and len(words) > 2:
+        raise NotModelled("GETEX with an expiry is not modelled: use GET and PEXPIRE.")
+    if name == "PSETEX" and len(words) == 4:
+        return (b"SET", words[1], words[3], b"PX", words[2])
+    if name == "SETEX" and len(words) == 4:
+        return (b"SET", words[1], words[3], b"EX", words[2])
+    return words
 
 
 # -- Connections and blocked commands --------------------------------------------------------------
@@ -305,7 +311,10 @@ class Session(private_apis.FakeConnection):
         self.block_timeout_s = None
         self._replies: list[bytes] = []
         self._command_name = words[0].upper()
+        self._rejection: NotModelled | None = None
         self.sendall(resp.encode(words))
+        if self._rejection is not None:
+            raise self._rejection
         return b"".join(self._replies)
 
     def use(self, db: int, protocol: int) -> None:
@@ -324,6 +333,13 @@ class Session(private_apis.FakeConnection):
 
     def custom_command(self, name: str) -> Any:
         return self.extra_commands.get(name)
+
+    def script_command(self, words: tuple[Any, ...]) -> tuple[Any, ...]:
+        try:
+            return _normalize_nonblocking(words)
+        except NotModelled as error:
+            self._rejection = error  # `run` raises it, because the script's pcall would catch it
+            raise private_apis.SimpleError(f"ERR {error}") from error
 
     def libraries(self, runtime: Any) -> Any:
         return lua.libraries(runtime, self.random)
