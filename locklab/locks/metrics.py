@@ -17,10 +17,11 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable
 from typing import Any
+from weakref import WeakKeyDictionary
 
 from prometheus_client import REGISTRY, CollectorRegistry, Counter, Histogram
 
-from locklab.locks import Acquisition, Busy, Grant, Release, Renewal
+from locklab.locks import Acquisition, Busy, Grant, Release, Renewal, Renewed
 
 
 class LockMetrics:
@@ -77,6 +78,8 @@ class MeasuredLock:
 
     def __init__(self, lock: Any, name: str, metrics: LockMetrics) -> None:
         self._lock, self._name, self._metrics = lock, name, metrics
+        # Renewal resets `sent_at`. The keys are weak because a lost lease may never be released.
+        self._acquired_at: WeakKeyDictionary[Grant, float] = WeakKeyDictionary()
 
     def acquire(self, *again: Any) -> Acquisition:
         result: Acquisition = self._lock.acquire(*again)
@@ -97,11 +100,16 @@ class MeasuredLock:
 
     def renew(self, grant: Grant) -> Renewal:
         result: Renewal = self._lock.renew(grant)
+        if isinstance(result, Renewed):
+            acquired_at = self._acquired_at.get(grant, grant.sent_at)
+            self._acquired_at.pop(result.grant, None)  # an equal, older grant must not stay the key
+            self._acquired_at[result.grant] = acquired_at
         self._count("renew", result)
         return result
 
     def release(self, grant: Grant) -> Release:
-        self._metrics.held.labels(self._name).observe(time.monotonic() - grant.sent_at)
+        acquired_at = self._acquired_at.get(grant, grant.sent_at)
+        self._metrics.held.labels(self._name).observe(time.monotonic() - acquired_at)
         if grant.remaining_ms() <= 0:
             self._metrics.expired.labels(self._name).inc()
         result: Release = self._lock.release(grant)

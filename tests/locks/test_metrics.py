@@ -96,3 +96,16 @@ def test_a_refused_write(measured):
     make, value = measured
     make().write_was_refused()
     assert value("lock_refused_writes_total") == 1
+
+
+def test_the_hold_time_includes_the_time_before_renewals(clock):
+    registry = CollectorRegistry()
+    inner = OwnerCheckedRenewal(fakeredis.FakeRedis(), "lock", ttl_ms=3_600_000)
+    lock = MeasuredLock(inner, "invoice", LockMetrics(registry))
+    grant = lock.acquire().grant
+    for seconds in (10, 0, 20):
+        clock[0] += seconds
+        grant = lock.renew(grant).grant
+    clock[0] += 5
+    lock.release(grant)
+    assert registry.get_sample_value("lock_held_seconds_sum", {"lock": "invoice"}) == 35
