@@ -109,6 +109,8 @@ def renewed_keys(transition: Transition) -> set[str]:
     if command is None or reply is None:
         return set()
     result = resp.decode(reply)
+    if isinstance(result, resp.ErrorReply) and len(command.words) > 1:  # EXECABORT: nothing ran
+        return set()
     is_transaction = len(command.words) > 1  # EXEC returns a list, or nil if it was aborted
     requests, results = (
         (command.words[1:-1], result or []) if is_transaction else (command.words, [result])
