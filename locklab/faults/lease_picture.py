@@ -58,7 +58,7 @@ class _TimeSheet(Sheet):
 
     def axis(self, end_ms: int) -> None:
         """Label the time axis with as many round numbers as fit."""
-        scale = 10 ** (len(str(end_ms)) - 2)  # the place value of the second digit
+        scale = 10 ** max(len(str(end_ms)) - 2, 0)  # the place value of the second digit
         ticks_max = 8 if self.width > WIDTH_MIN else 5
         step = next(n * scale for n in (1, 2, 5, 10, 20) if end_ms <= ticks_max * n * scale)
         for at in range(0, end_ms + 1, step):

@@ -135,3 +135,9 @@ def test_the_chart_comes_with_its_facts():
     assert "p50 185 ms" in repr(chart) and f"TTL {choice.ttl_ms:,} ms" in repr(chart)
     counted = [int(line.split()[4].replace(",", "")) for line in choice.histogram.splitlines()[1:]]
     assert sum(counted) == 2_000
+
+
+@pytest.mark.parametrize("work_ms", [1, 9])
+def test_a_run_shorter_than_10_ms_has_an_axis(work_ms):
+    run = lease_run(pause_ms=0, work_ms=work_ms, workers=1)
+    assert ">0 ms<" in labkit.lease_picture(run).svg
