@@ -137,14 +137,14 @@ def _counter_values(
         for location, value in after.items()
         if (number := _text(value)) in returned
         and before.get(location) != value
-        and number.isdigit()
+        and number.isdecimal()
         and int(number) > int(_digits_or_zero(before.get(location)))
     }
 
 
 def _digits_or_zero(value: Any) -> str:
     text = _text(value)
-    return text if text.isdigit() else "0"
+    return text if text.isdecimal() else "0"
 
 
 def _text(value: Any) -> str:

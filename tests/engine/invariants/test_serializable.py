@@ -289,3 +289,15 @@ def test_workers_that_need_each_other_have_no_order():
 def test_too_many_workers_are_rejected():
     with pytest.raises(labkit.LabkitError, match="at most 5"):
         replay(writes_the_time, "A B C D E F", workers="ABCDEF", check=serializable)
+
+
+@pytest.mark.parametrize(("old", "new"), [("1", "²"), ("²", "1")])
+def test_a_superscript_digit_is_not_parsed_as_a_counter(old, new):
+    def worker(me):
+        me.redis.pipeline().set("exponent", new).get("exponent").execute()
+        buys(me)
+
+    def setup(lab):
+        lab.redis.mset({"stock": 5, "exponent": old})
+
+    assert explore(worker, check=serializable, setup=setup).counterexample
