@@ -23,6 +23,7 @@ Row = dict[str, Any]
 SKIPS_ROW = "then skips it, although the lock is only momentary"
 
 _DATE = re.compile(r"\d{4}-\d\d-\d\d[ T]")
+_WHOLE_SECONDS = re.compile(r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(\.0+)?(Z|\+00(:00)?)?")
 _OPERATORS: dict[str, Callable[[Any, Any], bool]] = {
     "=": operator.eq,
     "<>": operator.ne,
@@ -115,6 +116,12 @@ def _may_satisfy(stored: Any, comparison: str, value: Any) -> bool:
     left, right = _comparable(stored), _comparable(value)
     if isinstance(left, str) != isinstance(right, str):
         return True
+    texts = str(stored), str(value)
+    if isinstance(left, str) and not all(map(_WHOLE_SECONDS.fullmatch, texts)):
+        if any(map(_DATE.match, texts)):
+            return True  # depends on the column's precision and time zone
+        if left != right and comparison != "=":
+            return True  # the order depends on the collation
     equal_ignoring_case = str(left).casefold() == str(right).casefold()  # collation may ignore case
     return (equal_ignoring_case and left != right) or _OPERATORS[comparison](left, right)
 

@@ -63,3 +63,18 @@ def test_nowait_is_refused_the_row_that_both_need():
     looks = "SELECT * FROM job WHERE id = 1 FOR UPDATE NOWAIT"
     assert nowait_may_fail(bound(looks), bound("DELETE FROM job WHERE state = 'free'"), JOBS)
     assert not nowait_may_fail(bound(looks), bound("DELETE FROM job WHERE id = 2"), JOBS)
+
+
+@pytest.mark.parametrize(
+    ("stored", "condition", "expected"),
+    [
+        ("a", "< 'B'", True),
+        ("2026-01-01 10:00:00.1", "< '2026-01-01 10:00:00.2'", True),
+        ("2026-01-01 10:00:00+00", "> '2026-01-01 11:00:00+02'", True),
+        ("2026-01-01 10:00:01+00", "< '2026-01-01T10:00:00.000'", False),
+    ],
+)
+def test_strings_and_timestamps_are_compared_conservatively(stored, condition, expected):
+    table = Table("job", ("id", "due"), (0,), ((1, 1, stored),))
+    reader = bound(f"SELECT id FROM job WHERE due {condition} FOR UPDATE NOWAIT")
+    assert nowait_may_fail(reader, bound("DELETE FROM job"), table) == expected

@@ -163,6 +163,8 @@ def reject_unsupported(statement: Statement, *, has_clock: bool = False) -> None
         reason = "write BEGIN followed by a SELECT, because the first read creates the snapshot"
     elif verb in DDL_VERBS and statement.starts_with("temporary", "or replace temporary", at=1):
         reason = "a temporary table belongs to one connection"
+    elif verb in ("COMMIT", "ROLLBACK") and statement.contains("and chain"):
+        reason = "AND CHAIN is not modelled: end the transaction, then write BEGIN"
     elif verb and verb not in _VERBS:
         reason = f"{verb} is not modelled"
     else:

@@ -16,7 +16,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from locklab.engine.model.commands import Command, SendCommand, SqlText
-from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.sql import MYSQL, parse
 from locklab.stores.connection import Connection, ConnectionLost, validate_schema
 from locklab.stores.mysql.dialect import begin_at, next_transaction_isolation
@@ -148,8 +148,12 @@ def _connection_class(driver: str) -> Any:
                 self._next_isolation,
                 "",
             )
-            if not level or command.name not in ("BEGIN", "START"):
+            if not level:
                 return command
+            if command.name not in ("BEGIN", "START"):
+                raise NotModelled(
+                    f'"{sql}": after SET TRANSACTION, only BEGIN is modelled. Write BEGIN first.'
+                )
             text = begin_at(level)
             return replace(command, words=((b"BEGIN", SqlText.of(parse(text, MYSQL))),), text=text)
 

@@ -121,6 +121,8 @@ def reject_unsupported(statement: Statement, *, begun: bool, has_clock: bool = F
             "a setting that outlives the transaction is not modelled: write SET LOCAL, or declare "
             "a timeout, as in postgres(..., lock_timeout_ms=200)"
         )
+    elif verb in ("COMMIT", "END", "ROLLBACK", "ABORT") and statement.contains("and chain"):
+        reason = "AND CHAIN is not modelled: end the transaction, then write BEGIN"
     elif verb and verb not in _VERBS:
         reason = f"{verb} is not modelled"
     else:

@@ -37,7 +37,14 @@ def dump_database(url: str, host: str | None) -> tuple[str, ...]:
     source_host = socket if socket.startswith("/") else parts.hostname or "localhost"
     if source_host != socket:
         require_allowed_host(source_host, host)
-    require_database_name(parts.path.strip("/"), "postgresql://me@localhost/shop_test")
+    database = unquote(parts.path.strip("/"))
+    require_database_name(database, "postgresql://me@localhost/shop_test")
+    # pg_dump accepts a list for --host and a connection string for --dbname.
+    if "," in socket or "=" in database or "://" in database:
+        raise LabkitError(
+            "--sql: the URL must have one host and a plain database name, as in "
+            "postgresql://me@localhost/shop_test."
+        )
     if not shutil.which("pg_dump"):
         raise LabkitError(
             "--sql: copying a PostgreSQL database requires pg_dump (on Debian and Ubuntu: "
@@ -50,14 +57,7 @@ def dump_database(url: str, host: str | None) -> tuple[str, ...]:
     }
     if parts.password:
         environment["PGPASSWORD"] = unquote(parts.password)
-    address = [
-        "--host",
-        source_host,
-        "--port",
-        str(port),
-        "--dbname",
-        unquote(parts.path.strip("/")),
-    ]
+    address = ["--host", source_host, "--port", str(port), "--dbname", database]
     user = ["--username", unquote(parts.username)] if parts.username else []
     process = subprocess.run(
         [*_PG_DUMP_COMMAND, "--no-password", *address, *user],

@@ -78,7 +78,7 @@ class Database(ServerDatabase):
             if client is not None:
                 fetch.append(client._replace(types=(), parameter_formats=()).encoded)
             return super().execute(_with_words(command, *fetch), now_ms)
-        if session == "lab" or not self._reads_then_locks(session, words, session_history):
+        if session == "lab" or not self._reads_then_locks(session, words):
             return super().execute(command, now_ms)
         declare = parse(f"DECLARE {cursor} CURSOR FOR {statement_of(words).text}", POSTGRESQL)
         reply = super().execute(
@@ -123,16 +123,25 @@ class Database(ServerDatabase):
         """The connection that answers external programs' metadata queries."""
         return self._workspace.reference
 
-    def _reads_then_locks(self, session: str, words: Words, session_history: list[Words]) -> bool:
+    def _reads_then_locks(self, session: str, words: Words) -> bool:
         """Return whether a SELECT needs separate read and lock steps."""
         if words[0] not in (b"SELECT", b"WITH") or not self._current.in_transaction(session):
             return False
         access = statement_of(words).access
         if access.tables_written:  # a cursor cannot write
             return False
-        if any(map(requests_snapshot_isolation, session_history)):
-            return access.locks_result and _has_no_snapshot_yet(session_history)
+        transaction = self._current_transaction(session)
+        if any(map(requests_snapshot_isolation, transaction)):
+            return access.locks_result and _has_no_snapshot_yet(transaction)
         return access.locks_result and access.reads_other_rows
+
+    def _current_transaction(self, session: str) -> list[Words]:
+        """Return the statements of the session's open transaction, starting with its BEGIN."""
+        if not self._current.in_transaction(session):
+            return []
+        history = [entry.words for entry in self._current.history if entry.session == session]
+        begin = max(index for index, words in enumerate(history) if in_transaction_after(words))
+        return history[begin:]
 
     def __init__(self, statements: Sequence[str], timeouts: Timeouts, pooled: int = 0) -> None:
         workspace = acquire(statements)
@@ -156,11 +165,9 @@ class Database(ServerDatabase):
     def _needs_read_step(self, session: str, words: Words) -> bool:
         if statement_of(words).verb not in WRITE_VERBS:
             return False
-        session_history = [
-            entry.words for entry in self._current.history if entry.session == session
-        ]
-        if any(map(requests_snapshot_isolation, session_history)):  # snapshot is taken once
-            return _has_no_snapshot_yet(session_history)
+        transaction = self._current_transaction(session)
+        if any(map(requests_snapshot_isolation, transaction)):  # snapshot is taken once
+            return _has_no_snapshot_yet(transaction)
         single_row_tables = {
             table.name for table in self._current.committed.tables if len(table.rows) < 2
         }
@@ -197,16 +204,17 @@ def _with_words(command: Command, *words: bytes) -> Command:
     return replace(command, words=(words,))
 
 
-def _has_no_snapshot_yet(session_history: list[Words]) -> bool:
-    """Return whether the session has run only BEGIN and SET, which take no snapshot."""
-    return all(in_transaction_after(words) or words[0] == b"SET" for words in session_history)
+def _has_no_snapshot_yet(transaction: list[Words]) -> bool:
+    """Return whether the transaction has run only BEGIN and SET, which take no snapshot."""
+    return all(in_transaction_after(words) or words[0] == b"SET" for words in transaction)
 
 
 def _wait_reason(workspace: Workspace, sessions: Sessions, session: str) -> str:
     """Describe the event that would unblock the session, such as "A unlocks account 1"."""
     (blocking,), locks = workspace.run_sql(_LOCK_WAIT_QUERY.format(pid=sessions.pid(session)))
     blocker_pid = int(str(blocking[0]).strip("{}").split(",")[0])
-    holder = sessions.names.get(blocker_pid, "another program")[:1] or "the pooled connection"
+    name = sessions.names.get(blocker_pid)
+    holder = "another program" if name is None else name[:1] or "the pooled connection"
     # To wait for a row, a session takes a tuple lock and then waits on the holder's transaction.
     kind, table, page, position, high, low, key_count = locks[0]
     if kind == "tuple":

@@ -422,3 +422,15 @@ def test_a_database_that_cannot_be_made_says_why(statements, options, why):
             says("SELECT 1"),
             setup=lambda lab: vars(lab.shared)["_declare"]("bank", mariadb(*statements, **options)),
         )
+
+
+@pytest.mark.parametrize("verb", ["COMMIT", "ROLLBACK"])
+def test_chained_transactions_are_rejected(verb):
+    told(says("BEGIN", f"{verb} AND NO CHAIN"), "A A")
+    with pytest.raises(NotModelled, match="AND CHAIN is not modelled"):
+        told(says("BEGIN", f"{verb} AND CHAIN"), "A A")
+
+
+def test_set_transaction_without_begin_is_rejected():
+    with pytest.raises(NotModelled, match="only BEGIN is modelled"):
+        told(says(SET + "READ UNCOMMITTED", READ))

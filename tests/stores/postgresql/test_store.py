@@ -2,12 +2,14 @@
 
 import re
 from functools import partial
+from unittest.mock import Mock
 
 import pytest
 
 from locklab import LabkitError, NotModelled, explore, replay
 from locklab.engine.model.errors import CheckError, ScheduleError
 from locklab.stores import ConnectionLost, postgres, sqlite
+from locklab.stores.postgresql.store import _wait_reason
 from tests.stores.plain import Plain
 
 TABLES = (
@@ -313,3 +315,30 @@ def test_races_within_statements_are_reported(one, other, reason):
         "undecided" if reason else "holds within bounds",
         True,
     )
+
+
+@pytest.mark.parametrize("verb", ["COMMIT", "ROLLBACK"])
+def test_chained_transactions_are_rejected(verb):
+    told(says("BEGIN", f"{verb} AND NO CHAIN"), "A A")
+    with pytest.raises(NotModelled, match="AND CHAIN is not modelled"):
+        told(says("BEGIN", f"{verb} AND CHAIN"), "A A")
+
+
+@pytest.mark.parametrize(
+    "sql",
+    [
+        "UPDATE account SET balance = (SELECT sum(balance) FROM account) WHERE id = 1",
+        "SELECT id FROM account WHERE balance = (SELECT max(balance) FROM account) FOR UPDATE",
+    ],
+)
+def test_an_earlier_transaction_does_not_remove_the_read_step(sql):
+    # The session-level lock keeps the first transaction in the history.
+    first = ("SELECT pg_advisory_lock(1)", "BEGIN ISOLATION LEVEL REPEATABLE READ", "COMMIT")
+    assert told(says(*first, "BEGIN", sql), "A A A A A A")[-1] == 1
+
+
+def test_an_unknown_lock_holder_is_named_in_full():
+    workspace = Mock()
+    workspace.run_sql.return_value = [("{7}",)], [("relation", "account", *[None] * 5)]
+    reason = _wait_reason(workspace, Mock(names={}), "A1")
+    assert reason == "another program unlocks the table account"
