@@ -63,9 +63,9 @@ def be_the_scheduler(
             name: getattr(case, name) for name in _CASE_SETTINGS if hasattr(case, name)
         }
         case_settings["check"] = case.checks
-        worker, settings = instead or case.wrong, case_settings | settings
+        worker, settings = instead or case.buggy, case_settings | settings
     stepper = Stepper(worker, schedule, **settings)
-    hidden = hidden_lanes(hide, stepper.trace.letters)
+    hidden = hidden_lanes(hide, stepper.trace.worker_names)
     state = "" if hidden else f"{stepper.schedule or 'no steps yet'}; {stepper.trace.about_to}"
     widget = StoredWidget(
         _View(stepper, hidden, present, hint).controls,

@@ -31,9 +31,9 @@ def stress_test(
         failed: dict[tuple[Move, ...], bool] = {}
         failures = 0
         for _ in range(runs):
-            schedule = _random_schedule(start.machine, rng, mean_delay_ms)
+            schedule = _random_schedule(start.space, rng, mean_delay_ms)
             if schedule not in failed:  # the same schedule always has the same result
-                execution = Execution(program, start.machine)
+                execution = Execution(program, start.space)
                 for move in schedule:
                     execution.make(move)
                 failed[schedule] = execution.trace().broken is not None
@@ -41,18 +41,18 @@ def stress_test(
     return failures
 
 
-def _random_schedule(machine: StateSpace, rng: random.Random, mean_ms: float) -> tuple[Move, ...]:
+def _random_schedule(space: StateSpace, rng: random.Random, mean_ms: float) -> tuple[Move, ...]:
     """Simulate one run, always taking the command or deadline that is due first."""
-    state: State = machine.start
+    state: State = space.start
     schedule: list[Move] = []
     due: dict[tuple[Move, int | None], float] = {}
     now_ms, virtual_ms = 0.0, 0
     while len(schedule) < MAX_STEPS:
-        successors = dict(machine.successors(state))
+        successors = dict(space.successors(state))
         delays: dict[tuple[Move, int | None], float] = {
             (move, None): rng.expovariate(1 / mean_ms) for move in successors if move.kind == RUN
         }
-        if PASS_TIME in successors and (deadline := machine.deadline(state)) is not None:
+        if PASS_TIME in successors and (deadline := space.deadline(state)) is not None:
             delays[PASS_TIME, deadline] = deadline - virtual_ms
         due = {event: due.get(event, now_ms + delay) for event, delay in delays.items()}
         if not due:

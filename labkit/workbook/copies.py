@@ -11,7 +11,13 @@ from itertools import count
 from pathlib import Path
 
 from labkit.workbook import manual
-from labkit.workbook.files import command, find_by_number, number_of, originals, write_atomically
+from labkit.workbook.files import (
+    chapter_number,
+    command,
+    find_by_number,
+    originals,
+    write_atomically,
+)
 
 RECORD = ".handed-out.json"  # maps each file to the fingerprint of the version last copied
 OLD_FOLDER = "more/"  # earlier releases put chapters 05b to 09 here
@@ -99,7 +105,7 @@ class _WorkingCopies:
             return []
         return [
             f"{name} has a new version; yours is kept, because you edited it. To get the new one"
-            f" (yours stays beside it): {command('reset ' + number_of(target))}"
+            f" (yours stays beside it): {command('reset ' + chapter_number(target))}"
         ]
 
     def install(self, original: Path) -> list[str]:

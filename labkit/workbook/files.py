@@ -42,15 +42,15 @@ def originals(folder: Path) -> list[Path]:
     return notebooks
 
 
-def number_of(notebook: Path) -> str:
+def chapter_number(notebook: Path) -> str:
     """Return the chapter number, such as `01` for `01-break-a-naive-lock.ipynb`."""
     return notebook.name.split("-")[0]
 
 
 def find_by_number(number: str, notebooks: list[Path]) -> Path:
     """Find a notebook by its chapter number (`01` or `1`) or its file name."""
-    known = {number_of(path): path for path in notebooks}
-    wanted = number_of(Path(number)).removesuffix(".ipynb")
+    known = {chapter_number(path): path for path in notebooks}
+    wanted = chapter_number(Path(number)).removesuffix(".ipynb")
     for name in (wanted, "0" + wanted):
         if name in known:
             return known[name]

@@ -51,7 +51,7 @@ if Path(__file__).parents[2].joinpath("lab.py").exists():
 else:  # installed as a package
     READY = "Ready. To begin: locklab"
     NOT_READY = "Not ready. Reinstall Lock Lab as described in README.md."
-READY_ALONE = "Ready to run locklab explore. For help adding the notebooks, run: locklab"
+READY_CHECKER_ONLY = "Ready to run locklab explore. For help adding the notebooks, run: locklab"
 NO_PYTHON = "Not ready. First install Python 3.11 or newer, then run: python3 lab.py"
 OPTIONAL_HEADING = "Optional, used by some comparisons and checks:"
 
@@ -86,7 +86,7 @@ def report(labkit_version: str) -> tuple[list[str], int]:
         if old_python
         else NOT_READY
         if problems
-        else READY_ALONE
+        else READY_CHECKER_ONLY
         if checker_only
         else READY,
     ]

@@ -20,7 +20,7 @@ NAME = "db"
 _PG_DUMP = "PostgreSQL database dump"
 
 
-def database_of(source: str, host: str | None, dialect: str | None) -> mariadb | postgres:
+def load_database(source: str, host: str | None, dialect: str | None) -> mariadb | postgres:
     """Declare a database with the schema and rows of an SQL file or a database URL.
 
     Args:

@@ -18,13 +18,13 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from locklab.command import explore_options, report_files, streams
-from locklab.command.database import NAME, database_of
+from locklab.command.database import NAME, load_database
 from locklab.command.invariants import key_and_value, parse_invariant
 from locklab.command.result import EXIT_NOT_RUN, FORMATS, Result, render_exploration, render_replay
 from locklab.command.signals import enforce_time_limit, interrupt_on_termination
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import serializable
-from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.errors import LabkitError, SchemaError
 from locklab.engine.model.option_names import using_flags
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.program import Setup, faults_in
@@ -145,10 +145,10 @@ def _workers(args: argparse.Namespace) -> dict[str, Any]:
         "database": NAME if args.sql else "",
         "allow_connect": args.allow_connect,
     }
-    letters = "".join(match[1] for match in named if match) if all(named) else args.workers
-    if not re.fullmatch("[A-Z]+", letters) or len(set(letters)) < len(letters):
+    worker_names = "".join(match[1] for match in named if match) if all(named) else args.workers
+    if not re.fullmatch("[A-Z]+", worker_names) or len(set(worker_names)) < len(worker_names):
         raise LabkitError(
-            f'"{letters}" is not a valid list of workers. Use a different capital letter '
+            f'"{worker_names}" is not a valid list of workers. Use a different capital letter '
             "for each, such as --workers ABC for three."
         )
     if all(named):
@@ -168,7 +168,7 @@ def _setup(args: argparse.Namespace) -> Setup:
     if args.sql:
         # After a timeout, `setup` raises OutOfTime again, and the search reports that it gave up.
         with contextlib.suppress(OutOfTime), enforce_time_limit(_STILL_LOADING):
-            database = database_of(args.sql, args.sql_host, args.dialect)
+            database = load_database(args.sql, args.sql_host, args.dialect)
 
     def setup(lab: Lab) -> None:
         if args.sql:
@@ -177,10 +177,8 @@ def _setup(args: argparse.Namespace) -> Setup:
             try:
                 with enforce_time_limit(_STILL_LOADING):
                     setattr(lab.shared, NAME, database)
-            except OutOfTime:
-                raise
-            except LabkitError as error:
-                raise LabkitError(re.sub(r"^\w+\(\):", "--sql:", str(error))) from error
+            except SchemaError as error:
+                raise SchemaError("--sql", error.problem) from error
         for key, value in pairs:
             lab.redis.set(key, value)
 

@@ -209,6 +209,14 @@ MOVED_NAMES = {
         "told": "locklab.engine.invariants.vacuity:event_reported",
     },
     "locklab.engine.machine": {"Machine": "locklab.engine.search.state_space:StateSpace"},
+    "locklab.engine.model.commands": {"Words": "locklab.engine.model.commands:Argv"},
+    "locklab.faults.rules": {"reported": "locklab.faults.rules:event_occurred"},
+    "locklab.faults.workers": {
+        "by_hand": "locklab.faults.workers:raw_lock_worker",
+        "leased": "locklab.faults.workers:lease_lock",
+        "right": "locklab.faults.workers:correct_worker",
+        "using": "locklab.faults.workers:lock_worker",
+    },
     "locklab.tests_to_copy": {
         "test_only_one_gets_in": ("locklab.tests_to_copy:test_mutual_exclusion_without_faults"),
         "test_a_process_that_ends_before_the_release_blocks_nobody_for_ever": (
@@ -228,15 +236,32 @@ MOVED_NAMES = {
         ),
     },
 }
-#: Current module -> class -> old member name -> new member name.
+#: Current module -> class -> old name of a member or constructor argument -> new name.
 RENAMED_MEMBERS = {
+    "locklab.engine.invariants.builtin": {
+        "Danger": {"past": "track"},
+        "Invariant": {"afterwards": "make_final_check", "looks_at": "covers", "made_by": "source"},
+    },
+    "locklab.engine.model.trace": {"Trace": {"letters": "worker_names"}},
+    "locklab.engine.search.state_space": {"StateSpace": {"letters": "worker_names"}},
+    "locklab.faults.case": {
+        "Case": {
+            "broken": "violation_counts",
+            "met": "coverage_counts",
+            "right": "fixed",
+            "wrong": "buggy",
+        }
+    },
     "locklab.engine.model.commands": {
-        "Command": {"patience_ms": "read_timeout_ms"},
+        "Command": {"patience_ms": "read_timeout_ms", "words": "argvs"},
         "Waiting": {"told": "timeout_reply"},
     },
     "locklab.engine.model.transitions": {
         "Turn": {"answered": "unblocked", "begins": "is_first"},
         "Transition": {
+            "changed": "needs_replication",
+            "lost": "lost_writes",
+            "until": "blocked_until",
             "past": "passed_deadlines",
             "world": "store_state",
             "wrote": "overwritten_keys",

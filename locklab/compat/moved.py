@@ -5,10 +5,11 @@ An old path gives the same module object as the new one. The project itself uses
 
 from __future__ import annotations
 
+import functools
 import importlib
 import importlib.util
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import CodeType, ModuleType
 from typing import Any
@@ -48,6 +49,21 @@ def _forward_members(module: ModuleType) -> None:
         for old, new in members.items():
             member = getattr(cls, new, None)
             setattr(cls, old, member if callable(member) else _forwarding_property(new))
+        cls.__init__ = _accept_old_keywords(cls.__init__, members)
+
+
+def _accept_old_keywords(
+    init: Callable[..., None], new_names: Mapping[str, str]
+) -> Callable[..., None]:
+    """Wrap a constructor. An old keyword wins, because `dataclasses.replace` passes both."""
+
+    @functools.wraps(init)
+    def wrapper(*args: Any, **keywords: Any) -> None:
+        for old in keywords.keys() & new_names.keys():
+            keywords[new_names[old]] = keywords.pop(old)
+        init(*args, **keywords)
+
+    return wrapper
 
 
 def _forwarding_property(name: str) -> property:

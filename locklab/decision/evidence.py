@@ -90,7 +90,7 @@ def _run(name: str, fixed: bool) -> tuple[Sentence, bool]:
     from locklab.engine.report import HOLDS, VIOLATED  # loads the checker
 
     case = faults.named(name)
-    result = case.explore(case.right if fixed else case.wrong)
+    result = case.explore(case.fixed if fixed else case.buggy)
     expected = result.verdict == (HOLDS if fixed else VIOLATED)
     return Sentence(f"{name}. {result.summary}", f"ran now: {result.bounds}"), expected
 

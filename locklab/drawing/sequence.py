@@ -20,7 +20,7 @@ def sequence(trace: Trace) -> str:
     stores = [
         name for name in dict.fromkeys([*_STORE_LABELS, *sorted(used)]) if name in used and name
     ]
-    first, *others = sorted(trace.letters)
+    first, *others = sorted(trace.worker_names)
     participants = [first, *stores, *others]
     names = {name: f" as {_escape(_STORE_LABELS.get(name, name))}" for name in stores}
     lines = [f"participant {_id(name)}{names.get(name, '')}" for name in participants]

@@ -67,9 +67,11 @@ class Sheet:
         under, back, front: three layers of SVG elements, from bottom to top.
     """
 
-    def __init__(self, steps: int, letters: tuple[str, ...], width: int = DEFAULT_WIDTH) -> None:
+    def __init__(
+        self, steps: int, worker_names: tuple[str, ...], width: int = DEFAULT_WIDTH
+    ) -> None:
         self.steps = max(1, steps)
-        self.letters = letters
+        self.worker_names = worker_names
         available = width - LABEL_WIDTH - MARGIN
         rows = -(-self.steps // (available // COLUMN_MIN))
         self.per_row = -(-self.steps // rows)
@@ -183,8 +185,10 @@ class Sheet:
         head = [
             element("title", escape(title), id=f"{name}-t"),
             element("desc", escape(description), id=f"{name}-d"),
-            element("style", style(name, self.letters, theme)),
-            element("defs", "".join(hatch(name, *worker) for worker in enumerate(self.letters))),
+            element("style", style(name, self.worker_names, theme)),
+            element(
+                "defs", "".join(hatch(name, *worker) for worker in enumerate(self.worker_names))
+            ),
         ]
         return element(
             "svg",

@@ -199,8 +199,8 @@ class Story:
 
     def __init__(self, trace: Trace, lock: str) -> None:
         self.trace = trace
-        self.marks: dict[str, list[Mark]] = {worker: [] for worker in trace.letters}
-        self.sections: dict[str, list[Span]] = {worker: [] for worker in trace.letters}
+        self.marks: dict[str, list[Mark]] = {worker: [] for worker in trace.worker_names}
+        self.sections: dict[str, list[Span]] = {worker: [] for worker in trace.worker_names}
         self.ended: dict[str, int] = {}
         self.overlaps: list[Span] = []
         self.effects = [step_effects(step) for step in trace.steps]
@@ -211,7 +211,7 @@ class Story:
                 self.marks[worker].append(mark)
             self.ended.update(dict.fromkeys(effects.ended, number))
         self._find_critical_sections()
-        self.idle = {worker: list(self._idle(worker)) for worker in trace.letters}
+        self.idle = {worker: list(self._idle(worker)) for worker in trace.worker_names}
         keys = self._keys()
         locks = [key for key in keys if fnmatch.fnmatchcase(key, lock)]
         self.leases = {key: list(self._leases(key)) for key in locks}
@@ -435,7 +435,7 @@ def _section_events(transition: Transition) -> Iterator[tuple[str, str]]:
 def command_keys(command: Command | None) -> set[str]:
     """Return a Redis command's keys: the KEYS of a script, otherwise the first argument."""
     keys: set[bytes] = set()
-    for words in command.words if command and command.store == "redis" else ():
+    for words in command.argvs if command and command.store == "redis" else ():
         if words[0].upper() in (b"EVAL", b"EVALSHA") and words[2].isdigit():
             keys.update(words[3 : 3 + int(words[2])])
         elif len(words) > 1 and words[0].upper() not in (b"PING", b"MULTI", b"EXEC"):

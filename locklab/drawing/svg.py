@@ -102,7 +102,7 @@ def _value(value: object) -> str:
     return number(value) if isinstance(value, int | float) else escape(value)
 
 
-def style(name: str, letters: tuple[str, ...], theme: str) -> str:
+def style(name: str, worker_names: tuple[str, ...], theme: str) -> str:
     """Return the CSS for the picture with ID `name`, scoped so that pictures can share a page."""
     sheet = read_asset("timeline.css").split("*/", 1)[1]
     rules = "".join(line.strip() for line in sheet.splitlines())
@@ -110,7 +110,7 @@ def style(name: str, letters: tuple[str, ...], theme: str) -> str:
         rules = rules.replace(f"${colour}", value)
     if theme == "live":
         rules += ".card{fill:none;stroke:none}"
-    for index, worker in enumerate(letters):
+    for index, worker in enumerate(worker_names):
         colour = COLOURS[index % len(COLOURS)]
         if theme == "live":  # let a dark theme override the colour
             colour = f"var(--worker{index % len(COLOURS)}, {colour})"

@@ -39,21 +39,21 @@ def all_schedules(
     """
     program = Program(worker, workers, setup, check)
     with program.virtual():
-        machine = program.machine(budget={moves.TIME: 0})
+        space = program.space(budget={moves.TIME: 0})
         try:
-            schedules = _complete_schedules(machine, limit)
+            schedules = _complete_schedules(space, limit)
         finally:
-            machine.close()
+            space.close()
     return [replay(worker, s, workers=workers, setup=setup, check=check) for s in schedules]
 
 
-def _complete_schedules(machine: StateSpace, limit: int) -> list[tuple[Move, ...]]:
+def _complete_schedules(space: StateSpace, limit: int) -> list[tuple[Move, ...]]:
     """Enumerate schedules breadth-first. Nodes include their path, so that none are merged."""
     schedules: list[_Path] = []
-    layers = Layers[tuple[State, _Path]]((machine.start, ()))
+    layers = Layers[tuple[State, _Path]]((space.start, ()))
     for layer in layers:
         for state, path in layer:
-            enabled = machine.successors(state)
+            enabled = space.successors(state)
             if not enabled:
                 schedules.append(path)
             layers.expand(

@@ -102,7 +102,7 @@ class Timeline(Sheet):
         self.symbols: set[str] = set()
         self.abbreviated: list[tuple[int, str]] = []
         self.label_height = 0  # beneath a worker, for the label of an overlap
-        super().__init__(self.step_count + self.has_next_column, self.trace.letters, width)
+        super().__init__(self.step_count + self.has_next_column, self.trace.worker_names, width)
 
     def row(self, first: int, last: int) -> None:
         """Draw all lanes for the steps from `first` to `last`."""
@@ -111,7 +111,7 @@ class Timeline(Sheet):
         has_overlap = any(self.x_range(span.start, span.end) for span in self.story.overlaps)
         self.label_height = 20 * (has_overlap and self.labels_overlaps)
         self._header()
-        lane_y = {worker: self._worker(worker) for worker in self.letters}
+        lane_y = {worker: self._worker(worker) for worker in self.worker_names}
         for span in self.story.overlaps:
             self._overlap(span, lane_y)
         for key, leases in self.story.leases.items():
@@ -167,7 +167,7 @@ class Timeline(Sheet):
             if x + width > self.width:
                 x, self.y = MARGIN, self.y + 20
             for data, class_ in icon:
-                classes = f"icon {class_.replace('@', self.letters[0])}"
+                classes = f"icon {class_.replace('@', self.worker_names[0])}"
                 self.front.append(path(f"M{x + 11} {number(self.y + 6)}{data}", classes))
             self.draw_text(label, x + 27, self.y + 10, "legend quiet start")
             x += width

@@ -46,7 +46,7 @@ class BoundedSearch:
     """Call `run` while the state space is open, and `result` after closing it.
 
     Args:
-        evidence: must be one of the monitors of `machine`.
+        evidence: must be one of the monitors of `space`.
         progress, counting_s: see `explore`.
 
     Attributes:
@@ -57,18 +57,18 @@ class BoundedSearch:
     def __init__(
         self,
         program: Program,
-        machine: StateSpace,
+        space: StateSpace,
         evidence: Evidence,
         bounds: Bounds,
         progress: Progress,
         counting_s: float,
     ) -> None:
         self._program = program
-        self._machine = machine
+        self._space = space
         self._evidence = evidence
         self._bounds = bounds
-        self._layers = Layers(machine.start)
-        self._tally = _Tally(program, machine, evidence)
+        self._layers = Layers(space.start)
+        self._tally = _Tally(program, space, evidence)
         self._visited = 0
         self._shortest: Schedule | None = None
         self._failing_final_states: set[State] = set()  # in the current layer
@@ -118,16 +118,16 @@ class BoundedSearch:
         Args:
             timeout: describes the `OutOfTime` exception that ended the search, if one did.
         """
-        program, machine, tally = self._program, self._machine, self._tally
+        program, space, tally = self._program, self._space, self._tally
         stop = timeout or self._stop
         if stop is None and self._truncated:
             stop = Stop(StopReason.STEP_LIMIT, self._bounds.moves_max)
-        runs = machine.reply_tree.runs  # excluding the confirmation
+        runs = space.reply_tree.runs  # excluding the confirmation
         counterexample = retry_loop = None
         if self._shortest is not None:
-            counterexample = confirm(program, machine, self._shortest)
+            counterexample = confirm(program, space, self._shortest)
         elif stop:
-            retry_loop = find_retry_loop(machine, self._truncated or self._layers.layer)
+            retry_loop = find_retry_loop(space, self._truncated or self._layers.layer)
         return Exploration(
             program=program.name,
             rule=program.checks.description,
@@ -145,7 +145,7 @@ class BoundedSearch:
             locked=bool(self._evidence.keys[CONTENDED]),
             time_passed=self._evidence.time_passed,
             short_pauses=self._assessment.truncated,
-            reduced=machine.reduced,
+            reduced=space.reduced,
             counterexample=counterexample,
             stop=stop,
             retry_loop=retry_loop,
@@ -154,7 +154,7 @@ class BoundedSearch:
 
     def _expand(self, layer: Mapping[State, int]) -> None:
         """Add the successors of each state to the next layer, and count the final states."""
-        successors, expand = self._machine.successors, self._layers.expand
+        successors, expand = self._space.successors, self._layers.expand
         at_step_limit = self._layers.depth == self._bounds.moves_max
         self._failing_final_states = set()
         for state, path_count in layer.items():
@@ -168,7 +168,7 @@ class BoundedSearch:
             if not enabled:
                 violated = (
                     state[MONITOR_STATE] == VIOLATED
-                    or self._program.checks.final_violation(self._machine, state) is not None
+                    or self._program.checks.final_violation(self._space, state) is not None
                 )
                 self._tally.add(state, path_count, violated)
                 if violated:
@@ -179,7 +179,7 @@ class BoundedSearch:
                 expand(path_count, enabled)
 
     def _assess(self) -> None:
-        self._machine.reply_tree.check_determinism()
+        self._space.reply_tree.check_determinism()
         probes = self._probes()
         self.needs_long_pauses = not self._bounds.lasting and probes.pauses_too_short()
         if not self.needs_long_pauses:
@@ -188,12 +188,12 @@ class BoundedSearch:
     def _probes(self) -> Probes:
         tally = self._tally
         self._evidence.record_search(
-            self._machine.store_states.known_instants,
+            self._space.store_states.known_instants,
             tally.dangers,
             long_pauses=self._bounds.lasting,
         )
         return Probes(
-            self._machine,
+            self._space,
             self._program.checks,
             self._evidence,
             faults=self._bounds.faults,
@@ -232,7 +232,7 @@ class BoundedSearch:
             or self._best_failing_schedule(layers.depth, layers.layer)
         )
         if schedule is not None and schedule != self._previewed:
-            trace = trace_of(Execution(self._program, self._machine), schedule)
+            trace = trace_of(Execution(self._program, self._space), schedule)
             self._previewed = schedule
             self._preview_text = (
                 f"{FAILED.word}: {trace.broken}.\nFailing schedule: {schedule}\n{trace}\n"
@@ -256,13 +256,13 @@ class BoundedSearch:
             failing |= self._failing_final_states
         if not failing:
             return None
-        start = self._machine.start
+        start = self._space.start
         return best_schedule(start, depth, self._available_successors, failing.__contains__)
 
     def _available_successors(self, state: State) -> list[tuple[Move, State]]:
         """Return the successors, treating a state that cannot be expanded as a dead end."""
         try:
-            return self._machine.successors(state)
+            return self._space.successors(state)
         except _ABORTS:
             return []
 
@@ -270,8 +270,8 @@ class BoundedSearch:
 class _Tally:
     """Counts complete schedules by outcome. `Exploration` documents the counts."""
 
-    def __init__(self, program: Program, machine: StateSpace, evidence: Evidence) -> None:
-        self._machine = machine
+    def __init__(self, program: Program, space: StateSpace, evidence: Evidence) -> None:
+        self._space = space
         self._evidence = evidence
         self._milestones: dict[int, frozenset[str]] = {}
         self.schedules = self.violating = self.left_section = self.returned = 0
@@ -289,12 +289,12 @@ class _Tally:
         self.has_sections |= "enter" in milestones
         if self.dangers and not violated:
             # The hazards come last in the list of monitors.
-            danger_states = self._machine.monitor_states(state)[-len(self.dangers) :]
+            danger_states = self._space.monitor_states(state)[-len(self.dangers) :]
             for name, danger_state in zip(self.dangers, danger_states, strict=True):
                 self.dangers[name] += path_count * (danger_state is True)
         errors = (
             outcome.reason
-            for outcome in self._machine.pending(state).values()
+            for outcome in self._space.pending(state).values()
             if isinstance(outcome, Ended) and outcome.how == RAISED
         )
         for error in dict.fromkeys(errors):
@@ -303,7 +303,7 @@ class _Tally:
     def _collect_milestones(self, node_id: int) -> frozenset[str]:
         """Return the events that a worker has reported, together with how it ended."""
         if node_id not in self._milestones:
-            node = self._machine.reply_tree.nodes[node_id]
+            node = self._space.reply_tree.nodes[node_id]
             milestones = frozenset(node.event_names)
             if node.ended:
                 self._evidence.record_outcome(node.worker, node.event_names, node.ended)

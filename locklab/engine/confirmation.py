@@ -16,15 +16,15 @@ from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import StateSpace
 
 
-def confirm(program: Program, machine: StateSpace, schedule: Schedule) -> Counterexample:
-    """Replay a schedule that was found in `machine`, and return it as a counterexample.
+def confirm(program: Program, space: StateSpace, schedule: Schedule) -> Counterexample:
+    """Replay a schedule that was found in `space`, and return it as a counterexample.
 
     If the replay times out or is interrupted, the counterexample is marked as unconfirmed.
 
     Raises:
         NondeterminismError: if the fresh run differs from the search.
     """
-    first = trace_of(Execution(program, machine), schedule)
+    first = trace_of(Execution(program, space), schedule)
     if first.broken is None:
         raise LabkitBug(f'"{schedule}" violated an invariant in the search, but not when replayed.')
     faults = [move.kind for move in schedule if move.is_fault]

@@ -121,20 +121,20 @@ def _search(
     evidence = Evidence(program.workers, bounds.pauses)
     try:
         with program.virtual():
-            machine = program.machine(
+            space = program.space(
                 evidence,
                 faults=list(bounds.faults),
                 budget={moves.TIME: bounds.pauses, **bounds.faults},
                 symmetry=symmetry,
                 reductions=reductions,
             )
-            with closing(machine):
-                search = BoundedSearch(program, machine, evidence, bounds, progress, counting_s)
+            with closing(space):
+                search = BoundedSearch(program, space, evidence, bounds, progress, counting_s)
                 search.run()
                 if search.needs_long_pauses:
-                    machine.enable_long_pauses()
+                    space.enable_long_pauses()
                     bounds = replace(bounds, lasting=True)
-                    search = BoundedSearch(program, machine, evidence, bounds, progress, counting_s)
+                    search = BoundedSearch(program, space, evidence, bounds, progress, counting_s)
                     search.run()
     except (NotModelled, LabkitBug) as error:
         failure = Doubt(Reason.SIMULATION_ERROR, {"message": str(error)})

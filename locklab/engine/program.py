@@ -78,7 +78,7 @@ class Program:
         self.check = check
         self.checks = Checks(check)
 
-    def machine(self, *extra_monitors: Any, **settings: Any) -> StateSpace:
+    def space(self, *extra_monitors: Any, **settings: Any) -> StateSpace:
         """Build a fresh state space. Create, use and close it inside `virtual()`.
 
         Args:
@@ -106,7 +106,7 @@ class Program:
                     )
                 )
 
-        machine = StateSpace(
+        space = StateSpace(
             self.workers,
             setup=setup,
             monitors=[*extra_monitors, *self.checks.monitors],
@@ -114,22 +114,22 @@ class Program:
             evict=self.evict,
             **settings,
         )
-        machine.store_states.discover_deadlines = partial(self._discover_deadlines, machine)
-        return machine
+        space.store_states.discover_deadlines = partial(self._discover_deadlines, space)
+        return space
 
-    def _discover_deadlines(self, machine: StateSpace) -> StoredDeadlines:
+    def _discover_deadlines(self, space: StateSpace) -> StoredDeadlines:
         """Find the timestamps that workers store, once, so that searches and replays agree."""
         if self._stored_deadlines is None:
             try:
-                self._stored_deadlines = discover_deadlines(machine, self.deadline)
+                self._stored_deadlines = discover_deadlines(space, self.deadline)
             except OutOfTime as error:
                 explanation = (
                     "The search had not started, because each worker was still being run alone to "
                     "find the timestamps that it stores"
                 )
                 raise OutOfTime(str(error) or explanation) from error
-            machine.clear_step_caches()
-        machine.reply_tree.read_time_sensitive = self._stored_deadlines.delay_sensitive
+            space.clear_step_caches()
+        space.reply_tree.read_time_sensitive = self._stored_deadlines.delay_sensitive
         return self._stored_deadlines
 
     @contextlib.contextmanager

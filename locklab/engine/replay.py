@@ -36,24 +36,24 @@ class Execution:
     """A path through the state space that is built one step at a time.
 
     Attributes:
-        machine: the state space.
+        space: the state space.
         state: the current state.
         steps: the steps taken so far.
         broken: a description of the first invariant violation, or None.
         broken_at: the number of the step that caused it, or 0 for the initial state.
     """
 
-    def __init__(self, program: Program, machine: StateSpace) -> None:
+    def __init__(self, program: Program, space: StateSpace) -> None:
         self.program = program
-        self.machine = machine
-        self.state: State = machine.start
+        self.space = space
+        self.state: State = space.start
         self.steps: list[Step] = []
-        self.broken = machine.initial_violation
+        self.broken = space.initial_violation
         self.broken_at: int | None = None if self.broken is None else 0
 
     def enabled(self) -> dict[Move, State]:
         """Map each enabled step to the state that it leads to."""
-        return dict(self.machine.successors(self.state))
+        return dict(self.space.successors(self.state))
 
     def make(self, move: Move) -> Step:
         """Take one step.
@@ -61,26 +61,26 @@ class Execution:
         Raises:
             ScheduleError: if the step is not enabled. The message lists those that are.
         """
-        after = self.machine.after(self.state, move)
+        after = self.space.after(self.state, move)
         if after is None:
             raise self._not_enabled_error(move, self.enabled())
-        return self._record_step(self.machine.transition(self.state, move), after)
+        return self._record_step(self.space.transition(self.state, move), after)
 
     def advance_to(self, now_ms: int) -> Step:
         """Advance virtual time to `now_ms`, which must not be later than the next deadline."""
-        transition = self.machine.time_transition(self.state, now_ms)
-        return self._record_step(transition, self.machine.advance_to(self.state, now_ms))
+        transition = self.space.time_transition(self.state, now_ms)
+        return self._record_step(transition, self.space.advance_to(self.state, now_ms))
 
     def trace(self, *, partial: bool = False) -> Trace:
         """Return the trace so far. Final-state checks apply only once the execution is complete."""
-        program, pending = self.program, self.machine.pending(self.state)
+        program, pending = self.program, self.space.pending(self.state)
         violation, complete = self.broken, self.is_complete()
         if violation is None and complete:
-            violation = program.checks.final_violation(self.machine, self.state)
+            violation = program.checks.final_violation(self.space, self.state)
         text = str(Schedule(step.move for step in self.steps))
         return Trace(
             worker=program.name,
-            letters=self.machine.letters,
+            worker_names=self.space.worker_names,
             steps=tuple(self.steps),
             pending=pending,
             broken=violation,
@@ -88,7 +88,7 @@ class Execution:
             rule=program.checks.description or None,
             call=program.call("replay", text, partial=partial),
             complete=complete,
-            start=self.machine.store_states.contents(self.machine.start[STORE_STATE]),
+            start=self.space.store_states.contents(self.space.start[STORE_STATE]),
         )
 
     def is_complete(self) -> bool:
@@ -96,9 +96,9 @@ class Execution:
 
         After a violation, an error in simulating the next step is ignored, to preserve the trace.
         """
-        machine, state = self.machine, self.state
+        space, state = self.space, self.state
         try:
-            return machine.has_ended(state) or not (machine.can_run(state) or self.enabled())
+            return space.has_ended(state) or not (space.can_run(state) or self.enabled())
         except (NotModelled, LabkitBug, OutOfTime):
             if self.broken is None:
                 raise
@@ -107,7 +107,7 @@ class Execution:
     def _record_step(self, transition: Transition, state: State) -> Step:
         before, self.state = self.state[MONITOR_STATE], state
         if before != VIOLATED and state[MONITOR_STATE] == VIOLATED:
-            self.broken = self.machine.observe(before, transition)[1]
+            self.broken = self.space.observe(before, transition)[1]
             self.broken_at = len(self.steps) + 1
         self.steps.append(step_of(len(self.steps) + 1, transition))
         return self.steps[-1]
@@ -117,13 +117,13 @@ class Execution:
         possible = tuple(map(str, enabled))
         so_far = " ".join(str(step.move) for step in self.steps)
         position = f"after {so_far}" if so_far else "at the start"
-        pending = self.machine.pending(self.state)
+        pending = self.space.pending(self.state)
         waiting = [
             f"{name} {action}" for name, action in pending.items() if not isinstance(action, Ended)
         ]
         return ScheduleError(
             f'Step {number}, "{move}", is not possible {position}: '
-            f"{why_not_enabled(self.machine, self.state, move)}. "
+            f"{why_not_enabled(self.space, self.state, move)}. "
             f"{_describe_enabled(enabled, waiting)}",
             move_number=number,
             enabled=possible,
@@ -140,48 +140,46 @@ def _describe_enabled(enabled: Iterable[Move], waiting: Sequence[str] = ()) -> s
     return f"Possible next steps: {' '.join(ordinary) or 'none'}{fault_hint}."
 
 
-def why_not_enabled(machine: StateSpace, state: State, move: Move) -> str:
+def why_not_enabled(space: StateSpace, state: State, move: Move) -> str:
     """Explain why a step is not enabled, as a clause for use inside a sentence."""
-    pending = machine.pending(state)
+    pending = space.pending(state)
     if move.worker is None:
-        return _why_not_time_or_server(machine, state, move, pending)
+        return _why_not_time_or_server(space, state, move, pending)
     thread = thread_name(move.worker, move.thread)
-    if move.worker not in machine.letters:
-        return f"there is no worker {move.worker}, only {', '.join(machine.letters)}"
+    if move.worker not in space.worker_names:
+        return f"there is no worker {move.worker}, only {', '.join(space.worker_names)}"
     if thread not in pending:
         threads = [name for name in pending if name[0] == move.worker]
         return f"there is no thread {thread}, only {', '.join(threads)}"
     if move.kind in (moves.LATE_REQUEST, moves.LATE_START):
-        return _why_not_late(machine, state, move, thread)
+        return _why_not_late(space, state, move, thread)
     action = pending[thread]
     if isinstance(action, Ended):
         return f"{thread} has already finished ({action})"
     if isinstance(action, Waiting):
-        until = machine.wakes_at(state, move)
+        until = space.wakes_at(state, move)
         return f"{thread} {action}" + ("" if until is None else f", until {until} ms")
-    return _why_not_command(machine, state, move, action)
+    return _why_not_command(space, state, move, action)
 
 
-def _why_not_late(machine: StateSpace, state: State, move: Move, thread: str) -> str:
+def _why_not_late(space: StateSpace, state: State, move: Move, thread: str) -> str:
     if move.kind == moves.LATE_REQUEST:
-        if machine.store_states.deliver_delayed(state[STORE_STATE], thread):
+        if space.store_states.deliver_delayed(state[STORE_STATE], thread):
             return "no worker can continue, so the run is complete"
         return f"{thread} has no delayed request (delay one with {thread}~ first)"
-    node = machine.reply_tree.nodes[state[WORKERS + machine.letters.index(thread)]]
+    node = space.reply_tree.nodes[state[WORKERS + space.worker_names.index(thread)]]
     started = node.parent is not None
-    if started and not machine.store_states.instants.is_delay_observable(thread, has_begun=True):
+    if started and not space.store_states.instants.is_delay_observable(thread, has_begun=True):
         return f"{thread} has already started"
-    if not node.can_be_late or not machine.store_states.instants.is_delay_observable(
-        thread, started
-    ):
+    if not node.can_be_late or not space.store_states.instants.is_delay_observable(thread, started):
         when = "reads its clock" if started else "starts, because it does not depend on the clock"
         return f"it makes no difference when {thread} {when}"
     return "no time has passed yet, so it cannot be late"
 
 
-def _why_not_command(machine: StateSpace, state: State, move: Move, command: Command) -> str:
+def _why_not_command(space: StateSpace, state: State, move: Move, command: Command) -> str:
     thread = thread_name(move.worker or "", move.thread)
-    if machine.store_states.down(state[STORE_STATE]) and command.store == "redis":
+    if space.store_states.down(state[STORE_STATE]) and command.store == "redis":
         return (
             f"the Redis server is down, so {command} cannot be sent; use {thread} to get the "
             "connection error"
@@ -193,12 +191,12 @@ def _why_not_command(machine: StateSpace, state: State, move: Move, command: Com
 
 
 def _why_not_time_or_server(
-    machine: StateSpace, state: State, move: Move, pending: Mapping[str, Pending]
+    space: StateSpace, state: State, move: Move, pending: Mapping[str, Pending]
 ) -> str:
     if all(isinstance(action, Ended) for action in pending.values()):
         return "all workers have finished"
-    down = machine.store_states.down(state[STORE_STATE])
-    evictable = "that has a TTL" if machine.evict is None else f'that matches "{machine.evict}"'
+    down = space.store_states.down(state[STORE_STATE])
+    evictable = "that has a TTL" if space.evict is None else f'that matches "{space.evict}"'
     reasons = {
         moves.TIME: "no key has a TTL and no worker is sleeping, so time would change nothing",
         moves.FAILOVER: "there has been no write to lose since the start or the last failover",
@@ -213,11 +211,11 @@ def _why_not_time_or_server(
 def executing(program: Program, faults: Sequence[str] = moves.FAULTS) -> Iterator[Execution]:
     """Start an execution that allows any number of pauses and of the given kinds of fault."""
     with program.virtual():
-        machine = program.machine(faults=faults, reductions="off")
+        space = program.space(faults=faults, reductions="off")
         try:
-            yield Execution(program, machine)
+            yield Execution(program, space)
         finally:
-            machine.close()
+            space.close()
 
 
 def replay(
@@ -346,8 +344,8 @@ def earliest(
 
     def choose(execution: Execution) -> Move | int | None:
         nonlocal pause_end_ms
-        machine, state, enabled = execution.machine, execution.state, execution.enabled()
-        now_ms = machine.store_states.now_ms(state[STORE_STATE])
+        space, state, enabled = execution.space, execution.state, execution.enabled()
+        now_ms = space.store_states.now_ms(state[STORE_STATE])
         steps_taken = sum(step.move.worker == paused_worker for step in execution.steps)
         if pause_end_ms is None and steps_taken >= after_step:
             pause_end_ms = now_ms + round(seconds * 1000)
@@ -355,7 +353,7 @@ def earliest(
         for move in enabled:
             if move.kind == moves.RUN and not (paused and move.worker == paused_worker):
                 return move
-        deadline = machine.deadline(state) if PASS_TIME in enabled else None
+        deadline = space.deadline(state) if PASS_TIME in enabled else None
         if paused and pause_end_ms is not None and (deadline is None or pause_end_ms < deadline):
             return pause_end_ms
         return None if deadline is None else PASS_TIME

@@ -22,27 +22,27 @@ class Case:
         name: a unique identifier, such as "late-delete".
         fault: the ID of its bug class in `catalogue.FAULTS`, such as "F04".
         text: a one-line description of the bug.
-        wrong, right: the buggy and the fixed worker.
-        check: the invariant, or list of invariants, that `wrong` violates and `right` satisfies.
-        danger: a coverage condition: the event that `right` must survive. Counting it shows that
+        buggy, fixed: the worker with and without the bug.
+        check: the invariant, or list of invariants, that `buggy` violates and `fixed` satisfies.
+        danger: a coverage condition: the event that `fixed` must survive. Counting it shows that
             the invariant does not hold vacuously.
-        shortest: the shortest counterexample for `wrong`.
-        broken: (violating schedules, all schedules) for `wrong`.
-        met: (schedules in which `danger` occurs, all schedules) for `right`.
-        mutants: variants of `right`, keyed by the safeguard that they lack. Each must fail.
+        shortest: the shortest counterexample for `buggy`.
+        violation_counts: (violating schedules, all schedules) for `buggy`.
+        coverage_counts: (schedules in which `danger` occurs, all schedules) for `fixed`.
+        mutants: variants of `fixed`, keyed by the safeguard that they lack. Each must fail.
         setup, workers, pauses, faults: as for `explore`.
     """
 
     name: str
     fault: str
     text: str
-    wrong: Workers
-    right: Workers
+    buggy: Workers
+    fixed: Workers
     check: Any
     danger: Danger
     shortest: str
-    broken: tuple[int, int]
-    met: tuple[int, int]
+    violation_counts: tuple[int, int]
+    coverage_counts: tuple[int, int]
     mutants: Mapping[str, Workers]
     setup: Callable[[Lab], Any] | None = None
     workers: str = "AB"

@@ -28,7 +28,7 @@ def lease_picture(
     sheet.overlap_legend()
     title = (
         f"timeline to scale: TTL {run.ttl_ms:,} ms, pause of A {run.pause_ms:,} ms, "
-        f"work {run.work_ms:,} ms, workers {', '.join(sheet.letters)}"
+        f"work {run.work_ms:,} ms, workers {', '.join(sheet.worker_names)}"
     )
     return Picture(sheet.svg(title, str(run), theme), str(run))
 

@@ -47,7 +47,7 @@ class Promise(NamedTuple):
             )
         case = faults.named(self.case)
         return replay(
-            case.wrong,
+            case.buggy,
             case.shortest,
             setup=case.setup,
             workers=case.workers,

@@ -41,7 +41,7 @@ def _check_expiry(
     invariant: Invariant, memory: Any, transition: Transition
 ) -> tuple[Any, str | None]:
     for key, current in transition.after.items():
-        if invariant.looks_at(key) and not current.row and current.expires_at_ms is None:
+        if invariant.covers(key) and not current.row and current.expires_at_ms is None:
             return memory, f"{key} has no expiry after {_describe_command(transition)}"
     return memory, None
 
@@ -53,7 +53,7 @@ def _check_changed_by_owner(
     set_by = {key: owner for key, owner in memory if key in transition.after}
     for key, current in transition.after.items():
         before = transition.before.get(key)
-        if transition.reply is not None and before != current and invariant.looks_at(key):
+        if transition.reply is not None and before != current and invariant.covers(key):
             if before is not None and set_by.get(key, "") != transition.move.worker:
                 return (
                     memory,
@@ -70,7 +70,7 @@ def _check_not_recreated(
     actor = transition.move.worker
     if actor in inside:
         for key in transition.after.keys() - transition.before.keys():
-            if invariant.looks_at(key):
+            if invariant.covers(key):
                 return (
                     inside,
                     f"{_describe_command(transition)} recreated the {key} that {actor} had lost",
@@ -303,7 +303,7 @@ def on_delayed_request(name: str, reply: Any) -> Danger:
     return Danger(name, happens)
 
 
-def reported(name: str, event: str) -> Danger:
+def event_occurred(name: str, event: str) -> Danger:
     """Match a step in which a worker reports `event`."""
     return Danger(
         name, lambda transition: any(e.name == event for _, e in reported_events(transition))
@@ -316,7 +316,7 @@ def _crashes_holding(transition: Transition, owned: frozenset[OwnedLock]) -> boo
 
 
 def _track_lock_owners(owned: frozenset[OwnedLock], transition: Transition) -> Any:
-    is_lock_key = always_has_expiry.looks_at
+    is_lock_key = always_has_expiry.covers
     return owners(owned, transition, is_lock_key)
 
 
@@ -332,13 +332,13 @@ def _raises_after_release(transition: Transition) -> bool:
 
 lock_contended = _on_reply(
     "a second worker was refused the lock",
-    lambda command, reply: found_lock_held(command.words[-1], reply),
+    lambda command, reply: found_lock_held(command.argvs[-1], reply),
 )
 late_release = _on_reply("a late owner's release was refused", _is_rejected_release)
 crashed_holding = Danger(
     "a worker crashed while it held the lock", _crashes_holding, _track_lock_owners
 )
 overrun = Danger("a lease ended before its holder had released it", _lease_expires)
-late_write = reported("a write that came too late was refused", "refused")
-loss_detected = reported("a holder learned that its lease was lost", "lost")
+late_write = event_occurred("a write that came too late was refused", "refused")
+loss_detected = event_occurred("a holder learned that its lease was lost", "lost")
 body_raised = Danger("the work failed, and the lock was free afterwards", _raises_after_release)

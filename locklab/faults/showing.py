@@ -32,7 +32,7 @@ def show_case(name: str) -> Picture:
         LabkitError: if the case does not exist.
     """
     case = faults.named(NEUTRAL_NAMES.get(name, name))
-    buggy, fixed = case.explore(case.wrong), case.explore(case.right)
+    buggy, fixed = case.explore(case.buggy), case.explore(case.fixed)
     counterexample = buggy.counterexample
     assert counterexample is not None and fixed.verdict == HOLDS, (
         f"{name} must fail, and its fix must hold"

@@ -21,7 +21,7 @@ from locklab.engine.runtime.handles import Lab
 from locklab.engine.search.state_space import Transition
 from locklab.faults.cases import enforcing
 from locklab.faults.cases.transactions import database_was_locked, with_transaction_retry
-from locklab.faults.rules import reported
+from locklab.faults.rules import event_occurred
 from locklab.faults.workers import Worker
 from locklab.stores import mariadb, postgres, sqlite
 
@@ -107,13 +107,13 @@ def _has_no_effect(transition: Transition) -> bool:
 
 def _is_blocked(transition: Transition) -> bool:
     """Whether a statement blocks or, on SQLite, fails with "database is locked"."""
-    return bool(transition.until) or database_was_locked.happens(transition)
+    return bool(transition.blocked_until) or database_was_locked.happens(transition)
 
 
 #: Events that are counted for the table: a rejected write, a retry and a lock wait.
 COUNTED_EVENTS = (
     Danger("refused", _has_no_effect),
-    reported("repeated", "again"),
+    event_occurred("repeated", "again"),
     Danger("waited", _is_blocked),
 )
 

@@ -27,12 +27,12 @@ Worker = Callable[[Any], Any]
 UNCONDITIONAL_DELETE = "-- delete\nreturn redis.call('DEL', KEYS[1])\n"
 
 
-def leased(me: Any) -> CompareAndDelete:
+def lease_lock(me: Any) -> CompareAndDelete:
     """Create a correct lock: SET NX PX with a unique token, and atomic compare-and-delete."""
     return CompareAndDelete(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)
 
 
-def using(
+def lock_worker(
     make: Callable[[Any], Lock], work: Callable[[Any], object] = lambda me: me.redis.incr("work")
 ) -> Worker:
     """Build a worker that runs `work` under the lock that `make` creates, without retrying."""
@@ -50,7 +50,7 @@ def using(
     return hold
 
 
-def by_hand(
+def raw_lock_worker(
     *,
     nx: bool = True,
     ttl_ms: int | None = TTL_MS,
@@ -58,7 +58,7 @@ def by_hand(
     script: str = COMPARE_AND_DELETE,
     free: Callable[[Any, str], object] | None = None,
 ) -> Worker:
-    """Build the equivalent of `using(leased)` from raw commands, so safeguards can be removed.
+    """Build the correct worker from raw commands, so that safeguards can be removed.
 
     Args:
         free: a function of (me, token) that releases the lock in place of `script`.
@@ -80,10 +80,10 @@ def by_hand(
 
 
 #: The correct worker, and three mutants that each lack one safeguard.
-right = using(leased)
-without_nx = by_hand(nx=False)
-without_px = by_hand(ttl_ms=None)
-without_owner_check = by_hand(script=UNCONDITIONAL_DELETE)
+correct_worker = lock_worker(lease_lock)
+without_nx = raw_lock_worker(nx=False)
+without_px = raw_lock_worker(ttl_ms=None)
+without_owner_check = raw_lock_worker(script=UNCONDITIONAL_DELETE)
 
 
 def release(me: Any, token: str) -> bool:

@@ -22,6 +22,7 @@ from greenlet import getcurrent, greenlet
 from locklab.engine.model.commands import (
     RAISED,
     RETURNED,
+    Argv,
     Command,
     Ended,
     Lost,
@@ -29,7 +30,6 @@ from locklab.engine.model.commands import (
     Reply,
     SendCommand,
     Waiting,
-    Words,
 )
 from locklab.engine.model.errors import LabkitError, NotModelled, WorkerStuckInPython
 from locklab.engine.runtime import time_limit
@@ -103,7 +103,7 @@ class Action:
     clock_read: bool
 
     @property
-    def signature(self) -> tuple[Words, ...]:
+    def signature(self) -> tuple[Argv, ...]:
         """What a repeated run must reproduce: all events except notes, and the command or exit."""
         lines = [
             (name.encode(), *(str(value).encode() for _, value in details))
@@ -112,18 +112,18 @@ class Action:
         ]
         if isinstance(self.pending, Command):
             is_sql = self.pending.store != "redis"
-            lines += map(without_types, self.pending.words) if is_sql else self.pending.words
+            lines += map(without_types, self.pending.argvs) if is_sql else self.pending.argvs
         elif isinstance(self.pending, Ended):
             lines.append((self.pending.how.encode(), self.pending.reason.encode()))
         return tuple(lines)
 
     @property
-    def values(self) -> tuple[Words, ...]:
+    def values(self) -> tuple[Argv, ...]:
         """The signature without table and column names, which are never random."""
         if not isinstance(self.pending, Command) or self.pending.store == "redis":
             return self.signature
-        command_count = len(self.pending.words)
-        return (*self.signature[:-command_count], *map(extract_values, self.pending.words))
+        command_count = len(self.pending.argvs)
+        return (*self.signature[:-command_count], *map(extract_values, self.pending.argvs))
 
     def canonicalized(self, value_map: ValueMap) -> Action:
         """Return a copy in which run-specific values are replaced by their canonical values."""

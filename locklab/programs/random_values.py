@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from locklab.engine.model.commands import Command, ServerReply, SqlText, Words, describe
+from locklab.engine.model.commands import Argv, Command, ServerReply, SqlText, describe
 from locklab.engine.model.formatting import register_display_name
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.programs.capture import time_limited
@@ -75,7 +75,7 @@ def looks_random(part: bytes) -> bool:
 
 
 def differences(
-    canonical: tuple[Words, ...], actual: tuple[Words, ...], pids: tuple[bytes, bytes] = (b"", b"")
+    canonical: tuple[Argv, ...], actual: tuple[Argv, ...], pids: tuple[bytes, bytes] = (b"", b"")
 ) -> Iterator[Difference]:
     """Compare two runs part by part, or by whole arguments if their parts do not line up.
 
@@ -170,7 +170,7 @@ class ValueMap:
         self._worker = worker
         self._actual_values: dict[bytes, bytes] = {}  # keyed by canonical value
 
-    def possibly_random(self, lines: tuple[Words, ...]) -> set[bytes]:
+    def possibly_random(self, lines: tuple[Argv, ...]) -> set[bytes]:
         """Return the unmapped parts that might vary. Only a second run can show whether they do."""
         all_parts = {
             part for line in time_limited(lines) for word in line for part in split_parts(word)
@@ -214,7 +214,7 @@ class ValueMap:
     def bind(self, canonical: bytes, actual: bytes) -> None:
         self._actual_values[canonical] = actual
 
-    def canonicalize(self, lines: tuple[Words, ...]) -> tuple[Words, ...]:
+    def canonicalize(self, lines: tuple[Argv, ...]) -> tuple[Argv, ...]:
         """Replace this run's actual values by their canonical values."""
         substitute = _replacer(
             {actual: canonical for canonical, actual in self._actual_values.items()}
@@ -223,27 +223,27 @@ class ValueMap:
 
     def canonical_command(self, command: Command) -> Command:
         """Return a command with canonical values in its arguments and its display text."""
-        words, actual_pid = (
-            self.canonicalize(command.words),
+        argvs, actual_pid = (
+            self.canonicalize(command.argvs),
             self._actual_values.get(self.canonical_pid),
         )
         if command.statement:
-            verb, sql, *parameters = words[0]
+            verb, sql, *parameters = argvs[0]
             statement = parse(sql.decode(), command.statement.dialect)
-            words = ((verb, SqlText.of(statement), *parameters),)
+            argvs = ((verb, SqlText.of(statement), *parameters),)
         if command.store != "redis":
             text = self.canonicalize(((command.text.encode(),),))[0][0].decode()
-            return replace(command, words=words, text=text)
+            return replace(command, argvs=argvs, text=text)
         # A short PID is labelled only in this command. Elsewhere, the same number may be a price.
         has_short_pid = actual_pid == self.pid and len(actual_pid) < _MIN_DIGITS
-        if has_short_pid and any(self.canonical_pid in line for line in words):
+        if has_short_pid and any(self.canonical_pid in line for line in argvs):
             name = b"pid-" + self._worker.encode()
             displayed = (
                 tuple(name if word == self.canonical_pid else word for word in line)
-                for line in words
+                for line in argvs
             )
-            return replace(command, words=words, text=describe(tuple(displayed)))
-        return replace(command, words=words)
+            return replace(command, argvs=argvs, text=describe(tuple(displayed)))
+        return replace(command, argvs=argvs)
 
     def translate_reply(self, reply: bytes) -> bytes:
         """Replace the canonical values in a reply by this run's, preserving the reply's types."""

@@ -11,7 +11,7 @@ import hashlib
 import hiredis
 
 from locklab.engine.model import resp
-from locklab.engine.model.commands import SendCommand, Words
+from locklab.engine.model.commands import Argv, SendCommand
 from locklab.engine.model.errors import NotModelled
 from locklab.engine.runtime.connection import WorkerSocket
 
@@ -83,7 +83,7 @@ class RedisProxy(WorkerSocket):
 
     def __init__(self, ask: SendCommand, session: str, scripts: dict[bytes, bytes]) -> None:
         super().__init__(ask, session, scripts)
-        self._multi_queue: list[Words] = []  # commands since a MULTI that was not pipelined
+        self._multi_queue: list[Argv] = []  # commands since a MULTI that was not pipelined
 
     def respond(self, data: bytes) -> bytes:
         """Execute every complete command, and return all the replies together.
@@ -110,24 +110,24 @@ class RedisProxy(WorkerSocket):
     def is_housekeeping(self, data: bytes) -> bool:
         """Return whether the data contains only commands that access no keys."""
         return all(
-            words[0].upper() in _HOUSEKEEPING_COMMANDS for words in resp.CommandReader().feed(data)
+            argv[0].upper() in _HOUSEKEEPING_COMMANDS for argv in resp.CommandReader().feed(data)
         )
 
     def _next_reply(self) -> bytes:
-        words = self._sent[0]
-        name = words[0].upper()
-        if name == b"EVAL" and len(words) > 1:  # EVAL also caches the script for EVALSHA
-            self._scripts[hashlib.sha1(words[1]).hexdigest().encode()] = words[1]
+        argv = self._sent[0]
+        name = argv[0].upper()
+        if name == b"EVAL" and len(argv) > 1:  # EVAL also caches the script for EVALSHA
+            self._scripts[hashlib.sha1(argv[1]).hexdigest().encode()] = argv[1]
         if self._multi_queue or (name == b"MULTI" and not self._has_exec()):
             return self._queue_in_multi(name)
-        reply = self._housekeeping_reply(name, words[1:])
+        reply = self._housekeeping_reply(name, argv[1:])
         if reply is not None:
             self._sent.popleft()
             return reply
         return super()._next_reply()
 
     def _has_exec(self) -> bool:
-        return any(words[0].upper() == b"EXEC" for words in self._sent)
+        return any(argv[0].upper() == b"EXEC" for argv in self._sent)
 
     def _queue_in_multi(self, name: bytes) -> bytes:
         """Queue one command of a transaction. The whole transaction runs as one step at its end."""
@@ -138,7 +138,7 @@ class RedisProxy(WorkerSocket):
         # Drop the +OK and +QUEUED lines, which the client has already received.
         return self._exchange(transaction).split(b"\r\n", len(transaction) - 1)[-1]
 
-    def _housekeeping_reply(self, name: bytes, arguments: Words) -> bytes | None:
+    def _housekeeping_reply(self, name: bytes, arguments: Argv) -> bytes | None:
         """Return the reply to a housekeeping command, or None for any other command."""
         if name == b"HELLO":
             return self._hello(arguments)
@@ -160,7 +160,7 @@ class RedisProxy(WorkerSocket):
         self.closed = self.closed or name == b"QUIT"
         return resp.OK if name == b"QUIT" else None
 
-    def _hello(self, arguments: Words) -> bytes:
+    def _hello(self, arguments: Argv) -> bytes:
         if arguments:
             if arguments[0] not in (b"2", b"3"):
                 return b"-NOPROTO unsupported protocol version\r\n"
@@ -170,7 +170,7 @@ class RedisProxy(WorkerSocket):
         return resp.encode(fields if self._protocol == 3 else flat, self._protocol)
 
 
-def _info(sections: Words) -> bytes:
+def _info(sections: Argv) -> bytes:
     """Return the requested INFO sections in the order that Redis uses."""
     requested = set(map(bytes.upper, sections))
     chosen = (

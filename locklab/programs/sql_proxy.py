@@ -59,7 +59,7 @@ class SqlProxy:
         )
         request = replace(
             request,
-            words=((*request.words[0], client_settings),),
+            argvs=((*request.argvs[0], client_settings),),
             text=display_text or request.text,
         )
         reply = self._ask(request)

@@ -22,7 +22,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from locklab.engine.model import resp
-from locklab.engine.model.commands import DOWN, Command, Lost, Waiting, Words, describe
+from locklab.engine.model.commands import DOWN, Argv, Command, Lost, Waiting, describe
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.store import Key
 from locklab.engine.redis.store import NULL_ARRAY, FakeRedis, Snapshot
@@ -79,7 +79,7 @@ class ComparedServer:
         self.where = "The setup"  # the current step or phase, for error messages
         self.now_ms = 0
         #: The sessions that the last step unblocked, each with its reply.
-        self.served: tuple[tuple[str, bytes | Lost], ...] = ()
+        self.unblocked_replies: tuple[tuple[str, bytes | Lost], ...] = ()
         self._pair = FailoverPair(server)
         self._replica_keys: Mapping[tuple[int, bytes], Key] = {}
         self._model = FakeRedis()
@@ -89,7 +89,7 @@ class ComparedServer:
         self._admin = RawConnection(server)
         self._admin.clear()
         self._written: set[tuple[int, bytes]] = set()
-        self._probe_cache: dict[Any, tuple[list[Words], list[bytes]]] = {}
+        self._probe_cache: dict[Any, tuple[list[Argv], list[bytes]]] = {}
         self._postponed_expiry_ms = b"%d" % (time.time() * 1000 + _DAY_MS)
 
     @property
@@ -106,7 +106,7 @@ class ComparedServer:
 
     def execute(self, command: Command) -> bytes | Waiting | Lost:
         """Run a command on both sides, compare replies and contents, and return the reply."""
-        self.served = ()
+        self.unblocked_replies = ()
         if self._pair.down:
             self._expect_unreachable()
             return DOWN
@@ -114,21 +114,21 @@ class ComparedServer:
         simulated = self._model.execute(command, self.now_ms)
         if self._skips_exec(command):
             return simulated
-        self.served = self._model.served
+        self.unblocked_replies = self._model.unblocked_replies
         if command.session not in self._connections:
             self._connections[command.session] = RawConnection(self._server)
         if isinstance(simulated, Waiting):
             self._send_blocking(command)
             return simulated
-        sent = [*command.words, *self._postpone_expiry(command.db)]
+        sent = [*command.argvs, *self._postpone_expiry(command.db)]
         replies = self._connections[command.session].exchange(sent, command.db)
-        real = b"".join(replies[: len(command.words)])
+        real = b"".join(replies[: len(command.argvs)])
         if _normalize_replies(command, simulated) != _normalize_replies(command, real):
             raise self._disagreement(f"the reply to {command}", simulated, real)
-        for session, reply in self.served:
+        for session, reply in self.unblocked_replies:
             self._compare_unblocked_reply(waiters[session].command, reply)
         self._compare_contents()
-        if any(reply[:1] == b"-" for reply in replies[len(command.words) :]):
+        if any(reply[:1] == b"-" for reply in replies[len(command.argvs) :]):
             raise LabkitError(
                 f"{self._server.name} rejects PEXPIREAT with GT, which is needed to control "
                 "when keys expire. Use Redis 7 or later, or Valkey."
@@ -193,9 +193,9 @@ class ComparedServer:
         self._pair.take_over()
         self._admin = RawConnection(self._server)
         self._model.replace_keys(self._replica_keys)
-        served = self.served
+        unblocked_replies = self.unblocked_replies
         self.expire(self.now_ms)
-        self.served = served
+        self.unblocked_replies = unblocked_replies
 
     def begin_outage(self) -> None:
         self._pair.begin_outage()
@@ -210,7 +210,7 @@ class ComparedServer:
     def _disconnect_all(self) -> None:
         """Make the server close every connection except the administrative one."""
         self._broken_watches |= {name for name, *_ in self._model.snapshot().watches}
-        self.served = self._model.disconnect()
+        self.unblocked_replies = self._model.disconnect()
         self._admin.exchange([(b"CLIENT", b"KILL", b"TYPE", b"normal", b"SKIPME", b"yes")])
         for connection in self._connections.values():
             connection.expect_closed()
@@ -241,12 +241,12 @@ class ComparedServer:
         connection = self._connections[command.session]
         client_id = connection.id  # CLIENT ID cannot be sent once the connection is blocked
         connection.select_database(command.db)
-        connection.send([(*command.words[0][:-1], b"0")])
+        connection.send([(*command.argvs[0][:-1], b"0")])
         self._wait_for_client_state(client_id, rb" flags=\w*b", f"did not block on {command}")
 
     def _wait_for_client_state(self, client_id: bytes, pattern: bytes, failure: str) -> None:
         """Wait until a connection's CLIENT LIST entry matches `pattern`."""
-        probes: list[Words] = [(b"CLIENT", b"LIST", b"ID", client_id)]
+        probes: list[Argv] = [(b"CLIENT", b"LIST", b"ID", client_id)]
         wait_until(
             lambda: re.search(pattern, self._admin.exchange(probes)[0]),
             f"{self.where}: {self._server.name} {failure}.",
@@ -268,7 +268,7 @@ class ComparedServer:
         with contextlib.suppress(LabkitError):
             self._pair.close()
 
-    def _postpone_expiry(self, db: int) -> list[Words]:
+    def _postpone_expiry(self, db: int) -> list[Argv]:
         """Return the commands that prevent keys from expiring in real time."""
         snapshot = self._model.snapshot()
         self._model.restore(snapshot)  # the search also does this between commands
@@ -288,15 +288,15 @@ class ComparedServer:
                 self._probe_cache[db, fingerprint] = probes, self._query_model(probes, db)
             probes, simulated_replies = self._probe_cache[db, fingerprint]
             real_replies = self._admin.exchange(probes, db)
-            for words, simulated, real in zip(probes, simulated_replies, real_replies, strict=True):
-                if _normalize_reply(words, simulated) != _normalize_reply(words, real):
-                    raise self._disagreement(f"the reply to {describe((words,))}", simulated, real)
+            for argv, simulated, real in zip(probes, simulated_replies, real_replies, strict=True):
+                if _normalize_reply(argv, simulated) != _normalize_reply(argv, real):
+                    raise self._disagreement(f"the reply to {describe((argv,))}", simulated, real)
 
-    def _content_probes(self, db: int) -> list[Words]:
+    def _content_probes(self, db: int) -> list[Argv]:
         """Return commands that read every key's type, value and TTL in one database."""
         keys = [name for key_db, name in self._model.snapshot().keys if key_db == db]
         kinds = self._query_model([(b"TYPE", key) for key in keys], db)
-        probes: list[Words] = [(b"KEYS", b"*")]
+        probes: list[Argv] = [(b"KEYS", b"*")]
         for key, kind in zip(keys, map(resp.decode, kinds), strict=True):
             if kind not in _READ_COMMANDS:
                 raise LabkitError(f"A key of type {kind.decode()} cannot be compared yet.")
@@ -304,7 +304,7 @@ class ComparedServer:
             probes += [(b"TYPE", key), (command, key, *arguments), (b"PTTL", key)]
         return probes
 
-    def _query_model(self, commands: Sequence[Words], db: int) -> list[bytes]:
+    def _query_model(self, commands: Sequence[Argv], db: int) -> list[bytes]:
         reply = self._model.execute(Command(tuple(commands), "probe", db=db), self.now_ms)
         assert isinstance(reply, bytes)
         return split(reply)
@@ -317,14 +317,14 @@ class ComparedServer:
 def _normalize_replies(command: Command, raw: bytes) -> list[Any]:
     """Normalize a command's replies. The results inside an EXEC reply are treated separately."""
     *queued, last = split(raw)
-    if len(command.words) > 1 and last[:1] == b"*" and last != NULL_ARRAY:
-        return [*queued, *map(_normalize_reply, command.words[1:-1], array_elements(last))]
-    return [*map(_normalize_reply, command.words, [*queued, last])]
+    if len(command.argvs) > 1 and last[:1] == b"*" and last != NULL_ARRAY:
+        return [*queued, *map(_normalize_reply, command.argvs[1:-1], array_elements(last))]
+    return [*map(_normalize_reply, command.argvs, [*queued, last])]
 
 
-def _normalize_reply(words: Words, raw: bytes) -> Any:
+def _normalize_reply(argv: Argv, raw: bytes) -> Any:
     """Reduce a reply to the part that must be equal on the server and in the model."""
-    name = words[0].upper()
+    name = argv[0].upper()
     if raw == NULL_ARRAY:  # RESP2 has a null array and a null string; fakeredis has one null
         return resp.NIL
     if raw[:1] == b"-":

@@ -13,11 +13,11 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
-from locklab.engine.model.commands import Words
+from locklab.engine.model.commands import Argv
 from locklab.engine.model.errors import NotModelled
 from locklab.servers.server import RawConnection, Server, wait_until
 
-SendCommand = Callable[[Words], bytes]
+SendCommand = Callable[[Argv], bytes]
 UNREACHABLE_PRIMARY = (b"127.0.0.1", b"1")  # a closed port
 #: These settings reduce a full sync from 1 to 5 seconds to about 10 ms.
 CONFIGURE_FAST_SYNC = (
@@ -103,7 +103,7 @@ class FailoverPair:
 def command_sender(server: Server) -> Iterator[SendCommand]:
     """Open a connection, and yield a function that sends one command and returns the raw reply."""
     with contextlib.closing(RawConnection(server)) as connection:
-        yield lambda words: connection.exchange([words])[0]
+        yield lambda argv: connection.exchange([argv])[0]
 
 
 @contextlib.contextmanager

@@ -185,8 +185,8 @@ class _LiveReplay:
             self._contents(),
             redis.now_ms,
             refused=isinstance(reply, Lost),
-            lost=simulated.transition.lost,
-            until=reply.until if isinstance(reply, Waiting) else "",
+            lost_writes=simulated.transition.lost_writes,
+            blocked_until=reply.until if isinstance(reply, Waiting) else "",
             passed_deadlines=simulated.transition.passed_deadlines,
         )
         self._observe(transition)
@@ -205,7 +205,7 @@ class _LiveReplay:
         if move.kind in (moves.FAILOVER, moves.DOWN):
             self.delayed = [entry for entry in self.delayed if entry[1].store != "redis"]
             (self.redis.begin_outage if move.kind == moves.DOWN else self.redis.fail_over)()
-            self.unblocked += self.redis.served
+            self.unblocked += self.redis.unblocked_replies
             return []
         for redis in self.redis_servers.values():
             redis.expire(simulated.at_ms)
@@ -280,7 +280,7 @@ class _LiveReplay:
         if command.store not in self.redis_servers:
             return self.resources.execute(command, self.redis.now_ms)
         reply = self._server_for(command).execute(command)
-        self.unblocked += self._server_for(command).served
+        self.unblocked += self._server_for(command).unblocked_replies
         return reply
 
     def _server_for(self, command: Command) -> ComparedServer:
@@ -385,8 +385,8 @@ def _first_lost_steps(steps: Iterable[Step]) -> set[int]:
     first_lost, changes = set[int](), list[int]()
     for step in steps:
         if step.move.kind == moves.FAILOVER:
-            first_lost.add(changes[-step.transition.lost])
+            first_lost.add(changes[-step.transition.lost_writes])
             changes.clear()
-        elif step.move.worker is not None and step.transition.changed:
+        elif step.move.worker is not None and step.transition.needs_replication:
             changes.append(step.number)
     return first_lost

@@ -64,7 +64,7 @@ class LossyProxy:
         with contextlib.closing(client), contextlib.suppress(OSError, redis.RedisError):
             upstream.connect()
             while request := client.recv(65_536):
-                names = [words[0].decode().upper() for words in commands.feed(request)]
+                names = [argv[0].decode().upper() for argv in commands.feed(request)]
                 self.sent |= dict.fromkeys(names)
                 socket_of(upstream).sendall(request)
                 reply = _read_replies(socket_of(upstream), len(names))

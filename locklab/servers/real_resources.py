@@ -84,7 +84,7 @@ class RealResources:
                 self._deliver_unblocked(store)
 
     def _deliver_unblocked(self, store: Store) -> None:
-        unblocked, store.served = store.served, ()
+        unblocked, store.unblocked_replies = store.unblocked_replies, ()
         for session, reply in unblocked:
             self._on_unblocked(session, reply)
 

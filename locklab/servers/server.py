@@ -18,7 +18,7 @@ from redis.connection import ConnectionPool
 from redis.retry import Retry
 
 from locklab.engine.model import resp
-from locklab.engine.model.commands import Words
+from locklab.engine.model.commands import Argv
 from locklab.engine.model.errors import LabkitError, NoServer, NotModelled
 from locklab.engine.redis.private_apis import socket_of
 from locklab.engine.redis.versions import dialect
@@ -82,7 +82,7 @@ class RawConnection:
         except (redis.RedisError, OSError) as error:
             raise server.unavailable_error(error) from error
 
-    def exchange(self, commands: Sequence[Words], db: int = 0) -> list[bytes]:
+    def exchange(self, commands: Sequence[Argv], db: int = 0) -> list[bytes]:
         """Send the commands as a pipeline, and return the raw reply to each."""
         self.select_database(db)
         self.send(commands)
@@ -103,7 +103,7 @@ class RawConnection:
         """The connection's CLIENT ID. Read it before sending a blocking command."""
         return b"%d" % resp.decode(self.exchange([(b"CLIENT", b"ID")], self._db)[0])
 
-    def send(self, commands: Sequence[Words]) -> None:
+    def send(self, commands: Sequence[Argv]) -> None:
         try:
             socket_of(self._connection).sendall(b"".join(map(resp.encode, commands)))
         except OSError as error:
@@ -147,11 +147,11 @@ class RawConnection:
     def require_dialect(self, dialect_name: str) -> None:
         """Check that the server supports the commands of the version selected by `lab.server`."""
         required = dialect(dialect_name)
-        for words in required.probes:
-            if self.exchange([words])[0][:1] == b"-":
+        for argv in required.probes:
+            if self.exchange([argv])[0][:1] == b"-":
                 raise UnsupportedCommand(
                     f"The setup asks for {required.title}, and {self._server.name} does not "
-                    f"support that version's {words[0].decode()} command."
+                    f"support that version's {argv[0].decode()} command."
                 )
 
     def close(self) -> None:

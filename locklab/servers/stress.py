@@ -69,7 +69,7 @@ def race(
         connection.clear()
         reply_queues: ReplyQueues = defaultdict(queue.SimpleQueue)
         resources = RealResources(
-            lambda command: b"".join(connection.exchange(command.words, command.db)),
+            lambda command: b"".join(connection.exchange(command.argvs, command.db)),
             lambda session, reply: reply_queues[session].put(reply),
         )
         set_dialect = connection.require_dialect

@@ -55,16 +55,16 @@ def graph_of(case: Case, worker: Workers | None = None, states_max: int = STATES
     """Export the states that are reachable within a case's bounds.
 
     Args:
-        worker: the worker to run instead of `case.wrong`.
+        worker: the worker to run instead of `case.buggy`.
         states_max: if there are more states, export only those along `case.shortest`.
     """
     budget = fault_budget(case.faults)
-    program = Program(worker or case.wrong, case.workers, case.setup, case.check)
+    program = Program(worker or case.buggy, case.workers, case.setup, case.check)
     bounds = Bounds(tuple(program.workers), case.pauses, budget, 0, 0, None)
     with program.virtual():
-        machine = program.machine(faults=list(budget))
+        space = program.space(faults=list(budget))
         try:
-            game = Game(program, machine, {moves.TIME: case.pauses, **budget})
+            game = Game(program, space, {moves.TIME: case.pauses, **budget})
             search = _run_search(game, game.edges, states_max)
             complete = not search.stopped
             if not complete:
@@ -72,9 +72,9 @@ def graph_of(case: Case, worker: Workers | None = None, states_max: int = STATES
                 search = _run_search(game, path_edges.__getitem__, len(path_edges))
             graph = _GraphEncoder(game, search, str(bounds), complete).graph()
         finally:
-            machine.close()
+            space.close()
     holds = complete and all(node[1] == NO_VIOLATION for node in graph["nodes"])
-    return graph | {"doubt": case.explore(worker or case.wrong).undecided if holds else ""}
+    return graph | {"doubt": case.explore(worker or case.buggy).undecided if holds else ""}
 
 
 def _run_search(game: Game, successors: Callable[[Node], Edges], states_max: int) -> Search[Node]:
@@ -104,7 +104,7 @@ class _GraphEncoder:
     """Encodes a finished search in the format that the module docstring describes."""
 
     def __init__(self, game: Game, search: Search[Node], bounds: str, complete: bool) -> None:
-        self._game, self._machine = game, game.machine
+        self._game, self._space = game, game.space
         self._search, self._edges = search, search.edges
         self._bounds, self._complete = bounds, complete
         self._node_index = {node: number for number, node in enumerate(self._edges)}
@@ -118,7 +118,7 @@ class _GraphEncoder:
         self._moves: dict[Move, int] = {}
 
     def graph(self) -> Graph:
-        possible = {node: options(self._machine, node[0]) for node in self._edges}
+        possible = {node: options(self._space, node[0]) for node in self._edges}
         all_moves = {option.move for node_options in possible.values() for option in node_options}
         in_order = sorted(all_moves, key=lambda move: move.rank)
         self._moves = {move: number for number, move in enumerate(in_order)}
@@ -133,7 +133,7 @@ class _GraphEncoder:
             for node in self._edges
         ]
         return {
-            "letters": list(self._machine.letters),
+            "letters": list(self._space.worker_names),
             "bounds": self._bounds,
             "whole": self._complete,
             "moves": [
@@ -148,7 +148,7 @@ class _GraphEncoder:
         }
 
     def _contents(self, node: Node) -> Contents:
-        return self._machine.store_states.contents(node[0][STORE_STATE])
+        return self._space.store_states.contents(node[0][STORE_STATE])
 
     def _store(self, node: Node) -> int:
         return self._stores[self._intern(stored(self._contents(node)))]
@@ -167,7 +167,7 @@ class _GraphEncoder:
                     str(pending),
                     sorted(command_keys(pending)) if isinstance(pending, Command) else (),
                 )
-                for worker, pending in self._machine.pending(node[0]).items()
+                for worker, pending in self._space.pending(node[0]).items()
                 if not isinstance(pending, Ended)
             ]
         )
@@ -176,9 +176,9 @@ class _GraphEncoder:
         """Return the node's verdict. Final-state checks run only if no step is enabled."""
         if node[0][MONITOR_STATE] == VIOLATED:
             return ALREADY_VIOLATED
-        if self._machine.successors(node[0]):
+        if self._space.successors(node[0]):
             return NO_VIOLATION
-        message = self._game.program.checks.final_violation(self._machine, node[0])
+        message = self._game.program.checks.final_violation(self._space, node[0])
         return NO_VIOLATION if message is None else self._strings[message]
 
     def _path_to_violation(self, node: Node) -> list[int] | None:
@@ -191,11 +191,11 @@ class _GraphEncoder:
             move = self._moves[option.move]
             if option.move in edges:
                 after = edges[option.move]
-                transition = self._machine.transition(node[0], option.move)
+                transition = self._space.transition(node[0], option.move)
                 step = self._step(step_of(0, transition))
                 violation = NO_VIOLATION
                 if after[0][MONITOR_STATE] == VIOLATED != node[0][MONITOR_STATE]:
-                    message = self._machine.observe(node[0][MONITOR_STATE], transition)[1]
+                    message = self._space.observe(node[0][MONITOR_STATE], transition)[1]
                     violation = self._strings[message or ""]
                 yield [move, self._strings[option.text], self._node_index[after], step, violation]
             else:

@@ -79,9 +79,9 @@ def quiz() -> str:
 def preview(case: Case) -> tuple[str, str]:
     """Return the text and the SVG image for a case's link preview."""
     trace = replay(
-        case.wrong,
+        case.buggy,
         case.shortest,
-        workers=None if isinstance(case.wrong, Mapping) else case.workers,
+        workers=None if isinstance(case.buggy, Mapping) else case.workers,
         setup=case.setup,
         check=case.check,
         partial=True,
@@ -106,7 +106,7 @@ def address(case: Case) -> str:
 def _entry(case: Case) -> str:
     """Render a catalogue entry. search.js builds its index from this markup."""
     first, *others = SYMPTOMS[case.name]
-    count = f"{case.broken[0]:,} of {case.broken[1]:,}"
+    count = f"{case.violation_counts[0]:,} of {case.violation_counts[1]:,}"
     return (
         f'<li><a href="{escape(address(case))}">{escape(first[0].upper() + first[1:])}</a>'
         f'<span class="more">{"".join(f" · {escape(symptom)}" for symptom in others)}</span>'
@@ -124,7 +124,9 @@ def _heading(case: Case, graphs: Mapping[str, Graph]) -> str:
 def _details(case: Case, graphs: Mapping[str, Graph]) -> str:
     """Render a case's invariant, and the schedule counts for its buggy and fixed workers."""
     invariant = "; ".join(Checks(case.check).names).replace("_", " ")
-    failing, covered = (f"{count:,} of {total:,}" for count, total in (case.broken, case.met))
+    failing, covered = (
+        f"{count:,} of {total:,}" for count, total in (case.violation_counts, case.coverage_counts)
+    )
     note = ""
     if case.name not in graphs:
         note = "This case has no stepper, because the site was built without its database server."

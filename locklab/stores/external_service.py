@@ -86,23 +86,25 @@ class ServiceState:
 class ServiceStore:
     """The server side of the service. Implements the engine's store interface."""
 
-    served = ()  # no request blocks, so there are never deferred replies
+    unblocked_replies = ()  # no request blocks, so there are never deferred replies
 
     def __init__(self, options: service) -> None:
         self._options = options
         self._state = ServiceState()
 
     def execute(self, command: Command, now_ms: int) -> bytes:
-        verb, *words = command.words[0]
+        verb, *arguments = command.argvs[0]
         if verb == b"LIST":
             fields = [
                 word for entry in self._state.done for word in (entry.what.encode(), entry.number)
             ]
             return resp.encode(fields)
         if verb == b"FIND":
-            matches = [entry.what for entry in self._state.done if entry.key == words[0].decode()]
+            matches = [
+                entry.what for entry in self._state.done if entry.key == arguments[0].decode()
+            ]
             return resp.encode(matches[0].encode() if matches else None)
-        text, token, key = (word.decode() for word in words)
+        text, token, key = (word.decode() for word in arguments)
         request = Request(text, int(token) if token else None, key or None)
         return resp.encode(self._send(request, now_ms))
 
@@ -213,8 +215,8 @@ class ServiceClient:
             (text.decode(), token) for text, token in zip(fields[::2], fields[1::2], strict=True)
         ]
 
-    def _request(self, words: tuple[str | bytes, ...], text: str) -> Any:
-        encoded = tuple(word if isinstance(word, bytes) else word.encode() for word in words)
+    def _request(self, arguments: tuple[str | bytes, ...], text: str) -> Any:
+        encoded = tuple(word if isinstance(word, bytes) else word.encode() for word in arguments)
         reply = self._ask(
             Command(
                 (encoded,),

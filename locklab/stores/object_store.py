@@ -53,14 +53,14 @@ class ObjectState:
 class ObjectStore:
     """The server side. Implements the engine's store interface."""
 
-    served = ()  # no request blocks, so there are never deferred replies
+    unblocked_replies = ()  # no request blocks, so there are never deferred replies
 
     def __init__(self, objects: dict[str, str]) -> None:
         self._objects = {name: Object(text, 1) for name, text in objects.items()}
         self._locks: dict[str, str] = {}
 
     def execute(self, command: Command, now_ms: int) -> bytes:
-        verb, name, *words = (word.decode() for word in command.words[0])
+        verb, name, *arguments = (word.decode() for word in command.argvs[0])
         if verb == "LOCK":
             free = name not in self._locks
             self._locks.setdefault(name, command.session)
@@ -71,7 +71,7 @@ class ObjectStore:
         stored = self._objects.get(name, MISSING)
         if verb == "READ":
             return resp.encode([stored.text.encode(), stored.version] if stored.version else None)
-        text, version = words
+        text, version = arguments
         if version and int(version) != stored.version:
             return resp.encode(resp.Status(b"refused"))
         self._objects[name] = Object(text, stored.version + 1)
@@ -121,11 +121,11 @@ class ObjectClient:
     def free(self, name: str, label: str = "") -> None:
         self._request(label or f"unlock {name}", "FREE", name)
 
-    def _is_ok(self, text: str, *words: str) -> bool:
-        return bool(self._request(text, *words) == b"OK")
+    def _is_ok(self, text: str, *arguments: str) -> bool:
+        return bool(self._request(text, *arguments) == b"OK")
 
-    def _request(self, text: str, *words: str) -> Any:
-        encoded = tuple(word.encode() for word in words)
+    def _request(self, text: str, *arguments: str) -> Any:
+        encoded = tuple(word.encode() for word in arguments)
         reply = self._ask(Command((encoded,), self._session, self._name, text=text))
         if isinstance(reply, Lost):
             raise ServiceTimeout(f"no reply from {self._name}: the request may have been processed")

@@ -17,7 +17,7 @@ from functools import cached_property
 from operator import itemgetter
 from typing import Any, Protocol
 
-from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command, Waiting, Words
+from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Argv, Command, Waiting
 from locklab.engine.model.store import Contents
 from locklab.stores.atomicity import READ_STEP
 from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
@@ -51,12 +51,12 @@ def canonical_order(
     reads: list[HistoryEntry] = []
     pending_begins: dict[str, HistoryEntry] = {}
     for entry in history:
-        if in_transaction_after(entry.words):
+        if in_transaction_after(entry.argv):
             pending_begins[entry.session] = entry
             continue
         entries = [pending_begins.pop(entry.session)] if entry.session in pending_begins else []
         entries.append(entry)
-        if is_plain_read(entry.words):
+        if is_plain_read(entry.argv):
             reads += entries
         else:
             order += sorted(reads, key=itemgetter(0)) + entries
@@ -92,7 +92,7 @@ class Snapshot:
     def in_transaction(self, session: str) -> bool:
         """Return whether the session has an open transaction."""
         boundaries = [
-            in_transaction_after(entry.words) for entry in self.history if entry.session == session
+            in_transaction_after(entry.argv) for entry in self.history if entry.session == session
         ]
         return next((boundary for boundary in reversed(boundaries) if boundary is not None), False)
 
@@ -112,7 +112,7 @@ class ServerDatabase:
         pooled: see `Sessions`.
 
     Attributes:
-        served: (session, reply) for each blocked statement that the last operation completed.
+        unblocked_replies: (session, reply) for each statement that the last operation unblocked.
     """
 
     def __init__(self, workspace: Any, pooled: int = 0) -> None:
@@ -120,24 +120,22 @@ class ServerDatabase:
         self._sessions = Sessions(workspace, pooled)
         self._current = Snapshot(workspace.initial, (), workspace.initial)
         self._server_state: Snapshot | None = None  # None if unknown
-        self.served: tuple[tuple[str, bytes], ...] = ()
+        self.unblocked_replies: tuple[tuple[str, bytes], ...] = ()
 
     def execute(self, command: Command, now_ms: int) -> bytes | Waiting:
         """Execute a statement. Return its reply, or `Waiting` if it blocks."""
-        session, words = command.session, command.words[0]
-        if words != WRITE_STEP:
-            self._reject_unsupported(session, words)
-            if session != "lab" and self._needs_read_step(
-                session, words
-            ):  # "lab" always runs alone
-                words = (READ_STEP, *words[1:])
+        session, argv = command.session, command.argvs[0]
+        if argv != WRITE_STEP:
+            self._reject_unsupported(session, argv)
+            if session != "lab" and self._needs_read_step(session, argv):  # "lab" always runs alone
+                argv = (READ_STEP, *argv[1:])
         if session in self._current.terminated:
             self._current = replace(self._current, terminated=self._current.terminated - {session})
-            self.served = ()
+            self.unblocked_replies = ()
             return self._termination_reply
-        replies = self._apply(HistoryEntry(session, words), now_ms)
+        replies = self._apply(HistoryEntry(session, argv), now_ms)
         reply = replies.pop(session, None)
-        self.served = tuple(replies.items())
+        self.unblocked_replies = tuple(replies.items())
         if reply is not None:
             return reply
         if session in self._sessions.reading:
@@ -156,29 +154,29 @@ class ServerDatabase:
 
     def expire(self, now_ms: int) -> None:
         """Cancel lock waits and terminate idle transactions whose timeouts have expired."""
-        served: dict[str, bytes] = {}
+        unblocked_replies: dict[str, bytes] = {}
         while due := [session for session, ms in self._current.deadlines if ms <= now_ms]:
             session = due[0]
             self._sync_server()
             if session in self._sessions.waiting:
-                served |= self._apply(HistoryEntry(session, CANCEL), now_ms)
+                unblocked_replies |= self._apply(HistoryEntry(session, CANCEL), now_ms)
             else:
-                served |= self._apply(HistoryEntry(session, END_SESSION), now_ms)
+                unblocked_replies |= self._apply(HistoryEntry(session, END_SESSION), now_ms)
                 self._current = replace(
                     self._current, terminated=self._current.terminated | {session}
                 )
-        self.served = tuple(served.items())
+        self.unblocked_replies = tuple(unblocked_replies.items())
 
     def end(self, sessions: Iterable[str], now_ms: int = 0) -> None:
         """Disconnect sessions, which rolls back their transactions and releases their locks.
 
         A blocked statement continues, because a server only notices the disconnect when it replies.
         """
-        served: dict[str, bytes] = {}
+        unblocked_replies: dict[str, bytes] = {}
         for session in sorted({*sessions} & {*self._current.sessions}):
-            served |= self._apply(HistoryEntry(session, END_SESSION), now_ms)
+            unblocked_replies |= self._apply(HistoryEntry(session, END_SESSION), now_ms)
         self._current = replace(self._current, terminated=self._current.terminated - {*sessions})
-        self.served = tuple(served.items())
+        self.unblocked_replies = tuple(unblocked_replies.items())
 
     # -- Synchronizing the server --------------------------------------------------------------
 
@@ -251,11 +249,11 @@ class ServerDatabase:
     #: The error reply for a terminated session.
     _termination_reply = b""
 
-    def _reject_unsupported(self, session: str, words: Words) -> None:
+    def _reject_unsupported(self, session: str, argv: Argv) -> None:
         """Raise `NotModelled` if the statement cannot be replayed."""
         raise NotImplementedError
 
-    def _needs_read_step(self, session: str, words: Words) -> bool:
+    def _needs_read_step(self, session: str, argv: Argv) -> bool:
         """Return whether the statement needs separate read and write steps."""
         raise NotImplementedError
 

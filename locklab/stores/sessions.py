@@ -20,7 +20,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from operator import itemgetter
 from typing import Any, NamedTuple, Protocol, TypeVar
 
-from locklab.engine.model.commands import WRITE_STEP, Words
+from locklab.engine.model.commands import WRITE_STEP, Argv
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.stores.atomicity import READ_STEP
 from locklab.stores.timeouts import DEADLOCK, neutralize_timeout
@@ -29,8 +29,8 @@ TIMEOUT_S = 5.0
 #: Most replies arrive within this time. After it, the server is asked about lock waits.
 _POLL_INTERVAL_S = 0.001
 #: Pseudo-statements for a history: the client disconnects, or its statement is cancelled.
-END_SESSION: Words = (b"(end)",)
-CANCEL: Words = (b"(cancel)",)
+END_SESSION: Argv = (b"(end)",)
+CANCEL: Argv = (b"(cancel)",)
 
 
 class Backend(Protocol):
@@ -43,9 +43,9 @@ class Backend(Protocol):
     def idle(self) -> bool: ...
     @property
     def may_hold_session_locks(self) -> bool: ...
-    def send(self, words: Words) -> None: ...
+    def send(self, argv: Argv) -> None: ...
     def reply(self) -> bytes | None: ...
-    def replay(self, statements: Sequence[Words]) -> None: ...
+    def replay(self, statements: Sequence[Argv]) -> None: ...
     def release_locks(self) -> None: ...
     def results(self) -> Any: ...
 
@@ -97,7 +97,7 @@ class HistoryEntry(NamedTuple):
     """
 
     session: str
-    words: Words
+    argv: Argv
     immediate: bool | None = None
 
 
@@ -141,7 +141,7 @@ class Sessions:
         # Several statements may resume concurrently, so give their replies a fixed order.
         if not self._workspace.can_suspend_backends:
             replies = {name: replies[name] for name in order if name in replies}
-        reading = entry.words[0] == READ_STEP and entry.session in self.reading
+        reading = entry.argv[0] == READ_STEP and entry.session in self.reading
         if reading and self._waits_for()[entry.session] != [""]:  # blocked by a worker
             self._resume_write(entry.session)
         if self._pooled:
@@ -152,23 +152,23 @@ class Sessions:
 
     def _dispatch(self, entry: HistoryEntry) -> float:
         """Send an entry to the server. Return how many seconds to wait for the first reply."""
-        session, words, immediate = entry
-        if words == CANCEL:
+        session, argv, immediate = entry
+        if argv == CANCEL:
             self._cancel(session, b"")
-        elif words == WRITE_STEP:
+        elif argv == WRITE_STEP:
             self._resume_write(session)
             return _POLL_INTERVAL_S
-        elif words == END_SESSION and session in self.waiting:
+        elif argv == END_SESSION and session in self.waiting:
             self._disconnected.add(session)
             self._resume_write(session)
-        elif words == END_SESSION:
+        elif argv == END_SESSION:
             self._disconnect(session)
         else:
             backend = self._backend(session)
-            if words[0] == READ_STEP:
+            if argv[0] == READ_STEP:
                 self._workspace.stop(backend.pid)
                 self.reading.add(session)
-            backend.send(neutralize_timeout(words))
+            backend.send(neutralize_timeout(argv))
             self.waiting[session] = None
             return _POLL_INTERVAL_S if immediate is None else TIMEOUT_S * immediate
         return 0.0
@@ -202,7 +202,7 @@ class Sessions:
         """Replay a history, pipelining the statements that are known not to block."""
         for (session, immediate), run in itertools.groupby(history, key=itemgetter(0, 2)):
             if immediate and not self.waiting and not self._pooled:
-                self._backend(session).replay([neutralize_timeout(entry.words) for entry in run])
+                self._backend(session).replay([neutralize_timeout(entry.argv) for entry in run])
             else:
                 for entry in run:
                     self.apply(entry)

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from locklab.engine.model import resp
-from locklab.engine.model.commands import Command, ServerReply, SqlText, Words, statement_of
+from locklab.engine.model.commands import Argv, Command, ServerReply, SqlText, statement_of
 from locklab.sql import MYSQL, POSTGRESQL, SQLITE, Dialect, Statement, parse
 from locklab.sql.tokens import Kind, tokenize
 
@@ -58,11 +58,9 @@ def encode_session_settings(state: tuple[Any, ...]) -> bytes:
     return _SESSION_PREFIX + json.dumps(state).encode()
 
 
-def decode_session_settings(words: Words) -> tuple[Any, ...] | None:
+def decode_session_settings(argv: Argv) -> tuple[Any, ...] | None:
     """Decode a statement's session settings. Return None for a Python worker's statement."""
-    return (
-        _decode_session(words[-1]) if words[-1][:1] == _SESSION_PREFIX and len(words) > 2 else None
-    )
+    return _decode_session(argv[-1]) if argv[-1][:1] == _SESSION_PREFIX and len(argv) > 2 else None
 
 
 @functools.cache
@@ -86,7 +84,7 @@ def command(
     if not isinstance(sql, str):
         raise error(f"execute({sql!r}): the statement must be a string.")
     try:
-        words = tuple(
+        argv = tuple(
             _encode_parameter(number, value) for number, value in enumerate(parameters, start=1)
         )
     except TypeError as cause:
@@ -94,7 +92,7 @@ def command(
     statement = parse(sql, dialect)
     verb = statement.verb.encode() or b"(NOTHING)"
     text = statement.display(parameters)
-    return Command(((verb, SqlText.of(statement), *words),), session, store, text=text)
+    return Command(((verb, SqlText.of(statement), *argv),), session, store, text=text)
 
 
 class BoundStatement(NamedTuple):
@@ -104,33 +102,33 @@ class BoundStatement(NamedTuple):
     parameters: tuple[Value, ...] = ()
 
     @classmethod
-    def of(cls, words: Words) -> BoundStatement:
-        return cls(statement_of(words), decode_parameters(words))
+    def of(cls, argv: Argv) -> BoundStatement:
+        return cls(statement_of(argv), decode_parameters(argv))
 
     def __str__(self) -> str:
         return self.statement.display(self.parameters, comments=False)
 
 
-def extract_values(words: Words) -> Words:
+def extract_values(argv: Argv) -> Argv:
     """The values in a statement: its literals, parameters and comments, such as a trace ID."""
-    if len(words) < 2:
+    if len(argv) < 2:
         return ()
-    statement = statement_of(words)
+    statement = statement_of(argv)
     literals = [
         token.text.encode()
         for token in tokenize(statement.text, statement.dialect)
         if token.kind in (Kind.STRING, Kind.NUMBER, Kind.COMMENT)
     ]
-    return (*literals, *(word[1:] for word in words[2:] if word[:1] in b"ifsb"))
+    return (*literals, *(word[1:] for word in argv[2:] if word[:1] in b"ifsb"))
 
 
-def without_types(words: Words) -> Words:
+def without_types(argv: Argv) -> Argv:
     """Remove the type prefix from each parameter."""
-    return *words[:2], *(word[1:] for word in words[2:])
+    return *argv[:2], *(word[1:] for word in argv[2:])
 
 
-def decode_parameters(words: Words) -> tuple[Value, ...]:
-    return tuple(map(_decode_parameter, words[2:]))
+def decode_parameters(argv: Argv) -> tuple[Value, ...]:
+    return tuple(map(_decode_parameter, argv[2:]))
 
 
 def reply(cursor: sqlite3.Cursor) -> bytes:

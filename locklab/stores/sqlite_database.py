@@ -26,7 +26,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from locklab.engine.model.commands import Command, SendCommand, SqlText, Words, statement_of
+from locklab.engine.model.commands import Argv, Command, SendCommand, SqlText, statement_of
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.engine.model.store import Contents
 from locklab.sql import SQLITE, Statement, outline
@@ -117,7 +117,7 @@ class HistoryEntry(NamedTuple):
     """A statement of an open transaction. `busy` marks a COMMIT that failed due to a reader."""
 
     session: str
-    words: Words
+    argv: Argv
     busy: bool
 
 
@@ -180,7 +180,7 @@ class Database:
         statements: the SQL that creates and populates the tables.
     """
 
-    served = ()  # no statement blocks, so there are never deferred replies
+    unblocked_replies = ()  # no statement blocks, so there are never deferred replies
 
     def __init__(self, statements: Sequence[str]) -> None:
         folder = tempfile.mkdtemp(prefix="labkit-sqlite-")
@@ -202,15 +202,15 @@ class Database:
             raise NotModelled(
                 f'"{command}": a worker cannot change the schema. Create tables in the setup.'
             )
-        connection, words = self._connection(command.session), command.words[0]
-        response, busy = self._run(connection, words)
+        connection, argv = self._connection(command.session), command.argvs[0]
+        response, busy = self._run(connection, argv)
         if not connection.in_transaction:
             self._history = [entry for entry in self._history if entry.session != command.session]
             self._refresh_committed()
         elif not busy or (
-            words[0] in _COMMIT_VERBS and not self._has_pending_commit(command.session)
+            argv[0] in _COMMIT_VERBS and not self._has_pending_commit(command.session)
         ):
-            self._history.append(HistoryEntry(command.session, words, busy))
+            self._history.append(HistoryEntry(command.session, argv, busy))
         return response
 
     def snapshot(self) -> Snapshot:
@@ -234,7 +234,7 @@ class Database:
                 stack.callback(self._admin.rollback)
                 self._admin.execute("SELECT 1 FROM sqlite_master").fetchall()
             for entry in snapshot.history:
-                self._run(self._connections[entry.session], entry.words)
+                self._run(self._connections[entry.session], entry.argv)
         self._history = list(snapshot.history)
 
     def expire(self, now_ms: int) -> None:
@@ -270,15 +270,15 @@ class Database:
         self._open.append(connection)
         return connection
 
-    def _run(self, connection: sqlite3.Connection, words: Words) -> tuple[bytes, bool]:
+    def _run(self, connection: sqlite3.Connection, argv: Argv) -> tuple[bytes, bool]:
         """Execute a statement. Return the reply and whether it failed with SQLITE_BUSY."""
-        statement, self._authorizer.denial_reason = statement_of(words), ""
+        statement, self._authorizer.denial_reason = statement_of(argv), ""
         sql = statement.text
         if statement.verb not in _VERBS and sqlite3.complete_statement(sql + ";"):
             self._reject_unsupported_verb(statement)
         cursor = connection.cursor()
         try:
-            return reply(cursor.execute(sql, decode_parameters(words))), False
+            return reply(cursor.execute(sql, decode_parameters(argv))), False
         except sqlite3.Error as error:
             if self._authorizer.denial_reason:
                 raise NotModelled(f'"{statement}": {self._authorizer.denial_reason}.') from error

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
-from locklab.engine.model.commands import SqlText, Words, statement_of
+from locklab.engine.model.commands import Argv, SqlText, statement_of
 from locklab.engine.model.errors import LabkitError
 from locklab.sql import POSTGRESQL, parse
 from locklab.stores.postgresql.dialect import in_transaction_after
@@ -38,13 +38,13 @@ class Timeouts:
     statement: int = 0
     idle_in_transaction_session: int = 0
 
-    def after(self, statements: Iterable[Words]) -> Timeouts:
+    def after(self, statements: Iterable[Argv]) -> Timeouts:
         """Return the timeouts in effect after these statements. SET LOCAL lasts one transaction."""
         timeouts = self
-        for words in statements:
-            if in_transaction_after(words) is not None:
+        for argv in statements:
+            if in_transaction_after(argv) is not None:
                 timeouts = self
-            elif timeout := _timeout_set_by(words):
+            elif timeout := _timeout_set_by(argv):
                 name, ms = timeout
                 timeouts = replace(timeouts, **{name.removesuffix("_timeout"): ms})
         return timeouts
@@ -60,16 +60,16 @@ class Timeouts:
         return self.statement or None, _STATEMENT_TIMEOUT
 
 
-def neutralize_timeout(words: Words) -> Words:
+def neutralize_timeout(argv: Argv) -> Argv:
     """Rewrite a statement that sets a timeout so that the server does not enforce it."""
-    timeout = _timeout_set_by(words)
+    timeout = _timeout_set_by(argv)
     if timeout is None:
-        return words
+        return argv
     name, ms = timeout
-    return words[0], SqlText.of(parse(f"SET LOCAL labkit.{name} = '{ms}ms'", POSTGRESQL))
+    return argv[0], SqlText.of(parse(f"SET LOCAL labkit.{name} = '{ms}ms'", POSTGRESQL))
 
 
-def _timeout_set_by(words: Words) -> tuple[str, int] | None:
+def _timeout_set_by(words: Argv) -> tuple[str, int] | None:
     """The name and milliseconds of the timeout that a statement sets, if it sets one."""
     statement = statement_of(words) if words[0] == b"SET" else None
     if not statement or not any(name.endswith("_timeout") for name in statement.names):

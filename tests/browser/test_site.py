@@ -125,7 +125,7 @@ def visit(browser, site):
 
 def stepper_of(case):
     stepper = Stepper(
-        case.wrong,
+        case.buggy,
         workers=case.workers,
         setup=case.setup,
         check=case.checks,

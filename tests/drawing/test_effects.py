@@ -64,11 +64,11 @@ def test_a_blocked_insert_that_fails_is_marked_as_rejected():
 
 def test_a_request_that_arrives_later_is_labeled_as_delayed():
     case = named("looked-up-and-sent-again")
-    trace = replay(case.wrong, "A~ A A^ A", workers="A", setup=case.setup)
+    trace = replay(case.buggy, "A~ A A^ A", workers="A", setup=case.setup)
     assert Story(trace, "*lock*").marks["A"][0].reply == "(request delayed)"
 
 
 def test_a_deduplicated_request_has_no_effect():
     case = named("retry-charges-again")
-    trace = replay(case.right, "A? A", workers="A", setup=case.setup)
+    trace = replay(case.fixed, "A? A", workers="A", setup=case.setup)
     assert [mark.kind for mark in Story(trace, "*lock*").marks["A"]] == ["write", "refused"]

@@ -119,7 +119,7 @@ def test_a_lease_is_a_bar_with_its_holder_and_its_time():
 
 def test_a_row_says_what_has_changed_and_which_write_it_has_refused():
     case = named("number-ignored")
-    trace = replay(case.right, "A t B B A", setup=case.setup, partial=True)
+    trace = replay(case.fixed, "A t B B A", setup=case.setup, partial=True)
     said = words(ET.fromstring(timeline(trace).svg))
     assert {"value B", "fence 2", "rejected"} <= set(said)
     assert "id = 1 AND fence < 1" in " ".join(said), "the condition is what the picture is about"
@@ -269,7 +269,7 @@ def test_a_lock_that_was_there_before_belongs_to_nobody_here():
 
 def test_the_name_of_a_row_is_cut_where_its_store_ends():
     case = named("read-then-upgrade")
-    trace = replay(case.wrong, "A A A A", setup=case.setup, partial=True)
+    trace = replay(case.buggy, "A A A A", setup=case.setup, partial=True)
     texts = words(ET.fromstring(timeline(trace).svg))
     assert texts[texts.index("bank.") + 1] == "account 1"
 
@@ -312,7 +312,7 @@ def test_a_blocked_worker_is_waiting_until_its_reply_arrives():
 
 def test_long_sql_is_listed_once_on_a_single_line():
     case = named("read-then-upgrade")
-    trace = replay(case.wrong, case.shortest, setup=case.setup, partial=True)
+    trace = replay(case.buggy, case.shortest, setup=case.setup, partial=True)
     texts = words(ET.fromstring(timeline(trace).svg))
     assert texts.count("SELECT …") == 2
     assert texts[texts.index("step 2, 5") + 1] == "SELECT balance FROM account WHERE id = 1"

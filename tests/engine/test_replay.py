@@ -350,7 +350,7 @@ def test_a_check_at_the_end_is_not_asked_before_the_end():
 
 def test_workers_by_letter_may_be_different_functions():
     trace = replay({"A": without_lock, "Z": lease}, "Z A Z A Z", setup=account)
-    assert trace.letters == ("A", "Z")
+    assert trace.worker_names == ("A", "Z")
     assert trace.pending["Z"].value == "done"
 
 

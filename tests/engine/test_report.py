@@ -76,8 +76,8 @@ def test_the_replay_line_uses_the_callers_names():
     found = explore(short, check=mutual_exclusion).counterexample.trace
     assert found.call == 'replay(short, "A t B", check=mutual_exclusion)'
     assert eval(found.call) == found
-    found = late.explore(late.wrong).counterexample.trace
-    assert found.call == 'replay(late.wrong, "A A t B A", check=late.check)'
+    found = late.explore(late.buggy).counterexample.trace
+    assert found.call == 'replay(late.buggy, "A A t B A", check=late.check)'
     assert eval(found.call) == found
 
 

@@ -13,7 +13,7 @@ from locklab.__main__ import main
 from locklab.faults.case import Case
 from locklab.faults.cases import releasing
 from locklab.faults.rules import lock_contended
-from locklab.faults.workers import by_hand, right
+from locklab.faults.workers import correct_worker, raw_lock_worker
 from tests.project.source import ROOT
 
 CASES = {case.name: case for case in faults.every()}
@@ -22,7 +22,7 @@ CASES = {case.name: case for case in faults.every()}
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize("name", CASES)
 def test_buggy_worker_has_the_recorded_counts_and_counterexample(name):
-    result = CASES[name].explore(CASES[name].wrong)
+    result = CASES[name].explore(CASES[name].buggy)
     assert (result.violating, result.schedules) == CASES[name].broken
     assert str(result.counterexample.schedule) == CASES[name].shortest
 
@@ -30,10 +30,10 @@ def test_buggy_worker_has_the_recorded_counts_and_counterexample(name):
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize("name", CASES)
 def test_fixed_worker_holds_without_vacuity(name):
-    result = CASES[name].explore(CASES[name].right)
+    result = CASES[name].explore(CASES[name].fixed)
     assert result.verdict == "holds within bounds"
-    assert (*result.dangers.values(), result.schedules) == CASES[name].met
-    assert CASES[name].met[0] > 0
+    assert (*result.dangers.values(), result.schedules) == CASES[name].coverage_counts
+    assert CASES[name].coverage_counts[0] > 0
     assert result.worked > 0
 
 
@@ -60,11 +60,11 @@ def test_raw_command_worker_matches_the_lock_class_worker():
 
     def with_a_clock(me):
         time.monotonic()
-        return by_hand()(me)
+        return raw_lock_worker()(me)
 
     for name in ("late-delete", "take-then-expire"):
         case = CASES[name]
-        with_class, raw = case.explore(right), case.explore(with_a_clock)
+        with_class, raw = case.explore(correct_worker), case.explore(with_a_clock)
         assert (with_class.schedules, with_class.dangers) == (raw.schedules, raw.dangers)
 
 
@@ -81,7 +81,7 @@ def test_raw_command_worker_matches_the_lock_class_worker():
 )
 def test_known_schedules_violate_the_invariant(name, schedule):
     case = CASES[name]
-    trace = replay(case.wrong, schedule, setup=case.setup, check=case.check, partial=True)
+    trace = replay(case.buggy, schedule, setup=case.setup, check=case.check, partial=True)
     assert trace.broken
     assert len(trace.schedule) == len(case.shortest.split())
 
@@ -96,24 +96,24 @@ def test_a_custom_case_can_check_any_worker():
         "no-nx",
         "F01",
         "SET without NX",
-        wrong=by_hand(nx=False),
-        right=right,
+        buggy=raw_lock_worker(nx=False),
+        fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         shortest="A B",
-        broken=(12, 20),
-        met=(4, 6),
+        violation_counts=(12, 20),
+        coverage_counts=(4, 6),
         mutants={},
         pauses=0,
     )
-    assert case.keeps(right)
-    assert not case.keeps(by_hand(nx=False))
+    assert case.keeps(correct_worker)
+    assert not case.keeps(raw_lock_worker(nx=False))
     assert not case.keeps(lambda me: me.redis.get("lock"))  # The invariant holds only vacuously.
     assert str(case) == "no-nx (F01): SET without NX"
 
 
 def test_passing_report_counts_schedules_that_meet_the_coverage_condition():
-    result = str(CASES["late-delete"].explore(right))
+    result = str(CASES["late-delete"].explore(correct_worker))
     assert "no failing schedule among 84" in result
     assert "In 78 schedules a late owner's release was refused" in result
 
@@ -133,10 +133,10 @@ def test_classes_and_cases_are_looked_up_by_name():
 
 def test_case_command_shows_the_bug_and_the_fix(capsys):
     assert main(["case", "look-then-take"]) == 0
-    wrong, right = capsys.readouterr().out.split("Repaired:")
+    wrong, correct_worker = capsys.readouterr().out.split("Repaired:")
     assert "FAILED: A and B are both in the critical section." in wrong
     assert "Shortest failing schedule: A B B A\n" in wrong
-    assert "holds within bounds" in right
+    assert "holds within bounds" in correct_worker
     assert main(["case", "look-then"]) == 1
     assert "There are: look-then-take" in capsys.readouterr().out
 
@@ -167,9 +167,9 @@ def test_contributing_example_runs_and_has_the_documented_counts():
     code = textwrap.dedent(re.search(r"```python\n(.*?)```", text, re.DOTALL)[1])
     case = eval(code.strip().rstrip(","), dict(vars(releasing)))
     text = " ".join(text.split())
-    result = case.explore(case.wrong)
+    result = case.explore(case.buggy)
     assert f'"Shortest failing schedule: {result.counterexample.schedule}"' in text
     assert f'"violated in {result.violating} of {result.schedules} schedules"' in text
-    result = case.explore(case.right)
+    result = case.explore(case.fixed)
     ((danger, met),) = result.dangers.items()
     assert f'"In {met} schedules {danger}", of {result.schedules}.' in text

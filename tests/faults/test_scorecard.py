@@ -5,7 +5,7 @@ import pytest
 from locklab import LabkitError, faults
 from locklab.faults.cases.releasing import watch_release_worker
 from locklab.faults.scorecard import DEFAULT_CASES, compare, score
-from locklab.faults.workers import by_hand, right
+from locklab.faults.workers import correct_worker, raw_lock_worker
 from locklab.locks import COMPARE_AND_DELETE
 
 
@@ -47,7 +47,7 @@ def test_a_plain_delete_holds_in_three_of_the_four_first_cases():
 
 
 def test_each_line_says_in_how_many_schedules_there_was_danger():
-    lines = [line.long for line in score(right).lines]
+    lines = [line.long for line in score(correct_worker).lines]
     assert lines[0].endswith("in 4 of them a second worker was refused the lock")
     assert lines[-1].endswith("in 78 of them a late owner's release was refused")
 
@@ -119,17 +119,19 @@ def test_a_watched_release_is_in_danger_as_well():
 
 def test_a_crash_counts_whatever_the_token_looks_like():
     for token in "taken", "2cdd0fa547b417f29b79fa2e34e292d2":
-        card = score(by_hand(token=lambda me, token=token: token), ["take-then-expire"])
+        card = score(raw_lock_worker(token=lambda me, token=token: token), ["take-then-expire"])
         assert "in 14 of them a worker crashed while it held the lock" in card.lines[0].long
 
 
 def test_a_case_that_does_not_exist_is_an_error_that_lists_them():
     with pytest.raises(LabkitError, match='There is no case "late-delet". There are: look-then-'):
-        score(right, ["late-delet"])
+        score(correct_worker, ["late-delet"])
 
 
 def test_locks_side_by_side():
-    table = str(compare({"DEL": plain_delete, "compare": right}, ["look-then-take", "late-delete"]))
+    table = str(
+        compare({"DEL": plain_delete, "compare": correct_worker}, ["look-then-take", "late-delete"])
+    )
     assert table.splitlines() == [
         "         look-then-take  late-delete",
         "DEL      holds           A A t B A",
@@ -140,7 +142,7 @@ def test_locks_side_by_side():
 def test_a_mutant_scores_worse_than_the_right_worker():
     """In the cases so far, each part that is left out shows."""
     for part in {"nx": False}, {"ttl_ms": None}, {"script": "return redis.call('DEL', KEYS[1])"}:
-        assert score(by_hand(**part)).holding < score(by_hand()).holding == 4
+        assert score(raw_lock_worker(**part)).holding < score(raw_lock_worker()).holding == 4
 
 
 def test_the_cases_so_far_are_cases():

@@ -49,7 +49,7 @@ WIDER_BOUNDS = ({"pauses": 2}, {"workers": "ABC"}, {"faults": "?~!"})
     ("name", "bounds"), list(zip(FENCING_CASES, cycle(WIDER_BOUNDS), strict=False)), ids=str
 )
 def test_a_fenced_write_holds_within_wider_bounds(name, bounds):
-    result = explore_case(name, named(name).right, **bounds)
+    result = explore_case(name, named(name).fixed, **bounds)
     assert (result.verdict, result.exact) == ("holds within bounds", True)
     assert all(result.dangers.values())
     assert result.worked
@@ -57,7 +57,7 @@ def test_a_fenced_write_holds_within_wider_bounds(name, bounds):
 
 @pytest.mark.parametrize("name", RENEWAL_CASES)
 def test_renewal_holds_with_two_pauses(name):
-    result = explore_case(name, named(name).right, pauses=2)
+    result = explore_case(name, named(name).fixed, pauses=2)
     assert (result.verdict, result.exact) == ("holds within bounds", True)
     assert all(result.dangers.values())
     assert result.worked
@@ -66,7 +66,7 @@ def test_renewal_holds_with_two_pauses(name):
 def test_fencing_holds_with_three_workers_two_pauses_and_combined_faults():
     result = explore_case(
         "number-ignored",
-        named("number-ignored").right,
+        named("number-ignored").fixed,
         workers="ABC",
         pauses=2,
         faults="?~!",
@@ -86,7 +86,7 @@ def test_write_with_a_lost_reply_counts_as_accepted():
     """The worker never reports such a write, so only the invariant that reads the row sees it."""
     case = named("number-ignored")
     by_report, by_row = (
-        explore(case.wrong, check=invariant, setup=case.setup, faults="?")
+        explore(case.buggy, check=invariant, setup=case.setup, faults="?")
         for invariant in case.check
     )
     assert by_row.schedules == by_report.schedules
@@ -107,7 +107,7 @@ PAYMENT_CASES = (
 @pytest.mark.parametrize("faults", ["?~^-", "?~!^", {"?": 2, "~": 2}], ids=str)
 def test_no_duplicate_payment_under_additional_faults(name, faults):
     result = explore_case(
-        name, named(name).right, pauses=0, faults=faults, workers=named(name).workers
+        name, named(name).fixed, pauses=0, faults=faults, workers=named(name).workers
     )
     assert (result.verdict, result.exact) == ("holds within bounds", True)
     assert result.worked

@@ -38,7 +38,7 @@ def stepper(schedule="", **settings):
 
 def of_case(case, worker=None, schedule=""):
     return Stepper(
-        worker or case.wrong,
+        worker or case.buggy,
         schedule,
         setup=case.setup,
         check=case.checks,
@@ -289,19 +289,19 @@ def test_settings_that_make_no_sense(settings, error):
 @pytest.mark.parametrize("case", sampled(BOUNDS), ids=lambda case: case.name)
 def test_what_may_happen_is_counted_as_explore_counts_it(case):
     model = search(of_case(case))
-    assert (model.whole.violating, model.whole.schedules) == case.broken
+    assert (model.whole.violating, model.whole.schedules) == case.violation_counts
     assert str(model.shortest) == case.shortest
     model.write(case.shortest)
     assert page.score(model).endswith(", the fewest possible.")
-    right = search(of_case(case, case.right))
-    assert right.shortest is None and right.whole.schedules == case.met[1]
+    right = search(of_case(case, case.fixed))
+    assert right.shortest is None and right.whole.schedules == case.coverage_counts[1]
     assert page.hint(right).startswith("The invariant holds in every schedule (")
 
 
 @pytest.mark.parametrize("case", sampled(VARIED), ids=lambda case: case.name)
 def test_random_moves_never_raise_undo_is_exact_and_hints_are_true(case):
     choose = random.Random(case.name)
-    for worker in (case.wrong, case.right):
+    for worker in (case.buggy, case.fixed):
         model = search(of_case(case, worker))
         seen = []
         while len(seen) < MOVES and (possible := [o for o in model.options if o.enabled]):

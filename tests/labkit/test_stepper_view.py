@@ -177,7 +177,7 @@ def test_a_case_brings_its_worker_rule_and_bounds():
     case = named("late-delete")
     s = Screen(be_the_scheduler(case, case.shortest))
     assert s.says("took 5 steps, the fewest possible.")
-    s = Screen(be_the_scheduler(case, instead=case.right))
+    s = Screen(be_the_scheduler(case, instead=case.fixed))
     s.click("Hint")
     assert s.says("The invariant holds in every schedule (2 workers, 1 pause, no")
     s = Screen(be_the_scheduler(case, faults="!"))

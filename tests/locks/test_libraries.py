@@ -196,7 +196,7 @@ def test_a_lost_reply_to_acquire_looks_like_a_lock_that_somebody_else_has():
     assert trace.pending["A"].value == "told that it is taken"
     first, *_, again = trace.steps
     assert first.command == again.command
-    assert again.transition.after[LOCK].value == first.transition.command.words[-1][2]  # its own
+    assert again.transition.after[LOCK].value == first.transition.command.argvs[-1][2]  # its own
 
 
 def test_a_lost_reply_to_release_looks_like_a_lock_that_was_stolen():
@@ -398,4 +398,4 @@ def test_a_random_token_is_shown_by_how_it_begins():
     """So that a trace with a library's lock still fits on a page; it is sent in full."""
     step = replay(redis_py, "A", partial=True).steps[0]
     assert re.fullmatch(r"SET lock [0-9a-f]{6}\.\.\. NX PX 10000", step.command)
-    assert len(step.transition.command.words[-1][2]) == 32
+    assert len(step.transition.command.argvs[-1][2]) == 32

@@ -2,12 +2,14 @@
 
 import importlib
 import inspect
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
 
 from locklab.compat.aliases import RENAMED_MEMBERS
 from locklab.engine.search.state_space import StateSpace
+from locklab.faults import named
 
 MEMBERS = [
     (module, class_name, old, new)
@@ -23,11 +25,18 @@ def test_old_member_forwards_to_the_new_one(module, class_name, old, new):
     if callable(getattr(cls, new, None)):
         assert getattr(cls, old) is getattr(cls, new)
         return
-    assert hasattr(cls, new) or f"self.{new} =" in inspect.getsource(cls)
+    assert (
+        hasattr(cls, new) or new in cls.__annotations__ or f"self.{new} =" in inspect.getsource(cls)
+    )
     alias, instance = getattr(cls, old), SimpleNamespace(**{new: 1})
     assert alias.fget(instance) == 1
     alias.fset(instance, 2)
     assert vars(instance) == {new: 2}
+
+
+def test_constructors_accept_old_keywords():
+    case = named("late-delete")
+    assert replace(case, wrong=case.right).buggy is case.fixed
 
 
 def test_machine_is_an_alias_of_state_space():

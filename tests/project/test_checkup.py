@@ -85,7 +85,7 @@ def test_the_tool_without_the_notebooks_is_ready_and_says_how_to_add_them(monkey
     )
     shown, code = screen()
     assert (code, "issing" in shown) == (0, False)
-    assert shown.splitlines()[-1] == checkup.READY_ALONE
+    assert shown.splitlines()[-1] == checkup.READY_CHECKER_ONLY
 
 
 def test_an_old_package_is_named_with_what_is_needed(monkeypatch):

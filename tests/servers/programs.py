@@ -312,20 +312,20 @@ def enumerated_traces(case: Case) -> list[Trace]:
     program = case.program
     with program.virtual():
         budget = {TIME: case.pauses, **dict.fromkeys(case.faults, 1)}
-        machine = program.machine(faults=list(case.faults), budget=budget)
-        schedules = list(_schedules(machine, 1_000))
+        space = program.space(faults=list(case.faults), budget=budget)
+        schedules = list(_schedules(space, 1_000))
         stride = -(-len(schedules) // case.at_most)
-        traces = [_trace(program, machine, schedule) for schedule in schedules[::stride]]
-        machine.close()
+        traces = [_trace(program, space, schedule) for schedule in schedules[::stride]]
+        space.close()
     return traces
 
 
-def _schedules(machine, at_most: int) -> Iterator[tuple]:
-    stack = [(machine.start, ())]
+def _schedules(space, at_most: int) -> Iterator[tuple]:
+    stack = [(space.start, ())]
     found = 0
     while stack and found < at_most:
         state, path = stack.pop()
-        following = machine.successors(state)
+        following = space.successors(state)
         if not following:
             found += 1
             yield path
@@ -337,14 +337,14 @@ def random_traces(case: Case, count: int, seed: int, moves_max: int = 30) -> lis
     program = case.program
     generator = random.Random(seed)
     with program.virtual():
-        machine = program.machine(faults=FAULTS)
-        traces = [_trace(program, machine, None, generator, moves_max) for _ in range(count)]
-        machine.close()
+        space = program.space(faults=FAULTS)
+        traces = [_trace(program, space, None, generator, moves_max) for _ in range(count)]
+        space.close()
     return traces
 
 
-def _trace(program, machine, schedule, generator=None, moves_max=0) -> Trace:
-    execution = Execution(program, machine)
+def _trace(program, space, schedule, generator=None, moves_max=0) -> Trace:
+    execution = Execution(program, space)
     if schedule is not None:
         for move in schedule:
             execution.make(move)

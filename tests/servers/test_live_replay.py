@@ -146,7 +146,7 @@ def sabotage(monkeypatch, change):
 
     class Wrong(FakeRedis):
         def execute(self, command, now_ms):
-            return change(command.words[-1], execute(self, command, now_ms))
+            return change(command.argvs[-1], execute(self, command, now_ms))
 
     monkeypatch.setattr(differential, "FakeRedis", Wrong)
 

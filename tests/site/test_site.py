@@ -35,7 +35,7 @@ def test_the_catalogue_has_every_class_with_every_case():
     links = Links(page).found
     for case in faults.every():
         assert unquote(pages.address(case)) in map(unquote, links)
-        assert f"{case.broken[0]:,} of {case.broken[1]:,}" in page
+        assert f"{case.violation_counts[0]:,} of {case.violation_counts[1]:,}" in page
     assert [link for link in links if link.endswith(".html") and "/F" in link] == [
         f"cases/{fault}.html" for fault in faults.FAULTS
     ]

@@ -87,7 +87,7 @@ def respell(template, rng, dialect):
 def classify(sql, dialect):
     """Everything that is derived from a statement, except the values in it."""
     request = command(sql, (), "A1", "db", dialect=dialect)
-    statement, words = request.statement, request.words[0]
+    statement, words = request.statement, request.argvs[0]
     access = statement.access
     return (
         replace(

@@ -53,7 +53,7 @@ def make(database, who, statement, now_ms):
         database.expire(now_ms)
     elif statement is WRITE_STEP:
         said = database.execute(Command((WRITE_STEP,), who, "bank"), now_ms)
-        return said, database.served
+        return said, database.unblocked_replies
     elif statement is None:
         database.end([who], now_ms)
     else:
@@ -63,8 +63,8 @@ def make(database, who, statement, now_ms):
             )
         except NotModelled as error:
             return str(error), ()
-        return said, database.served
-    return b"", database.served
+        return said, database.unblocked_replies
+    return b"", database.unblocked_replies
 
 
 def goes_on_alike(chance, seen):

@@ -128,7 +128,7 @@ def break_it(schedule: str) -> Mark:
 
 def _require_lock_key(invariant: KeyScope, evidence: Evidence) -> Iterator[str]:
     """Report a vacuous result if a worker entered the critical section but no lock key was set."""
-    if evidence.inside and not any(map(invariant.looks_at, evidence.keys[SET])):
+    if evidence.inside and not any(map(invariant.covers, evidence.keys[SET])):
         yield (
             f'Your lock is not the key "{invariant.keys}" in Redis. (A Python variable cannot be '
             f"a lock, because each worker is a separate process.)"

@@ -111,7 +111,7 @@ def tell(*names: str) -> None:
     """Print each named catalogue case's counterexample and the verdict on its fix."""
     for name in names:
         case = named(name)
-        broken, repaired = case.explore(case.wrong), case.explore(case.right)
+        broken, repaired = case.explore(case.buggy), case.explore(case.fixed)
         assert broken.counterexample is not None, f"nothing goes wrong in {name}"
         print(case.text)
         print(f"    {case.shortest}: {broken.counterexample.reason}")

@@ -15,7 +15,7 @@ from locklab.engine.invariants.builtin import only_the_owner_releases
 from locklab.engine.model.errors import LabkitError
 from locklab.faults.audit import bring
 from locklab.faults.catalogue import named
-from locklab.faults.workers import KEY, right
+from locklab.faults.workers import KEY, correct_worker
 
 #: The evidence that distinguishes each cause from the most similar one.
 EVIDENCE = {
@@ -48,7 +48,7 @@ BROKEN = ("look-then-take", "no-expiry", "late-delete", "check-then-delete")
 def write_the_test(test: Callable[[Any], Any]) -> Mark:
     """Grade exercise 2: a test that fails for every buggy lock and passes for the correct one."""
     try:
-        test(right)
+        test(correct_worker)
     except AssertionError as error:
         first = str(error).strip().partition("\n")[0]
         return Mark(False, f"It fails for a lock that is right: {first}")
@@ -56,7 +56,7 @@ def write_the_test(test: Callable[[Any], Any]) -> Mark:
         return Mark(False, f"Your test raised {type(error).__name__}: {error}")
     for name in BROKEN:
         try:
-            test(named(name).wrong)
+            test(named(name).buggy)
         except AssertionError:
             continue
         except LabkitError as error:

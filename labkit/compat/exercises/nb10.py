@@ -133,7 +133,7 @@ def decide_it(design: str = "") -> Mark:
         return Mark(False, f"Choose one of: {'; '.join(DESIGNS)}.")
     name, use_fix = DESIGNS[design]
     case = faults.named(name)
-    result = case.explore(case.right if use_fix else case.wrong)
+    result = case.explore(case.fixed if use_fix else case.buggy)
     if result.counterexample is None:
         return Mark(
             True,

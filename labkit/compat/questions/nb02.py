@@ -14,7 +14,7 @@ from locklab.faults.redis_py import locked
 
 def _stale_release_reply() -> str:
     """Return the reply to a stale holder's release when all workers share one token."""
-    worker = faults.named("process-id-as-token").wrong
+    worker = faults.named("process-id-as-token").buggy
     return replay(worker, "A A t B A", partial=True).steps[-1].reply
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from labkit.compat.questions.question import Question, invariant_holds
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import mutual_exclusion
-from locklab.faults.workers import by_hand
+from locklab.faults.workers import raw_lock_worker
 
 LEASES = {10_000: "10 seconds", 60_000: "1 minute", 3_600_000: "1 hour"}
 
@@ -20,7 +20,7 @@ def _safe_ttl() -> int | None:
         (
             ms
             for ms in LEASES
-            if not explore(by_hand(ttl_ms=ms), check=mutual_exclusion, pauses=1).violating
+            if not explore(raw_lock_worker(ttl_ms=ms), check=mutual_exclusion, pauses=1).violating
         ),
         None,
     )

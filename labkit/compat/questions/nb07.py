@@ -56,7 +56,7 @@ def _safe_idempotency_key() -> str:
 
 def _row_after_a_crash() -> str:
     case = faults.named("record-rolled-back")
-    trace = replay(case.wrong, "A A A A!", setup=case.setup, partial=True)
+    trace = replay(case.buggy, "A A A A!", setup=case.setup, partial=True)
     row = trace.steps[-1].transition.after.get("db.operation order 7")
     return row.text if row else "there is none"
 

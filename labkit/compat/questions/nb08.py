@@ -12,11 +12,11 @@ from labkit.compat.questions.question import Question, invariant_holds
 from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.replay import replay
 from locklab.faults.cases import quorum
-from locklab.faults.workers import right
+from locklab.faults.workers import correct_worker
 
 
 def _owner_after_the_failover() -> str:
-    trace = replay(right, "A A A f", partial=True)
+    trace = replay(correct_worker, "A A A f", partial=True)
     return trace.steps[-1].transition.after["lock"].text[0]
 
 

@@ -42,12 +42,12 @@ def shortest_schedule(name: str, **bounds: Any) -> str:
 def invariant_holds(name: str) -> bool:
     """Whether the case's invariant holds for its unfixed worker."""
     case = faults.named(name)
-    return case.keeps(case.wrong)
+    return case.keeps(case.buggy)
 
 
 def _find_counterexample(case: Case, bounds: Mapping[str, Any]) -> Any:
     from locklab.engine.explore import explore
 
     if not bounds:
-        return case.explore(case.wrong).counterexample
-    return explore(case.wrong, setup=case.setup, workers=case.workers, **bounds).counterexample
+        return case.explore(case.buggy).counterexample
+    return explore(case.buggy, setup=case.setup, workers=case.workers, **bounds).counterexample

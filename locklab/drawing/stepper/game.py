@@ -25,14 +25,14 @@ class Game:
         limits: the maximum number of pauses (key "t") and of each kind of injected fault.
     """
 
-    def __init__(self, program: Program, machine: StateSpace, limits: Mapping[str, int]) -> None:
-        self.program, self.machine = program, machine
+    def __init__(self, program: Program, space: StateSpace, limits: Mapping[str, int]) -> None:
+        self.program, self.space = program, space
         self._budget_index = {kind: index for index, kind in enumerate(limits)}
-        self.start: Node = (machine.start, tuple(limits.values()))
+        self.start: Node = (space.start, tuple(limits.values()))
 
     def edges(self, node: Node) -> Edges:
         """Return the steps that the remaining budgets allow, each with its successor node."""
-        successors = self.machine.successors(node[0])
+        successors = self.space.successors(node[0])
         can_run = any(move.kind == moves.RUN for move, _ in successors)
         candidates = (
             (move, after, self._spend(node[1], move, can_run)) for move, after in successors
@@ -45,7 +45,7 @@ class Game:
 
     def follow(self, node: Node, move: Move) -> Node:
         """Return the node after an enabled step, even if the step exceeds its budget."""
-        successors = self.machine.successors(node[0])
+        successors = self.space.successors(node[0])
         can_run = any(move.kind == moves.RUN for move, _ in successors)
         remaining = self._spend(node[1], move, can_run)
         return dict(successors)[move], tuple(max(0, count) for count in remaining)
@@ -54,7 +54,7 @@ class Game:
         """Whether an invariant is violated. Final-state checks run only if `complete`."""
         if node[0][MONITOR_STATE] == VIOLATED:
             return True
-        return complete and self.program.checks.final_violation(self.machine, node[0]) is not None
+        return complete and self.program.checks.final_violation(self.space, node[0]) is not None
 
     def _spend(self, remaining: tuple[int, ...], move: Move, can_run: bool) -> tuple[int, ...]:
         """Charge a step to its budget. Advancing time is free if no worker could run instead."""

@@ -78,12 +78,12 @@ class Stepper:
             progress=_ignore_progress,
             **more,
         )
-        letters = tuple(self._program.workers)
-        self.bounds = Bounds(letters, pauses, budget, MOVES_MAX, STATES_MAX, None)
+        worker_names = tuple(self._program.workers)
+        self.bounds = Bounds(worker_names, pauses, budget, MOVES_MAX, STATES_MAX, None)
         with self._program.virtual():
-            self._machine = self._program.machine(faults=list(budget))
-            self._machine.reply_tree.close()
-        self._game = Game(self._program, self._machine, {moves.TIME: pauses, **budget})
+            self._space = self._program.space(faults=list(budget))
+            self._space.reply_tree.close()
+        self._game = Game(self._program, self._space, {moves.TIME: pauses, **budget})
         self.whole = self._search_from(self._game.start)
         self._extra_searches: dict[Node, Search[Node]] = {}
         self._undone: tuple[Move, ...] = ()
@@ -114,10 +114,10 @@ class Stepper:
         The worker is rerun on demand, so searches record nothing for this. Merged states have equal
         call stacks, so it does not matter which of them is rerun.
         """
-        tree = self._machine.reply_tree
-        if tree.is_program(letter):
+        tree = self._space.reply_tree
+        if tree.is_external(letter):
             return []
-        node_id = self._node[0][WORKERS + self._machine.letters.index(letter)]
+        node_id = self._node[0][WORKERS + self._space.worker_names.index(letter)]
         if node_id not in self._positions:
             node, stack = tree.nodes[node_id], source.entry_point(tree.workers[letter])
             if not node.ended:
@@ -164,12 +164,12 @@ class Stepper:
     def _replay(self, schedule: Iterable[Move]) -> None:
         """Replay from the initial state, which is cheap because transitions are memoized."""
         with self._virtual_time():
-            execution, node = Execution(self._program, self._machine), self._game.start
+            execution, node = Execution(self._program, self._space), self._game.start
             for move in schedule:
                 execution.make(move)
                 node = self._game.follow(node, move)
             trace = execution.trace(partial=bool(execution.enabled()))
-            self.options = options(self._machine, execution.state)
+            self.options = options(self._space, execution.state)
         self.trace: Trace = trace
         self._node = node
 
@@ -179,7 +179,7 @@ class Stepper:
             try:
                 yield
             finally:
-                self._machine.reply_tree.close()
+                self._space.reply_tree.close()
 
     # -- the search for violations ----------------------------------------------------------------
 

@@ -46,19 +46,19 @@ class Option:
         return f"{self.move}: {self.text}"
 
 
-def options(machine: StateSpace, state: State) -> list[Option]:
+def options(space: StateSpace, state: State) -> list[Option]:
     """List the candidate steps of each worker, then those of the clock and the server.
 
     If several steps of a thread are disabled for the same reason, only the first is listed.
     """
-    enabled = dict(machine.successors(state))
+    enabled = dict(space.successors(state))
     choices: list[Option] = []
     reasons: set[tuple[str | None, int, str]] = set()
-    for move in _candidate_moves(machine, state):
+    for move in _candidate_moves(space, state):
         possible = move in enabled
         if move.kind == moves.LATE_START and not possible:
             continue  # rarely applicable, so a disabled button would only distract
-        text = _label(machine, state, move) if possible else why_not_enabled(machine, state, move)
+        text = _label(space, state, move) if possible else why_not_enabled(space, state, move)
         reason = (move.worker, move.thread, text)
         if possible or reason not in reasons:
             choices.append(Option(move, text, possible))
@@ -84,27 +84,27 @@ def visible_options(choices: Iterable[Option], hidden: frozenset[str]) -> list[O
     return visible
 
 
-def _candidate_moves(machine: StateSpace, state: State) -> Iterator[Move]:
+def _candidate_moves(space: StateSpace, state: State) -> Iterator[Move]:
     """Yield every step that the machine's fault settings allow, whether enabled or not.
 
     Kinds that are letters ("t", "f") belong to the clock or the server. The others are suffixes to
     a worker's name ("A?", "A!").
     """
-    for thread in machine.pending(state):
+    for thread in space.pending(state):
         (move,) = Schedule.parse(thread)  # "A", or "A2" for a thread
-        for kind in (moves.RUN, moves.LATE_START, *machine.faults):
+        for kind in (moves.RUN, moves.LATE_START, *space.faults):
             if not kind.isalpha() and (kind not in _PROCESS_WIDE_KINDS or move.thread == 1):
                 yield Move(kind, move.worker, move.thread)
-    for kind in (moves.TIME, *machine.faults):
+    for kind in (moves.TIME, *space.faults):
         if kind.isalpha():
             yield Move(kind)
 
 
-def _label(machine: StateSpace, state: State, move: Move) -> str:
+def _label(space: StateSpace, state: State, move: Move) -> str:
     if move.kind == moves.RUN:
-        return str(machine.pending(state)[str(move)])
+        return str(space.pending(state)[str(move)])
     if move.kind == moves.TIME:
-        return f"time passes to {machine.deadline(state)} ms"
+        return f"time passes to {space.deadline(state)} ms"
     return _LABELS[move.kind]
 
 

@@ -21,7 +21,7 @@ TITLES = ("#", "step", "time", "command", "reply", "notes")
 Row = tuple[str, ...]
 
 
-def hidden_lanes(text: str, letters: Collection[str]) -> frozenset[str]:
+def hidden_lanes(text: str, worker_names: Collection[str]) -> frozenset[str]:
     """The lanes named in a text such as "server" or "server B".
 
     Raises:
@@ -29,8 +29,8 @@ def hidden_lanes(text: str, letters: Collection[str]) -> frozenset[str]:
     """
     lanes = str(text).split()
     for lane in lanes:
-        if lane != SERVER and lane not in letters:
-            possible = ", ".join([SERVER, *letters])
+        if lane != SERVER and lane not in worker_names:
+            possible = ", ".join([SERVER, *worker_names])
             raise LabkitError(f'hide="{text}": there is no lane "{lane}". Choose from: {possible}.')
     return frozenset(lanes)
 

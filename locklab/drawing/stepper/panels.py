@@ -90,7 +90,7 @@ def _static_listing(lines: Sequence[Line]) -> str:
 
 def _fits_side_by_side(stepper: Stepper) -> bool:
     """Whether each worker can have its own listing without many wrapped lines."""
-    stacks = [stepper.positions(worker) for worker in stepper.trace.letters]
+    stacks = [stepper.positions(worker) for worker in stepper.trace.worker_names]
     columns = _SOURCE_SIZE[1] // 2 - _GUTTER
     return len(stacks) <= 2 and all(
         sum(len(line) > columns for line in stack[0].function.lines) <= 2
@@ -102,7 +102,7 @@ def _fits_side_by_side(stepper: Stepper) -> bool:
 def _groups(stepper: Stepper, hidden: Collection[str], *, shared: bool) -> list[_Group]:
     """Group the visible workers by listing. If `shared`, identical code is listed once."""
     groups: dict[Function | str, _Group] = {}
-    for worker in stepper.trace.letters:
+    for worker in stepper.trace.worker_names:
         if worker not in hidden:
             stack = stepper.positions(worker)
             groups.setdefault(stack[0].function if shared and stack else worker, {})[worker] = stack
@@ -122,7 +122,7 @@ def _pane(stepper: Stepper, group: _Group, lines: Sequence[Line]) -> str:
     markers = {marker for line in lines for marker in line.markers.values()}
     meanings = {CURRENT: "current line", CALLER: "caller"}
     legend = " ".join(f"{marker} {text}" for marker, text in meanings.items() if marker in markers)
-    code = "".join(_line(line, stepper.trace.letters) for line in lines) or NO_SOURCE
+    code = "".join(_line(line, stepper.trace.worker_names) for line in lines) or NO_SOURCE
     return (
         f'<div class="ll-source" style="--gutter:{3 * len(group)}ch">'
         f'<div class="ll-heading"><span>{_heading(stepper, group)}</span>'
@@ -131,10 +131,10 @@ def _pane(stepper: Stepper, group: _Group, lines: Sequence[Line]) -> str:
     )
 
 
-def _line(line: Line, letters: Sequence[str]) -> str:
+def _line(line: Line, worker_names: Sequence[str]) -> str:
     current = ""
     if line.workers:
-        colour = COLOURS[letters.index(line.workers[0]) % len(COLOURS)]
+        colour = COLOURS[worker_names.index(line.workers[0]) % len(COLOURS)]
         current = f' aria-current="step" style="--worker:{colour}"'
     indent = len(line.text) - len(line.text.lstrip()) + 2  # of continuation rows
     text = f'<span style="--indent:{min(indent, 18)}ch">{escape(line.text)}</span>'

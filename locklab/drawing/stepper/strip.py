@@ -32,12 +32,12 @@ class _Strip(Timeline):
     def __init__(self, story: Story) -> None:
         super().__init__(story, _WIDTH)
         self.has_next_column, self.width, self.y = False, _WIDTH, 4
-        steps_min = STEPS_MIN if len(self.letters) > 1 else _STEPS_MIN_ALONE
+        steps_min = STEPS_MIN if len(self.worker_names) > 1 else _STEPS_MIN_ALONE
         self.column = (_WIDTH - LABEL_WIDTH - MARGIN) // min(
             STEPS_MAX, max(steps_min, self.step_count)
         )
         # Values are also in the "Stored data" pane, so their lanes are the first to be dropped.
-        value_lanes = max(0, _LANES - len(self.letters) - len(story.leases))
+        value_lanes = max(0, _LANES - len(self.worker_names) - len(story.leases))
         written_first = sorted(story.writes.items(), key=lambda lane: not lane[1])
         story.writes = dict(written_first[:value_lanes])
         if any(mark.number for marks in story.marks.values() for mark in marks):
@@ -47,7 +47,7 @@ class _Strip(Timeline):
         if mark.fault == moves.CRASH:
             return [(CRASHES, "")]
         lines = [(line, "code") for line in wrap(mark.command, self.column - 3, 13, lines=2)]
-        if len(lines) > 1 and len(self.letters) > 2:
+        if len(lines) > 1 and len(self.worker_names) > 2:
             lines = [(self._truncate(mark.command), "code")]
         if mark.reply:
             lines.append((self._truncate(f"→ {mark.reply}"), "code quiet"))

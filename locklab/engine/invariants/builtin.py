@@ -168,11 +168,11 @@ class Invariant:
         at_end: called with the final state of a schedule. It returns a violation or None.
         start: the initial memory.
         keys: a pattern for the keys that the invariant covers.
-        made_by: the source of the call that created it, such as "at_most(2)", for replay lines.
+        source: the source of the call that created it, such as "at_most(2)", for replay lines.
         needs: what must happen in some schedule for the invariant not to hold vacuously; see
             `locklab.engine.invariants.vacuity`.
-        afterwards: for final-state checks that have to run workers again. Given the state space,
-            it returns a function from the memory and the final state to a violation or None.
+        make_final_check: for final-state checks that have to run workers again. Given the state
+            space, it returns a function from the memory and the final state to a violation or None.
     """
 
     name: str
@@ -180,9 +180,9 @@ class Invariant:
     at_end: Callable[[Lab], str | None] | None = None
     start: Any = frozenset()
     keys: str = "*"
-    made_by: str = ""
+    source: str = ""
     needs: tuple[Need, ...] = (data_change,)
-    afterwards: Callable[[StateSpace], Callable[[Any, State], str | None]] | None = None
+    make_final_check: Callable[[StateSpace], Callable[[Any, State], str | None]] | None = None
 
     def __str__(self) -> str:
         return self.name
@@ -195,7 +195,7 @@ class Invariant:
         assert self.step is not None
         return self.step(self, memory, transition)
 
-    def looks_at(self, key: str) -> bool:
+    def covers(self, key: str) -> bool:
         """Return whether the invariant covers this key."""
         return matches(key, self.keys)
 
@@ -209,23 +209,23 @@ class Danger:
 
     Attributes:
         name: describes the hazard, completing the sentence "In 12 schedules ...".
-        happens: a predicate on the transition, and also on the memory if `past` is given.
-        past: updates the memory after each transition, for a hazard that depends on history.
+        happens: a predicate on the transition, and also on the memory if `track` is given.
+        track: updates the memory after each transition, for a hazard that depends on history.
         start: the initial memory.
     """
 
     name: str
     happens: Callable[..., bool]
-    past: Callable[[Any, Transition], Any] | None = None
+    track: Callable[[Any, Transition], Any] | None = None
     start: Any = frozenset()
 
     def observe(self, memory: Any, transition: Transition) -> tuple[Any, None]:
         """Update the memory, which becomes and stays True once the hazard has occurred."""
         if memory is True:
             return True, None
-        if self.past is None:
+        if self.track is None:
             return self.happens(transition) or memory, None
-        return self.happens(transition, memory) or self.past(memory, transition), None
+        return self.happens(transition, memory) or self.track(memory, transition), None
 
 
 def _events(transition: Transition) -> Iterator[tuple[str, Event]]:
@@ -279,15 +279,13 @@ def at_most(number: int, *, given_back: bool = False) -> Invariant:
     name = f"At most {subject} in the critical section at once"
     needs = (Contention(number), lease_expiry_in_section)
     if not given_back:
-        return Invariant(
-            name, _occupancy_monitor(number), made_by=f"at_most({number})", needs=needs
-        )
+        return Invariant(name, _occupancy_monitor(number), source=f"at_most({number})", needs=needs)
     return Invariant(
         f"{name}, and every slot is released",
         _occupancy_monitor(number),
         needs=needs,
-        made_by=f"at_most({number}, given_back=True)",
-        afterwards=slots_released_check(number),
+        source=f"at_most({number}, given_back=True)",
+        make_final_check=slots_released_check(number),
     )
 
 
@@ -297,11 +295,11 @@ def _no_lost_update(invariant: Invariant, memory: Any, transition: Transition) -
     worker, command = transition.move.worker, transition.command
     if command is None or transition.reply is None or worker is None:
         return memory, None
-    key = key_of(command, command.words[0])
-    if command.name == "GET" and transition.move.kind in DELIVERS_REPLY and invariant.looks_at(key):
+    key = key_of(command, command.argvs[0])
+    if command.name == "GET" and transition.move.kind in DELIVERS_REPLY and invariant.covers(key):
         reads[worker, key] = ""
-    overwritten = set(filter(invariant.looks_at, keys_set(command, transition.reply)))
-    for key in sorted(overwritten.union(filter(invariant.looks_at, written_keys(transition)))):
+    overwritten = set(filter(invariant.covers, keys_set(command, transition.reply)))
+    for key in sorted(overwritten.union(filter(invariant.covers, written_keys(transition)))):
         last_writer = reads.get((worker, key), "")
         if key in overwritten and last_writer:
             return (
@@ -315,14 +313,14 @@ def _no_lost_update(invariant: Invariant, memory: Any, transition: Transition) -
 
 
 def _owner_releases(invariant: Invariant, memory: Any, transition: Transition) -> Observation:
-    lock = wrongly_released(memory, transition, invariant.looks_at)
+    lock = wrongly_released(memory, transition, invariant.covers)
     if lock is not None:
         verb = "released" if lock.key in transition.after and not lock.member else "deleted"
         violation = (
             f"{transition.move.worker}'s {transition.command} {verb} a lock held by {lock.owner}"
         )
         return memory, violation
-    return owners(memory, transition, invariant.looks_at), None
+    return owners(memory, transition, invariant.covers), None
 
 
 def _owner_renews(invariant: Invariant, memory: Any, transition: Transition) -> Observation:
@@ -332,11 +330,11 @@ def _owner_renews(invariant: Invariant, memory: Any, transition: Transition) -> 
     lease counts as a renewal only if the worker reports the event "renewed".
     """
     worker, command = transition.move.worker or "", transition.command
-    ownership = owners(memory, transition, invariant.looks_at)
+    ownership = owners(memory, transition, invariant.covers)
     if command is None or transition.reply is None:
         return ownership, None
     before, after = (
-        occupied(side, invariant.looks_at) for side in (transition.before, transition.after)
+        occupied(side, invariant.covers) for side in (transition.before, transition.after)
     )
     if after.keys() - before.keys() and any(
         event.name == "renewed" for _, event in _events(transition)
@@ -372,9 +370,9 @@ def _new_expiries(transition: Transition) -> dict[str, bool]:
 def _freed_after_crash(invariant: Invariant, memory: Any, transition: Transition) -> Observation:
     """The memory holds the creator of each entry without a TTL, and the workers that have ended."""
     created, ended = dict(memory[0]), dict(memory[1])
-    after = occupied(transition.after, invariant.looks_at)
+    after = occupied(transition.after, invariant.covers)
     if transition.reply is not None:
-        for location in after.keys() - occupied(transition.before, invariant.looks_at):
+        for location in after.keys() - occupied(transition.before, invariant.covers):
             created[location] = transition.move.worker or ""
     created = {
         (key, member): worker
@@ -394,15 +392,15 @@ def _freed_after_crash(invariant: Invariant, memory: Any, transition: Transition
 def _no_self_deadlock(invariant: Invariant, memory: Any, transition: Transition) -> Observation:
     command, worker = transition.command, transition.move.worker
     if command is not None and transition.move.kind in DELIVERS_REPLY:
-        words, reply = command.words[0], resp.decode(transition.reply or resp.NIL)
-        if found_lock_held(words, reply):
-            key = key_of(command, words)
-            member = decode_name(words[2]) if words[0].upper() in _MEMBER_COMMANDS else ""
+        argv, reply = command.argvs[0], resp.decode(transition.reply or resp.NIL)
+        if found_lock_held(argv, reply):
+            key = key_of(command, argv)
+            member = decode_name(argv[2]) if argv[0].upper() in _MEMBER_COMMANDS else ""
             if any((lock.location, lock.owner) == ((key, member), worker) for lock in memory):
                 name = f"{key} {member}".strip()
                 violation = f"{worker} cannot acquire {name} because it already holds it"
                 return memory, violation
-    return owners(memory, transition, invariant.looks_at), None
+    return owners(memory, transition, invariant.covers), None
 
 
 def _no_stale_write(invariant: Invariant, memory: Any, transition: Transition) -> Observation:
@@ -480,7 +478,7 @@ no_lost_update = Invariant("No update is lost", _no_lost_update, needs=(key_oper
 serializable = Invariant(
     "The final state matches running the workers one at a time",
     lambda invariant, memory, transition: (track_changes(memory, transition), None),
-    afterwards=serializability_check,
+    make_final_check=serializability_check,
     needs=(data_change, lease_expiry),
 )
 only_the_owner_releases = Invariant(

@@ -36,10 +36,11 @@ class CapacityProbe:
         immediately: start them without first waiting for all leases to expire.
     """
 
-    def __init__(self, machine: StateSpace, number: int, *, immediately: bool = False) -> None:
+    def __init__(self, space: StateSpace, number: int, *, immediately: bool = False) -> None:
         names = list(
             islice(
-                (name for name in reversed(ascii_uppercase) if name not in machine.letters), number
+                (name for name in reversed(ascii_uppercase) if name not in space.worker_names),
+                number,
             )
         )
         if len(names) < number:
@@ -47,8 +48,8 @@ class CapacityProbe:
                 f"at_most({number}, given_back=True): the check needs {number} additional "
                 "workers, but at most 26 workers are supported in total. Use fewer slots."
             )
-        functions = cycle(machine.reply_tree.workers.values())
-        self._machine = StateSpace(dict(zip(names, functions, strict=False)), stores_of=machine)
+        functions = cycle(space.reply_tree.workers.values())
+        self._space = StateSpace(dict(zip(names, functions, strict=False)), stores_of=space)
         self._immediately = immediately
         #: How many of the workers enter the critical section, starting from a given store state.
         self.count_admitted: Callable[[int], int] = functools.cache(
@@ -57,19 +58,19 @@ class CapacityProbe:
 
     def _admit_each(self, store_state: int) -> Iterator[bool]:
         """Yield whether each worker enters, while those admitted before it remain inside."""
-        machine = self._machine
+        space = self._space
         if not self._immediately:
             store_state = self._after_all_expiries(store_state)
-        now_ms = machine.store_states.now_ms(store_state)
+        now_ms = space.store_states.now_ms(store_state)
         # Workers count as crashed until their turn, and `VIOLATED` disables the monitors.
-        node_ids = [machine.reply_tree.crashed[worker] for worker in machine.letters]
-        for index, worker in enumerate(machine.letters):
-            node_ids[index] = machine.reply_tree.begin(worker, now_ms)
-            state: State = (store_state, machine.start[BUDGET], VIOLATED, *node_ids)
+        node_ids = [space.reply_tree.crashed[worker] for worker in space.worker_names]
+        for index, worker in enumerate(space.worker_names):
+            node_ids[index] = space.reply_tree.begin(worker, now_ms)
+            state: State = (store_state, space.start[BUDGET], VIOLATED, *node_ids)
             for _ in range(_MAX_STEPS):
                 next_states = (
                     after
-                    for move, after in machine.successors(state)
+                    for move, after in space.successors(state)
                     if (move.kind, move.worker) == (moves.RUN, worker)
                 )
                 if self._has_entered(state[WORKERS + index]) or not (
@@ -81,11 +82,11 @@ class CapacityProbe:
             yield self._has_entered(node_ids[index])
 
     def _has_entered(self, node_id: int) -> bool:
-        path = self._machine.reply_tree.nodes[node_id].path()
+        path = self._space.reply_tree.nodes[node_id].path()
         return any(event.name == "enter" for node in path for event in node.events)
 
     def _after_all_expiries(self, store_state: int) -> int:
-        store_states = self._machine.store_states
+        store_states = self._space.store_states
         for _ in range(_MAX_EXPIRIES):
             at_ms = store_states.deadlines[store_state]
             if at_ms is None:
@@ -99,12 +100,12 @@ class CapacityProbe:
 def slots_released_check(number: int) -> Callable[[StateSpace], Callable[[Any, State], str | None]]:
     """Build a final-state check that as many of `number` slots are free as at the start."""
 
-    def build_check(machine: StateSpace) -> Callable[[Any, State], str | None]:
-        probe = CapacityProbe(machine, number)
+    def build_check(space: StateSpace) -> Callable[[Any, State], str | None]:
+        probe = CapacityProbe(space, number)
 
         def check(_: Any, state: State) -> str | None:
             initial, final = (
-                probe.count_admitted(endpoint[STORE_STATE]) for endpoint in (machine.start, state)
+                probe.count_admitted(endpoint[STORE_STATE]) for endpoint in (space.start, state)
             )
             if not initial:
                 raise LabkitError(

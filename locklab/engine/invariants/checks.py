@@ -54,7 +54,7 @@ class Checks:
         self.monitors: list[Invariant | Danger] = [*invariants, *self.dangers]
         self._cache: dict[Any, str | None] = {}
         self._outcomes: Mapping[int, tuple[str, Ended, str]] = {}
-        self._machine: StateSpace | None = None  # the caches are valid for this state space only
+        self._space: StateSpace | None = None  # the caches are valid for this state space only
 
     @property
     def names(self) -> list[str]:
@@ -76,19 +76,19 @@ class Checks:
         names = [_source(check) for check in self.all]
         return names[0] if len(names) == 1 else f"[{', '.join(names)}]"
 
-    def final_violation(self, machine: StateSpace, state: State) -> str | None:
+    def final_violation(self, space: StateSpace, state: State) -> str | None:
         """Run the final-state checks on a state, and return the first violation or None."""
-        if machine is not self._machine:
-            self._machine, self._cache = machine, {}
+        if space is not self._space:
+            self._space, self._cache = space, {}
             self._outcomes = MemoTable(
-                lambda node_id: _worker_outcome(machine.reply_tree.nodes[node_id])
+                lambda node_id: _worker_outcome(space.reply_tree.nodes[node_id])
             )
-            self._final_checks = MemoTable[Any, Any](lambda check: check.afterwards(machine))
+            self._final_checks = MemoTable[Any, Any](lambda check: check.make_final_check(space))
         outcomes = [self._outcomes[node_id] for node_id in state[WORKERS:]]
         monitor_states = [
             (check, memory)
-            for check, memory in zip(machine.monitors, machine.monitor_states(state), strict=False)
-            if isinstance(check, Invariant) and check.afterwards
+            for check, memory in zip(space.monitors, space.monitor_states(state), strict=False)
+            if isinstance(check, Invariant) and check.make_final_check
         ]
         # Outcomes are compared as text, because return values need not be hashable.
         key = (
@@ -97,7 +97,7 @@ class Checks:
             *(memory for _, memory in monitor_states),
         )
         if key not in self._cache:
-            store_states, store_state = machine.store_states, state[STORE_STATE]
+            store_states, store_state = space.store_states, state[STORE_STATE]
             lab = Lab(
                 _read_only(store_states.execute, store_state),
                 store_states.now_ms(store_state),
@@ -180,4 +180,4 @@ def _source(check: Property) -> str:
     for name, value in vars(builtin).items():
         if isinstance(value, Invariant) and value.name == check.name and not name_in_caller(check):
             return name if value == check else f'{name}.on("{check.keys}")'
-    return name_in_caller(check) or check.made_by or ELLIPSIS
+    return name_in_caller(check) or check.source or ELLIPSIS

@@ -110,7 +110,7 @@ def _numbers(command: Command) -> list[str]:
     """The numbers in a command and its parameters, but not in SQL comments."""
     text = str(command) if command.store == "redis" else command.text
     if command.statement:
-        parameters = [_text(word[1:]) for word in command.words[0][2:] if word[:1] in b"is"]
+        parameters = [_text(word[1:]) for word in command.argvs[0][2:] if word[:1] in b"is"]
         text = " ".join([command.statement.display(comments=False), *parameters])
     return NUMBER.findall(text)
 
@@ -119,7 +119,7 @@ def _sets_key(command: Command, insert: Statement, columns: tuple[str, ...], num
     """Whether an INSERT supplies a number in the row's key, rather than having it generated."""
     listed = insert.access.inserted_columns
     supplied = [column for column in columns if listed is None or column.lower() in listed]
-    may_generate = insert.contains("null", "default") or _NULL_PARAMETER in command.words[0][2:]
+    may_generate = insert.contains("null", "default") or _NULL_PARAMETER in command.argvs[0][2:]
     if supplied and len(supplied) == len(columns) and not may_generate:
         return True
     return bool(supplied) and number in _numbers(command)

@@ -65,7 +65,7 @@ class OwnedLock(NamedTuple):
         return (
             (worker, False) in self.delegates
             and token is not None
-            and (any(_contains_token(word, token) for words in command.words for word in words))
+            and (any(_contains_token(word, token) for argv in command.argvs for word in argv))
         )
 
 
@@ -171,22 +171,22 @@ def _delivered_replies(transition: Transition) -> Iterator[tuple[str, Command, b
 
 def _mentions_key(command: Command, key: str) -> bool:
     name = key.partition(DATABASE_SEPARATOR)[0]
-    return any(decode_name(word) == name for words in command.words for word in words)
+    return any(decode_name(word) == name for argv in command.argvs for word in argv)
 
 
 def _is_failed_acquire(command: Command, token: bytes, transition: Transition, key: str) -> bool:
     """Whether a command tried and failed to acquire the lock with the owner's token."""
-    words = [word for command_words in command.words for word in command_words]
+    argv = [word for command_words in command.argvs for word in command_words]
     return (
         transition.before.get(key) == transition.after.get(key)
-        and any(_contains_token(word, token) for word in words)
+        and any(_contains_token(word, token) for word in argv)
         and may_acquire(command)
     )
 
 
 def may_acquire(command: Command) -> bool:
     """Whether a command or script contains a write that could acquire a lock."""
-    return any(_ACQUIRE_COMMANDS.search(word) for words in command.words for word in words)
+    return any(_ACQUIRE_COMMANDS.search(word) for argv in command.argvs for word in argv)
 
 
 def wrongly_released(
@@ -211,19 +211,19 @@ def released(
     if transition.command is None or transition.reply is None:
         return set()
     before, after = occupied(transition.before, covers), occupied(transition.after, covers)
-    words = [word for command_words in transition.command.words for word in command_words]
-    pops_or_trims = any(map(_POP_OR_TRIM_COMMANDS.search, words))
+    argv = [word for command_words in transition.command.argvs for word in command_words]
+    pops_or_trims = any(map(_POP_OR_TRIM_COMMANDS.search, argv))
     return {
         (key, member)
         for key, member in before.keys() - after.keys()
-        if not (pops_or_trims and _is_popped_or_trimmed(before[key, member], member, words))
+        if not (pops_or_trims and _is_popped_or_trimmed(before[key, member], member, argv))
         and not (is_counter_update(transition) and key in transition.after)
     }
 
 
-def _is_popped_or_trimmed(value: Any, member: str, words: list[bytes]) -> bool:
+def _is_popped_or_trimmed(value: Any, member: str, argv: list[bytes]) -> bool:
     """Whether the removed value was a list, or a set member that the command did not name."""
-    unnamed_member = isinstance(value, bool | float) and member not in map(decode_name, words)
+    unnamed_member = isinstance(value, bool | float) and member not in map(decode_name, argv)
     return isinstance(value, list) or unnamed_member
 
 

@@ -69,36 +69,38 @@ class SerialExecutions:
         ids: the positions of generated IDs in new keys and rows.
     """
 
-    def __init__(self, machine: StateSpace) -> None:
-        if len(machine.letters) > _MAX_WORKERS:
+    def __init__(self, space: StateSpace) -> None:
+        if len(space.worker_names) > _MAX_WORKERS:
             raise LabkitError(
                 "The serializability check runs the workers one at a time in every sequence, so "
-                f"it supports at most {_MAX_WORKERS} workers, not {len(machine.letters)}."
+                f"it supports at most {_MAX_WORKERS} workers, not {len(space.worker_names)}."
             )
-        self._machine = machine
-        self._serial_machine = StateSpace(machine.reply_tree.workers, stores_of=machine)
-        self.letters = frozenset(machine.letters)
-        self.refused = machine.rejected_workers
-        self.start: int = machine.start[STORE_STATE]
+        self._space = space
+        self._serial_space = StateSpace(space.reply_tree.workers, stores_of=space)
+        self.worker_names = frozenset(space.worker_names)
+        self.refused = space.rejected_workers
+        self.start: int = space.start[STORE_STATE]
         self.freed: set[Location] = set()
         self.ids = GeneratedIds()
         self._results: Callable[[frozenset[str]], frozenset[SerialResult]] = functools.cache(
             self._run_all_orders
         )
         #: The data in a store state, by key (`contents`) and by location (`values`).
-        self.contents: Callable[[int], Contents] = functools.cache(machine.store_states.contents)
+        self.contents: Callable[[int], Contents] = functools.cache(space.store_states.contents)
         self.values: Callable[[int], Mapping[Location, Any]] = functools.cache(
             lambda store_state: values_by_location(self.contents(store_state))
         )
 
-    def final_states(self, letters: frozenset[str], max_idle_ms: float = math.inf) -> set[int]:
+    def final_states(self, worker_names: frozenset[str], max_idle_ms: float = math.inf) -> set[int]:
         """Return the final store states of all serial orders of these workers.
 
         Args:
             max_idle_ms: the total time that may pass between workers.
         """
         return {
-            result.store_state for result in self._results(letters) if result.idle_ms <= max_idle_ms
+            result.store_state
+            for result in self._results(worker_names)
+            if result.idle_ms <= max_idle_ms
         }
 
     def _run_all_orders(self, workers: frozenset[str]) -> frozenset[SerialResult]:
@@ -116,32 +118,31 @@ class SerialExecutions:
         """Yield the result as it is, and again after each upcoming expiry."""
         for _ in range(_MAX_EXPIRIES):
             yield result
-            at_ms = self._machine.store_states.deadlines[result.store_state]
+            at_ms = self._space.store_states.deadlines[result.store_state]
             if at_ms is None:
                 return
             idle_ms = result.idle_ms + at_ms - self.now_ms(result.store_state)
             result = SerialResult(
-                self._machine.store_states.advance_time(result.store_state, at_ms).store_state,
+                self._space.store_states.advance_time(result.store_state, at_ms).store_state,
                 idle_ms,
             )
 
     def _run_alone(self, worker: str, store_state: int) -> int | None:
         """Run one worker alone. Return the final store state, or None if it does not finish."""
-        machine = self._serial_machine
-        root = machine.reply_tree.begin(worker, machine.store_states.now_ms(store_state))
+        space = self._serial_space
+        root = space.reply_tree.begin(worker, space.store_states.now_ms(store_state))
         # The other workers count as crashed, and `VIOLATED` disables the monitors.
         node_ids = (
-            root if other == worker else machine.reply_tree.crashed[other]
-            for other in machine.letters
+            root if other == worker else space.reply_tree.crashed[other]
+            for other in space.worker_names
         )
-        state: State = (store_state, machine.start[BUDGET], VIOLATED, *node_ids)
+        state: State = (store_state, space.start[BUDGET], VIOLATED, *node_ids)
         tracker = IdTracker(self.ids)
         for _ in range(_MAX_STEPS):
-            enabled = machine.successors(state)
+            enabled = space.successors(state)
             if not enabled:
                 ended = all(
-                    node.ended
-                    for node in map(machine.reply_tree.nodes.__getitem__, state[WORKERS:])
+                    node.ended for node in map(space.reply_tree.nodes.__getitem__, state[WORKERS:])
                 )
                 return state[STORE_STATE] if ended else None
             run = next(((move, after) for move, after in enabled if move.kind == moves.RUN), None)
@@ -151,15 +152,15 @@ class SerialExecutions:
             move, next_state = run
             before, after = self.values(state[STORE_STATE]), self.values(next_state[STORE_STATE])
             self.freed |= before.keys() - after
-            is_ignored = functools.partial(ignores_reply, machine, state, move)
-            tracker.observe(machine.transition(state, move), before, after, is_ignored)
+            is_ignored = functools.partial(ignores_reply, space, state, move)
+            tracker.observe(space.transition(state, move), before, after, is_ignored)
             state = next_state
         return None
 
     @functools.cached_property
     def locks(self) -> set[Location]:
         """Locations that behave like locks: used in between, but free at the start and the end."""
-        store_states = {self.start, *self.final_states(self.letters)}
+        store_states = {self.start, *self.final_states(self.worker_names)}
         return {
             location
             for location in self.freed
@@ -179,12 +180,12 @@ class SerialExecutions:
         }
 
     def now_ms(self, store_state: int) -> int:
-        return self._machine.store_states.now_ms(store_state)
+        return self._space.store_states.now_ms(store_state)
 
 
-def serializability_check(machine: StateSpace) -> Callable[[frozenset[Change], State], str | None]:
+def serializability_check(space: StateSpace) -> Callable[[frozenset[Change], State], str | None]:
     """Build the final-state check of the `serializable` invariant for a state space."""
-    serial = SerialExecutions(machine)
+    serial = SerialExecutions(space)
     return lambda memory, state: _find_violation(memory, serial, state)
 
 
@@ -194,7 +195,7 @@ def _find_violation(
     """Return None if a serial result matches, or else a difference from the closest one."""
     store_state: int = state[STORE_STATE]
     now_ms = serial.now_ms(store_state)
-    complete_runs = serial.final_states(serial.letters, now_ms)
+    complete_runs = serial.final_states(serial.worker_names, now_ms)
     if not complete_runs:
         raise NotModelled(
             "The workers never finish when they run one at a time, because one waits for another. "
@@ -202,7 +203,7 @@ def _find_violation(
         )
     mismatches: list[list[str]] = []
     for omitted, counters in _omissible_workers(memory, serial):
-        for serial_state in serial.final_states(serial.letters - omitted, now_ms):
+        for serial_state in serial.final_states(serial.worker_names - omitted, now_ms):
             differences = _differences(serial, store_state, serial_state, counters)
             if not differences and (
                 not counters
@@ -223,7 +224,7 @@ def _omissible_workers(
 ) -> Iterator[tuple[frozenset[str], frozenset[Location]]]:
     """Yield each set of workers that may be omitted, with the counters that they incremented."""
     omissible: dict[str, frozenset[Location]] = {}
-    for worker in sorted(serial.letters):
+    for worker in sorted(serial.worker_names):
         changed = [
             change
             for change in memory

@@ -44,7 +44,7 @@ class KeyScope(Protocol):
 
     @property
     def keys(self) -> str: ...
-    def looks_at(self, key: str) -> bool: ...
+    def covers(self, key: str) -> bool: ...
 
 
 #: A need yields nothing if it is met. Otherwise it yields a doubt, or a message of its own.
@@ -150,14 +150,14 @@ class Evidence(ReleasedEvidence):
         }
 
     def _record_command(self, transition: Transition, command: Command, reply: bytes) -> None:
-        first_command = command.words[0]
+        first_command = command.argvs[0]
         if command.name == "GET" or command.name in COUNTER_COMMANDS:  # an increment also reads
             self.keys[READ].add(key_of(command, first_command))
         if found_lock_held(first_command, resp.decode(reply)):
             self.keys[CONTENDED].add(key := key_of(command, first_command))
             if key in transition.after and transition.after[key].expires_at_ms is not None:
                 self.leases.add(key)
-        values = [word for words in command.words for word in words]
+        values = [word for argv in command.argvs for word in argv]
         self.sent_timestamp |= any(map(_TIMESTAMP.search, values))
         self.sent_process_id |= bool(_PID.search(str(command)))
 
@@ -253,7 +253,7 @@ def lease_expiry_in_section(invariant: KeyScope, evidence: Evidence) -> Iterator
 
 
 def _require_expiry(invariant: KeyScope, evidence: Evidence, expired: set[str]) -> Iterator[Doubt]:
-    unexpired = sorted(filter(invariant.looks_at, evidence.leases - expired))
+    unexpired = sorted(filter(invariant.covers, evidence.leases - expired))
     if unexpired and evidence.pauses and not evidence.dangers_covered:
         yield Doubt(
             Reason.LEASE_NEVER_EXPIRED,
@@ -268,7 +268,7 @@ def key_operations(*operations: str) -> Need:
     def need(invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
         target = "a key" if invariant.keys == "*" else f"a key matching {invariant.keys}"
         for operation in operations:
-            if not any(map(invariant.looks_at, evidence.keys[operation])):
+            if not any(map(invariant.covers, evidence.keys[operation])):
                 yield Doubt(
                     Reason.KEY_OPERATION_MISSING, {"operation": operation, "target": target}
                 )

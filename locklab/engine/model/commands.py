@@ -17,7 +17,7 @@ from typing import Any
 from locklab.engine.model.formatting import apply_display_names, format_value
 from locklab.sql import Statement
 
-Words = tuple[bytes, ...]  #: a command's name followed by its arguments
+Argv = tuple[bytes, ...]  #: a command's name followed by its arguments
 
 
 class SqlText(bytes):
@@ -32,13 +32,13 @@ class SqlText(bytes):
         return text
 
 
-def is_sql(words: Words) -> bool:
-    return len(words) > 1 and isinstance(words[1], SqlText)
+def is_sql(argv: Argv) -> bool:
+    return len(argv) > 1 and isinstance(argv[1], SqlText)
 
 
-def statement_of(words: Words) -> Statement:
-    """Return the statement in the words of an SQL command."""
-    text = words[1]
+def statement_of(argv: Argv) -> Statement:
+    """Return the statement in the arguments of an SQL command."""
+    text = argv[1]
     assert isinstance(text, SqlText)
     return text.statement
 
@@ -77,7 +77,7 @@ BLOCKING = frozenset({"BLPOP", "BRPOP", "BLMOVE"})
 #: An SQL statement that reads before it writes takes two steps. READ_STEP_DONE is the reply to the
 #: first, and the command WRITE_STEP runs the second.
 READ_STEP_DONE = b"+(has read, and not yet written)\r\n"
-WRITE_STEP: Words = (b"(writes)",)
+WRITE_STEP: Argv = (b"(writes)",)
 
 RETURNED, RAISED, CRASHED, STUCK = "returned", "raised", "crashed", "stuck"
 
@@ -87,17 +87,17 @@ class Command:
     """One request to a store.
 
     Attributes:
-        words: one tuple of name and arguments per command. A Redis transaction has several, from
+        argvs: one tuple of name and arguments per command. A Redis transaction has several, from
             MULTI to EXEC.
         session: the connection's name, such as "A1". WATCH state is kept per connection.
         store: the name of the target store.
         db: the Redis database number.
-        text: the text to display instead of `words`, if any.
+        text: the text to display instead of `argvs`, if any.
         read_timeout_ms: the client's read timeout, for a command that may block.
         protocol: the RESP version of the expected reply.
     """
 
-    words: tuple[Words, ...]
+    argvs: tuple[Argv, ...]
     session: str
     store: str = "redis"
     db: int = 0
@@ -108,16 +108,16 @@ class Command:
     @property
     def name(self) -> str:
         """The uppercase command name, or EXEC for a transaction."""
-        return self.words[-1][0].decode("utf-8", "replace").upper()
+        return self.argvs[-1][0].decode("utf-8", "replace").upper()
 
     @property
     def statement(self) -> Statement | None:
         """The parsed statement, if this is an SQL command."""
-        return statement_of(self.words[0]) if is_sql(self.words[0]) else None
+        return statement_of(self.argvs[0]) if is_sql(self.argvs[0]) else None
 
     def __str__(self) -> str:
         """Format the command for a trace. The text is the same on every machine."""
-        return apply_display_names(self.text) or describe(self.words)
+        return apply_display_names(self.text) or describe(self.argvs)
 
 
 @dataclass(frozen=True, slots=True)
@@ -238,16 +238,16 @@ _MAX_LABEL_LENGTH = 32
 _HEX_TOKEN = re.compile(r"([0-9a-f]{6})[0-9a-f]{18,}")
 
 
-def describe(words: tuple[Words, ...]) -> str:
+def describe(argvs: tuple[Argv, ...]) -> str:
     """Format a request on one line, separating a transaction's commands with semicolons."""
-    return "; ".join(map(_format_command, words))
+    return "; ".join(map(_format_command, argvs))
 
 
-def _format_command(words: Words) -> str:
-    text = list(map(format_value, words))
+def _format_command(argv: Argv) -> str:
+    text = list(map(format_value, argv))
     text[0] = text[0].upper()
     if text[0] == "EVAL" and len(text) > 1:
-        source = words[1].decode("utf-8", "backslashreplace")
+        source = argv[1].decode("utf-8", "backslashreplace")
         return " ".join(["EVAL", _script_label(source), *map(_quote, text[3:])])
     return " ".join([text[0], *map(_quote, text[1:])])
 

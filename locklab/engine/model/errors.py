@@ -50,6 +50,17 @@ class ScheduleError(LabkitError, ValueError):
         self.enabled = enabled
 
 
+class SchemaError(LabkitError):
+    """A database could not be loaded. Each front end names the `source` in its own way."""
+
+    def __init__(self, source: str, problem: str) -> None:
+        super().__init__(source, problem)
+        self.source, self.problem = source, problem
+
+    def __str__(self) -> str:
+        return f"{self.source}: {self.problem}"
+
+
 class NotModelled(LabkitError):
     """The checker does not support this step, command or feature."""
 

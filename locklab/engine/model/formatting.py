@@ -81,7 +81,7 @@ def name_of(function: Any) -> str:
 
 
 def name_in_caller(target: Any) -> str:
-    """Find an expression that refers to `target` in the user's code, such as `case.wrong`.
+    """Find an expression that refers to `target` in the user's code, such as `case.buggy`.
 
     This searches the variables of the nearest stack frame outside Lock Lab, and their attributes.
     It returns "" if no public name refers to the object.

@@ -83,8 +83,8 @@ class CommandReader:
 
     def feed(self, data: bytes) -> Iterator[tuple[bytes, ...]]:
         self._reader.feed(data)
-        while (words := self._reader.gets()) is not _INCOMPLETE:
-            yield tuple(words)
+        while (argv := self._reader.gets()) is not _INCOMPLETE:
+            yield tuple(argv)
 
 
 _INCOMPLETE = object()

@@ -65,11 +65,11 @@ class Store(Protocol):
     """The interface through which the search executes commands and backtracks.
 
     Attributes:
-        served: a (connection, reply) pair for each blocked command that the last command unblocked,
-            in order.
+        unblocked_replies: a (connection, reply) pair for each blocked command that the last
+            command unblocked, in order.
     """
 
-    served: tuple[tuple[str, bytes], ...]
+    unblocked_replies: tuple[tuple[str, bytes], ...]
 
     def execute(self, command: Command, now_ms: int) -> bytes | Waiting: ...
     def snapshot(self) -> Any: ...

@@ -81,7 +81,7 @@ class Trace:
 
     Attributes:
         worker: the name of the worker function.
-        letters: the workers' names in the schedule: A, B and so on.
+        worker_names: the workers' names in the schedule: A, B and so on.
         steps: the executed steps, in order.
         pending: each worker's pending operation after the last step.
         broken: the description of the invariant violation, or None.
@@ -93,7 +93,7 @@ class Trace:
     """
 
     worker: str
-    letters: tuple[str, ...]
+    worker_names: tuple[str, ...]
     steps: tuple[Step, ...]
     pending: Mapping[str, Pending]
     broken: str | None
@@ -238,7 +238,7 @@ def describe_delay(transition: Transition) -> str:
 
 def _describe_server_fault(transition: Transition) -> str:
     """Describe an injected server fault."""
-    lost = transition.lost
+    lost = transition.lost_writes
     changes = "the last write is" if lost == 1 else f"the last {lost} writes are"
     return {
         moves.FAILOVER: f"failover: {changes} lost",
@@ -262,7 +262,7 @@ def _format_reply(transition: Transition) -> str:
     if transition.reply is None:
         if not transition.command or kind == moves.LATE_REQUEST:
             return ""
-        until = f" until {transition.until}" if transition.until else ""
+        until = f" until {transition.blocked_until}" if transition.blocked_until else ""
         return "(no connection)" if transition.refused else f"(waits{until})"
     return resp.show(transition.reply)
 

@@ -58,9 +58,9 @@ class Transition:
         before, after: the contents of the stores.
         at_ms: the virtual time after the step.
         refused: whether the command did not run because the server was down.
-        lost: the number of writes that a failover lost.
-        changed: whether the Redis data changed in a way that needs replication.
-        until: for a blocked command, a description of the event that would unblock it.
+        lost_writes: the number of writes that a failover lost.
+        needs_replication: whether the Redis data changed, so that a replica lags behind.
+        blocked_until: for a blocked command, a description of the event that would unblock it.
         overwritten_keys: the Redis keys that were overwritten, even with the same value.
         passed_deadlines: the keys and rows whose stored deadline passed in this step.
         store_state: the ID of the resulting store state in the state space.
@@ -74,9 +74,9 @@ class Transition:
     after: Contents
     at_ms: int
     refused: bool = False
-    lost: int = 0
-    changed: bool = False
-    until: str = ""
+    lost_writes: int = 0
+    needs_replication: bool = False
+    blocked_until: str = ""
     overwritten_keys: frozenset[str] = frozenset()
     passed_deadlines: tuple[str, ...] = ()
     store_state: int = -1
@@ -109,16 +109,16 @@ def renewed_keys(transition: Transition) -> set[str]:
     if command is None or reply is None:
         return set()
     result = resp.decode(reply)
-    if isinstance(result, resp.ErrorReply) and len(command.words) > 1:  # EXECABORT: nothing ran
+    if isinstance(result, resp.ErrorReply) and len(command.argvs) > 1:  # EXECABORT: nothing ran
         return set()
-    is_transaction = len(command.words) > 1  # EXEC returns a list, or nil if it was aborted
+    is_transaction = len(command.argvs) > 1  # EXEC returns a list, or nil if it was aborted
     requests, results = (
-        (command.words[1:-1], result or []) if is_transaction else (command.words, [result])
+        (command.argvs[1:-1], result or []) if is_transaction else (command.argvs, [result])
     )
     by_command = {
-        key_of(command, words)
-        for words, result in zip(requests, results, strict=False)
-        if words[0].upper() in _EXPIRE_COMMANDS and result == 1
+        key_of(command, argv)
+        for argv, result in zip(requests, results, strict=False)
+        if argv[0].upper() in _EXPIRE_COMMANDS and result == 1
     }
     before, after = transition.before, transition.after
     by_script = {
@@ -132,41 +132,41 @@ def renewed_keys(transition: Transition) -> set[str]:
 def keys_set(command: Command, reply: bytes) -> Iterator[str]:
     """Yield the keys that SET wrote. In a committed transaction, every SET counts."""
     result = resp.decode(reply)
-    if len(command.words) > 1 and result is None:  # aborted by WATCH
+    if len(command.argvs) > 1 and result is None:  # aborted by WATCH
         return
-    for words in command.words:
-        if words[0].upper() == b"SET" and (
-            len(command.words) > 1 or not _condition_failed(words, result)
+    for argv in command.argvs:
+        if argv[0].upper() == b"SET" and (
+            len(command.argvs) > 1 or not _condition_failed(argv, result)
         ):
-            yield key_of(command, words)
+            yield key_of(command, argv)
 
 
-def _condition_failed(words: tuple[bytes, ...], result: Any) -> bool:
+def _condition_failed(argv: tuple[bytes, ...], result: Any) -> bool:
     """Whether the NX, XX or IFEQ condition of a SET failed.
 
     With the GET option, the reply is the previous value, so nil means that NX succeeded.
     """
-    options = [word.upper() for word in words[3:]]
+    options = [word.upper() for word in argv[3:]]
     if b"GET" not in options:
         return result is None
     if b"IFEQ" in options:
-        return bool(result != words[3 + options.index(b"IFEQ") + 1])
+        return bool(result != argv[3 + options.index(b"IFEQ") + 1])
     return (b"NX" in options and result is not None) or (b"XX" in options and result is None)
 
 
-def found_lock_held(words: tuple[bytes, ...], result: Any) -> bool:
+def found_lock_held(argv: tuple[bytes, ...], result: Any) -> bool:
     """Whether a SET NX, SETNX, HSETNX or SADD found the lock already held.
 
     A SET NX GET that returns the client's own token counts as a successful acquisition.
     """
-    name = words[0].upper()
-    if name in (b"SETNX", b"HSETNX") or (name == b"SADD" and len(words) == 3):
+    name = argv[0].upper()
+    if name in (b"SETNX", b"HSETNX") or (name == b"SADD" and len(argv) == 3):
         return bool(result == 0)
-    is_set_nx = name == b"SET" and b"NX" in map(bytes.upper, words[3:])
-    return is_set_nx and _condition_failed(words, result) and bool(result != words[2])
+    is_set_nx = name == b"SET" and b"NX" in map(bytes.upper, argv[3:])
+    return is_set_nx and _condition_failed(argv, result) and bool(result != argv[2])
 
 
-def key_of(command: Command, words: tuple[bytes, ...]) -> str:
-    """Return the first key of `words`, qualified with the command's database as in `Contents`."""
-    key = words[1].decode("utf-8", "backslashreplace") if len(words) > 1 else ""
+def key_of(command: Command, argv: tuple[bytes, ...]) -> str:
+    """Return the first key of `argv`, qualified with the command's database as in `Contents`."""
+    key = argv[1].decode("utf-8", "backslashreplace") if len(argv) > 1 else ""
     return in_database(command.db, key)

@@ -178,9 +178,9 @@ class FakeConnection(FakeSocket):
         """Look up a custom command. Its function receives this connection as first argument."""
         raise NotImplementedError
 
-    def script_command(self, words: tuple[Any, ...]) -> tuple[Any, ...]:
+    def script_command(self, argv: tuple[Any, ...]) -> tuple[Any, ...]:
         """Return the command to run for a script's `redis.call`. Arguments are Lua values."""
-        return words
+        return argv
 
     def libraries(self, runtime: Any) -> Mapping[bytes, Mapping[bytes, Any]]:
         """Return Lua libraries that extend or override those of fakeredis."""
@@ -273,8 +273,8 @@ class FakeConnection(FakeSocket):
     def _lua_redis_call(
         self, runtime: Any, expected_globals: set[Any], op: bytes, *args: Any
     ) -> Any:
-        words = self.script_command((op, *args))
-        return super()._lua_redis_call(runtime, expected_globals, *words)
+        argv = self.script_command((op, *args))
+        return super()._lua_redis_call(runtime, expected_globals, *argv)
 
     def _convert_lua_result(self, result: Any, nested: bool = True) -> Any:
         """Keep only the first of a script's return values, as Redis does."""

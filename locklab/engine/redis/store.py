@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from fakeredis import FakeServer
 
 from locklab.engine.model import resp
-from locklab.engine.model.commands import DOWN, TIMED_OUT, Command, Lost, Waiting, Words, to_ms
+from locklab.engine.model.commands import DOWN, TIMED_OUT, Argv, Command, Lost, Waiting, to_ms
 from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.formatting import format_value
 from locklab.engine.model.store import (
@@ -115,7 +115,7 @@ class FakeRedis:
     def __init__(self, server: str = REDIS_7) -> None:
         self.dialect: Dialect = dialect(server)
         self.waiters: list[Waiter] = []
-        self.served: tuple[tuple[str, bytes], ...] = ()
+        self.unblocked_replies: tuple[tuple[str, bytes], ...] = ()
         self.overwritten_keys: frozenset[str] = frozenset()
         self._server = FakeServer(self.dialect.version, self.dialect.kind)
         self._databases = private_apis.databases(self._server)
@@ -135,11 +135,11 @@ class FakeRedis:
         session = self._session(command.session)
         with self._clock.at(EPOCH_S + now_ms / 1000), self._record_writes() as writes:
             session.use(command.db, command.protocol)
-            reply = b"".join(session.run(self._normalize(words)) for words in command.words)
+            reply = b"".join(session.run(self._normalize(argv)) for argv in command.argvs)
             self.overwritten_keys = frozenset(
                 in_database(db, _display_text(key)) for db, key in writes
             )
-            self.served = (
+            self.unblocked_replies = (
                 tuple(_serve_waiters(self.waiters, writes, self._session)) if writes else ()
             )
         if reply.startswith(b"-ERR unknown command"):
@@ -256,14 +256,14 @@ class FakeRedis:
     def _database_number(self, db: Any) -> int:
         return next(number for number, candidate in self._databases.items() if candidate is db)
 
-    def _normalize(self, words: Words) -> Words:
+    def _normalize(self, argv: Argv) -> Argv:
         """Reject unsupported commands, and rewrite those that fakeredis gets wrong."""
-        name = words[0].decode("utf-8", "replace").upper()
+        name = argv[0].decode("utf-8", "replace").upper()
         if name in _UNSUPPORTED_BLOCKING or (
-            name in _MAY_BLOCK and b"BLOCK" in map(bytes.upper, words)
+            name in _MAY_BLOCK and b"BLOCK" in map(bytes.upper, argv)
         ):
             raise NotModelled(f"{name} blocks the connection, which is not modelled yet.")
-        return _normalize_nonblocking(words)
+        return _normalize_nonblocking(argv)
 
     def _unsupported_message(self, command: Command) -> str:
         return (
@@ -273,22 +273,22 @@ class FakeRedis:
         )
 
 
-def _normalize_nonblocking(words: Words) -> Words:
+def _normalize_nonblocking(argv: Argv) -> Argv:
     """Apply the checks and rewrites that are also needed in scripts, where nothing blocks."""
-    name = words[0].decode("utf-8", "replace").upper()
+    name = argv[0].decode("utf-8", "replace").upper()
     if name in _NONDETERMINISTIC:
         raise NotModelled(
             f"{name} is nondeterministic, so a schedule that uses it cannot be replayed."
         )
     # fakeredis 2.41 truncates the deadlines of these three commands to whole seconds. PSETEX
     # and SETEX can be rewritten as SET, but GETEX has no equivalent.
-    if name == "GETEX" and len(words) > 2:
+    if name == "GETEX" and len(argv) > 2:
         raise NotModelled("GETEX with an expiry is not modelled: use GET and PEXPIRE.")
-    if name == "PSETEX" and len(words) == 4:
-        return (b"SET", words[1], words[3], b"PX", words[2])
-    if name == "SETEX" and len(words) == 4:
-        return (b"SET", words[1], words[3], b"EX", words[2])
-    return words
+    if name == "PSETEX" and len(argv) == 4:
+        return (b"SET", argv[1], argv[3], b"PX", argv[2])
+    if name == "SETEX" and len(argv) == 4:
+        return (b"SET", argv[1], argv[3], b"EX", argv[2])
+    return argv
 
 
 # -- Connections and blocked commands --------------------------------------------------------------
@@ -307,12 +307,12 @@ class Session(private_apis.FakeConnection):
     random: lua.Random
     block_timeout_s: float | None = None
 
-    def run(self, words: Words) -> bytes:
+    def run(self, argv: Argv) -> bytes:
         self.block_timeout_s = None
         self._replies: list[bytes] = []
-        self._command_name = words[0].upper()
+        self._command_name = argv[0].upper()
         self._rejection: NotModelled | None = None
-        self.sendall(resp.encode(words))
+        self.sendall(resp.encode(argv))
         if self._rejection is not None:
             raise self._rejection
         return b"".join(self._replies)
@@ -334,9 +334,9 @@ class Session(private_apis.FakeConnection):
     def custom_command(self, name: str) -> Any:
         return self.extra_commands.get(name)
 
-    def script_command(self, words: tuple[Any, ...]) -> tuple[Any, ...]:
+    def script_command(self, argv: tuple[Any, ...]) -> tuple[Any, ...]:
         try:
-            return _normalize_nonblocking(words)
+            return _normalize_nonblocking(argv)
         except NotModelled as error:
             self._rejection = error  # `run` raises it, because the script's pcall would catch it
             raise private_apis.SimpleError(f"ERR {error}") from error
@@ -372,8 +372,8 @@ class Waiter(NamedTuple):
 
     @property
     def keys(self) -> tuple[bytes, ...]:
-        words = self.command.words[0]
-        return words[1:2] if self.command.name == "BLMOVE" else words[1:-1]
+        argv = self.command.argvs[0]
+        return argv[1:2] if self.command.name == "BLMOVE" else argv[1:-1]
 
     def as_waiting(self, now_ms: int) -> Waiting:
         """Return the worker's view: the remaining time, and the reply after a timeout."""
@@ -417,7 +417,7 @@ def _retry(waiter: Waiter, session: Session) -> bytes:
         )
     session.retrying = True
     try:
-        return session.run(waiter.command.words[0])
+        return session.run(waiter.command.argvs[0])
     finally:
         session.retrying = False
 

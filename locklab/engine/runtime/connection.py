@@ -22,7 +22,7 @@ import redis.asyncio
 from redis.backoff import NoBackoff
 
 from locklab.engine.model import resp
-from locklab.engine.model.commands import DOWN, Command, Lost, Words, to_ms
+from locklab.engine.model.commands import DOWN, Argv, Command, Lost, to_ms
 from locklab.engine.model.errors import NotModelled
 from locklab.engine.redis import private_apis
 from locklab.engine.runtime.patching import fake_of
@@ -48,7 +48,7 @@ class WorkerSocket:
         self._session = session
         self._timeout = timeout
         self._commands = resp.CommandReader()
-        self._sent: deque[Words] = deque()
+        self._sent: deque[Argv] = deque()
         self._receive_buffer = b""
         self._scripts = scripts
         self._db = 0
@@ -85,65 +85,65 @@ class WorkerSocket:
     # -- commands -----------------------------------------------------------------------------
 
     def _next_reply(self) -> bytes:
-        words = self._next_words()
-        name = words[0].upper()
+        argv = self._next_argv()
+        name = argv[0].upper()
         if name in _LOCAL_COMMANDS:
-            return self._reply_locally(name, words)
+            return self._reply_locally(name, argv)
         if name == b"MULTI":
-            return self._exchange(self._transaction(words))
+            return self._exchange(self._transaction(argv))
         if name == b"EVALSHA":
             return _NOSCRIPT
-        return self._exchange((words,))
+        return self._exchange((argv,))
 
-    def _next_words(self) -> Words:
+    def _next_argv(self) -> Argv:
         """Return the next command's arguments, rewriting EVALSHA of a loaded script to EVAL."""
-        words = self._sent.popleft()
-        source = words[0].upper() == b"EVALSHA" and self._scripts.get(words[1].lower())
-        return (b"EVAL", source, *words[2:]) if source else words
+        argv = self._sent.popleft()
+        source = argv[0].upper() == b"EVALSHA" and self._scripts.get(argv[1].lower())
+        return (b"EVAL", source, *argv[2:]) if source else argv
 
-    def _transaction(self, multi: Words) -> tuple[Words, ...]:
+    def _transaction(self, multi: Argv) -> tuple[Argv, ...]:
         """Collect the commands from MULTI to EXEC, which run atomically as one step."""
-        words = [multi]
-        while words[-1][0].upper() != b"EXEC":
+        argvs = [multi]
+        while argvs[-1][0].upper() != b"EXEC":
             if not self._sent:
                 raise NotModelled("A MULTI must be sent together with its EXEC: use a pipeline.")
-            words.append(self._next_words())
-        return tuple(words)
+            argvs.append(self._next_argv())
+        return tuple(argvs)
 
-    def _exchange(self, words: tuple[Words, ...]) -> bytes:
-        return _reply_or_raise(self._ask(self._command(words)))
+    def _exchange(self, argvs: tuple[Argv, ...]) -> bytes:
+        return _reply_or_raise(self._ask(self._command(argvs)))
 
-    def _command(self, words: tuple[Words, ...]) -> Command:
+    def _command(self, argvs: tuple[Argv, ...]) -> Command:
         read_timeout_ms = to_ms(self._timeout) if self._timeout else None
         return Command(
-            words,
+            argvs,
             self._session,
             db=self._db,
             read_timeout_ms=read_timeout_ms,
             protocol=self._protocol,
         )
 
-    def _reply_locally(self, name: bytes, words: Words) -> bytes:
+    def _reply_locally(self, name: bytes, argv: Argv) -> bytes:
         if name == b"HELLO":
             raise NotModelled("Python workers must use RESP2. Remove protocol=3.")
         if name == b"SELECT":
-            if not words[1].isdigit() or int(words[1]) >= DATABASES:
+            if not argv[1].isdigit() or int(argv[1]) >= DATABASES:
                 return b"-ERR DB index is out of range\r\n"
-            self._db = int(words[1])
-        if name == b"CLIENT" and words[1].upper() not in (b"SETINFO", b"SETNAME"):
-            raise NotModelled(f"CLIENT {words[1].decode()} is not modelled.")
+            self._db = int(argv[1])
+        if name == b"CLIENT" and argv[1].upper() not in (b"SETINFO", b"SETNAME"):
+            raise NotModelled(f"CLIENT {argv[1].decode()} is not modelled.")
         if name == b"SCRIPT":
-            return self._script(words)
+            return self._script(argv)
         return resp.OK
 
-    def _script(self, words: Words) -> bytes:
-        action = words[1].upper()
+    def _script(self, argv: Argv) -> bytes:
+        action = argv[1].upper()
         if action == b"LOAD":
-            sha = hashlib.sha1(words[2]).hexdigest().encode()
-            self._scripts[sha] = words[2]
+            sha = hashlib.sha1(argv[2]).hexdigest().encode()
+            self._scripts[sha] = argv[2]
             return resp.encode(sha)
         if action == b"EXISTS":
-            return resp.encode([int(sha.lower() in self._scripts) for sha in words[2:]])
+            return resp.encode([int(sha.lower() in self._scripts) for sha in argv[2:]])
         raise NotModelled(f"SCRIPT {action.decode()} is not modelled.")
 
 
@@ -191,8 +191,8 @@ class WorkerStream(WorkerSocket):
         reply: Any = self._next_reply()
         return _reply_or_raise(await self._ask(reply)) if isinstance(reply, Command) else reply
 
-    def _exchange(self, words: tuple[Words, ...]) -> Any:
-        return self._command(words)  # `read` awaits the reply
+    def _exchange(self, argvs: tuple[Argv, ...]) -> Any:
+        return self._command(argvs)  # `read` awaits the reply
 
 
 class _ConnectionMixin:

@@ -52,21 +52,21 @@ _DIGITS = re.compile(r"[0-9]+")
 _REDIS_TIME = re.compile(r"\bTIME\b", re.IGNORECASE)
 
 
-def discover_deadlines(machine: StateSpace, explicit_deadlines: Iterable[int]) -> StoredDeadlines:
+def discover_deadlines(space: StateSpace, explicit_deadlines: Iterable[int]) -> StoredDeadlines:
     """Run each worker alone, and return the timestamps and timeouts that it uses."""
     reads_clock, ages = False, set[int]()
     timestamp_units: dict[tuple[str, int], int] = {}
     runs = {
-        worker: list(_run_alone(machine, worker, machine.start[STORE_STATE], 0))
-        for worker in machine.letters
+        worker: list(_run_alone(space, worker, space.start[STORE_STATE], 0))
+        for worker in space.worker_names
     }
     for worker, solo_run in runs.items():
         if not any(step.reads_clock for step in solo_run):
             continue
         reads_clock = True
-        if machine.reply_tree.is_program(worker):
+        if space.reply_tree.is_external(worker):
             continue  # external programs store dates or Unix times, recognizable by value
-        later = list(_run_alone(machine, worker, machine.start[STORE_STATE], _SHIFT_MS))
+        later = list(_run_alone(space, worker, space.start[STORE_STATE], _SHIFT_MS))
         for early, shifted in itertools.takewhile(
             _same_command, zip(solo_run, later, strict=False)
         ):
@@ -92,15 +92,15 @@ def discover_deadlines(machine: StateSpace, explicit_deadlines: Iterable[int]) -
         if timestamp.ms <= 0
     )
     coded_ages, grace = _find_coded_timeouts(
-        machine,
+        space,
         runs,
         StoredDeadlines(explicit_deadlines, reads_clock, timestamp_units, sorted(ages)),
     )
-    start_insensitive = [worker for worker in runs if _ignores_start_time(machine, worker)]
+    start_insensitive = [worker for worker in runs if _ignores_start_time(space, worker)]
     read_time_sensitive = [
         worker
         for worker, solo_run in runs.items()
-        if _depends_on_read_time(machine, worker, solo_run)
+        if _depends_on_read_time(space, worker, solo_run)
     ]
     return StoredDeadlines(
         explicit_deadlines,
@@ -113,27 +113,27 @@ def discover_deadlines(machine: StateSpace, explicit_deadlines: Iterable[int]) -
     )
 
 
-def _ignores_start_time(machine: StateSpace, worker: str) -> bool:
+def _ignores_start_time(space: StateSpace, worker: str) -> bool:
     """Return whether an external program acts the same if paused at startup or started late.
 
     Most programs or their client libraries read a clock at startup without depending on it. The
     search need not try late starts for those.
     """
-    tree = machine.reply_tree
+    tree = space.reply_tree
     first = tree.start[worker]
-    if not tree.is_program(worker) or not isinstance(tree.nodes[first].pending, Command):
+    if not tree.is_external(worker) or not isinstance(tree.nodes[first].pending, Command):
         return False
     paused, late = (
         [
             (step.command, step.events)
-            for step in _run_alone(machine, worker, machine.start[STORE_STATE], _AGES_MS[-1], local)
+            for step in _run_alone(space, worker, space.start[STORE_STATE], _AGES_MS[-1], local)
         ]
         for local in (first, None)
     )
     return paused == late
 
 
-def _depends_on_read_time(machine: StateSpace, worker: str, solo_run: Iterable[_SoloStep]) -> bool:
+def _depends_on_read_time(space: StateSpace, worker: str, solo_run: Iterable[_SoloStep]) -> bool:
     """Return whether a worker gets further if paused before a clock reading than after it.
 
     For example, a worker may abandon a lock that took too long to acquire, but fail to notice a
@@ -142,22 +142,22 @@ def _depends_on_read_time(machine: StateSpace, worker: str, solo_run: Iterable[_
     steps = list(solo_run)
     before_section = itertools.takewhile(lambda step: "enter" not in step.events, steps)
     for step_number, step in enumerate(itertools.islice(before_section, _DELAYED_READS_MAX), 1):
-        if not machine.reply_tree.nodes[step.local].can_be_late:
+        if not space.reply_tree.nodes[step.local].can_be_late:
             continue
         later_ms = step.at_ms + _AGES_MS[-1]
-        paused = list(_run_alone(machine, worker, step.store_state, later_ms, step.local))
+        paused = list(_run_alone(space, worker, step.store_state, later_ms, step.local))
         if len(paused) >= len(steps) - step_number:
             continue  # the pause did not make it abandon any work
-        late = machine.reply_tree.delayed(step.local, later_ms)
+        late = space.reply_tree.delayed(step.local, later_ms)
         if late is not None:
-            reads_late = list(_run_alone(machine, worker, step.store_state, later_ms, late))
+            reads_late = list(_run_alone(space, worker, step.store_state, later_ms, late))
             if len(reads_late) > len(paused):
                 return True
     return False
 
 
 def _find_coded_timeouts(
-    machine: StateSpace, runs: Mapping[str, list[_SoloStep]], known: StoredDeadlines
+    space: StateSpace, runs: Mapping[str, list[_SoloStep]], known: StoredDeadlines
 ) -> tuple[list[int], dict[str, int]]:
     """Find timeouts that the code applies to stored timestamps, such as "older than 10 s".
 
@@ -168,7 +168,7 @@ def _find_coded_timeouts(
     Returns:
         The ages in ms to try for all timestamps, and the grace periods in ms by key or row.
     """
-    workers = machine.letters
+    workers = space.worker_names
     for worker, other in zip(workers, workers[1:] + workers[:1], strict=True):
         seen: set[Timestamp] = set()
         for step in runs[worker] if worker != other else ():
@@ -178,7 +178,7 @@ def _find_coded_timeouts(
                 continue
             deadline_ms = known.next(step.contents, step.at_ms)
             immediately, *at_deadline, after_a_week = (
-                _commands_after(machine, other, step, ms)
+                _commands_after(space, other, step, ms)
                 for ms in (
                     0,
                     *([] if deadline_ms is None else [deadline_ms - step.at_ms]),
@@ -190,7 +190,7 @@ def _find_coded_timeouts(
             index = bisect.bisect_left(
                 _AGES_MS,
                 True,
-                key=lambda ms: _commands_after(machine, other, step, ms) == after_a_week,
+                key=lambda ms: _commands_after(space, other, step, ms) == after_a_week,
             )
             timestamp = max(written)
             age_ms = step.at_ms + _AGES_MS[index] - timestamp.ms - timestamp.resolution_ms
@@ -204,11 +204,11 @@ def _find_coded_timeouts(
     return [], {}
 
 
-def _commands_after(machine: StateSpace, worker: str, after: _SoloStep, ms: int) -> list[str]:
+def _commands_after(space: StateSpace, worker: str, after: _SoloStep, ms: int) -> list[str]:
     """Return the commands, with numbers masked, of a worker that starts `ms` after a step."""
     return [
         _DIGITS.sub("0", step.command)
-        for step in _run_alone(machine, worker, after.store_state, after.at_ms + ms)
+        for step in _run_alone(space, worker, after.store_state, after.at_ms + ms)
     ]
 
 
@@ -231,14 +231,14 @@ def _same_command(steps: tuple[_SoloStep, _SoloStep]) -> bool:
 
 
 def _run_alone(
-    machine: StateSpace, worker: str, store_state: int, start_ms: int, local: int | None = None
+    space: StateSpace, worker: str, store_state: int, start_ms: int, local: int | None = None
 ) -> Iterator[_SoloStep]:
     """Yield the steps of a worker that runs from `start_ms` while no other worker does.
 
     Args:
         local: the local state to continue from. By default the worker starts from the beginning.
     """
-    store_states, tree = machine.store_states, machine.reply_tree
+    store_states, tree = space.store_states, space.reply_tree
     try:
         store_state = (
             store_states.advance_time(store_state, start_ms).store_state
@@ -252,7 +252,7 @@ def _run_alone(
             option = next(
                 (
                     candidate
-                    for candidate in machine.options(store_state, local)
+                    for candidate in space.options(store_state, local)
                     if candidate.move.kind == moves.RUN
                 ),
                 None,
@@ -301,7 +301,7 @@ def _reads_server_clock(pending: Any) -> bool:
 def _command_text(pending: Any) -> str:
     if not isinstance(pending, Command):
         return ""
-    return pending.text or " ".join(as_text(word) for words in pending.words for word in words)
+    return pending.text or " ".join(as_text(word) for argv in pending.argvs for word in argv)
 
 
 def _shifted_numbers(text: str, later: str) -> Iterator[tuple[str, int, int]]:

@@ -247,7 +247,7 @@ class ReplyTree:
             else None
         )
 
-    def is_program(self, worker: str) -> bool:
+    def is_external(self, worker: str) -> bool:
         """Return whether a worker is an external program rather than a Python function."""
         return isinstance(self.workers[worker], contextlib.AbstractContextManager)
 
@@ -258,7 +258,7 @@ class ReplyTree:
         variables. External programs have their own processes and are skipped.
         """
         runs = self.runs
-        for worker in itertools.filterfalse(self.is_program, self.workers):
+        for worker in itertools.filterfalse(self.is_external, self.workers):
             leaves = [
                 leaf
                 for leaf in dict.fromkeys(self.nodes)
@@ -290,7 +290,7 @@ class ReplyTree:
         if child is None:
             time_limit.check()
             process = self._process_at(node)
-            reduce = self.reductions.enabled and not self.is_program(node.worker)
+            reduce = self.reductions.enabled and not self.is_external(node.worker)
             process.clock_tracker = tracked_reading if reduce else None
             process.send(reply, now_ms, thread)
             child = Node(node.worker, node, thread, reply, now_ms)
@@ -327,7 +327,7 @@ class ReplyTree:
         """
         suspended, saved_globals = self._suspended.pop(node, (None, None))
         if suspended is not None:
-            if self.is_program(node.worker):
+            if self.is_external(node.worker):
                 return suspended
             if saved_globals is not None and saved_globals == try_fingerprint_globals(
                 suspended.function
@@ -339,7 +339,7 @@ class ReplyTree:
 
     def _count_run(self, worker: str) -> None:
         """Count a run towards enabling the reductions, which apply to Python workers only."""
-        if not self.is_program(worker):
+        if not self.is_external(worker):
             self.reductions.runs += 1
 
     def _replay_to(self, node: Node) -> Process:

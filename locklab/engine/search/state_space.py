@@ -126,7 +126,7 @@ class StateSpace:
         reductions: Mode = "auto",
     ) -> None:
         validate(reductions)
-        self.letters = tuple(workers)
+        self.worker_names = tuple(workers)
         self.faults = tuple(dict.fromkeys(fault[-1] for fault in faults))
         self._faults_by_worker = {
             worker: {fault[-1] for fault in faults if fault[:-1] in ("", worker)}
@@ -161,7 +161,7 @@ class StateSpace:
         self._monitor_states = InternTable[Any]()
         self._observed: dict[tuple[Any, ...], int] = {}
         self._symmetry = Symmetry(workers) if symmetry else None
-        local_states = tuple(self.reply_tree.start[worker] for worker in self.letters)
+        local_states = tuple(self.reply_tree.start[worker] for worker in self.worker_names)
         monitor_state = self._monitor_states[tuple(monitor.start for monitor in self.monitors)]
         initial_transition = self._describe(
             store_state, PASS_TIME, tuple((NO_WORKER, local) for local in local_states), store_state
@@ -172,12 +172,12 @@ class StateSpace:
     @property
     def reduced(self) -> bool:
         """Whether a reduction has merged states here or in a machine that shares these stores."""
-        return any(machine.reply_tree.reductions.applied for machine in (self, *self.others))
+        return any(space.reply_tree.reductions.applied for space in (self, *self.others))
 
     def close(self) -> None:
         """Close the worker processes and the stores. Memoized results remain readable."""
-        for machine in (self, *self.others):
-            machine.reply_tree.close()
+        for space in (self, *self.others):
+            space.reply_tree.close()
         self.store_states.close()
 
     # -- Successor states --------------------------------------------------------------------------
@@ -223,7 +223,7 @@ class StateSpace:
 
     def _unstarted(self, state: State) -> set[str]:
         """Return the workers that are still in their initial local state."""
-        indexed = enumerate(self.letters, WORKERS)
+        indexed = enumerate(self.worker_names, WORKERS)
         return {worker for index, worker in indexed if state[index] == self.start[index]}
 
     def _find_steps(self, head: State, local: int) -> tuple[_CachedStep, ...]:
@@ -389,7 +389,7 @@ class StateSpace:
         waiting = list(unblocked)
         while waiting:
             session, reply = waiting.pop(0)
-            index = WORKERS + self.letters.index(session[0])
+            index = WORKERS + self.worker_names.index(session[0])
             before, now_ms = after[index], self.store_states.now_ms(after[STORE_STATE])
             thread = blocked_thread(session, self.reply_tree.nodes[before].pending_actions)
             local = self.reply_tree.after(before, thread, reply, now_ms)
@@ -495,7 +495,7 @@ class StateSpace:
 
     def wakes_at(self, state: State, move: Move) -> int | None:
         """Return when the wait of the step's thread expires, or None if it has no timed wait."""
-        local = state[WORKERS + self.letters.index(move.worker or "")]
+        local = state[WORKERS + self.worker_names.index(move.worker or "")]
         return self.reply_tree.wait_deadlines[local][move.thread]
 
     def monitor_states(self, state: State) -> tuple[Any, ...]:
@@ -534,10 +534,10 @@ class StateSpace:
 
         Returns the new state and the changes of local state, or None if the step is not possible.
         """
-        if move.worker not in (None, *self.letters):
+        if move.worker not in (None, *self.worker_names):
             return None
         after = list(state)
-        index = WORKERS + self.letters.index(move.worker) if move.worker else -1
+        index = WORKERS + self.worker_names.index(move.worker) if move.worker else -1
         local = after[index] if move.worker else NO_WORKER
         option = next(
             (
@@ -592,9 +592,9 @@ class StateSpace:
             store_states.contents(after),
             store_states.now_ms(after),
             refused=isinstance(reply, Lost),
-            lost=store_states.unreplicated(before) if move.kind == moves.FAILOVER else 0,
-            changed=store_states.changed(before, after),
-            until=reply.until if isinstance(reply, Waiting) else "",
+            lost_writes=store_states.unreplicated(before) if move.kind == moves.FAILOVER else 0,
+            needs_replication=store_states.changed(before, after),
+            blocked_until=reply.until if isinstance(reply, Waiting) else "",
             overwritten_keys=overwritten_keys,
             passed_deadlines=store_states.passed_timestamps(before, after),
             store_state=after,

@@ -19,10 +19,10 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import (
     BLOCKING,
     DOWN,
+    Argv,
     Command,
     Lost,
     Waiting,
-    Words,
     is_sql,
     statement_of,
 )
@@ -167,7 +167,7 @@ class StoreStates:
         session = command.session if by_session else ""
         key = (
             state_id,
-            command.words,
+            command.argvs,
             command.store,
             command.db,
             session,
@@ -182,7 +182,7 @@ class StoreStates:
             reply = _execute(store, command, before.now_ms)
             overwritten_keys = self.redis.overwritten_keys if store is self.redis else frozenset()
             result = self._executed[key] = Effect(
-                self._save(before), store.served, reply, overwritten_keys
+                self._save(before), store.unblocked_replies, reply, overwritten_keys
             )
         return result
 
@@ -212,9 +212,9 @@ class StoreStates:
         commands atomically. Such a store has its own `unchecked_race` method, which examines the
         commands that were sent to it in the same state.
         """
-        for _, words, _, _, session, *_ in self._executed:
+        for _, argv, _, _, session, *_ in self._executed:
             statement = (
-                statement_of(words[0]) if session != _LAB_SESSION and is_sql(words[0]) else None
+                statement_of(argv[0]) if session != _LAB_SESSION and is_sql(argv[0]) else None
             )
             if statement and statement.access.problem:
                 return (
@@ -225,10 +225,10 @@ class StoreStates:
         for index, (name, store) in enumerate(self.stores.items()):
             if not hasattr(store, "unchecked_race"):
                 continue
-            sent: defaultdict[int, list[tuple[str, Words]]] = defaultdict(list)
-            for state_id, words, target, _, session, *_ in self._executed:
+            sent: defaultdict[int, list[tuple[str, Argv]]] = defaultdict(list)
+            for state_id, argv, target, _, session, *_ in self._executed:
                 if target == name and session != _LAB_SESSION:
-                    sent[state_id].append((session, words[0]))
+                    sent[state_id].append((session, argv[0]))
             reason = store.unchecked_race(
                 (self._states[state_id].snapshots[index], commands)
                 for state_id, commands in sent.items()
@@ -308,9 +308,9 @@ class StoreStates:
         """Apply `change` to every store, and return the blocked commands that it completed."""
         unblocked: Unblocked = ()
         for store in self.stores.values():
-            store.served = ()
+            store.unblocked_replies = ()
             change(store)
-            unblocked += store.served
+            unblocked += store.unblocked_replies
         return unblocked
 
     def _store(self, command: Command) -> Store:

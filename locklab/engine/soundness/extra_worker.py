@@ -16,7 +16,7 @@ from typing import Any
 
 from locklab.engine.invariants.capacity import CapacityProbe
 from locklab.engine.invariants.vacuity import Evidence
-from locklab.engine.model.commands import Command, Words, is_sql, statement_of
+from locklab.engine.model.commands import Argv, Command, is_sql, statement_of
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.reply_tree import Node
 from locklab.engine.search.state_space import MONITOR_STATE, VIOLATED, StateSpace
@@ -35,38 +35,38 @@ _RELEASE_COMMANDS = (
 )
 
 
-def find_early_release(machine: StateSpace, evidence: Evidence, limit: int) -> Doubt | None:
+def find_early_release(space: StateSpace, evidence: Evidence, limit: int) -> Doubt | None:
     """Check whether a worker arriving just after another has ended would exceed `limit`."""
-    extra_name = _extra_worker_name(machine)
+    extra_name = _extra_worker_name(space)
     if extra_name is None or not evidence.occupied_after_exit:
         return None
-    probe = CapacityProbe(machine, 1, immediately=True)
+    probe = CapacityProbe(space, 1, immediately=True)
     for store_state, occupants in sorted(evidence.occupied_after_exit)[:_MAX_ARRIVALS]:
         if occupants + probe.count_admitted(store_state) > limit:
-            names = "".join(sorted(machine.letters)) + extra_name
+            names = "".join(sorted(space.worker_names)) + extra_name
             return Doubt(Reason.RELEASED_WHILE_OCCUPIED, retry_with={"workers": names})
     return None
 
 
-def find_violation(machine: StateSpace, monitors: list[Any], pauses: int) -> Doubt | None:
+def find_violation(space: StateSpace, monitors: list[Any], pauses: int) -> Doubt | None:
     """Run a short search with an extra worker, if some worker releases without having entered."""
-    extra_name = _extra_worker_name(machine)
+    extra_name = _extra_worker_name(space)
     if extra_name is None:
         return None
     after_leaving, without_entering = _shared_releases(
-        node for searched in (machine, *machine.others) for node in searched.reply_tree.nodes
+        node for searched in (space, *space.others) for node in searched.reply_tree.nodes
     )
-    pops = {words for words in without_entering if _pops_first_entry(words)}
+    pops = {argv for argv in without_entering if _pops_first_entry(argv)}
     if not (pops or after_leaving & without_entering):
         return None
-    workers = machine.reply_tree.workers
+    workers = space.reply_tree.workers
     extended = StateSpace(
-        {**workers, extra_name: workers[machine.letters[0]]},
+        {**workers, extra_name: workers[space.worker_names[0]]},
         monitors=monitors,
         symmetry=True,
-        stores_of=machine,
+        stores_of=space,
     )
-    retry_with: dict[str, str | int] = {"workers": "".join(extended.letters)}
+    retry_with: dict[str, str | int] = {"workers": "".join(extended.worker_names)}
     result = long_pauses.search(
         extended, pauses, lambda state, _: state[MONITOR_STATE] == VIOLATED, _MAX_STATES
     )
@@ -76,54 +76,54 @@ def find_violation(machine: StateSpace, monitors: list[Any], pauses: int) -> Dou
         return Doubt(
             Reason.VIOLATED_WITH_EXTRA_WORKER, schedule=result.schedule, retry_with=retry_with
         )
-    suspects = sorted(words[0].decode() for words in after_leaving & pops)
+    suspects = sorted(argv[0].decode() for argv in after_leaving & pops)
     if result.complete or not suspects:
         return None
     return Doubt(Reason.RELEASE_WITHOUT_ENTRY, {"command": suspects[0]}, retry_with=retry_with)
 
 
-def _extra_worker_name(machine: StateSpace) -> str | None:
+def _extra_worker_name(space: StateSpace) -> str | None:
     """Return an unused name, or None if there is none or the first worker's role is unique."""
-    functions = [*machine.reply_tree.workers.values()]
+    functions = [*space.reply_tree.workers.values()]
     if functions.count(functions[0]) == 1:
         return None
-    return next((name for name in ascii_uppercase if name not in machine.letters), None)
+    return next((name for name in ascii_uppercase if name not in space.worker_names), None)
 
 
-def _shared_releases(nodes: Iterable[Node]) -> tuple[set[Words], set[Words]]:
+def _shared_releases(nodes: Iterable[Node]) -> tuple[set[Argv], set[Argv]]:
     """Return the releases sent after leaving the critical section, and those without entering it.
 
     A command that only one worker sends is excluded: it presumably contains that worker's token.
     """
     events: dict[Node, frozenset[str]] = {}
     after_leaving, without_entering = (
-        defaultdict[Words, set[str]](set),
-        defaultdict[Words, set[str]](set),
+        defaultdict[Argv, set[str]](set),
+        defaultdict[Argv, set[str]](set),
     )
     for node in nodes:
         before = events.get(node.parent, frozenset()) if node.parent else frozenset()
         events[node] = before | {event.name for event in node.events}
-        for words in _pending_releases(node):
+        for argv in _pending_releases(node):
             if "leave" in events[node]:
-                after_leaving[words].add(node.worker)
+                after_leaving[argv].add(node.worker)
             elif "enter" not in events[node]:
-                without_entering[words].add(node.worker)
+                without_entering[argv].add(node.worker)
     shared = {
-        words
-        for words in {*after_leaving, *without_entering}
-        if len(after_leaving[words] | without_entering[words]) > 1
+        argv
+        for argv in {*after_leaving, *without_entering}
+        if len(after_leaving[argv] | without_entering[argv]) > 1
     }
     return shared & after_leaving.keys(), shared & without_entering.keys()
 
 
-def _pops_first_entry(words: Words) -> bool:
-    if is_sql(words):
-        return statement_of(words).contains("limit", "min (")
-    name = words[0].upper()
-    return name in _POP_COMMANDS or (name == b"EVAL" and bool(_POPS_IN_SCRIPT.search(words[1])))
+def _pops_first_entry(argv: Argv) -> bool:
+    if is_sql(argv):
+        return statement_of(argv).contains("limit", "min (")
+    name = argv[0].upper()
+    return name in _POP_COMMANDS or (name == b"EVAL" and bool(_POPS_IN_SCRIPT.search(argv[1])))
 
 
-def _pending_releases(node: Node) -> Iterator[Words]:
+def _pending_releases(node: Node) -> Iterator[Argv]:
     for pending in node.pending_actions:
         if isinstance(pending, Command):
-            yield from (words for words in pending.words if words[0].upper() in _RELEASE_COMMANDS)
+            yield from (argv for argv in pending.argvs if argv[0].upper() in _RELEASE_COMMANDS)

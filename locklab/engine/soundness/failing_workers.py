@@ -26,26 +26,26 @@ def constant_failures(evidence: Evidence) -> Iterator[Doubt]:
             yield Doubt(Reason.SECTION_ALWAYS_FAILS, details)
 
 
-def find_failure_when_alone(machine: StateSpace, max_steps: int) -> Doubt | None:
+def find_failure_when_alone(space: StateSpace, max_steps: int) -> Doubt | None:
     """Report if every worker raises an exception when it is the only one to run."""
     errors = []
-    for worker in machine.letters:
-        outcome = _run_alone(machine, worker, max_steps)
+    for worker in space.worker_names:
+        outcome = _run_alone(space, worker, max_steps)
         if outcome is None or outcome.how != RAISED:
             return None
         errors.append(outcome.reason.rstrip("."))
     return Doubt(Reason.WORKERS_FAIL_ALONE, {"error": errors[0]})
 
 
-def _run_alone(machine: StateSpace, worker: str, max_steps: int) -> Ended | None:
+def _run_alone(space: StateSpace, worker: str, max_steps: int) -> Ended | None:
     """Return the worker's outcome, or None if it has to wait or exceeds `max_steps`."""
-    state, index = machine.start, WORKERS + machine.letters.index(worker)
+    state, index = space.start, WORKERS + space.worker_names.index(worker)
     for _ in range(max_steps):
-        if (outcome := machine.reply_tree.nodes[state[index]].ended) is not None:
+        if (outcome := space.reply_tree.nodes[state[index]].ended) is not None:
             return outcome
         next_states = [
             after
-            for move, after in machine.successors(state)
+            for move, after in space.successors(state)
             if (move.kind, move.worker) == (moves.RUN, worker)
         ]
         if not next_states:

@@ -21,18 +21,18 @@ from locklab.engine.search.state_space import StateSpace
 _CONDITIONAL_WRITES = {"EXEC", "EVAL"}
 
 
-def find_ignored_failure(machine: StateSpace) -> Doubt | None:
+def find_ignored_failure(space: StateSpace) -> Doubt | None:
     """Look for an ignored failure among the workers that the serializability check omitted."""
-    for node in machine.reply_tree.nodes:
+    for node in space.reply_tree.nodes:
         if (
-            node.worker in machine.rejected_workers
+            node.worker in space.rejected_workers
             and (write := _command_at(node))
             and (
                 write.statement.access.updates
                 if write.statement
                 else write.name in _CONDITIONAL_WRITES
             )
-            and _ignores_reply(machine, node, write)
+            and _ignores_reply(space, node, write)
             and not _is_release(node, write)
         ):
             return Doubt(Reason.IGNORED_FAILURE, {"command": str(write), "worker": node.worker})
@@ -44,7 +44,7 @@ def _command_at(node: Node) -> Command | None:
     command = node.pending
     if not isinstance(command, Command):
         return None
-    if command.words != (WRITE_STEP,):
+    if command.argvs != (WRITE_STEP,):
         return command
     for earlier in reversed(node.path()):
         for other in earlier.pending_actions:
@@ -53,10 +53,10 @@ def _command_at(node: Node) -> Command | None:
     return None
 
 
-def _ignores_reply(machine: StateSpace, node: Node, write: Command) -> bool:
+def _ignores_reply(space: StateSpace, node: Node, write: Command) -> bool:
     """Whether the worker behaves identically after a successful and a rejected write."""
-    may_rerun = write.store == "redis" and not machine.reply_tree.is_program(node.worker)
-    tree = machine.reply_tree if may_rerun else None
+    may_rerun = write.store == "redis" and not space.reply_tree.is_external(node.worker)
+    tree = space.reply_tree if may_rerun else None
     # A child that follows a reply has a two-part key, whose second part is that reply.
     branches = [
         (_succeeded(write, key[1]), child)
@@ -133,6 +133,6 @@ def _write_target(write: Command) -> str | bytes | None:
         return None
     if write.name == "EVAL":
         # The first key in: EVAL script numkeys key ...
-        return write.words[0][3] if len(write.words[0]) > 3 else None
-    written = [words for words in write.words if len(words) > 2]
+        return write.argvs[0][3] if len(write.argvs[0]) > 3 else None
+    written = [argv for argv in write.argvs if len(argv) > 2]
     return written[0][1] if written else None

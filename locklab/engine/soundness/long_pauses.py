@@ -50,7 +50,7 @@ class ProbeResult(NamedTuple):
 
 
 def repeat_search(
-    machine: StateSpace, checks: Checks, pauses: int, faults: Mapping[str, int], states: int
+    space: StateSpace, checks: Checks, pauses: int, faults: Mapping[str, int], states: int
 ) -> ProbeResult:
     """Repeat a completed search with long pauses.
 
@@ -58,15 +58,15 @@ def repeat_search(
         states: the size of the completed search, which determines the limit for this one.
     """
     probe_machine = StateSpace(
-        machine.reply_tree.workers,
+        space.reply_tree.workers,
         monitors=checks.monitors,
         faults=list(faults),
         budget=faults,
-        evict=machine.evict,
-        stores_of=machine,
+        evict=space.evict,
+        stores_of=space,
     )
     # Reuse what deadline discovery has learned about the workers.
-    probe_machine.reply_tree.read_time_sensitive = machine.reply_tree.read_time_sensitive
+    probe_machine.reply_tree.read_time_sensitive = space.reply_tree.read_time_sensitive
 
     def is_violation(state: State, is_final: bool) -> bool:
         return state[MONITOR_STATE] == VIOLATED or (
@@ -78,23 +78,23 @@ def repeat_search(
 
 
 def search(
-    machine: StateSpace, pauses: int, is_violation: Callable[[State, bool], bool], states_max: int
+    space: StateSpace, pauses: int, is_violation: Callable[[State, bool], bool], states_max: int
 ) -> ProbeResult:
     """Search breadth-first for a counterexample with at most `pauses` long pauses.
 
     Args:
-        machine: a state space with no budget for time steps.
+        space: a state space with no budget for time steps.
         is_violation: called with a state and whether that state is final.
         states_max: the number of states after which to give up.
     """
 
     def successors(current: _PausedState) -> list[tuple[Move, _PausedState]]:
-        return list(_successors(machine, current, allow_late_start=pauses > 0))
+        return list(_successors(space, current, allow_late_start=pauses > 0))
 
     def violates(current: _PausedState) -> bool:
         return is_violation(current.state, not successors(current))
 
-    layers, states = Layers(_PausedState(machine.start, frozenset(), pauses)), 0
+    layers, states = Layers(_PausedState(space.start, frozenset(), pauses)), 0
     for layer in layers:
         if time_limit.left_s() < _RESERVE_S:  # leave time to report the main result
             return ProbeResult(complete=False)
@@ -102,7 +102,7 @@ def search(
             enabled = successors(current)
             if is_violation(current.state, not enabled):
                 schedule = best_schedule(layers.start, layers.depth, successors, violates)
-                return ProbeResult(schedule, _count_pauses(machine, schedule))
+                return ProbeResult(schedule, _count_pauses(space, schedule))
             layers.expand(path_count, enabled)
             states += 1
             if states > states_max or (enabled and layers.depth == _MAX_STEPS):
@@ -110,9 +110,9 @@ def search(
     return ProbeResult()
 
 
-def worker_trusting_late_reply(machine: StateSpace) -> str | None:
+def worker_trusting_late_reply(space: StateSpace) -> str | None:
     """Return a worker that enters the critical section however late its reply arrives, or None."""
-    tree = machine.reply_tree
+    tree = space.reply_tree
     for node_id, node in enumerate([*tree.nodes]):
         if isinstance(node.reply, bytes) and _enters_section(node):
             delayed = tree.delayed(node_id, node.now_ms + _LONGER_THAN_ANY_LEASE_MS)
@@ -126,19 +126,19 @@ def _enters_section(node: Node) -> bool:
 
 
 def _successors(
-    machine: StateSpace, current: _PausedState, allow_late_start: bool
+    space: StateSpace, current: _PausedState, allow_late_start: bool
 ) -> Iterator[tuple[Move, _PausedState]]:
     state, paused, pauses_left = current
     not_started = {
         worker
         for worker, local, initial_local in zip(
-            machine.letters, state[WORKERS:], machine.start[WORKERS:], strict=True
+            space.worker_names, state[WORKERS:], space.start[WORKERS:], strict=True
         )
         if allow_late_start and local == initial_local
     }
-    for move, after in machine.successors(state):
+    for move, after in space.successors(state):
         if move.kind == moves.TIME:
-            runnable = machine.can_run(state) - not_started
+            runnable = space.can_run(state) - not_started
             cost = not (runnable <= paused or _TIME_JUST_PASSED in paused)
             if pauses_left >= cost:
                 marker = {_TIME_JUST_PASSED} if runnable else set[str]()
@@ -147,10 +147,10 @@ def _successors(
             yield move, _PausedState(after, paused - {move.worker, _TIME_JUST_PASSED}, pauses_left)
 
 
-def _count_pauses(machine: StateSpace, schedule: Schedule) -> int:
+def _count_pauses(space: StateSpace, schedule: Schedule) -> int:
     """Count the pauses in a schedule in the way that `explore` does."""
-    state, pauses = machine.start, 0
+    state, pauses = space.start, 0
     for move in schedule:
-        pauses += move.kind == moves.TIME and bool(machine.can_run(state))
-        state = dict(machine.successors(state))[move]
+        pauses += move.kind == moves.TIME and bool(space.can_run(state))
+        state = dict(space.successors(state))[move]
     return pauses

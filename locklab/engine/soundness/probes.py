@@ -43,7 +43,7 @@ class Probes:
         work_completed: whether a worker completed its work in any schedule.
     """
 
-    machine: StateSpace
+    space: StateSpace
     checks: Checks
     evidence: Evidence
     faults: Mapping[str, int]
@@ -62,13 +62,13 @@ class Probes:
     def passive_doubt(self) -> Doubt | None:
         """Return the first doubt that can be found without running a worker."""
         doubt = self._first_doubt(active=False)
-        if doubt is None and (message := self.machine.store_states.coverage_gap()):
+        if doubt is None and (message := self.space.store_states.coverage_gap()):
             return Doubt(Reason.UNSIMULATED_SQL, {"message": message})
         return doubt
 
     def assess(self) -> Assessment:
         """Probe actively, ending with the expensive searches beyond the bounds."""
-        if doubt := self._first_doubt(active=True) or find_ignored_failure(self.machine):
+        if doubt := self._first_doubt(active=True) or find_ignored_failure(self.space):
             return Assessment(doubt)
         try:
             assessment = self._try_longer_pauses()
@@ -77,7 +77,7 @@ class Probes:
             ):
                 return assessment
             monitors, pauses = self.checks.monitors, self.evidence.pauses
-            doubt = extra_worker.find_violation(self.machine, monitors, pauses)
+            doubt = extra_worker.find_violation(self.space, monitors, pauses)
             return Assessment(doubt, assessment.truncated)
         except OutOfTime:  # the result within the bounds is still valid
             return Assessment(truncated=True)
@@ -97,7 +97,7 @@ class Probes:
         if not failures_expected:
             yield from failing_workers.constant_failures(evidence)
             if active:
-                yield failing_workers.find_failure_when_alone(self.machine, self.max_steps)
+                yield failing_workers.find_failure_when_alone(self.space, self.max_steps)
         if evidence.pauses and evidence.sent_timestamp and not evidence.time_passed:
             yield Doubt(Reason.TIME_NEVER_PASSED, retry_with={"deadline": _EXAMPLE_DEADLINE_MS})
         if evidence.sent_process_id:
@@ -117,7 +117,7 @@ class Probes:
             else:
                 yield Doubt(Reason.CUSTOM_NEED, {"message": unmet})
         if active and self._limits_occupancy(need):
-            yield extra_worker.find_early_release(self.machine, self.evidence, need.limit)
+            yield extra_worker.find_early_release(self.space, self.evidence, need.limit)
         if active and need is vacuity.lease_expiry_in_section:
             yield self._try_late_reply(invariant)
 
@@ -126,8 +126,8 @@ class Probes:
         evidence = self.evidence
         if not evidence.long_pauses or moves.LATE_REPLY in self.faults:
             return None
-        leases = sorted(filter(invariant.looks_at, evidence.leases - evidence.expired_in_section))
-        if leases and (worker := long_pauses.worker_trusting_late_reply(self.machine)):
+        leases = sorted(filter(invariant.covers, evidence.leases - evidence.expired_in_section))
+        if leases and (worker := long_pauses.worker_trusting_late_reply(self.space)):
             return Doubt(
                 Reason.LATE_REPLY_TRUSTED,
                 {"key": leases[0], "worker": worker},
@@ -139,7 +139,7 @@ class Probes:
         if not self.evidence.pauses:
             return Assessment()
         result = long_pauses.repeat_search(
-            self.machine, self.checks, self.evidence.pauses, self.faults, self.states
+            self.space, self.checks, self.evidence.pauses, self.faults, self.states
         )
         if result.schedule is None:
             return Assessment(truncated=not result.complete)

@@ -20,11 +20,11 @@ _MAX_STATES = 200
 _DIGITS = re.compile(r"[0-9]+")  # masked, because each attempt may use a new token
 
 
-def find_retry_loop(machine: StateSpace, states: Iterable[State]) -> Doubt | None:
+def find_retry_loop(space: StateSpace, states: Iterable[State]) -> Doubt | None:
     """Look for a looping worker in the states at which the search stopped."""
     for state in islice(states, _MAX_STATES):
         for node_id in state[WORKERS:]:
-            node = machine.reply_tree.nodes[node_id]
+            node = space.reply_tree.nodes[node_id]
             commands = _last_commands(node)
             distinct = {_DIGITS.sub("0", command) for command in commands}
             if len(commands) == _WINDOW and len(distinct) <= _MAX_DISTINCT:

@@ -15,8 +15,7 @@ from locklab.engine.model.formatting import fill, table, wrapped
 from locklab.faults.case import Case
 from locklab.faults.rules import lock_contended
 from locklab.faults.scorecard import Line, Scorecard, score
-from locklab.faults.workers import Worker
-from locklab.faults.workers import right as correct_worker
+from locklab.faults.workers import Worker, correct_worker
 
 #: Each question in the report, and the catalogue case that answers it.
 QUESTIONS = {
@@ -38,13 +37,13 @@ PAUSE_CASE = Case(
     "pause",
     "F08",
     "a pause outlasts the lease, so two workers are in the critical section",
-    wrong=correct_worker,
-    right=correct_worker,
+    buggy=correct_worker,
+    fixed=correct_worker,
     check=mutual_exclusion,
     danger=lock_contended,
     shortest="A t B",
-    broken=(12, 44),
-    met=(0, 44),
+    violation_counts=(12, 44),
+    coverage_counts=(0, 44),
     mutants={},
 )
 PAUSE_QUESTION = "Can two workers overlap after a pause?"

@@ -35,16 +35,16 @@ def stress_test(
     """
     rng, program = random.Random(seed), Program(worker, workers, setup, check)
     with executing(program, faults=()) as execution:
-        machine = execution.machine
-        successors = MemoTable[tuple[State, str], State](lambda key: _advance(machine, *key))
+        space = execution.space
+        successors = MemoTable[tuple[State, str], State](lambda key: _advance(space, *key))
         failures = 0
         for _ in range(runs):
-            state = machine.start
+            state = space.start
             for worker_name in _random_schedule(rng, workers):
                 state = successors[state, worker_name]
             failures += (
                 state[MONITOR_STATE] == VIOLATED
-                or program.checks.final_violation(machine, state) is not None
+                or program.checks.final_violation(space, state) is not None
             )
     return f"{runs:,} random runs: {failures or 'none'} failed."
 
@@ -60,9 +60,9 @@ def _random_schedule(rng: random.Random, workers: str) -> list[str]:
     return [worker_name for _, worker_name in sorted(send_times)]
 
 
-def _advance(machine: StateSpace, state: State, worker_name: str) -> State:
+def _advance(space: StateSpace, state: State, worker_name: str) -> State:
     """Run a worker's next command. Return the state unchanged if it has ended or is blocked."""
-    for move, successor in machine.successors(state):
+    for move, successor in space.successors(state):
         if move.kind == moves.RUN and move.worker == worker_name:
             return successor
     return state

@@ -32,11 +32,11 @@ from locklab.faults.workers import (
     KEY,
     TTL_MS,
     Worker,
-    by_hand,
-    leased,
+    correct_worker,
+    lease_lock,
+    lock_worker,
+    raw_lock_worker,
     release,
-    right,
-    using,
     without_nx,
     without_owner_check,
     without_px,
@@ -44,7 +44,7 @@ from locklab.faults.workers import (
 from locklab.locks import Acquired, CompareAndDelete, LookThenTake, TakeThenExpire
 from locklab.stores import sqlite
 
-take_then_expire = using(lambda me: TakeThenExpire(me.redis, KEY, ttl_ms=TTL_MS))
+take_then_expire = lock_worker(lambda me: TakeThenExpire(me.redis, KEY, ttl_ms=TTL_MS))
 
 
 def progress_worker(rewrite: Callable[[Any, str], Any]) -> Worker:
@@ -142,7 +142,7 @@ def withdraw(me: Any) -> None:
 
 def withdraw_ignoring_result(me: Any) -> str:
     """Withdraw whether or not `acquire()` succeeded."""
-    lock = leased(me)
+    lock = lease_lock(me)
     acquisition = lock.acquire()
     with me.critical_section():
         withdraw(me)
@@ -152,7 +152,7 @@ def withdraw_ignoring_result(me: Any) -> str:
 
 
 def withdraw_under_lock(me: Any) -> str:
-    lock = leased(me)
+    lock = lease_lock(me)
     acquisition = lock.acquire()
     if not isinstance(acquisition, Acquired):
         return "busy"
@@ -192,7 +192,7 @@ def enter_if_truthy(me: Any) -> str:
 def create_without_acquiring(me: Any) -> str:
     """Create a lock object but never call `acquire()`."""
     job = me.redis.get("job")
-    lock = leased(me)
+    lock = lease_lock(me)
     with me.critical_section():
         me.redis.set("done", f"{job} under {type(lock).__name__}")
     return "done"
@@ -212,37 +212,37 @@ CASES = (
         "look-then-take",
         "F01",
         "GET followed by SET is not atomic, so both workers see a free lock and acquire it",
-        wrong=using(lambda me: LookThenTake(me.redis, KEY)),
-        right=right,
+        buggy=lock_worker(lambda me: LookThenTake(me.redis, KEY)),
+        fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
         shortest="A B B A",
-        broken=(24, 46),
-        met=(4, 6),
+        violation_counts=(24, 46),
+        coverage_counts=(4, 6),
         mutants={"without NX": without_nx},
     ),
     Case(
         "take-then-expire",
         "F01",
         "a crash between SETNX and PEXPIRE leaves a lock that never expires",
-        wrong=take_then_expire,
-        right=right,
+        buggy=take_then_expire,
+        fixed=correct_worker,
         faults="!",
         pauses=0,
         check=freed_after_crash.on(KEY),
         danger=crashed_holding,
         shortest="A A!",
-        broken=(6, 42),
-        met=(14, 28),
+        violation_counts=(6, 42),
+        coverage_counts=(14, 28),
         mutants={"without PX": without_px},
     ),
     Case(
         "expiry-fails",
         "F02",
         "SETNX succeeds but PEXPIRE fails, so the lock never expires although no process crashed",
-        wrong=take_then_expire,
-        right=right,
+        buggy=take_then_expire,
+        fixed=correct_worker,
         faults="~",
         pauses=0,
         check=freed_after_crash.on(KEY),
@@ -250,38 +250,38 @@ CASES = (
             "a release request was lost and the lock had a TTL", *RELEASING
         ),
         shortest="A A~",
-        broken=(6, 42),
-        met=(8, 28),
+        violation_counts=(6, 42),
+        coverage_counts=(8, 28),
         mutants={"without PX": without_px},
     ),
     Case(
         "no-expiry",
         "F02",
         "the lock has no TTL, so it is held forever after a crash",
-        wrong=without_px,
-        right=right,
+        buggy=without_px,
+        fixed=correct_worker,
         faults="!",
         pauses=0,
         check=freed_after_crash.on(KEY),
         danger=crashed_holding,
         shortest="A A!",
-        broken=(14, 28),
-        met=(14, 28),
+        violation_counts=(14, 28),
+        coverage_counts=(14, 28),
         mutants={"TTL set by a second command": take_then_expire},
     ),
     Case(
         "rewrite-drops-the-expiry",
         "F02",
         "storing progress in the lock with a plain SET removes its TTL",
-        wrong=progress_worker(lambda me, token: me.redis.set(KEY, f"{token}:half")),
-        right=progress_worker(
+        buggy=progress_worker(lambda me, token: me.redis.set(KEY, f"{token}:half")),
+        fixed=progress_worker(
             lambda me, token: me.redis.eval(COMPARE_AND_REWRITE, 1, KEY, token, f"{token}:half")
         ),
         check=[always_has_expiry, only_the_owner_changes],
         danger=on_reply("a stale holder's rewrite was rejected", "EVAL", reply=0),
         shortest="A A",
-        broken=(26, 26),
-        met=(38, 44),
+        violation_counts=(26, 26),
+        coverage_counts=(38, 44),
         mutants={
             "without KEEPTTL": progress_worker(
                 lambda me, token: me.redis.eval(
@@ -297,17 +297,17 @@ CASES = (
         "constant-value",
         "F03",
         "every worker uses the same token, so the owner check always passes",
-        wrong=using(
+        buggy=lock_worker(
             lambda me: CompareAndDelete(me.redis, KEY, ttl_ms=TTL_MS, token=lambda: "taken")
         ),
-        right=right,
+        fixed=correct_worker,
         check=only_the_owner_releases.on(KEY),
         danger=late_release,
         shortest="A A t B A",
-        broken=(32, 84),
-        met=(78, 84),
+        violation_counts=(32, 84),
+        coverage_counts=(78, 84),
         mutants={
-            "without a unique token": by_hand(token=lambda me: "taken"),
+            "without a unique token": raw_lock_worker(token=lambda me: "taken"),
             "without the owner check": without_owner_check,
         },
     ),
@@ -315,26 +315,26 @@ CASES = (
         "process-id-as-token",
         "F03",
         "the token is the process ID, which is 1 in every container",
-        wrong=by_hand(token=lambda me: "process 1"),
-        right=right,
+        buggy=raw_lock_worker(token=lambda me: "process 1"),
+        fixed=correct_worker,
         check=only_the_owner_releases.on(KEY),
         danger=late_release,
         shortest="A A t B A",
-        broken=(14, 44),
-        met=(78, 84),
-        mutants={"hostname as the token": by_hand(token=lambda me: "web-1")},
+        violation_counts=(14, 44),
+        coverage_counts=(78, 84),
+        mutants={"hostname as the token": raw_lock_worker(token=lambda me: "web-1")},
     ),
     Case(
         "loser-sets-the-expiry",
         "F06",
         "EXPIRE runs even when SETNX fails, so a failed attempt extends the holder's lease",
-        wrong=expire_unconditionally,
-        right=right,
+        buggy=expire_unconditionally,
+        fixed=correct_worker,
         check=only_the_owner_changes,
         danger=lock_contended,
         shortest="A B B",
-        broken=(2, 20),
-        met=(4, 6),
+        violation_counts=(2, 20),
+        coverage_counts=(4, 6),
         pauses=0,
         mutants={"without NX": without_nx},
     ),
@@ -342,72 +342,72 @@ CASES = (
         "loser-keeps-a-dead-lock",
         "F06",
         "each attempt by a waiting worker extends the lock of a crashed holder",
-        wrong=polling_worker(loser_refreshes=True),
-        right=polling_worker(),
+        buggy=polling_worker(loser_refreshes=True),
+        fixed=polling_worker(),
         faults="!",
         pauses=0,
         check=survivors_acquire,
         danger=crashed_holding,
         shortest="A A! B B t B B t B B",
-        broken=(18, 100),
-        met=(22, 50),
+        violation_counts=(18, 100),
+        coverage_counts=(22, 50),
         mutants={"without PX": polling_worker(px=False)},
     ),
     Case(
         "result-ignored",
         "F50",
         "the code ignores a busy result from acquire(), which causes a lost update",
-        wrong=withdraw_ignoring_result,
-        right=withdraw_under_lock,
+        buggy=withdraw_ignoring_result,
+        fixed=withdraw_under_lock,
         setup=setup_bank,
         check=balance_matches_withdrawals,
         danger=lock_contended,
         pauses=0,
         shortest="A A B B B A A",
-        broken=(18, 40),
-        met=(6, 8),
+        violation_counts=(18, 40),
+        coverage_counts=(6, 8),
         mutants={"without NX": withdraw_without_nx},
     ),
     Case(
         "busy-counts-as-true",
         "F50",
         "`if lock.acquire():` always passes, because the busy result is a truthy object",
-        wrong=enter_if_truthy,
-        right=right,
+        buggy=enter_if_truthy,
+        fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
         shortest="A B",
-        broken=(4, 6),
-        met=(4, 6),
+        violation_counts=(4, 6),
+        coverage_counts=(4, 6),
         mutants={"without NX": without_nx},
     ),
     Case(
         "created-not-acquired",
         "F50",
         "the code creates the lock object but never calls acquire()",
-        wrong=create_without_acquiring,
-        right=right,
+        buggy=create_without_acquiring,
+        fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
         shortest="A B",
-        broken=(4, 6),
-        met=(4, 6),
+        violation_counts=(4, 6),
+        coverage_counts=(4, 6),
         mutants={"without NX": without_nx},
     ),
     Case(
         "looked-not-taken",
         "F50",
         "the code checks locked() but never acquires the lock",
-        wrong=check_without_acquiring,
-        right=right,
+        buggy=check_without_acquiring,
+        fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
         shortest="A B",
-        broken=(4, 6),
-        met=(4, 6),
+        violation_counts=(4, 6),
+        coverage_counts=(4, 6),
         mutants={"without NX": without_nx},
     ),
 )

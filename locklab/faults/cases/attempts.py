@@ -19,7 +19,7 @@ from locklab.engine.invariants.builtin import (
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
 from locklab.faults.rules import late_release, lock_contended
-from locklab.faults.workers import KEY, TTL_MS, Worker, leased, release, without_nx
+from locklab.faults.workers import KEY, TTL_MS, Worker, lease_lock, release, without_nx
 from locklab.locks import Acquired, TokenAwareAcquire
 
 
@@ -30,13 +30,13 @@ def nested_worker(*, passes_grant: bool) -> Worker:
     """
 
     def inner(me: Any, grant: Any = None) -> str:
-        if grant is None and not isinstance(leased(me).acquire(), Acquired):
+        if grant is None and not isinstance(lease_lock(me).acquire(), Acquired):
             return "busy"
         me.redis.incr("work")
         return "done"
 
     def outer(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
             return "busy"
@@ -80,7 +80,7 @@ def early_release_job(*, retry_deletes: bool) -> Worker:
     """
 
     def run(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
             return "busy"
@@ -99,7 +99,7 @@ def leader(*, stops_first: bool) -> Worker:
     """Build a leader that steps down before its last write, unless it `stops_first`."""
 
     def lead(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
             return "busy"
@@ -143,71 +143,71 @@ CASES = (
         "nested-acquire",
         "F38",
         "a function holds the lock and calls another that tries to acquire it again",
-        wrong=nested_worker(passes_grant=False),
-        right=nested_worker(passes_grant=True),
+        buggy=nested_worker(passes_grant=False),
+        fixed=nested_worker(passes_grant=True),
         check=nobody_waits_for_itself,
         danger=lock_contended,
         pauses=0,
         shortest="A A",
-        broken=(6, 6),
-        met=(4, 6),
+        violation_counts=(6, 6),
+        coverage_counts=(4, 6),
         mutants={"without passing the grant": nested_worker(passes_grant=False)},
     ),
     Case(
         "retry-blocked-by-its-own-lock",
         "F38",
         "a failed attempt keeps the job's lock, which blocks the retry because it has a new token",
-        wrong=token_per_attempt,
-        right=token_per_job,
+        buggy=token_per_attempt,
+        fixed=token_per_job,
         check=nobody_waits_for_itself,
         danger=lock_contended,
         pauses=0,
         shortest="A A",
-        broken=(4, 4),
-        met=(6, 8),
+        violation_counts=(4, 4),
+        coverage_counts=(6, 8),
         mutants={"a token for each attempt": token_per_attempt},
     ),
     Case(
         "retry-frees-a-lock-it-never-took",
         "F38",
         "a job releases its lock early and fails, and its retry deletes the next holder's lock",
-        wrong=early_release_job(retry_deletes=True),
-        right=early_release_job(retry_deletes=False),
+        buggy=early_release_job(retry_deletes=True),
+        fixed=early_release_job(retry_deletes=False),
         check=only_the_owner_releases.on(KEY),
         danger=late_release,
         pauses=0,
         shortest="A A A B A",
-        broken=(4, 32),
-        met=(32, 32),
+        violation_counts=(4, 32),
+        coverage_counts=(32, 32),
         mutants={"released with a plain DEL": early_release_job(retry_deletes=True)},
     ),
     Case(
         "released-before-it-stopped",
         "F49",
         "a leader steps down before it has finished its last write",
-        wrong=leader(stops_first=False),
-        right=leader(stops_first=True),
+        buggy=leader(stops_first=False),
+        fixed=leader(stops_first=True),
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
         shortest="A A A B",
-        broken=(8, 14),
-        met=(4, 6),
+        violation_counts=(8, 14),
+        coverage_counts=(4, 6),
         mutants={"without NX": without_nx},
     ),
     Case(
         "flushed-after-the-release",
         "F49",
         "buffered writes are sent after the lock has been released",
-        wrong=pipelined_worker(flushes_first=False),
-        right=pipelined_worker(flushes_first=True),
+        buggy=pipelined_worker(flushes_first=False),
+        fixed=pipelined_worker(flushes_first=True),
         setup=setup_balance,
         check=no_lost_update.on("balance"),
         danger=lock_contended,
         pauses=0,
         shortest="A A A B B B B A",
-        broken=(6, 14),
-        met=(6, 8),
+        violation_counts=(6, 14),
+        coverage_counts=(6, 8),
         mutants={"without NX": pipelined_worker(flushes_first=True, nx=False)},
     ),
 )

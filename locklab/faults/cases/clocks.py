@@ -21,15 +21,23 @@ from locklab.faults.case import Case
 from locklab.faults.cases.fencing import fencing_invariants, rows
 from locklab.faults.cases.leases import clock_checking_writer, renew_then_write
 from locklab.faults.rules import (
+    event_occurred,
     late_write,
     lock_contended,
     on_reply,
     on_timeout_while_locked,
     overrun,
-    reported,
     trusted_lease_is_held,
 )
-from locklab.faults.workers import KEY, TTL_MS, Worker, leased, release, right, storage_writer
+from locklab.faults.workers import (
+    KEY,
+    TTL_MS,
+    Worker,
+    correct_worker,
+    lease_lock,
+    release,
+    storage_writer,
+)
 from locklab.locks import Acquired, TokenAwareAcquire
 
 # -- F13: the lease is timed from the wrong moment ------------------------------------------------
@@ -109,7 +117,7 @@ def polling_worker(timed_from: str) -> Worker:
     """
 
     def worker(me: Any) -> str:
-        lock, started_at = leased(me), time.monotonic()
+        lock, started_at = lease_lock(me), time.monotonic()
         for attempt in range(3):
             if attempt:
                 me.sleep(0.06)
@@ -132,7 +140,7 @@ def polling_worker(timed_from: str) -> Worker:
 def time_lease_from_startup(me: Any) -> str:
     """Time the lease from the start of the process instead of from the acquisition."""
     me.sleep(0.15)
-    lock = leased(me)
+    lock = lease_lock(me)
     acquisition = lock.acquire()
     if not isinstance(acquisition, Acquired):
         return "gave up"
@@ -217,7 +225,7 @@ def lease_checking_worker(*, reads_clock_once: bool) -> Worker:
     """
 
     def worker(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
             return "busy"
@@ -240,7 +248,7 @@ def sum_work_durations(me: Any) -> str:
 
     The work consists of three writes, each counted as 1 ms.
     """
-    lock = leased(me)
+    lock = lease_lock(me)
     acquisition = lock.acquire()
     if not isinstance(acquisition, Acquired):
         return "busy"
@@ -302,58 +310,58 @@ CASES = (
         "lease-from-the-queue",
         "F13",
         "the lease starts when the job is enqueued, so it expires while the job is running",
-        wrong=duplicate_jobs("queued"),
-        right=duplicate_jobs("started"),
+        buggy=duplicate_jobs("queued"),
+        fixed=duplicate_jobs("started"),
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
         shortest="A t t B t t B",
-        broken=(1, 1),
-        met=(1, 1),
+        violation_counts=(1, 1),
+        coverage_counts=(1, 1),
         mutants={"without NX": duplicate_jobs("started", nx=False)},
     ),
     Case(
         "lease-from-the-answer",
         "F13",
         "after a lost reply and a retry 60 ms later, A times its lease from the second reply",
-        wrong=auto_retry_worker("reply"),
-        right=auto_retry_worker("request"),
+        buggy=auto_retry_worker("reply"),
+        fixed=auto_retry_worker("request"),
         check=trusted_lease_is_held,
         faults="?",
         danger=on_timeout_while_locked("the lock was acquired but the first reply was lost", "SET"),
         shortest="A? t A B t t",
-        broken=(12, 28),
-        met=(22, 28),
+        violation_counts=(12, 28),
+        coverage_counts=(22, 28),
         mutants={"without a deadline": auto_retry_worker("never")},
     ),
     Case(
         "lease-from-the-first-try",
         "F13",
         "a worker times its lease from its first attempt, so it discards a valid lease as expired",
-        wrong=polling_worker("first try"),
-        right=polling_worker("last try"),
+        buggy=polling_worker("first try"),
+        fixed=polling_worker("last try"),
         check=valid_lease_is_used,
         pauses=0,
-        danger=reported("a worker waited for longer than the TTL", "waited"),
+        danger=event_occurred("a worker waited for longer than the TTL", "waited"),
         shortest="A B t B t A t B",
-        broken=(2, 2),
-        met=(2, 2),
+        violation_counts=(2, 2),
+        coverage_counts=(2, 2),
         mutants={"timed from process startup": time_lease_from_startup},
     ),
     Case(
         "server-clock-jumps",
         "F19",
         "the server's clock jumps forward and expires a lease that the holder believes is valid",
-        wrong=with_clock_jump(clock_checking_writer("plain")),
-        right=with_clock_jump(clock_checking_writer("fenced")),
+        buggy=with_clock_jump(clock_checking_writer("plain")),
+        fixed=with_clock_jump(clock_checking_writer("fenced")),
         setup=rows,
         workers="ABC",
         check=fencing_invariants,
         danger=late_write,
         pauses=0,
         shortest="A A C B B B A",
-        broken=(24, 268),
-        met=(24, 268),
+        violation_counts=(24, 268),
+        coverage_counts=(24, 268),
         mutants={
             "renewed right before the write": with_clock_jump(renew_then_write),
             "without the fencing check": with_clock_jump(storage_writer("plain")),
@@ -363,43 +371,43 @@ CASES = (
         "end-in-the-value",
         "F20",
         "A stores an expiry time in the lock, and B compares it with a clock that runs ahead",
-        wrong=store_expiry_in_value,
-        right=right,
+        buggy=store_expiry_in_value,
+        fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
         shortest="A B B B",
-        broken=(6, 27),
-        met=(4, 6),
+        violation_counts=(6, 27),
+        coverage_counts=(4, 6),
         mutants={"PXAT from the local clock": expire_by_local_clock},
     ),
     Case(
         "clock-read-once",
         "F20",
         "the worker reads the clock only once, so its lease never appears to expire",
-        wrong=lease_checking_worker(reads_clock_once=True),
-        right=lease_checking_worker(reads_clock_once=False),
+        buggy=lease_checking_worker(reads_clock_once=True),
+        fixed=lease_checking_worker(reads_clock_once=False),
         check=trusted_lease_is_held,
         danger=overrun,
         shortest="A t A",
-        broken=(616, 724),
-        met=(144, 154),
+        violation_counts=(616, 724),
+        coverage_counts=(144, 154),
         mutants={"counts only time spent working": sum_work_durations},
     ),
     Case(
         "two-durations",
         "F21",
         "A's lease lasts 200 ms, but B takes over after the 100 ms in its own configuration",
-        wrong=mismatched_participants(lambda own, recorded: own),
-        right=mismatched_participants(lambda own, recorded: recorded),
+        buggy=mismatched_participants(lambda own, recorded: own),
+        fixed=mismatched_participants(lambda own, recorded: recorded),
         check=mutual_exclusion,
         danger=on_reply(
             "the lock's value changed while another worker was waiting", "EVAL", reply=0
         ),
         pauses=0,
         shortest="A B B t B",
-        broken=(1, 2),
-        met=(2, 2),
+        violation_counts=(1, 2),
+        coverage_counts=(2, 2),
         mutants={"waits for the shorter duration": mismatched_participants(min)},
     ),
 )

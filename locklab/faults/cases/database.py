@@ -12,8 +12,8 @@ from typing import Any
 
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
-from locklab.faults.rules import on_reply, reported
-from locklab.faults.workers import Worker, leased
+from locklab.faults.rules import event_occurred, on_reply
+from locklab.faults.workers import Worker, lease_lock
 from locklab.locks import Acquired
 from locklab.stores import sqlite
 
@@ -65,7 +65,7 @@ def charge_unconditionally(me: Any) -> str:
 
 def charge_under_lock(me: Any) -> str:
     """Charge under a correct lock, which serializes duplicate requests but does not remove them."""
-    lock = leased(me)
+    lock = lease_lock(me)
     acquisition = lock.acquire()
     if not isinstance(acquisition, Acquired):
         return "busy"
@@ -166,7 +166,7 @@ def with_lease(work: Worker) -> Worker:
     """Build a worker that runs `work` while holding a Redis lease."""
 
     def worker(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
             return "busy"
@@ -228,7 +228,9 @@ def reader_sees_both_templates(lab: Lab) -> str | None:
     return None if template_count == 2 else f"a reader saw {template_count} of 2 templates"
 
 
-read_before_publication = reported("a reader arrived before the new edition was published", "old")
+read_before_publication = event_occurred(
+    "a reader arrived before the new edition was published", "old"
+)
 duplicate_rejected = on_reply("a duplicate insert was rejected", "INSERT", reply=0)
 sale_rejected = on_reply("a sale was rejected because the item was sold out", "UPDATE", reply=0)
 version_conflict = on_reply("a write based on an outdated version was rejected", "UPDATE", reply=0)
@@ -238,8 +240,8 @@ CASES = (
         "retry-charges-again",
         "F15",
         "the reply is lost, and the retry charges the order again",
-        wrong=with_one_retry(insert_always),
-        right=with_one_retry(insert_once),
+        buggy=with_one_retry(insert_always),
+        fixed=with_one_retry(insert_once),
         setup=orders,
         workers="A",
         faults="?",
@@ -247,127 +249,127 @@ CASES = (
         check=charged_once,
         danger=duplicate_rejected,
         shortest="A? A",
-        broken=(1, 2),
-        met=(1, 2),
+        violation_counts=(1, 2),
+        coverage_counts=(1, 2),
         mutants={"without a unique key": with_one_retry(insert_always)},
     ),
     Case(
         "locked-and-charged-twice",
         "F22",
         "the lock works, but the second worker charges the order again after the first releases it",
-        wrong=charge_under_lock,
-        right=insert_if_absent,
+        buggy=charge_under_lock,
+        fixed=insert_if_absent,
         setup=orders,
         pauses=0,
         check=charged_once,
         danger=duplicate_rejected,
         shortest="A A A B B B",
-        broken=(2, 6),
-        met=(2, 2),
+        violation_counts=(2, 6),
+        coverage_counts=(2, 2),
         mutants={"without a unique key": charge_unconditionally},
     ),
     Case(
         "look-then-sell",
         "F28",
         "both workers see one item in stock before either decrements it, so both sell it",
-        wrong=check_then_sell,
-        right=seller(),
+        buggy=check_then_sell,
+        fixed=seller(),
         setup=setup_stock,
         pauses=0,
         check=nothing_oversold,
         danger=sale_rejected,
         shortest="A B B A",
-        broken=(4, 6),
-        met=(2, 2),
+        violation_counts=(4, 6),
+        coverage_counts=(2, 2),
         mutants={"without the condition": seller(guard="")},
     ),
     Case(
         "read-then-overwrite",
         "F28",
         "two read-modify-write cycles overlap, and the second write overwrites the first",
-        wrong=editor(checks_version=False),
-        right=editor(),
+        buggy=editor(checks_version=False),
+        fixed=editor(),
         setup=setup_page,
         pauses=0,
         check=no_edit_is_lost,
         danger=version_conflict,
         shortest="A B B A",
-        broken=(4, 6),
-        met=(4, 6),
+        violation_counts=(4, 6),
+        coverage_counts=(4, 6),
         mutants={"without the version check": editor(checks_version=False)},
     ),
     Case(
         "read-half-written",
         "F28",
         "a reader sees incomplete data while a table is being emptied and refilled",
-        wrong=template_worker(new_edition=False),
-        right=template_worker(),
+        buggy=template_worker(new_edition=False),
+        fixed=template_worker(),
         setup=setup_templates,
         pauses=0,
         check=reader_sees_both_templates,
         danger=read_before_publication,
         shortest="A A B A",
-        broken=(2, 4),
-        met=(3, 4),
+        violation_counts=(2, 4),
+        coverage_counts=(3, 4),
         mutants={"published before it is complete": template_worker(publishes_last=False)},
     ),
     Case(
         "look-then-insert",
         "F31",
         "both workers check for the row, find none, and insert it",
-        wrong=check_then_insert,
-        right=insert_if_absent,
+        buggy=check_then_insert,
+        fixed=insert_if_absent,
         setup=orders,
         pauses=0,
         check=charged_once,
         danger=duplicate_rejected,
         shortest="A B B A",
-        broken=(4, 6),
-        met=(2, 2),
+        violation_counts=(4, 6),
+        coverage_counts=(2, 2),
         mutants={"without a unique key": charge_unconditionally},
     ),
     Case(
         "refused-and-sold",
         "F33",
         "a conditional UPDATE rejects the sale, but the code ignores the affected-row count",
-        wrong=seller(checks_rowcount=False),
-        right=seller(),
+        buggy=seller(checks_rowcount=False),
+        fixed=seller(),
         setup=setup_stock,
         pauses=0,
         check=nothing_oversold,
         danger=sale_rejected,
         shortest="A B",
-        broken=(2, 2),
-        met=(2, 2),
+        violation_counts=(2, 2),
+        coverage_counts=(2, 2),
         mutants={"without the condition": seller(guard="")},
     ),
     Case(
         "refused-and-saved",
         "F33",
         "the version check rejects the edit, but the code ignores the affected-row count",
-        wrong=editor(checks_rowcount=False),
-        right=editor(),
+        buggy=editor(checks_rowcount=False),
+        fixed=editor(),
         setup=setup_page,
         pauses=0,
         check=no_edit_is_lost,
         danger=version_conflict,
         shortest="A B B A",
-        broken=(4, 6),
-        met=(4, 6),
+        violation_counts=(4, 6),
+        coverage_counts=(4, 6),
         mutants={"without the version check": editor(checks_version=False)},
     ),
     Case(
         "late-write",
         "F08",
         "the lease expires during a pause, and the database accepts the stale write",
-        wrong=with_lease(editor(checks_version=False)),
-        right=with_lease(editor()),
+        buggy=with_lease(editor(checks_version=False)),
+        fixed=with_lease(editor()),
         setup=setup_page,
         check=no_edit_is_lost,
         danger=version_conflict,
         shortest="A A t B B B B A A",
-        broken=(108, 302),
-        met=(108, 302),
+        violation_counts=(108, 302),
+        coverage_counts=(108, 302),
         mutants={
             "without the version check": with_lease(editor(checks_version=False)),
             "ignores the affected-row count": with_lease(editor(checks_rowcount=False)),

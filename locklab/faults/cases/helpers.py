@@ -13,7 +13,7 @@ from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
 from locklab.faults.cases.losing import polling_waiter
-from locklab.faults.rules import lock_contended, reported
+from locklab.faults.rules import event_occurred, lock_contended
 from locklab.faults.workers import KEY, TTL_MS, Worker
 from locklab.locks import Acquired, Grant, OwnerCheckedRenewal, Renewed
 
@@ -100,29 +100,29 @@ CASES = (
         "helper-dies-unnoticed",
         "F09",
         "the renewal thread stops, and the worker continues without noticing",
-        wrong=background_renewal_workers(checks_renewal=False),
-        right=background_renewal_workers(),
+        buggy=background_renewal_workers(checks_renewal=False),
+        fixed=background_renewal_workers(),
         faults="~",
         pauses=0,
         check=mutual_exclusion,
-        danger=reported("the worker noticed that renewal had stopped", "lost"),
+        danger=event_occurred("the worker noticed that renewal had stopped", "lost"),
         shortest="A B t A2~ t t t t B",
-        broken=(1, 44),
-        met=(15, 44),
+        violation_counts=(1, 44),
+        coverage_counts=(15, 44),
         mutants={"without checking the thread": background_renewal_workers(checks_renewal=False)},
     ),
     Case(
         "helper-outlives-the-work",
         "F10",
         "the job has failed, but its background thread keeps renewing the lock",
-        wrong=failing_job_workers(stops_renewal=False),
-        right=failing_job_workers(stops_renewal=True),
+        buggy=failing_job_workers(stops_renewal=False),
+        fixed=failing_job_workers(stops_renewal=True),
         check=waiter_acquires_lock,
         danger=lock_contended,
         pauses=0,
         shortest="A B t A2 t t A2 t A2 t B A2 t A2 t A2 t A2 t B A2 t A2 t A2 t A2 t A2",
-        broken=(4, 7),
-        met=(3, 4),
+        violation_counts=(4, 7),
+        coverage_counts=(3, 4),
         mutants={"never stopped": failing_job_workers(stops_renewal=False)},
     ),
 )

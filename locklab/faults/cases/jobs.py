@@ -26,7 +26,7 @@ from locklab.faults.cases.database import (
 )
 from locklab.faults.cases.waiting import long_job, no_failure_without_running
 from locklab.faults.rules import lock_contended, reported_events
-from locklab.faults.workers import KEY, TTL_MS, Worker, leased, release
+from locklab.faults.workers import KEY, TTL_MS, Worker, lease_lock, release
 from locklab.locks import Acquired, Busy
 from locklab.locks.retries import tries
 
@@ -220,7 +220,7 @@ def locked_request(charge: Worker, *, waits: bool) -> Worker:
     """Build a request that charges under a lock, and retries a busy lock only if it `waits`."""
 
     def request(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         for _ in tries(budget_ms=200) if waits else (1,):
             acquisition = lock.acquire()
             if not isinstance(acquisition, Busy):
@@ -271,16 +271,16 @@ def _duplicate_charge_case(
         name,
         "F22",
         text,
-        wrong=make_workers(insert_always),
-        right=make_workers(insert_once),
+        buggy=make_workers(insert_always),
+        fixed=make_workers(insert_once),
         setup=orders,
         workers="ABQ" if make_workers is queued_requests else "AB",
         pauses=0,
         check=charged_once,
         danger=duplicate_rejected,
         shortest=shortest,
-        broken=broken,
-        met=broken,
+        violation_counts=broken,
+        coverage_counts=broken,
         mutants={"without a unique key": make_workers(insert_always)},
     )
 
@@ -317,72 +317,72 @@ CASES = (
         "appended-twice",
         "F22",
         "a job that appends to a report runs twice and duplicates its contents",
-        wrong=append_to_report,
-        right=overwrite_report,
+        buggy=append_to_report,
+        fixed=overwrite_report,
         pauses=0,
         check=report_has_no_duplicates,
         danger=generated_twice,
         shortest="A B",
-        broken=(2, 2),
-        met=(2, 2),
+        violation_counts=(2, 2),
+        coverage_counts=(2, 2),
         mutants={"appends instead of overwriting": append_to_report},
     ),
     Case(
         "freed-by-another-worker",
         "F39",
         "a request acquires the lock, but the job that must release it does not use its token",
-        wrong=handover_workers(release_with_new_token),
-        right=handover_workers(release),
+        buggy=handover_workers(release_with_new_token),
+        fixed=handover_workers(release),
         workers="ABC",
         check=[released_when_done, release_requires_token],
         danger=released_by_job,
         shortest="A A B t B C",
-        broken=(40, 104),
-        met=(40, 104),
+        violation_counts=(40, 104),
+        coverage_counts=(40, 104),
         mutants={"released with a plain DEL": handover_workers(release_with_plain_del)},
     ),
     Case(
         "requeued-with-its-lock",
         "F39",
         "a failed job is requeued before its lock is released",
-        wrong=requeue_workers(releases_first=False),
-        right=requeue_workers(releases_first=True),
+        buggy=requeue_workers(releases_first=False),
+        fixed=requeue_workers(releases_first=True),
         pauses=0,
         check=no_failure_without_running,
         danger=free_before_retry,
         shortest="A A B B A",
-        broken=(3, 7),
-        met=(4, 4),
+        violation_counts=(3, 7),
+        coverage_counts=(4, 4),
         mutants={"released after requeuing": requeue_workers(releases_first=False)},
     ),
     Case(
         "all-workers-wait",
         "F43",
         "a job occupies a worker while waiting for its lock, which delays an unrelated email",
-        wrong=consumer(defers=False),
-        right=consumer(defers=True),
+        buggy=consumer(defers=False),
+        fixed=consumer(defers=True),
         setup=setup_three_jobs,
         pauses=0,
         check=no_idle_waiting,
         danger=lock_contended,
         shortest="A A B B t",
-        broken=(18, 18),
-        met=(6, 6),
+        violation_counts=(18, 18),
+        coverage_counts=(6, 6),
         mutants={"waits instead of deferring": consumer(defers=False)},
     ),
     Case(
         "delivered-again-at-work",
         "F48",
         "a job outlasts the queue's visibility timeout and is delivered a second time",
-        wrong=slow_consumer(charge_under_lock),
-        right=slow_consumer(insert_if_absent),
+        buggy=slow_consumer(charge_under_lock),
+        fixed=slow_consumer(insert_if_absent),
         setup=orders,
         pauses=0,
         check=charged_once,
         danger=duplicate_rejected,
         shortest="A B t t B t A A A A t B B B B",
-        broken=(2, 2),
-        met=(2, 2),
+        violation_counts=(2, 2),
+        coverage_counts=(2, 2),
         mutants={"without a unique key": slow_consumer(insert_always)},
     ),
     _duplicate_charge_case(

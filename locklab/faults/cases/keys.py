@@ -13,7 +13,7 @@ from locklab.engine.model.transitions import Transition
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
 from locklab.faults.rules import lock_contended, reported_events, workers_in_section
-from locklab.faults.workers import TTL_MS, Worker, using
+from locklab.faults.workers import TTL_MS, Worker, lock_worker
 from locklab.locks import COMPARE_AND_DELETE, CompareAndDelete
 
 # -- F36: two keys for one resource, or one key for two -------------------------------------------
@@ -26,7 +26,7 @@ def lock_factory(key: str) -> Callable[[Any], CompareAndDelete]:
 
 def order_workers(make_key: Callable[[Any], str], orders: dict[str, Any]) -> dict[str, Worker]:
     """Build a worker for each entry of `orders`, which locks the key `make_key(order)`."""
-    return {name: using(lock_factory(make_key(order))) for name, order in orders.items()}
+    return {name: lock_worker(lock_factory(make_key(order))) for name, order in orders.items()}
 
 
 #: One order ID, as formatted by the shop and by an uploaded file.
@@ -83,7 +83,7 @@ def debt_workers(lock_keys: dict[str, str]) -> dict[str, Worker]:
         return lambda me: me.redis.set("owes", int(me.redis.get("owes")) - amount)
 
     return {
-        name: using(lock_factory(lock_keys[name]), reduce_debt(amount))
+        name: lock_worker(lock_factory(lock_keys[name]), reduce_debt(amount))
         for name, amount in (("A", 30), ("B", 5))
     }
 
@@ -169,28 +169,28 @@ CASES = (
         "one-thing-two-keys",
         "F36",
         "7 and 007 identify the same order but produce different lock keys",
-        wrong=order_workers(raw_key, ONE_ORDER),
-        right=order_workers(normalized_key, ONE_ORDER),
+        buggy=order_workers(raw_key, ONE_ORDER),
+        fixed=order_workers(normalized_key, ONE_ORDER),
         pauses=0,
         check=mutual_exclusion,
         danger=lock_contended,
         shortest="A B",
-        broken=(12, 20),
-        met=(4, 6),
+        violation_counts=(12, 20),
+        coverage_counts=(4, 6),
         mutants={"without normalizing the ID": order_workers(raw_key, ONE_ORDER)},
     ),
     Case(
         "two-things-one-key",
         "F36",
         "order 11 of customer 1 and order 1 of customer 11 produce the same lock key",
-        wrong=order_workers(concatenated_key, TWO_ORDERS),
-        right=order_workers(delimited_key, TWO_ORDERS),
+        buggy=order_workers(concatenated_key, TWO_ORDERS),
+        fixed=order_workers(delimited_key, TWO_ORDERS),
         pauses=0,
         check=no_false_contention,
         danger=worked_concurrently,
         shortest="A A B A",
-        broken=(4, 6),
-        met=(12, 20),
+        violation_counts=(4, 6),
+        coverage_counts=(12, 20),
         mutants={
             "without a separator": order_workers(concatenated_key, TWO_ORDERS),
             "one lock for everything": order_workers(global_key, TWO_ORDERS),
@@ -200,29 +200,29 @@ CASES = (
         "two-locks-one-sum",
         "F36",
         "one worker locks the order and the other locks the customer, but both update one balance",
-        wrong=debt_workers({"A": "lock:order:7", "B": "lock:customer:3"}),
-        right=debt_workers({"A": "lock:customer:3", "B": "lock:customer:3"}),
+        buggy=debt_workers({"A": "lock:order:7", "B": "lock:customer:3"}),
+        fixed=debt_workers({"A": "lock:customer:3", "B": "lock:customer:3"}),
         setup=setup_debt,
         pauses=0,
         check=no_lost_update.on("owes"),
         danger=lock_contended,
         shortest="A A B B B A",
-        broken=(36, 70),
-        met=(6, 8),
+        violation_counts=(36, 70),
+        coverage_counts=(6, 8),
         mutants={"a lock for each task": debt_workers({"A": "lock:cancel", "B": "lock:discount"})},
     ),
     Case(
         "locks-in-opposite-order",
         "F37",
         "two workers acquire two locks in opposite order and deadlock",
-        wrong={"A": multi_lock_worker("ab"), "B": multi_lock_worker("ba")},
-        right={"A": multi_lock_worker("ab"), "B": multi_lock_worker("ab")},
+        buggy={"A": multi_lock_worker("ab"), "B": multi_lock_worker("ba")},
+        fixed={"A": multi_lock_worker("ab"), "B": multi_lock_worker("ab")},
         pauses=0,
         check=no_deadlock,
         danger=lock_contended,
         shortest="A B B A",
-        broken=(48, 56),
-        met=(8, 12),
+        violation_counts=(48, 56),
+        coverage_counts=(8, 12),
         mutants={
             "without a fixed lock order": {
                 "A": multi_lock_worker("ba"),
@@ -234,17 +234,17 @@ CASES = (
         "one-of-two-left-behind",
         "F37",
         "a worker finds its second lock busy and gives up without releasing the first",
-        wrong={
+        buggy={
             "A": multi_lock_worker("ab", waits=False, releases_on_failure=False),
             "B": multi_lock_worker("b"),
         },
-        right={"A": multi_lock_worker("ab", waits=False), "B": multi_lock_worker("b")},
+        fixed={"A": multi_lock_worker("ab", waits=False), "B": multi_lock_worker("b")},
         pauses=0,
         check=no_leaked_locks,
         danger=lock_contended,
         shortest="B A A B B",
-        broken=(5, 13),
-        met=(15, 20),
+        violation_counts=(5, 13),
+        coverage_counts=(15, 20),
         mutants={
             "without releasing on failure": {
                 "A": multi_lock_worker("ab", waits=False, releases_on_failure=False),

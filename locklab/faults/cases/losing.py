@@ -29,10 +29,10 @@ from locklab.faults.workers import (
     TTL_MS,
     Worker,
     acquire_with_retry,
+    correct_worker,
     fenced_lock,
-    leased,
+    lease_lock,
     release,
-    right,
     write,
 )
 from locklab.locks import COMPARE_AND_RENEW, Acquired, Held, LeaseLost, Released, Renewed
@@ -110,7 +110,7 @@ def heartbeat(max_renewals: int, *, skips_owner_check: bool = False) -> Callable
 
 def polling_waiter(me: Any) -> str:
     """Try to acquire the lock three times, 120 ms apart, and do the work on success."""
-    lock = leased(me)
+    lock = lease_lock(me)
     for attempt in range(3):
         if attempt:
             me.sleep(0.12)
@@ -199,7 +199,7 @@ loss_is_reported = Invariant(
 
 def report_release_result(me: Any) -> str:
     """Tell the caller if the release fails, because the work may then have been done twice."""
-    lock = leased(me)
+    lock = lease_lock(me)
     acquisition = lock.acquire()
     if not isinstance(acquisition, Acquired):
         return "busy"
@@ -210,7 +210,7 @@ def report_release_result(me: Any) -> str:
 
 def check_owner_before_release(me: Any) -> str:
     """Base the result on a GET before the release, which misses an expiry between the two."""
-    lock = leased(me)
+    lock = lease_lock(me)
     acquisition = lock.acquire()
     if not isinstance(acquisition, Acquired):
         return "busy"
@@ -289,15 +289,15 @@ CASES = (
         "renewal-stops-after-one-failure",
         "F09",
         "renewal stops after a single timeout, so the lease expires during the work",
-        wrong=renewing_worker(on_failure="stops renewing"),
-        right=renewing_worker(),
+        buggy=renewing_worker(on_failure="stops renewing"),
+        fixed=renewing_worker(),
         check=survives_one_failed_renewal,
         faults="~",
         pauses=0,
         danger=on_timeout_while_locked("a renewal timed out", "EVAL"),
         shortest="A B t t A~ t t t",
-        broken=(2, 14),
-        met=(8, 14),
+        violation_counts=(2, 14),
+        coverage_counts=(8, 14),
         mutants={
             "renews after two thirds of the TTL": renewing_worker(renew_after=2 / 3),
             "one failure counts as loss": renewing_worker(on_failure="gives up"),
@@ -307,16 +307,16 @@ CASES = (
         "heartbeat-outlives-the-job",
         "F10",
         "the job has crashed, but its heartbeat keeps renewing the lock",
-        wrong=with_heartbeat(heartbeat(4)),
-        right=with_heartbeat(heartbeat(2)),
+        buggy=with_heartbeat(heartbeat(4)),
+        fixed=with_heartbeat(heartbeat(2)),
         workers="ABH",
         check=survivors_acquire,
         faults="!",
         pauses=0,
         danger=crashed_holding,
         shortest="A A! B t H t H t B t H t H t B",
-        broken=(5, 64),
-        met=(16, 64),
+        violation_counts=(5, 64),
+        coverage_counts=(16, 64),
         mutants={
             "renewal limit too high": with_heartbeat(heartbeat(4)),
             "without the owner check": with_heartbeat(heartbeat(4, skips_owner_check=True)),
@@ -326,15 +326,15 @@ CASES = (
         "loss-is-only-logged",
         "F11",
         "the worker logs that its lease is lost and keeps working",
-        wrong=two_write_worker(stops_on_loss=False),
-        right=two_write_worker(),
+        buggy=two_write_worker(stops_on_loss=False),
+        fixed=two_write_worker(),
         setup=rows,
         pauses=2,
         check=[nothing_after_loss, trusted_lease_is_held],
         danger=loss_detected,
         shortest="A t A A A",
-        broken=(4432, 4842),
-        met=(552, 962),
+        violation_counts=(4432, 4842),
+        coverage_counts=(552, 962),
         mutants={
             "never checks the lease": two_write_worker(checks_lease=False),
             "writes once more after the loss": write_again_after_loss,
@@ -344,28 +344,28 @@ CASES = (
         "success-after-a-loss",
         "F11",
         "the release shows that the lease was lost, but the job still reports success",
-        wrong=right,
-        right=report_release_result,
+        buggy=correct_worker,
+        fixed=report_release_result,
         check=loss_is_reported,
         danger=late_release,
         shortest="A A t A",
-        broken=(78, 84),
-        met=(78, 84),
+        violation_counts=(78, 84),
+        coverage_counts=(78, 84),
         mutants={"checks ownership before releasing": check_owner_before_release},
     ),
     Case(
         "displaced-holder-rolls-back",
         "F12",
         "a stale holder rolls back after losing its lease and undoes its successor's work",
-        wrong=resumable_job("plain", undo_all_steps),
-        right=resumable_job("equal"),
+        buggy=resumable_job("plain", undo_all_steps),
+        fixed=resumable_job("equal"),
         setup=setup_progress_rows,
         pauses=2,
         check=[nothing_after_loss, completed_work_is_kept],
         danger=loss_detected,
         shortest="A t A A A",
-        broken=(5338, 5402),
-        met=(1426, 1490),
+        violation_counts=(5338, 5402),
+        coverage_counts=(1426, 1490),
         mutants={
             "rolls back with its fencing token": resumable_job("equal", undo_all_steps),
             "undoes its own step only": resumable_job("plain", undo_one_step),

@@ -21,8 +21,8 @@ from locklab.engine.runtime.handles import Lab
 from locklab.engine.search.state_space import Transition
 from locklab.faults.case import Case
 from locklab.faults.cases.paying import ORDER, PAY, paid_at_most_once
-from locklab.faults.rules import on_delayed_request, on_reply, on_timeout, reported
-from locklab.faults.workers import Worker, leased
+from locklab.faults.rules import event_occurred, on_delayed_request, on_reply, on_timeout
+from locklab.faults.workers import Worker, lease_lock
 from locklab.locks import Acquired
 from locklab.stores import ConnectionLost, ServiceTimeout, service, sqlite
 
@@ -295,7 +295,7 @@ def scheduled_workers(may_run: Callable[[Any], bool], *, hold_s: float = 0) -> d
     def scheduler(clock_lag_s: float) -> Worker:
         def run(me: Any) -> str:
             me.sleep(0.9 + clock_lag_s)
-            lock = leased(me)
+            lock = lease_lock(me)
             acquisition = lock.acquire()
             if not isinstance(acquisition, Acquired):
                 return "busy"
@@ -335,15 +335,15 @@ CASES = (
         "runs-twice-per-period",
         "F22",
         "a job finishes and releases its lock before a host with a slower clock starts it again",
-        wrong=scheduled_workers(always),
-        right=scheduled_workers(once_per_period(lambda me: "12:00")),
+        buggy=scheduled_workers(always),
+        fixed=scheduled_workers(once_per_period(lambda me: "12:00")),
         setup=setup_job_tables,
         pauses=0,
         check=ran_at_most_once,
         danger=on_reply("a second run in the same period was rejected", "INSERT", reply=0),
         shortest="t A A A t B B B",
-        broken=(1, 1),
-        met=(1, 1),
+        violation_counts=(1, 1),
+        coverage_counts=(1, 1),
         mutants={
             "period taken from the local clock": scheduled_workers(
                 once_per_period(lambda me: str(int(me.now())))
@@ -355,8 +355,8 @@ CASES = (
         "commit-without-an-answer",
         "F15",
         "the reply to COMMIT is lost, and the retry applies the whole transaction again",
-        wrong=retried_withdrawal(records_operation=False),
-        right=retried_withdrawal(records_operation=True),
+        buggy=retried_withdrawal(records_operation=False),
+        fixed=retried_withdrawal(records_operation=True),
         setup=setup_account_and_page,
         workers="A",
         faults="?~",
@@ -366,16 +366,16 @@ CASES = (
             "a retry found that the operation had already been committed", "INSERT", reply=0
         ),
         shortest="A A A? A A A",
-        broken=(1, 25),
-        met=(2, 40),
+        violation_counts=(1, 25),
+        coverage_counts=(2, 40),
         mutants={"without recording the operation": retried_withdrawal(records_operation=False)},
     ),
     Case(
         "edited-again-after-its-own-write",
         "F15",
         "after a lost reply, the worker does not recognize its own write and repeats the edit",
-        wrong=retrying_editor(detects_own_write=False),
-        right=retrying_editor(detects_own_write=True),
+        buggy=retrying_editor(detects_own_write=False),
+        fixed=retrying_editor(detects_own_write=True),
         setup=setup_account_and_page,
         workers="A",
         faults="?~",
@@ -383,16 +383,16 @@ CASES = (
         check=no_duplicate_edit,
         danger=on_timeout("a write got no reply", "UPDATE"),
         shortest="A A? A A",
-        broken=(3, 9),
-        met=(5, 8),
+        violation_counts=(3, 9),
+        coverage_counts=(5, 8),
         mutants={"without checking the operation ID": retrying_editor(detects_own_write=False)},
     ),
     Case(
         "cancelled-before-it-arrived",
         "F17",
         "the cancellation finds nothing to delete, and then the delayed order arrives",
-        wrong=cancelling_worker(DELETE_ORDER),
-        right=cancelling_worker(WRITE_TOMBSTONE),
+        buggy=cancelling_worker(DELETE_ORDER),
+        fixed=cancelling_worker(WRITE_TOMBSTONE),
         setup=setup_records,
         workers="A",
         faults="~^",
@@ -400,24 +400,24 @@ CASES = (
         check=cancellation_is_final,
         danger=on_delayed_request("a delayed order was blocked by its cancellation record", 0),
         shortest="A~ A A^ t",
-        broken=(1, 4),
-        met=(1, 4),
+        violation_counts=(1, 4),
+        coverage_counts=(1, 4),
         mutants={"without a cancellation record": cancelling_worker(DELETE_ORDER)},
     ),
     Case(
         "record-goes-back",
         "F32",
         'an upsert resets a completed idempotency record to "in progress"',
-        wrong=request_handler(UPSERT),
-        right=request_handler(),
+        buggy=request_handler(UPSERT),
+        fixed=request_handler(),
         setup=setup_records,
         faults="?",
         pauses=0,
         check=done_is_final,
         danger=duplicate_rejected,
         shortest="A A A B",
-        broken=(10, 88),
-        met=(44, 50),
+        violation_counts=(10, 88),
+        coverage_counts=(44, 50),
         mutants={
             "marks the record as failed unconditionally": request_handler(
                 on_in_progress=pay, timeout_sql=MARK_FAILED
@@ -428,32 +428,32 @@ CASES = (
         "record-rolled-back",
         "F32",
         "a crash rolls back the idempotency record, but not the external payment",
-        wrong=pay_inside_transaction,
-        right=request_handler(bank_name="old_bank"),
+        buggy=pay_inside_transaction,
+        fixed=request_handler(bank_name="old_bank"),
         setup=setup_records,
         faults="!",
         pauses=0,
         check=paid_at_most_once,
         danger=crashed_in_progress,
         shortest="A A A A! B B B",
-        broken=(4, 54),
-        met=(28, 50),
+        violation_counts=(4, 54),
+        coverage_counts=(28, 50),
         mutants={"without the record": pay_without_deduplication},
     ),
     Case(
         "record-stuck",
         "F32",
         'a crashed worker leaves its idempotency record "in progress" forever',
-        wrong=request_handler(),
-        right=request_handler(on_in_progress=takeover_handler(key=ORDER)),
+        buggy=request_handler(),
+        fixed=request_handler(on_in_progress=takeover_handler(key=ORDER)),
         setup=setup_records,
         faults="!",
         pauses=0,
         check=[no_abandoned_record, paid_at_most_once],
         danger=crashed_in_progress,
         shortest="A A! B B",
-        broken=(18, 50),
-        met=(36, 70),
+        violation_counts=(18, 50),
+        coverage_counts=(36, 70),
         mutants={
             "taken over without the key": request_handler(on_in_progress=takeover_handler(key=None))
         },
@@ -462,31 +462,31 @@ CASES = (
         "second-comer-gets-an-error",
         "F32",
         "a duplicate request fails with a duplicate-key error from the database",
-        wrong=request_handler(INSERT_RECORD),
-        right=request_handler(),
+        buggy=request_handler(INSERT_RECORD),
+        fixed=request_handler(),
         setup=setup_records,
         pauses=0,
         check=duplicate_is_not_an_error,
         danger=duplicate_rejected,
         shortest="A A A B",
-        broken=(6, 6),
-        met=(12, 12),
+        violation_counts=(6, 6),
+        coverage_counts=(12, 12),
         mutants={"without ON CONFLICT": request_handler(INSERT_RECORD)},
     ),
     Case(
         "taken-over-and-paid-again",
         "F32",
         "an unfinished payment is taken over and resent to a bank without idempotency keys",
-        wrong=request_handler(on_in_progress=pay_without_deduplication, bank_name="old_bank"),
-        right=request_handler(on_in_progress=request_manual_review, bank_name="old_bank"),
+        buggy=request_handler(on_in_progress=pay_without_deduplication, bank_name="old_bank"),
+        fixed=request_handler(on_in_progress=request_manual_review, bank_name="old_bank"),
         setup=setup_records,
         faults="?!",
         pauses=0,
         check=paid_at_most_once,
-        danger=reported("an unresolved payment was escalated for manual review", "escalated"),
+        danger=event_occurred("an unresolved payment was escalated for manual review", "escalated"),
         shortest="A A B B B",
-        broken=(234, 420),
-        met=(38, 154),
+        violation_counts=(234, 420),
+        coverage_counts=(38, 154),
         mutants={"without the record": pay_without_deduplication},
     ),
 )

@@ -19,10 +19,10 @@ from locklab.faults.workers import (
     KEY,
     TTL_MS,
     Worker,
-    by_hand,
-    leased,
-    right,
-    using,
+    correct_worker,
+    lease_lock,
+    lock_worker,
+    raw_lock_worker,
     without_owner_check,
 )
 from locklab.locks import Acquired, CheckThenDelete, CompareAndDelete, ConstantValue
@@ -63,7 +63,7 @@ def watch_release_worker(*, watch: bool = True, multi: bool = True) -> Worker:
 
 def delete_in_finally(me: Any) -> str:
     """Delete the lock in `finally`, even if it was never acquired."""
-    lock = leased(me)
+    lock = lease_lock(me)
     try:
         if not isinstance(lock.acquire(), Acquired):
             return "busy"
@@ -76,7 +76,7 @@ def delete_in_finally(me: Any) -> str:
 
 def delete_and_retry(me: Any) -> str:
     """If the lock is busy, delete it and try again."""
-    lock = leased(me)
+    lock = lease_lock(me)
     acquisition = lock.acquire()
     if not isinstance(acquisition, Acquired):
         me.redis.delete(KEY)
@@ -102,52 +102,52 @@ CASES = (
         "late-delete",
         "F04",
         "a worker whose lease has expired deletes the next holder's lock with a plain DEL",
-        wrong=using(lambda me: ConstantValue(me.redis, KEY, ttl_ms=TTL_MS)),
-        right=right,
+        buggy=lock_worker(lambda me: ConstantValue(me.redis, KEY, ttl_ms=TTL_MS)),
+        fixed=correct_worker,
         check=only_owner,
         danger=late_release,
         shortest="A A t B A",
-        broken=(32, 84),
-        met=(78, 84),
+        violation_counts=(32, 84),
+        coverage_counts=(78, 84),
         mutants={"without the owner check": without_owner_check},
     ),
     Case(
         "check-then-delete",
         "F04",
         "GET followed by DEL is not atomic, so the lock can change hands after the owner check",
-        wrong=using(lambda me: CheckThenDelete(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)),
-        right=right,
+        buggy=lock_worker(lambda me: CheckThenDelete(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)),
+        fixed=correct_worker,
         check=only_owner,
         danger=late_release,
         shortest="A A A t B A",
-        broken=(12, 142),
-        met=(78, 84),
+        violation_counts=(12, 142),
+        coverage_counts=(78, 84),
         mutants={"without the owner check": without_owner_check},
     ),
     Case(
         "getdel-then-compare",
         "F04",
         "GETDEL deletes the lock before the owner check",
-        wrong=by_hand(free=lambda me, token: me.redis.getdel(KEY) == token),
-        right=right,
+        buggy=raw_lock_worker(free=lambda me, token: me.redis.getdel(KEY) == token),
+        fixed=correct_worker,
         check=only_owner,
         danger=late_release,
         shortest="A A t B A",
-        broken=(14, 44),
-        met=(78, 84),
+        violation_counts=(14, 44),
+        coverage_counts=(78, 84),
         mutants={"without the owner check": without_owner_check},
     ),
     Case(
         "watch-without-multi",
         "F04",
         "WATCH without MULTI does not protect the DEL",
-        wrong=watch_release_worker(multi=False),
-        right=watch_release_worker(),
+        buggy=watch_release_worker(multi=False),
+        fixed=watch_release_worker(),
         check=only_owner,
         danger=on_reply("the lock changed hands after the comparison", "EXEC", reply=None),
         shortest="A A A A t B A",
-        broken=(30, 794),
-        met=(22, 456),
+        violation_counts=(30, 794),
+        coverage_counts=(22, 456),
         mutants={
             "without MULTI": watch_release_worker(multi=False),
             "without WATCH": watch_release_worker(watch=False),
@@ -157,31 +157,31 @@ CASES = (
         "force-release",
         "F04",
         "a `finally` block deletes the lock even if the worker never acquired it",
-        wrong=delete_in_finally,
-        right=right,
+        buggy=delete_in_finally,
+        fixed=correct_worker,
         check=only_owner,
         danger=lock_contended,
         pauses=0,
         shortest="A B B",
-        broken=(6, 12),
-        met=(4, 6),
+        violation_counts=(6, 12),
+        coverage_counts=(4, 6),
         mutants={"deletes the lock before retrying": delete_and_retry},
     ),
     Case(
         "one-object-two-threads",
         "F40",
         "two threads share one lock object, and therefore one token",
-        wrong=using(
+        buggy=lock_worker(
             lambda me: CompareAndDelete(me.redis, KEY, ttl_ms=TTL_MS, token=lambda: "lock object 1")
         ),
-        right=right,
+        fixed=correct_worker,
         check=only_owner,
         danger=late_release,
         shortest="A A t B A",
-        broken=(32, 84),
-        met=(78, 84),
+        violation_counts=(32, 84),
+        coverage_counts=(78, 84),
         mutants={
-            "a token for each object": by_hand(token=lambda me: "lock object 1"),
+            "a token for each object": raw_lock_worker(token=lambda me: "lock object 1"),
             "without the owner check": without_owner_check,
         },
     ),
@@ -189,13 +189,13 @@ CASES = (
         "token-from-before-the-fork",
         "F40",
         "a random generator seeded before a fork gives both processes the same token",
-        wrong=by_hand(token=token_seeded_before_fork),
-        right=right,
+        buggy=raw_lock_worker(token=token_seeded_before_fork),
+        fixed=correct_worker,
         check=only_owner,
         danger=late_release,
         shortest="A A t B A",
-        broken=(14, 44),
-        met=(78, 84),
-        mutants={"a token for each process": by_hand(token=token_seeded_before_fork)},
+        violation_counts=(14, 44),
+        coverage_counts=(78, 84),
+        mutants={"a token for each process": raw_lock_worker(token=token_seeded_before_fork)},
     ),
 )

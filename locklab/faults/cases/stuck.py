@@ -14,8 +14,8 @@ from locklab.engine.model import resp, schedule
 from locklab.engine.model.transitions import Transition
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
-from locklab.faults.rules import crashed_holding, lock_contended, reported, survivors_acquire
-from locklab.faults.workers import KEY, TTL_MS, Worker, release, right
+from locklab.faults.rules import crashed_holding, event_occurred, lock_contended, survivors_acquire
+from locklab.faults.workers import KEY, TTL_MS, Worker, correct_worker, release
 from locklab.locks import Acquired, CompareAndDelete, Held, OwnerCheckedRenewal
 
 HOUR_MS = 3_600_000
@@ -74,7 +74,7 @@ def delete_inspected_token(me: Any) -> None:
 
 
 def with_operator(operator: Worker) -> dict[str, Worker]:
-    return {"A": right, "B": right, "O": operator}
+    return {"A": correct_worker, "B": correct_worker, "O": operator}
 
 
 def _check_forced_release(
@@ -101,7 +101,7 @@ def _check_forced_release(
                 else "without reading it"
             )
             return state, f"{worker} deleted the lock with token {before[KEY].text} {detail}"
-    return (owners(key_owners, transition, invariant.looks_at), frozenset(last_read.items())), None
+    return (owners(key_owners, transition, invariant.covers), frozenset(last_read.items())), None
 
 
 deletes_only_inspected_lock = Invariant(
@@ -127,7 +127,7 @@ def success_means_work_done(lab: Lab) -> str | None:
 
 def treat_busy_as_success(me: Any) -> str:
     """Run the correct worker, but report success even if it found the lock busy."""
-    right(me)
+    correct_worker(me)
     return "done"
 
 
@@ -150,30 +150,30 @@ CASES = (
         "blocked-for-an-hour",
         "F46",
         "a one-hour TTL, chosen for the longest job, blocks every worker for an hour after a crash",
-        wrong=long_job(HOUR_MS),
-        right=long_job(TTL_MS, renews=True),
+        buggy=long_job(HOUR_MS),
+        fixed=long_job(TTL_MS, renews=True),
         check=survivors_acquire,
         faults="!",
         pauses=0,
         danger=crashed_holding,
         shortest="A A! B t B t B",
-        broken=(14, 46),
-        met=(58, 98),
+        violation_counts=(14, 46),
+        coverage_counts=(58, 98),
         mutants={"renewed, with a TTL of a minute": long_job(60_000, renews=True)},
     ),
     Case(
         "unlocked-by-hand",
         "F46",
         "an operator inspects a lock and deletes it, but another worker has acquired it in between",
-        wrong=with_operator(inspect_then_delete),
-        right=with_operator(delete_inspected_token),
+        buggy=with_operator(inspect_then_delete),
+        fixed=with_operator(delete_inspected_token),
         workers="ABO",
         check=deletes_only_inspected_lock,
         pauses=0,
-        danger=reported("the lock changed hands before the forced release", "changed hands"),
+        danger=event_occurred("the lock changed hands before the forced release", "changed hands"),
         shortest="A A O A B O",
-        broken=(8, 104),
-        met=(32, 104),
+        violation_counts=(8, 104),
+        coverage_counts=(32, 104),
         mutants={
             "inspected twice": with_operator(inspect_twice_then_delete),
             "deleted without inspecting": with_operator(delete_without_inspecting),
@@ -183,14 +183,14 @@ CASES = (
         "skipped-counts-as-done",
         "F46",
         "a job skips its work because the lock is busy, but reports success",
-        wrong=treat_busy_as_success,
-        right=right,
+        buggy=treat_busy_as_success,
+        fixed=correct_worker,
         check=success_means_work_done,
         danger=lock_contended,
         pauses=0,
         shortest="A A B A",
-        broken=(4, 6),
-        met=(4, 6),
+        violation_counts=(4, 6),
+        coverage_counts=(4, 6),
         mutants={"an exception that is only logged": log_busy_error},
     ),
 )

@@ -17,14 +17,14 @@ from locklab.engine.search.state_space import Transition
 from locklab.faults.case import Case
 from locklab.faults.cases.acquiring import balance_matches_withdrawals, setup_bank
 from locklab.faults.rules import (
+    event_occurred,
     late_write,
     lock_contended,
     no_worker_raises,
     on_reply,
-    reported,
     reported_events,
 )
-from locklab.faults.workers import Worker, leased
+from locklab.faults.workers import Worker, lease_lock
 from locklab.locks import Acquired
 from locklab.stores import sqlite
 
@@ -73,7 +73,7 @@ def with_transaction_retry(
     return worker
 
 
-database_was_locked = reported("a worker found the database locked and waited", "busy")
+database_was_locked = event_occurred("a worker found the database locked and waited", "busy")
 
 # -- F27: the lock is released before the commit --------------------------------------------------
 
@@ -86,7 +86,7 @@ def locked_withdrawal(*, commits: str) -> Worker:
     """
 
     def withdraw(me: Any) -> str:
-        lock, bank = leased(me), me.shared.bank
+        lock, bank = lease_lock(me), me.shared.bank
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
             return "busy"
@@ -302,31 +302,31 @@ CASES = (
         "commit-after-the-release",
         "F27",
         "the lock is released before COMMIT, so the next holder reads stale data",
-        wrong=locked_withdrawal(commits="after the release"),
-        right=locked_withdrawal(commits="before the release"),
+        buggy=locked_withdrawal(commits="after the release"),
+        fixed=locked_withdrawal(commits="before the release"),
         setup=setup_bank,
         pauses=0,
         check=balance_matches_withdrawals,
         danger=lock_contended,
         shortest="A A A A A B B A B B B B",
-        broken=(4, 18),
-        met=(10, 12),
+        violation_counts=(4, 18),
+        coverage_counts=(10, 12),
         mutants={"without a lock": without_a_transaction},
     ),
     Case(
         "decided-before-begin",
         "F28",
         "the transfer is atomic, but the balance was checked before the transaction began",
-        wrong=check_before_transaction,
-        right=transfer_worker(),
+        buggy=check_before_transaction,
+        fixed=transfer_worker(),
         setup=setup_two_accounts,
         pauses=0,
         faults="!",
         check=total_is_conserved,
         danger=insufficient_funds,
         shortest="A B B B B B A A A A",
-        broken=(34, 356),
-        met=(16, 76),
+        violation_counts=(34, 356),
+        coverage_counts=(16, 76),
         mutants={
             "without a transaction": transfer_worker(transaction=False),
             "without the condition": transfer_worker(guard=""),
@@ -336,15 +336,15 @@ CASES = (
         "read-then-upgrade",
         "F34",
         'SQLite fails at once with "database is locked" if a read transaction cannot start writing',
-        wrong=read_then_write_worker("BEGIN"),
-        right=read_then_write_worker("BEGIN IMMEDIATE"),
+        buggy=read_then_write_worker("BEGIN"),
+        fixed=read_then_write_worker("BEGIN IMMEDIATE"),
         setup=setup_bank,
         pauses=0,
         check=[no_worker_raises, balance_matches_withdrawals],
         danger=database_was_locked,
         shortest="A A A B B B A",
-        broken=(40, 50),
-        met=(6, 8),
+        violation_counts=(40, 50),
+        coverage_counts=(6, 8),
         mutants={
             # Released notebooks look up this mutant by name.
             "the statement again, and not the transaction": read_then_write_worker(
@@ -357,45 +357,45 @@ CASES = (
         "chosen-then-started",
         "F35",
         "a job is selected in one transaction and claimed in another, so two workers run it",
-        wrong=select_then_claim,
-        right=claim_atomically,
+        buggy=select_then_claim,
+        fixed=claim_atomically,
         setup=setup_job,
         pauses=0,
         check=one_effect_per_key,
         danger=no_job_available,
         shortest="A A A B B B B A",
-        broken=(8, 14),
-        met=(2, 2),
+        violation_counts=(8, 14),
+        coverage_counts=(2, 2),
         mutants={"claims a job that is already claimed": claim_unconditionally},
     ),
     Case(
         "claimed-for-ever",
         "F35",
         "a worker crashes after claiming a job, and the claim never expires",
-        wrong=report_writer(lease_ms=NO_EXPIRY_MS),
-        right=report_writer(),
+        buggy=report_writer(lease_ms=NO_EXPIRY_MS),
+        fixed=report_writer(),
         setup=setup_report,
         pauses=0,
         faults="!",
         check=the_report_is_written,
         danger=claim_taken_over,
         shortest="A A! B t B",
-        broken=(4, 24),
-        met=(4, 24),
+        violation_counts=(4, 24),
+        coverage_counts=(4, 24),
         mutants={"without an expiry": report_writer(lease_ms=NO_EXPIRY_MS)},
     ),
     Case(
         "claim-not-compared",
         "F08",
         "an expired claim is taken over, but its original holder still writes the result",
-        wrong=report_writer(compares=False),
-        right=report_writer(),
+        buggy=report_writer(compares=False),
+        fixed=report_writer(),
         setup=setup_report,
         check=no_stale_write,
         danger=late_write,
         shortest="A B t B B A",
-        broken=(4, 26),
-        met=(8, 26),
+        violation_counts=(4, 26),
+        coverage_counts=(8, 26),
         mutants={"without the fencing token": report_writer(compares=False)},
     ),
 )

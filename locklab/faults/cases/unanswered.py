@@ -33,7 +33,7 @@ from locklab.faults.rules import (
     on_timeout_while_locked,
     trusted_lease_is_held,
 )
-from locklab.faults.workers import KEY, TTL_MS, Worker, release, using
+from locklab.faults.workers import KEY, TTL_MS, Worker, lock_worker, release
 from locklab.locks import (
     Acquired,
     Acquisition,
@@ -128,13 +128,13 @@ def _is_resend(transition: Transition, lost_replies: Any) -> bool:
     """Return whether this step repeats a command whose reply was lost."""
     command = transition.command
     executed = command is not None and transition.move.kind == schedule.RUN
-    return executed and (transition.move.worker, command.words) in lost_replies  # type: ignore[union-attr]
+    return executed and (transition.move.worker, command.argvs) in lost_replies  # type: ignore[union-attr]
 
 
 def _track_lost_replies(lost_replies: Any, transition: Transition) -> Any:
     """Collect a (worker, command words) pair for each command whose reply was lost."""
     if transition.move.kind == schedule.LOST_REPLY and transition.command is not None:
-        return lost_replies | {(transition.move.worker, transition.command.words)}
+        return lost_replies | {(transition.move.worker, transition.command.argvs)}
     return lost_replies
 
 
@@ -144,10 +144,10 @@ sent_twice = Danger(
 
 # Unlike `me.redis`, `me.client()` keeps redis-py's automatic retries.
 redis_py_with_retries = locked(client=True, timeout=LONG_TTL_MS / 1000, blocking=False)
-token_aware_with_retries = using(
+token_aware_with_retries = lock_worker(
     lambda me: TokenAwareAcquire(me.client(), KEY, ttl_ms=LONG_TTL_MS, token=me.token)
 )
-plain_set_nx_with_retries = using(
+plain_set_nx_with_retries = lock_worker(
     lambda me: CompareAndDelete(me.client(), KEY, ttl_ms=LONG_TTL_MS, token=me.token)
 )
 
@@ -363,15 +363,15 @@ CASES = (
         "silence-taken-for-no",
         "F14",
         'a timeout is treated as "busy", but the request succeeded and leaves an orphaned lock',
-        wrong=acquiring_worker(assume_busy),
-        right=acquiring_worker(retry_with_same_token),
+        buggy=acquiring_worker(assume_busy),
+        fixed=acquiring_worker(retry_with_same_token),
         faults="?",
         pauses=0,
         check=lock_is_released,
         danger=on_timeout_while_locked("the lock was acquired but the reply was lost", "SET"),
         shortest="A? B",
-        broken=(2, 8),
-        met=(6, 10),
+        violation_counts=(2, 8),
+        coverage_counts=(6, 10),
         mutants={
             "without a retry": acquiring_worker(assume_busy),
             "a new token for the retry": acquiring_worker(retry_with_new_token),
@@ -381,60 +381,60 @@ CASES = (
         "silence-taken-for-yes",
         "F14",
         "a timeout is treated as success, but the request was lost, so two workers enter",
-        wrong=acquiring_worker(assume_acquired),
-        right=acquiring_worker(retry_with_same_token),
+        buggy=acquiring_worker(assume_acquired),
+        fixed=acquiring_worker(retry_with_same_token),
         faults="~",
         pauses=0,
         check=mutual_exclusion,
         danger=on_timeout("an acquire request was lost", "SET"),
         shortest="A B~",
-        broken=(8, 12),
-        met=(6, 10),
+        violation_counts=(8, 12),
+        coverage_counts=(6, 10),
         mutants={"without a retry": acquiring_worker(assume_acquired)},
     ),
     Case(
         "object-without-its-token",
         "F14",
         "redis-py's acquire() times out, and the lock object has no token to release the lock with",
-        wrong=redis_py_worker(own_token=False),
-        right=redis_py_worker(own_token=True),
+        buggy=redis_py_worker(own_token=False),
+        fixed=redis_py_worker(own_token=True),
         faults="?",
         pauses=0,
         check=lock_is_released,
         danger=on_timeout_while_locked("the lock was acquired but the reply was lost", "SET"),
         shortest="A? B",
-        broken=(2, 8),
-        met=(6, 10),
+        violation_counts=(2, 8),
+        coverage_counts=(6, 10),
         mutants={"without a caller-supplied token": redis_py_worker(own_token=False)},
     ),
     Case(
         "client-meets-its-own-lock",
         "F15",
         "the client automatically retries SET NX and is blocked by its own lock",
-        wrong=redis_py_with_retries,
-        right=token_aware_with_retries,
+        buggy=redis_py_with_retries,
+        fixed=token_aware_with_retries,
         faults="?",
         pauses=0,
         check=nobody_waits_for_itself.on(KEY),
         danger=sent_twice,
         shortest="A? B t t A",
-        broken=(4, 28),
-        met=(16, 28),
+        violation_counts=(4, 28),
+        coverage_counts=(16, 28),
         mutants={"without GET": plain_set_nx_with_retries},
     ),
     Case(
         "client-releases-twice",
         "F15",
         "the client automatically retries a successful release, which causes a false alarm",
-        wrong=release_with_client_retries,
-        right=release_retry_worker(),
+        buggy=release_with_client_retries,
+        fixed=release_retry_worker(),
         faults="?",
         pauses=0,
         check=no_false_alarm,
         danger=sent_twice,
         shortest="A A B A? t t A",
-        broken=(8, 28),
-        met=(14, 34),
+        violation_counts=(8, 28),
+        coverage_counts=(14, 34),
         mutants={
             "the client retries automatically": release_retry_worker(client_retries=True),
             "raises an alarm after a retry": release_retry_worker(alarm_after_retry=True),
@@ -444,29 +444,29 @@ CASES = (
         "client-counts-twice",
         "F15",
         "the client automatically retries INCR, so one visit is counted twice",
-        wrong=count_with_incr,
-        right=count_with_sadd,
+        buggy=count_with_incr,
+        fixed=count_with_sadd,
         faults="?",
         pauses=0,
         check=each_visit_counted_once,
         danger=sent_twice,
         shortest="A B? t t B",
-        broken=(4, 6),
-        met=(4, 6),
+        violation_counts=(4, 6),
+        coverage_counts=(4, 6),
         mutants={"without a visit ID": count_with_incr},
     ),
     Case(
         "renewal-meets-its-own-value",
         "F16",
         "a retried renewal finds the value that its first attempt wrote, and reports a lost lease",
-        wrong=treat_rejection_as_loss,
-        right=verify_lock_value,
+        buggy=treat_rejection_as_loss,
+        fixed=verify_lock_value,
         faults="?",
         check=[no_false_alarm, trusted_lease_is_held],
         danger=on_timeout_while_locked("a renewal was executed but its reply was lost", "EVAL"),
         shortest="A A? A",
-        broken=(26, 162),
-        met=(152, 322),
+        violation_counts=(26, 162),
+        coverage_counts=(152, 322),
         mutants={
             "without reading back": treat_rejection_as_loss,
             "without checking the owner": verify_lock_exists,
@@ -476,44 +476,44 @@ CASES = (
         "silence-taken-for-a-renewal",
         "F16",
         "a timed-out renewal is treated as success, so the holder relies on an expired lease",
-        wrong=renewing_worker(assumes_renewed=True),
-        right=renewing_worker(),
+        buggy=renewing_worker(assumes_renewed=True),
+        fixed=renewing_worker(),
         faults="~",
         check=trusted_lease_is_held,
         danger=on_timeout("a renewal or release request was lost", "EVAL"),
         shortest="A t A~ B t t",
-        broken=(12, 66),
-        met=(40, 78),
+        violation_counts=(12, 66),
+        coverage_counts=(40, 78),
         mutants={"without checking the clock": renewing_worker(checks_clock=False)},
     ),
     Case(
         "release-forgets-its-token",
         "F16",
         "the token is discarded before the release is confirmed, and the lock has no TTL",
-        wrong=no_ttl_worker(keeps_token=False),
-        right=no_ttl_worker(keeps_token=True),
+        buggy=no_ttl_worker(keeps_token=False),
+        fixed=no_ttl_worker(keeps_token=True),
         faults="~",
         pauses=0,
         check=freed_after_crash.on(KEY),
         danger=on_timeout_while_locked("a release request was lost", "EVAL"),
         shortest="A A~",
-        broken=(6, 16),
-        met=(8, 18),
+        violation_counts=(6, 16),
+        coverage_counts=(8, 18),
         mutants={"without a retry": no_ttl_worker(keeps_token=True, tries=1)},
     ),
     Case(
         "ghost-without-an-end",
         "F17",
         "a delayed request arrives after its cancellation and sets a lock that never expires",
-        wrong=canceller_and_waiter(None),
-        right=canceller_and_waiter(TTL_MS),
+        buggy=canceller_and_waiter(None),
+        fixed=canceller_and_waiter(TTL_MS),
         faults="~^",
         pauses=0,
         check=waiter_acquires_lock,
         danger=on_delayed_request("a delayed request acquired the lock", b"OK"),
         shortest="A~ A A^ B t B t B",
-        broken=(1, 113),
-        met=(11, 113),
+        violation_counts=(1, 113),
+        coverage_counts=(11, 113),
         mutants={"a lease longer than the wait": canceller_and_waiter(1000)},
     ),
 )

@@ -11,7 +11,7 @@ from typing import Any
 from locklab.engine.invariants.builtin import mutual_exclusion, only_the_owner_releases
 from locklab.faults.case import Case
 from locklab.faults.rules import late_release, lock_contended
-from locklab.faults.workers import KEY, TTL_MS, Worker, release, right, without_owner_check
+from locklab.faults.workers import KEY, TTL_MS, Worker, correct_worker, release, without_owner_check
 from locklab.locks import Acquired, CompareAndDelete
 
 LEASE_S, WORK_S = 10, 5
@@ -118,13 +118,13 @@ CASES = (
         "seconds-for-milliseconds",
         "F47",
         "a TTL of 10 seconds is passed as PX 10, which means 10 milliseconds",
-        wrong=five_second_worker(LEASE_S),
-        right=work_with_explicit_unit,
+        buggy=five_second_worker(LEASE_S),
+        fixed=work_with_explicit_unit,
         check=mutual_exclusion,
         danger=lock_contended,
         shortest="A t B",
-        broken=(2, 4),
-        met=(8, 14),
+        violation_counts=(2, 4),
+        coverage_counts=(8, 14),
         mutants={
             "without NX": five_second_worker(LEASE_S * 1000, nx=False),
             "TTL in seconds": five_second_worker(LEASE_S),
@@ -134,39 +134,39 @@ CASES = (
         "at-least-for-at-most",
         "F47",
         "the minimum hold time of 45 s is used as the TTL of a job that takes 300 s",
-        wrong=scheduled_job(at_least_s=45, at_most_s=600, ttl_from="at least"),
-        right=scheduled_job(at_least_s=45, at_most_s=600),
+        buggy=scheduled_job(at_least_s=45, at_most_s=600, ttl_from="at least"),
+        fixed=scheduled_job(at_least_s=45, at_most_s=600),
         check=mutual_exclusion,
         danger=lock_contended,
         shortest="A t B",
-        broken=(2, 4),
-        met=(6, 8),
+        violation_counts=(2, 4),
+        coverage_counts=(6, 8),
         mutants={"maximum shorter than the job": scheduled_job(at_least_s=45, at_most_s=60)},
     ),
     Case(
         "wait-for-lease",
         "F47",
         "timeout=0.1 is meant to limit the wait, but in redis-py it sets the TTL",
-        wrong=redis_py_worker(timeout=0.1),
-        right=redis_py_worker(timeout=10, blocking_timeout=0.1),
+        buggy=redis_py_worker(timeout=0.1),
+        fixed=redis_py_worker(timeout=10, blocking_timeout=0.1),
         check=mutual_exclusion,
         danger=lock_contended,
         shortest="A t B",
-        broken=(8, 12),
-        met=(22, 30),
+        violation_counts=(8, 12),
+        coverage_counts=(22, 30),
         mutants={"TTL and wait timeout swapped": redis_py_worker(timeout=0.1, blocking_timeout=10)},
     ),
     Case(
         "guard-in-the-wrong-unit",
         "F47",
         "a deadline in milliseconds is compared with a clock in seconds",
-        wrong=deadline_guarded_worker(clock_scale=1),
-        right=right,
+        buggy=deadline_guarded_worker(clock_scale=1),
+        fixed=correct_worker,
         check=only_the_owner_releases.on(KEY),
         danger=late_release,
         shortest="A A t B A",
-        broken=(32, 84),
-        met=(78, 84),
+        violation_counts=(32, 84),
+        coverage_counts=(78, 84),
         mutants={
             "a local guard in the right unit": deadline_guarded_worker(clock_scale=1000),
             "without the owner check": without_owner_check,

@@ -11,7 +11,7 @@ from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
 from locklab.faults.cases.database import editor, no_edit_is_lost, setup_page, version_conflict
 from locklab.faults.cases.transactions import patiently, with_transaction_retry
-from locklab.faults.rules import reported
+from locklab.faults.rules import event_occurred
 from locklab.faults.workers import Worker
 from locklab.stores import sqlite
 
@@ -121,67 +121,67 @@ def compare_ward_version(me: Any) -> str:
     return "leaves" if affected else "conflict"
 
 
-transaction_retried = reported("a transaction was retried after a conflict", "again")
+transaction_retried = event_occurred("a transaction was retried after a conflict", "again")
 
 CASES = (
     Case(
         "version-is-a-second",
         "F33",
         "the version is a timestamp in seconds, so two edits in one second do not conflict",
-        wrong=edit_with_timestamp_version,
-        right=editor(),
+        buggy=edit_with_timestamp_version,
+        fixed=editor(),
         setup=setup_page,
         pauses=0,
         check=no_edit_is_lost,
         danger=version_conflict,
         shortest="A B B A",
-        broken=(4, 6),
-        met=(4, 6),
+        violation_counts=(4, 6),
+        coverage_counts=(4, 6),
         mutants={"without the version check": editor(checks_version=False)},
     ),
     Case(
         "old-version-again",
         "F33",
         "a rejected write is retried with the same outdated version",
-        wrong=retrying_editor(rereads=False),
-        right=retrying_editor(rereads=True),
+        buggy=retrying_editor(rereads=False),
+        fixed=retrying_editor(rereads=True),
         setup=setup_page,
         pauses=0,
         check=all_edits_saved,
         danger=version_conflict,
         shortest="A B B A A",
-        broken=(4, 6),
-        met=(4, 6),
+        violation_counts=(4, 6),
+        coverage_counts=(4, 6),
         mutants={"without a retry": retrying_editor(rereads=True, tries=1)},
     ),
     Case(
         "version-for-each-row",
         "F33",
         "each worker checks only its own row's version, but the invariant spans both rows",
-        wrong=compare_own_row,
-        right=compare_ward_version,
+        buggy=compare_own_row,
+        fixed=compare_ward_version,
         setup=setup_ward,
         pauses=0,
         check=doctor_stays_on_call,
         danger=version_conflict,
         shortest="A B B A",
-        broken=(4, 6),
-        met=(34, 36),
+        violation_counts=(4, 6),
+        coverage_counts=(34, 36),
         mutants={"without a version": count_then_leave},
     ),
     Case(
         "count-then-leave",
         "F28",
         "two doctors each see that the other is on call, and both go off call",
-        wrong=count_then_leave,
-        right=leave_in_transaction,
+        buggy=count_then_leave,
+        fixed=leave_in_transaction,
         setup=setup_ward,
         pauses=0,
         check=doctor_stays_on_call,
         danger=transaction_retried,
         shortest="A B B A",
-        broken=(4, 6),
-        met=(180, 190),
+        violation_counts=(4, 6),
+        coverage_counts=(180, 190),
         mutants={"a separate version for each row": compare_own_row},
     ),
 )

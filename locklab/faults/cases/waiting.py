@@ -20,7 +20,7 @@ from locklab.engine.model.transitions import Transition, found_lock_held
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
 from locklab.faults.rules import crashed_holding, late_release, lock_contended, reported_events
-from locklab.faults.workers import KEY, TTL_MS, Worker, leased, using
+from locklab.faults.workers import KEY, TTL_MS, Worker, lease_lock, lock_worker
 from locklab.locks import Acquired, Acquisition, Busy, NotOwner
 from locklab.locks.retries import tries
 
@@ -42,7 +42,7 @@ def metered_worker(acquire: Callable[[Any], str]) -> Worker:
 
 
 def distinguish_busy_from_error(me: Any) -> str:
-    result: Acquisition = leased(me).acquire()
+    result: Acquisition = lease_lock(me).acquire()
     if isinstance(result, Acquired):
         return "acquired"
     return "busy" if isinstance(result, Busy) else "error"
@@ -69,7 +69,7 @@ def release_metered_worker(*, checks_release: bool) -> Worker:
     """Build a worker that records "done", or "lost" if `checks_release` and the release fails."""
 
     def worker(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
             return "busy"
@@ -92,7 +92,7 @@ def _check_metrics(
     lock_was_busy = (
         got_reply
         and command is not None
-        and found_lock_held(command.words[-1], resp.decode(transition.reply or resp.NIL))
+        and found_lock_held(command.argvs[-1], resp.decode(transition.reply or resp.NIL))
     )
     release_rejected = (
         command is not None and command.name == "EVAL" and transition.reply == resp.encode(0)
@@ -123,7 +123,7 @@ def signalled_worker(wait_s: float) -> Worker:
     """Build a worker that waits up to `wait_s` for the holder's release signal. 0 means forever."""
 
     def worker(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         acquisition = lock.acquire()
         if isinstance(acquisition, Busy):
             me.redis.blpop("free", timeout=wait_s)
@@ -143,7 +143,7 @@ def retrying_worker(retry_policy: Callable[[], Iterator[int]]) -> Worker:
     """Build a worker that tries once for each attempt number that `retry_policy()` yields."""
 
     def worker(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         for attempt in retry_policy():
             me.event("attempt", is_retry=attempt > 1)
             acquisition = lock.acquire()
@@ -199,14 +199,14 @@ retries_are_spread_out = Invariant(
 # -- F44: giving up before the holder can finish --------------------------------------------------
 
 
-long_job = using(leased, lambda me: me.work(0.08))
+long_job = lock_worker(lease_lock, lambda me: me.work(0.08))
 
 
 def short_wait_job(*, requeues: bool) -> Worker:
     """Build a job that tries three times in 60 ms, and is then dropped unless it `requeues`."""
 
     def run(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         for _ in range(3):
             acquisition = lock.acquire()
             if isinstance(acquisition, Acquired):
@@ -236,7 +236,7 @@ def limited_attempts_job(*, busy_is_failure: bool) -> Worker:
     """
 
     def run(me: Any) -> str:
-        lock, failures, deadline = leased(me), 0, me.now() + 0.2
+        lock, failures, deadline = lease_lock(me), 0, me.now() + 0.2
         while failures < 3 and me.now() < deadline:
             acquisition = lock.acquire()
             if isinstance(acquisition, Acquired):
@@ -279,7 +279,7 @@ def wait_list_worker(sleeps: str, *, work_s: float = 0) -> Worker:
         me.event("awake")
 
     def worker(me: Any) -> str:
-        lock = leased(me)
+        lock = lease_lock(me)
         acquisition = lock.acquire()
         if isinstance(acquisition, Busy):
             sleep(me)
@@ -384,114 +384,114 @@ CASES = (
         "outage-counted-as-busy",
         "F18",
         "a timeout is counted as a busy lock, so an outage looks like contention",
-        wrong=metered_worker(treat_error_as_busy),
-        right=metered_worker(distinguish_busy_from_error),
+        buggy=metered_worker(treat_error_as_busy),
+        fixed=metered_worker(distinguish_busy_from_error),
         faults="~",
         pauses=0,
         check=metrics_are_accurate,
         danger=error_counted,
         shortest="A~",
-        broken=(4, 6),
-        met=(4, 6),
+        violation_counts=(4, 6),
+        coverage_counts=(4, 6),
         mutants={"one result for busy and error": metered_worker(treat_error_as_busy)},
     ),
     Case(
         "busy-counted-as-error",
         "F18",
         "a busy lock is counted as an error, so normal contention triggers alerts",
-        wrong=metered_worker(treat_busy_as_error),
-        right=metered_worker(distinguish_busy_from_error),
+        buggy=metered_worker(treat_busy_as_error),
+        fixed=metered_worker(distinguish_busy_from_error),
         pauses=0,
         check=metrics_are_accurate,
         danger=lock_contended,
         shortest="A B",
-        broken=(2, 2),
-        met=(2, 2),
+        violation_counts=(2, 2),
+        coverage_counts=(2, 2),
         mutants={"one result for busy and error": metered_worker(treat_busy_as_error)},
     ),
     Case(
         "lost-lease-counted-as-done",
         "F18",
         "the result of the release is ignored, so a lost lease is counted as a success",
-        wrong=release_metered_worker(checks_release=False),
-        right=release_metered_worker(checks_release=True),
+        buggy=release_metered_worker(checks_release=False),
+        fixed=release_metered_worker(checks_release=True),
         check=metrics_are_accurate,
         danger=late_release,
         shortest="A A t A",
-        broken=(78, 84),
-        met=(78, 84),
+        violation_counts=(78, 84),
+        coverage_counts=(78, 84),
         mutants={"ignores the result of the release": release_metered_worker(checks_release=False)},
     ),
     Case(
         "waits-without-end",
         "F42",
         "a worker that waits for a release signal blocks forever if the holder crashes",
-        wrong=signalled_worker(0),
-        right=signalled_worker(0.12),
+        buggy=signalled_worker(0),
+        fixed=signalled_worker(0.12),
         faults="!",
         pauses=0,
         check=every_waiter_ends,
         danger=crashed_holding,
         shortest="A A! B B t",
-        broken=(32, 188),
-        met=(60, 188),
+        violation_counts=(32, 188),
+        coverage_counts=(60, 188),
         mutants={"without a timeout": signalled_worker(0)},
     ),
     Case(
         "asks-without-a-pause",
         "F42",
         "a worker retries a busy lock in a tight loop, without backoff",
-        wrong=retrying_worker(no_delay),
-        right=retrying_worker(with_jitter),
+        buggy=retrying_worker(no_delay),
+        fixed=retrying_worker(with_jitter),
         pauses=0,
         check=retries_are_spread_out,
         danger=lock_contended,
         shortest="A B",
-        broken=(2, 2),
-        met=(2, 2),
+        violation_counts=(2, 2),
+        coverage_counts=(2, 2),
         mutants={"without backoff": retrying_worker(no_delay)},
     ),
     Case(
         "all-ask-at-once",
         "F42",
         "all workers use the same retry delay, so they all retry at the same instant",
-        wrong=retrying_worker(fixed_delay),
-        right=retrying_worker(with_jitter),
+        buggy=retrying_worker(fixed_delay),
+        fixed=retrying_worker(with_jitter),
         workers="ABCD",
         pauses=0,
         check=retries_are_spread_out,
         danger=lock_contended,
         shortest="A B C D t",
-        broken=(864, 864),
-        met=(24, 24),
+        violation_counts=(864, 864),
+        coverage_counts=(24, 24),
         mutants={"without jitter": retrying_worker(fixed_delay)},
     ),
     Case(
         "gave-up-and-forgot",
         "F44",
         "a job retries for 60 ms while the lock is held for 80 ms, and is then dropped",
-        wrong={"A": long_job, "B": short_wait_job(requeues=False)},
-        right={"A": long_job, "B": short_wait_job(requeues=True)},
+        buggy={"A": long_job, "B": short_wait_job(requeues=False)},
+        fixed={"A": long_job, "B": short_wait_job(requeues=True)},
         pauses=0,
         check=no_job_is_dropped,
         danger=lock_contended,
         shortest="A B t B t B t t A",
-        broken=(1, 4),
-        met=(3, 4),
+        violation_counts=(1, 4),
+        coverage_counts=(3, 4),
         mutants={"without requeuing": {"A": long_job, "B": short_wait_job(requeues=False)}},
     ),
     Case(
         "busy-uses-up-the-tries",
         "F44",
         "a busy lock counts as a failed attempt, so a job fails without ever running",
-        wrong={"A": long_job, "B": limited_attempts_job(busy_is_failure=True)},
-        right={"A": long_job, "B": limited_attempts_job(busy_is_failure=False)},
+        buggy={"A": long_job, "B": limited_attempts_job(busy_is_failure=True)},
+        fixed={"A": long_job, "B": limited_attempts_job(busy_is_failure=False)},
         pauses=0,
         check=no_failure_without_running,
         danger=lock_contended,
         shortest="A B t B t B t t A",
-        broken=(1, 4),
-        met=(4, 5),
+        violation_counts=(1, 4),
+        coverage_counts=(4, 5),
         mutants={
             "busy is a failure": {"A": long_job, "B": limited_attempts_job(busy_is_failure=True)}
         },
@@ -500,59 +500,59 @@ CASES = (
         "signal-before-the-wait",
         "F45",
         "the holder releases the lock just before B joins the wait list, so B is never woken",
-        wrong=wait_list_worker("at once"),
-        right=wait_list_worker("while leased"),
+        buggy=wait_list_worker("at once"),
+        fixed=wait_list_worker("while leased"),
         pauses=0,
         check=no_lost_wakeup,
         danger=lock_contended,
         shortest="A B A A B B t",
-        broken=(2, 24),
-        met=(74, 82),
+        violation_counts=(2, 24),
+        coverage_counts=(74, 82),
         mutants={"without rechecking the lock": wait_list_worker("at once")},
     ),
     Case(
         "no-signal-after-a-crash",
         "F45",
         "the holder crashes, so the waiting worker is never woken",
-        wrong=wait_list_worker("if still busy"),
-        right=wait_list_worker("while leased"),
+        buggy=wait_list_worker("if still busy"),
+        fixed=wait_list_worker("while leased"),
         faults="!",
         pauses=0,
         check=no_lost_wakeup,
         danger=crashed_holding,
         shortest="A B B B B A A! t",
-        broken=(24, 424),
-        met=(66, 424),
+        violation_counts=(24, 424),
+        coverage_counts=(66, 424),
         mutants={"sleep not limited to the TTL": wait_list_worker("if still busy")},
     ),
     Case(
         "woke-one-who-had-left",
         "F45",
         "the wakeup goes to B, which has already given up, so C keeps sleeping",
-        wrong=with_abandoned_wait("if still busy"),
-        right=with_abandoned_wait("while leased"),
+        buggy=with_abandoned_wait("if still busy"),
+        fixed=with_abandoned_wait("while leased"),
         workers="ABC",
         pauses=0,
         check=no_lost_wakeup,
         danger=lock_contended,
         shortest="A B B C C C C t t A A A t",
-        broken=(30, 42),
-        met=(42, 42),
+        violation_counts=(30, 42),
+        coverage_counts=(42, 42),
         mutants={"sleep not limited to the TTL": with_abandoned_wait("if still busy")},
     ),
     Case(
         "dead-waiter-in-front",
         "F45",
         "a crashed worker at the head of a fair lock's queue blocks every worker behind it",
-        wrong=fair_lock_worker(skips_expired=False),
-        right=fair_lock_worker(skips_expired=True),
+        buggy=fair_lock_worker(skips_expired=False),
+        fixed=fair_lock_worker(skips_expired=True),
         faults="!",
         pauses=0,
         check=crashed_waiter_does_not_block,
         danger=crashed_in_queue,
         shortest="A A A! B B B t B t t B t B t",
-        broken=(144, 676),
-        met=(1100, 1274),
+        violation_counts=(144, 676),
+        coverage_counts=(1100, 1274),
         mutants={"tickets never expire": fair_lock_worker(skips_expired=False)},
     ),
 )

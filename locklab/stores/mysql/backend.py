@@ -19,7 +19,7 @@ from pymysql.constants import CLIENT, CR, SERVER_STATUS
 from pymysql.converters import encoders
 
 from locklab.engine.model import resp
-from locklab.engine.model.commands import Words, statement_of
+from locklab.engine.model.commands import Argv, statement_of
 from locklab.engine.redis.private_apis import read_packet, read_result, send_statements, socket_of
 from locklab.sql import MYSQL, Statement, parse
 from locklab.sql.script import split
@@ -130,16 +130,16 @@ class Backend:
         text: str = self._connection.cursor().mogrify("%s", (value,))
         return text
 
-    def send(self, words: Words) -> None:
+    def send(self, argv: Argv) -> None:
         """Send a worker's statement."""
-        self._send(self._bind_cached(words))
+        self._send(self._bind_cached(argv))
 
-    def _bind(self, words: Words) -> list[str]:
+    def _bind(self, argv: Argv) -> list[str]:
         """Substitute the parameters. A BEGIN with an isolation level becomes two statements."""
-        statement = statement_of(words)
+        statement = statement_of(argv)
         if explicit_isolation(statement):
             return list(filter(None, split(statement.text, MYSQL)))
-        values = chain(decode_parameters(words), repeat(None))
+        values = chain(decode_parameters(argv), repeat(None))
         return [statement.fill(map(self.literal, values))]
 
     def _send(self, statements: Sequence[str]) -> None:
@@ -220,9 +220,9 @@ class Backend:
                 raise QueryError(_SCRATCH_PREFIX.sub("", message), code) from error
         return results
 
-    def replay(self, statements: Sequence[Words]) -> None:
+    def replay(self, statements: Sequence[Argv]) -> None:
         """Replay statements that are known not to block, pipelined, and discard the replies."""
-        self._send([sql for words in statements for sql in self._bind_cached(words)])
+        self._send([sql for argv in statements for sql in self._bind_cached(argv)])
         if self._discard_replies():
             self._read_sqlstate()  # the error may have ended the transaction
 

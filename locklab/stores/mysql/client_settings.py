@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from locklab.engine.model.commands import Words
+from locklab.engine.model.commands import Argv
 from locklab.sql import Dialect
 from locklab.stores.sql_commands import decode_session_settings, encode_session_settings
 
@@ -48,7 +48,7 @@ class ClientSettings(NamedTuple):
         return encode_session_settings(self)
 
 
-def decode_client_settings(words: Words) -> ClientSettings | None:
+def decode_client_settings(argv: Argv) -> ClientSettings | None:
     """Return the settings attached to a statement, or None if a Python worker sent it."""
-    state = decode_session_settings(words)
+    state = decode_session_settings(argv)
     return None if state is None else ClientSettings(*state)

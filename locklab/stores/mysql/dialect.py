@@ -256,9 +256,9 @@ def next_transaction_isolation(statement: Statement) -> str:
     return _isolation_level(statement.words)
 
 
-def _isolation_level(words: tuple[str, ...]) -> str:
-    if words[:4] == ("set", "transaction", "isolation", "level") and len(words) <= 6:
-        return " ".join(words[4:]).upper()
+def _isolation_level(argv: tuple[str, ...]) -> str:
+    if argv[:4] == ("set", "transaction", "isolation", "level") and len(argv) <= 6:
+        return " ".join(argv[4:]).upper()
     return ""
 
 

@@ -13,7 +13,7 @@ from functools import partial
 import pymysql
 from pymysql.constants import COMMAND, FIELD_TYPE
 
-from locklab.engine.model.commands import Words, statement_of
+from locklab.engine.model.commands import Argv, statement_of
 from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.redis.private_apis import send_bytes, socket_of
@@ -55,15 +55,15 @@ class PassthroughBackend(Backend):
         self._client = ClientSettings()
         self._prepared: dict[str, int] = {}  # SQL -> statement ID on this connection
 
-    def send(self, words: Words) -> None:
+    def send(self, argv: Argv) -> None:
         """Send a statement, using its sender's session settings and protocol options."""
-        client = decode_client_settings(words)
+        client = decode_client_settings(argv)
         self.use_settings(client or ClientSettings())
         if client is None:
-            super().send(words)
+            super().send(argv)
             return
-        *preamble, (command, sql) = self._commands(words, client)
-        original = statement_of(words)
+        *preamble, (command, sql) = self._commands(argv, client)
+        original = statement_of(argv)
         names = {sql: original.text} if count_get_lock_calls(original) else {}
         for setting, _ in preamble:  # these cannot block, unlike the statement itself
             packets = self.exchange(setting)
@@ -75,9 +75,9 @@ class PassthroughBackend(Backend):
         )
         self.send_raw([command])
 
-    def _commands(self, words: Words, client: ClientSettings) -> list[tuple[bytes, str]]:
+    def _commands(self, argv: Argv, client: ClientSettings) -> list[tuple[bytes, str]]:
         """Return (packet, SQL) pairs for any preparatory SETs, followed by the statement."""
-        statement, values = statement_of(words), decode_parameters(words[:-1])
+        statement, values = statement_of(argv), decode_parameters(argv[:-1])
         self._track_writes(statement)
         self.locks += [lock.name for lock in named_locks(statement, values)]
         sql, values = with_lock_timeout(statement, values, ONE_YEAR_S)
@@ -91,12 +91,12 @@ class PassthroughBackend(Backend):
             packet = query(sql.encode("latin-1") if client.raw else sql)
         return [*((query(text), text) for text in preamble), (packet, sql)]
 
-    def replay(self, statements: Sequence[Words]) -> None:
+    def replay(self, statements: Sequence[Argv]) -> None:
         """Replay statements that are known not to block, pipelined, and discard the replies."""
-        clients = [decode_client_settings(words) or ClientSettings() for words in statements]
+        clients = [decode_client_settings(argv) or ClientSettings() for argv in statements]
         if len({(client.flags, client.settings) for client in clients}) > 1:
-            for words in statements:
-                self.send(words)
+            for argv in statements:
+                self.send(argv)
                 self.reply()
             return
         self.use_settings(clients[0])
@@ -105,8 +105,8 @@ class PassthroughBackend(Backend):
             return
         commands = [
             command
-            for words, client in zip(statements, clients, strict=True)
-            for command, _ in self._commands(words, client)
+            for argv, client in zip(statements, clients, strict=True)
+            for command, _ in self._commands(argv, client)
         ]
         self.send_raw(commands)
         for _ in commands:

@@ -39,7 +39,7 @@ def canonical_history(history: Sequence[HistoryEntry]) -> tuple[HistoryEntry, ..
 
     >>> from locklab.stores.sql_commands import command
     >>> begin, read, write, commit = (
-    ...     command(sql, (), "A1", "db").words[0]
+    ...     command(sql, (), "A1", "db").argvs[0]
     ...     for sql in ("BEGIN", "SELECT n FROM t", "UPDATE t SET n = 1", "COMMIT")
     ... )
     >>> a = [HistoryEntry("A1", begin, True), HistoryEntry("A1", read, True)]
@@ -81,11 +81,11 @@ def _partition(
     after_last_own: dict[str, int] = {}  # len(ordered) after each session's latest entry in it
     after_last_commit = 0  # len(ordered) after the latest end of a transaction
     for position, entry in enumerate(history):
-        session, in_transaction = entry.session, in_transaction_after(entry.words)
+        session, in_transaction = entry.session, in_transaction_after(entry.argv)
         begin = open_begins.get(session, -1)
         if in_transaction:
             open_begins[session] = position
-        elif begin >= 0 and is_plain_read(entry.words):
+        elif begin >= 0 and is_plain_read(entry.argv):
             reads[max(after_last_commit, after_last_own.get(session, 0))].append((entry, begin))
         else:
             ordered.append((entry, begin))
@@ -102,11 +102,11 @@ def _is_reorderable(entry: HistoryEntry) -> bool:
     """Return whether this is a Python worker's simple statement that did not block."""
     if (
         not entry.immediate
-        or entry.words[0] not in _SIMPLE_VERBS
-        or decode_client_settings(entry.words) is not None
+        or entry.argv[0] not in _SIMPLE_VERBS
+        or decode_client_settings(entry.argv) is not None
     ):
         return False
-    statement = statement_of(entry.words)
+    statement = statement_of(entry.argv)
     # Releasing a named lock or a savepoint's rows lets other sessions continue and commit.
     to_savepoint = statement.verb == "ROLLBACK" and statement.contains("to")
     return not (

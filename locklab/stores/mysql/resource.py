@@ -155,7 +155,7 @@ def _connection_class(driver: str) -> Any:
                     f'"{sql}": after SET TRANSACTION, only BEGIN is modelled. Write BEGIN first.'
                 )
             text = begin_at(level)
-            return replace(command, words=((b"BEGIN", SqlText.of(parse(text, MYSQL))),), text=text)
+            return replace(command, argvs=((b"BEGIN", SqlText.of(parse(text, MYSQL))),), text=text)
 
         def _error(self, kind: str, code: str, message: str) -> Exception:
             return _driver_error(module, kind, code, message)

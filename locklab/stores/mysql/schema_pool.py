@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from locklab.engine.model.commands import Words, statement_of
+from locklab.engine.model.commands import Argv, statement_of
 from locklab.stores.mysql.client_settings import decode_client_settings
 from locklab.stores.mysql.dialect import count_get_lock_calls
 from locklab.stores.mysql.tables import Isolation, Layout, Workspace, acquire_spare, release
@@ -67,11 +67,11 @@ class SchemaPool:
             release(self._idle.pop().workspace)
 
 
-def is_safe_to_pool(words: Words, layouts: Sequence[Layout]) -> bool:
+def is_safe_to_pool(argv: Argv, layouts: Sequence[Layout]) -> bool:
     """Return whether a statement is independent of the state that the copies share."""
-    if words[0] not in _POOLABLE_VERBS or decode_client_settings(words) is not None:
+    if argv[0] not in _POOLABLE_VERBS or decode_client_settings(argv) is not None:
         return False
-    statement = statement_of(words)
+    statement = statement_of(argv)
     if statement.access.problem:
         return False
     if count_get_lock_calls(statement) or any(layout.indexed for layout in layouts):

@@ -21,7 +21,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from itertools import permutations
 from typing import NamedTuple
 
-from locklab.engine.model.commands import WRITE_STEP, Words
+from locklab.engine.model.commands import WRITE_STEP, Argv
 from locklab.sql.access import Access, Unknown, Wait, bind
 from locklab.sql.statement import literal
 from locklab.stores.atomicity import READ_STEP, selects_by_unique_key
@@ -37,7 +37,7 @@ from locklab.stores.transient_locks import (
 )
 
 #: A store state, and the (session, statement) pairs that the search executed from it.
-StatementsAtState = tuple[Snapshot, Sequence[tuple[str, Words]]]
+StatementsAtState = tuple[Snapshot, Sequence[tuple[str, Argv]]]
 
 #: The order in which a statement acquires its locks.
 SINGLE_ROW = "single row"
@@ -81,7 +81,7 @@ class LockFootprint(NamedTuple):
 
 
 def locks(
-    words: Words, layouts: Mapping[str, Layout], single_row_tables: Collection[str]
+    argv: Argv, layouts: Mapping[str, Layout], single_row_tables: Collection[str]
 ) -> LockFootprint | None:
     """Estimate a statement's locks. Return None if it takes none.
 
@@ -89,7 +89,7 @@ def locks(
         layouts: the table definitions, by lower-case name.
         single_row_tables: the tables that currently have at most one row.
     """
-    source = BoundStatement.of(words)
+    source = BoundStatement.of(argv)
     statement, access, text = source.statement, source.statement.access, str(source)
     writes = bool(access.tables_written)
     if not writes and not access.locks:
@@ -144,7 +144,7 @@ class RaceDetector:
     ) -> None:
         self._layouts = layouts
         self._reads_latest = reads_latest
-        self._cache: dict[tuple[Words, frozenset[str]], LockFootprint | None] = {}
+        self._cache: dict[tuple[Argv, frozenset[str]], LockFootprint | None] = {}
         self._concurrent_changes: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
 
     def unchecked_race(self, states: Iterable[StatementsAtState]) -> str | None:
@@ -158,7 +158,7 @@ class RaceDetector:
         return next(filter(None, reasons), None)
 
     def _race_between(
-        self, state: Snapshot, first: tuple[str, Words], second: tuple[str, Words]
+        self, state: Snapshot, first: tuple[str, Argv], second: tuple[str, Argv]
     ) -> str:
         """Describe how the second statement may interfere with the first, or return ""."""
         first_locks, second_locks = (
@@ -190,21 +190,21 @@ class RaceDetector:
             else ""
         )
 
-    def _locks(self, state: Snapshot, words: Words) -> LockFootprint | None:
+    def _locks(self, state: Snapshot, argv: Argv) -> LockFootprint | None:
         single_row_tables = frozenset(
             table.name for table in state.committed.tables if len(table.rows) < 2
         )
-        if (words, single_row_tables) not in self._cache:
-            self._cache[words, single_row_tables] = locks(words, self._layouts, single_row_tables)
-        return self._cache[words, single_row_tables]
+        if (argv, single_row_tables) not in self._cache:
+            self._cache[argv, single_row_tables] = locks(argv, self._layouts, single_row_tables)
+        return self._cache[argv, single_row_tables]
 
-    def _committed_by(self, state: Snapshot, session: str, words: Words) -> list[LockFootprint]:
+    def _committed_by(self, state: Snapshot, session: str, argv: Argv) -> list[LockFootprint]:
         """Return the footprints of the statements whose changes this statement commits."""
-        written = [_original_statement(state, session, words)]
+        written = [_original_statement(state, session, argv)]
         if state.in_transaction(session):
-            commits = words[0] == b"COMMIT" or words[0].decode() in DDL_VERBS
+            commits = argv[0] == b"COMMIT" or argv[0].decode() in DDL_VERBS
             written = [
-                entry.words for entry in state.history if commits and entry.session == session
+                entry.argv for entry in state.history if commits and entry.session == session
             ]
         return [
             footprint
@@ -213,14 +213,14 @@ class RaceDetector:
         ]
 
 
-def _original_statement(state: Snapshot, session: str, words: Words) -> Words:
+def _original_statement(state: Snapshot, session: str, argv: Argv) -> Argv:
     """Resolve the write step of a split statement to the statement itself."""
-    if words != WRITE_STEP:
-        return words
+    if argv != WRITE_STEP:
+        return argv
     return next(
-        entry.words
+        entry.argv
         for entry in reversed(state.history)
-        if entry.session == session and entry.words[0] == READ_STEP
+        if entry.session == session and entry.argv[0] == READ_STEP
     )
 
 

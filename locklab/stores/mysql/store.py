@@ -9,7 +9,7 @@ import weakref
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from locklab.engine.model.commands import WRITE_STEP, Command, SqlText, Waiting, Words, statement_of
+from locklab.engine.model.commands import WRITE_STEP, Argv, Command, SqlText, Waiting, statement_of
 from locklab.engine.model.errors import NotModelled
 from locklab.sql import MYSQL, parse
 from locklab.stores.atomicity import needs_read_step
@@ -58,7 +58,7 @@ class Database(ServerDatabase):
         self._in_use = [workspace]
         self.close = weakref.finalize(self, _release_workspaces, self._in_use, self._pool)
         self._lock_wait_timeout_ms = lock_wait_timeout_ms
-        self._failed_reads: set[Words] = set()  # these may not have created a read view
+        self._failed_reads: set[Argv] = set()  # these may not have created a read view
         self._levels: dict[str, str] = {}  # the latest isolation level of each program session
         super().__init__(workspace)
 
@@ -69,10 +69,10 @@ class Database(ServerDatabase):
 
     def execute(self, command: Command, now_ms: int) -> bytes | Waiting:
         """Execute a statement, adding an implicit BEGIN or the virtual time for a program."""
-        words = command.words[0]
-        client = decode_client_settings(words)
+        argv = command.argvs[0]
+        client = decode_client_settings(argv)
         layouts = self._workspace.layouts
-        if self._pool and words != WRITE_STEP and not is_safe_to_pool(words, layouts):
+        if self._pool and argv != WRITE_STEP and not is_safe_to_pool(argv, layouts):
             self._disable_pool()
         if client is None:
             return super().execute(command, now_ms)
@@ -84,10 +84,10 @@ class Database(ServerDatabase):
                 client._replace(starts_transaction=False, prepared=False).encoded,
             )
             self._apply(HistoryEntry(command.session, begin), now_ms)
-        statement = statement_of(words)
+        statement = statement_of(argv)
         if statement.clock_calls or self._workspace.writes_automatic_timestamp(statement):
-            words = (*words[:-1], client._replace(now_ms=now_ms, starts_transaction=False).encoded)
-        return super().execute(replace(command, words=(words,)), now_ms)
+            argv = (*argv[:-1], client._replace(now_ms=now_ms, starts_transaction=False).encoded)
+        return super().execute(replace(command, argvs=(argv,)), now_ms)
 
     def _sync_server(self) -> None:
         server_state, state = self._server_state, self._current
@@ -105,15 +105,15 @@ class Database(ServerDatabase):
             self._pool.release_all()
         self._pool = None
 
-    def _reject_unsupported(self, session: str, words: Words) -> None:
-        statement, has_clock = statement_of(words), decode_client_settings(words) is not None
+    def _reject_unsupported(self, session: str, argv: Argv) -> None:
+        statement, has_clock = statement_of(argv), decode_client_settings(argv) is not None
         reject_unsupported(statement, has_clock=has_clock)
-        if in_transaction_after(words) and self._current.in_transaction(session):
+        if in_transaction_after(argv) and self._current.in_transaction(session):
             raise NotModelled(
                 f'"{statement}": {session[0]} is already in a transaction, and this would '
                 "commit it. Write COMMIT first."
             )
-        if count_get_lock_calls(statement) != len(named_locks(statement, decode_parameters(words))):
+        if count_get_lock_calls(statement) != len(named_locks(statement, decode_parameters(argv))):
             raise NotModelled(
                 f'"{statement}": pass the name and timeout of GET_LOCK as literals or parameters.'
             )
@@ -128,19 +128,19 @@ class Database(ServerDatabase):
         layouts = {layout.name.lower(): layout for layout in self._workspace.layouts}
         return RaceDetector(layouts, self._reads_latest).unchecked_race(states)
 
-    def _needs_read_step(self, session: str, words: Words) -> bool:
+    def _needs_read_step(self, session: str, argv: Argv) -> bool:
         """Decide whether to split a statement, and install the stop triggers if so.
 
         Above READ COMMITTED, a write locks everything that it reads, so only inserts are split: two
         of them can both read and then deadlock. An update reads and locks each row atomically.
         """
-        inserts = words[0] in (b"INSERT", b"REPLACE")
+        inserts = argv[0] in (b"INSERT", b"REPLACE")
         if not inserts and not self._reads_latest(self._current, session):
             return False
         single_row_tables = {
             table.name for table in self._current.committed.tables if len(table.rows) < 2
         }
-        if not needs_read_step(statement_of(words), self._workspace.keys, single_row_tables):
+        if not needs_read_step(statement_of(argv), self._workspace.keys, single_row_tables):
             return False
         self._disable_pool()
         if not self._workspace.has_stop_triggers:
@@ -159,22 +159,22 @@ class Database(ServerDatabase):
 
     def _can_omit(self, entry: HistoryEntry, replies: dict[str, bytes]) -> bool:
         """Omit a successful plain read, unless it takes locks or creates the read view."""
-        if not is_plain_read(entry.words):
+        if not is_plain_read(entry.argv):
             return False
         if replies.get(entry.session, b"-")[:1] == b"-":
-            self._failed_reads.add(entry.words)
+            self._failed_reads.add(entry.argv)
             return False
         state, session = self._current, entry.session
         if not state.in_transaction(session) or self._reads_latest(state, session):
             return True
-        statements = [earlier.words for earlier in state.history if earlier.session == session]
+        statements = [earlier.argv for earlier in state.history if earlier.session == session]
         begin_index = max(
-            position for position, words in enumerate(statements) if in_transaction_after(words)
+            position for position, argv in enumerate(statements) if in_transaction_after(argv)
         )
         return self._isolation_level_for(state, session) == "REPEATABLE READ" and any(
-            is_plain_read(words) and statement_of(words).access.tables
-            for words in statements[begin_index + 1 :]
-            if words not in self._failed_reads
+            is_plain_read(argv) and statement_of(argv).access.tables
+            for argv in statements[begin_index + 1 :]
+            if argv not in self._failed_reads
         )
 
     def _reads_latest(self, state: Snapshot, session: str) -> bool:
@@ -182,8 +182,8 @@ class Database(ServerDatabase):
         return self._isolation_level_for(state, session) in ("READ COMMITTED", "READ UNCOMMITTED")
 
     def _isolation_level_for(self, state: Snapshot, session: str) -> str:
-        statements = [entry.words for entry in state.history if entry.session == session]
-        begin = next((words for words in reversed(statements) if in_transaction_after(words)), None)
+        statements = [entry.argv for entry in state.history if entry.session == session]
+        begin = next((argv for argv in reversed(statements) if in_transaction_after(argv)), None)
         level = (
             explicit_isolation(statement_of(begin))
             if begin and state.in_transaction(session)
@@ -192,29 +192,27 @@ class Database(ServerDatabase):
         return level or self._levels.get(session) or self._level.isolation
 
     def _wait_timeout(self, session: str) -> tuple[int | None, bytes]:
-        words = next(
-            entry.words for entry in reversed(self._current.history) if entry.session == session
+        argv = next(
+            entry.argv for entry in reversed(self._current.history) if entry.session == session
         )
-        client = decode_client_settings(words)
-        requested = named_locks(statement_of(words), decode_parameters(words)) if words[1:] else []
+        client = decode_client_settings(argv)
+        requested = named_locks(statement_of(argv), decode_parameters(argv)) if argv[1:] else []
         if requested:
             seconds = requested[-1].seconds
             reply = (
-                self._get_lock_timeout_reply(session, words, client)
-                if client
-                else _GET_LOCK_TIMEOUT
+                self._get_lock_timeout_reply(session, argv, client) if client else _GET_LOCK_TIMEOUT
             )
             return (None if seconds < 0 else round(seconds * 1000)), reply
         timeout_ms = client.lock_wait_timeout_ms if client else self._lock_wait_timeout_ms
         return timeout_ms or None, _LOCK_WAIT_TIMEOUT
 
-    def _get_lock_timeout_reply(self, session: str, words: Words, client: ClientSettings) -> bytes:
+    def _get_lock_timeout_reply(self, session: str, argv: Argv, client: ClientSettings) -> bytes:
         """Return the reply that an external program receives when GET_LOCK times out."""
         status_flags = (
             protocol.IN_TRANSACTION * self._current.in_transaction(session) | protocol.AUTOCOMMIT
         )
-        values = decode_parameters(words[:-1])
-        return self.reference.lock_timeout_reply(client, statement_of(words), values, status_flags)
+        values = decode_parameters(argv[:-1])
+        return self.reference.lock_timeout_reply(client, statement_of(argv), values, status_flags)
 
     def _wait_reason(self, session: str) -> str:
         backend = self._sessions.backend_of(session)

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from functools import cached_property, partial
 from typing import Any, NamedTuple
 
-from locklab.engine.model.errors import LabkitError, NotModelled
+from locklab.engine.model.errors import LabkitError, NotModelled, SchemaError
 from locklab.engine.model.store import Contents
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.sql import MYSQL, Statement, outline
@@ -201,7 +201,7 @@ class Workspace:
             self._reference.close()
             self._reference = None
         for number, sql in enumerate(statements, start=1):
-            statement, where = outline(sql, MYSQL), f"mariadb(): statement {number}"
+            statement, where = outline(sql, MYSQL), f"statement {number}"
             try:
                 reject_nondeterministic(statement, has_clock=True, is_schema=True)
                 adapted = self._scratch.schema_statement(statement) if self._scratch else statement
@@ -210,8 +210,8 @@ class Workspace:
                 )
             except NotModelled as error:
                 reason = str(error).removeprefix(f'"{statement}": ')
-                raise LabkitError(
-                    f'{where}, "{statement}", cannot be used here: {reason}'
+                raise SchemaError(
+                    "mariadb()", f'{where}, "{statement}", cannot be used here: {reason}'
                 ) from error
             except QueryError as error:
                 hint = ""
@@ -220,7 +220,9 @@ class Workspace:
                         f" With {URL}, SQL can only change Lock Lab's scratch database. "
                         "Remove the database name from the statement, or remove the statement."
                     )
-                raise LabkitError(f'{where}, "{statement}", fails: {error}.{hint}') from error
+                raise SchemaError(
+                    "mariadb()", f'{where}, "{statement}", fails: {error}.{hint}'
+                ) from error
         self.run_sql("COMMIT; SET foreign_key_checks = 0")
         self._read_schema()
         self.has_stop_triggers = False

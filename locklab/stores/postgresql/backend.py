@@ -17,7 +17,7 @@ from psycopg.pq import ConnStatus, DiagnosticField, ExecStatus, TransactionStatu
 from psycopg.pq.abc import PGresult
 
 from locklab.engine.model import resp
-from locklab.engine.model.commands import Words, statement_of
+from locklab.engine.model.commands import Argv, statement_of
 from locklab.sql import POSTGRESQL, Statement, parse
 from locklab.stores.postgresql.clock import set_clock
 from locklab.stores.postgresql.protocol import (
@@ -81,11 +81,11 @@ class Backend:
         """Whether a statement has been sent whose reply has not been fetched."""
         return self._libpq.transaction_status == TransactionStatus.ACTIVE
 
-    def send(self, words: Words) -> None:
+    def send(self, argv: Argv) -> None:
         """Send a worker's statement."""
-        statement = statement_of(words)
+        statement = statement_of(argv)
         self.may_hold_session_locks = self.may_hold_session_locks or takes_session_lock(statement)
-        parameters = [_encode_parameter(value) for value in decode_parameters(words)]
+        parameters = [_encode_parameter(value) for value in decode_parameters(argv)]
         with self._translate_errors():
             self._libpq.send_query_params(
                 number_placeholders(statement.text),
@@ -119,11 +119,11 @@ class Backend:
             for result in results
         ]
 
-    def replay(self, statements: Sequence[Words]) -> None:
+    def replay(self, statements: Sequence[Argv]) -> None:
         """Replay statements that are known not to block, pipelined, and discard the replies."""
         self._libpq.enter_pipeline_mode()
-        for words in statements:
-            self.send(words)
+        for argv in statements:
+            self.send(argv)
             self._libpq.pipeline_sync()
         for _ in statements:
             while (result := self._libpq.get_result()) is None or (

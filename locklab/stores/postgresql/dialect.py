@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from locklab.engine.model.commands import Words, statement_of
+from locklab.engine.model.commands import Argv, statement_of
 from locklab.engine.model.errors import NotModelled
 from locklab.sql import Statement
 from locklab.sql.tokens import string_value
@@ -138,11 +138,11 @@ def _creates_table(statement: Statement) -> bool:
     )
 
 
-def is_plain_read(words: Words) -> bool:
+def is_plain_read(argv: Argv) -> bool:
     """Return whether a statement only reads, and so has no lasting effect at READ COMMITTED."""
-    if words[0] not in (b"SELECT", b"VALUES", b"SHOW"):
+    if argv[0] not in (b"SELECT", b"VALUES", b"SHOW"):
         return False
-    statement = statement_of(words)
+    statement = statement_of(argv)
     return not (
         statement.access.problem
         or statement.access.locks
@@ -151,20 +151,20 @@ def is_plain_read(words: Words) -> bool:
     )
 
 
-def in_transaction_after(words: Words) -> bool | None:
+def in_transaction_after(argv: Argv) -> bool | None:
     """Return True if a statement starts a transaction, False if it ends one, otherwise None."""
-    if words[0] in (b"BEGIN", b"START"):
+    if argv[0] in (b"BEGIN", b"START"):
         return True
-    if words[0] == b"ROLLBACK" and statement_of(words).contains("to"):
+    if argv[0] == b"ROLLBACK" and statement_of(argv).contains("to"):
         return None
-    return False if words[0] in _ENDS_TRANSACTION else None
+    return False if argv[0] in _ENDS_TRANSACTION else None
 
 
-def requests_snapshot_isolation(words: Words) -> bool:
+def requests_snapshot_isolation(argv: Argv) -> bool:
     """Return whether a statement selects REPEATABLE READ or SERIALIZABLE."""
-    if words[0] not in (b"BEGIN", b"START", b"SET"):
+    if argv[0] not in (b"BEGIN", b"START", b"SET"):
         return False
-    statement = statement_of(words)
+    statement = statement_of(argv)
     if "transaction_isolation" in statement.names:
         value = statement.tokens[-1]
         level = value.name or string_value(value, statement.dialect) or ""

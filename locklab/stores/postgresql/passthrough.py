@@ -12,7 +12,7 @@ from typing import NamedTuple
 from psycopg.pq import TransactionStatus
 from psycopg.pq.abc import PGresult
 
-from locklab.engine.model.commands import Words, statement_of
+from locklab.engine.model.commands import Argv, statement_of
 from locklab.sql import POSTGRESQL, parse
 from locklab.stores.postgresql.backend import (
     Backend,
@@ -62,9 +62,9 @@ class ClientSettings(NamedTuple):
         return encode_session_settings(self)
 
 
-def decode_client_settings(words: Words) -> ClientSettings | None:
+def decode_client_settings(argv: Argv) -> ClientSettings | None:
     """Return the settings attached to a statement, or None if a Python worker sent it."""
-    state = decode_session_settings(words)
+    state = decode_session_settings(argv)
     return None if state is None else ClientSettings(*state)
 
 
@@ -78,19 +78,19 @@ class PassthroughBackend(Backend):
         #: The sender of the outstanding statement.
         self._pending_client: ClientSettings | None = None
 
-    def send(self, words: Words) -> None:
+    def send(self, argv: Argv) -> None:
         """Send a statement, using its sender's session settings and protocol options."""
-        self._pending_client = client = decode_client_settings(words)
+        self._pending_client = client = decode_client_settings(argv)
         if not self._libpq.pipeline_status:  # `replay` applies the settings before a pipeline
             self.use_settings(client or ClientSettings())
         if client is None:
-            super().send(words)
+            super().send(argv)
             return
         if client.begun_ms >= 0 and self._libpq.transaction_status != TransactionStatus.INERROR:
             self.run_sql(set_clock(client.begun_ms, client.now_ms))
-        statement = statement_of(words)
+        statement = statement_of(argv)
         self.may_hold_session_locks = self.may_hold_session_locks or takes_session_lock(statement)
-        self.send_raw(statement.text, decode_parameters(words[:-1]), client)
+        self.send_raw(statement.text, decode_parameters(argv[:-1]), client)
 
     def send_raw(self, sql: str, values: Sequence[Value], client: ClientSettings) -> None:
         """Send a statement without waiting for its result."""
@@ -120,13 +120,13 @@ class PassthroughBackend(Backend):
         state = _STATUS_BYTES[TransactionStatus(self._libpq.transaction_status)]
         return Reply.of(result, encode_result(result, client.binary), state, client.binary)
 
-    def replay(self, statements: Sequence[Words]) -> None:
+    def replay(self, statements: Sequence[Argv]) -> None:
         """Replay statements that are known not to block, pipelined, and discard the replies."""
         if any(
             client.begun_ms >= 0 for client in filter(None, map(decode_client_settings, statements))
         ):
-            for words in statements:  # no pipeline: the clock must be set before each statement
-                self.send(words)
+            for argv in statements:  # no pipeline: the clock must be set before each statement
+                self.send(argv)
                 self.results()
             return
         self.use_settings(decode_client_settings(statements[0]) or ClientSettings())

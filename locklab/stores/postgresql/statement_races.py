@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from itertools import permutations
 
-from locklab.engine.model.commands import WRITE_STEP, Words, statement_of
+from locklab.engine.model.commands import WRITE_STEP, Argv, statement_of
 from locklab.sql.access import Wait
 from locklab.stores.atomicity import Keys, written_table
 from locklab.stores.server_store import Snapshot
@@ -24,7 +24,7 @@ from locklab.stores.transient_locks import (
 )
 
 #: A store state, and the (session, statement) pairs that the search executed from it.
-StatementsAtState = tuple[Snapshot, Sequence[tuple[str, Words]]]
+StatementsAtState = tuple[Snapshot, Sequence[tuple[str, Argv]]]
 
 
 def unchecked_race(states: Iterable[StatementsAtState], keys: Keys) -> str | None:
@@ -47,14 +47,14 @@ def unchecked_race(states: Iterable[StatementsAtState], keys: Keys) -> str | Non
 
 
 def _read_then_lock_race(
-    state: Snapshot, request: tuple[str, Words], other_request: tuple[str, Words], keys: Keys
+    state: Snapshot, request: tuple[str, Argv], other_request: tuple[str, Argv], keys: Keys
 ) -> str:
     """Describe a commit that could fall between an autocommit SELECT's read and its locking.
 
     Return "" if there is none. Inside a transaction, the search covers this case with a cursor.
     """
-    (session, words), (other_session, other_words) = request, other_request
-    access = statement_of(words).access
+    (session, argv), (other_session, other_words) = request, other_request
+    access = statement_of(argv).access
     locks = access.operation == "SELECT" and access.locks_result and access.reads_other_rows
     if not locks or state.in_transaction(session):
         return ""
@@ -62,12 +62,12 @@ def _read_then_lock_race(
     if other_words == WRITE_STEP or state.in_transaction(other_session):
         commits = other_words == WRITE_STEP or other_words[0] in (b"COMMIT", b"END")
         committed = [
-            entry.words for entry in state.history if commits and entry.session == other_session
+            entry.argv for entry in state.history if commits and entry.session == other_session
         ]
     written = (statement_of(sql).access.tables_written for sql in committed if len(sql) > 1)
     if not any(tables & access.tables.intersection(keys) for tables in written):
         return ""
-    text = str(BoundStatement.of(words))
+    text = str(BoundStatement.of(argv))
     return (
         f'"{text}" of {session[0]} reads first and then locks, and {other_session[0]} can commit '
         "a change in between. This was not checked, because a statement outside a transaction "
@@ -77,14 +77,14 @@ def _read_then_lock_race(
 
 def _locking_race(
     state: Snapshot,
-    request: tuple[str, Words],
-    other_request: tuple[str, Words],
+    request: tuple[str, Argv],
+    other_request: tuple[str, Argv],
     keys: Keys,
     single_row_tables: Collection[str],
 ) -> str:
     """Describe how the second statement may interfere with the first, or return ""."""
-    (session, words), (other_session, other_words) = request, other_request
-    first, second = BoundStatement.of(words), BoundStatement.of(other_words)
+    (session, argv), (other_session, other_words) = request, other_request
+    first, second = BoundStatement.of(argv), BoundStatement.of(other_words)
     text, other_text = str(first), str(second)
     table, multi_row = written_table(second.statement, keys, single_row_tables)
     both_multi_row = multi_row and written_table(first.statement, keys, single_row_tables) == (

@@ -13,10 +13,10 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import (
     READ_STEP_DONE,
     WRITE_STEP,
+    Argv,
     Command,
     SqlText,
     Waiting,
-    Words,
     statement_of,
 )
 from locklab.engine.model.errors import NotModelled
@@ -64,12 +64,12 @@ class Database(ServerDatabase):
         """
         session = command.session
         session_history = [
-            entry.words for entry in self._current.history if entry.session == session
+            entry.argv for entry in self._current.history if entry.session == session
         ]
         command = self._with_virtual_time(command, session_history, now_ms)
-        words = command.words[0]
+        argv = command.argvs[0]
         cursor = f"labkit_{len(session_history)}"
-        if words == WRITE_STEP and session_history and session_history[-1][0] == _OPEN_CURSOR:
+        if argv == WRITE_STEP and session_history and session_history[-1][0] == _OPEN_CURSOR:
             cursor, client = (
                 statement_of(session_history[-1]).words[1],
                 decode_client_settings(session_history[-1]),
@@ -78,29 +78,29 @@ class Database(ServerDatabase):
             if client is not None:
                 fetch.append(client._replace(types=(), parameter_formats=()).encoded)
             return super().execute(_with_words(command, *fetch), now_ms)
-        if session == "lab" or not self._reads_then_locks(session, words):
+        if session == "lab" or not self._reads_then_locks(session, argv):
             return super().execute(command, now_ms)
-        declare = parse(f"DECLARE {cursor} CURSOR FOR {statement_of(words).text}", POSTGRESQL)
+        declare = parse(f"DECLARE {cursor} CURSOR FOR {statement_of(argv).text}", POSTGRESQL)
         reply = super().execute(
-            _with_words(command, _OPEN_CURSOR, SqlText.of(declare), *words[2:]), now_ms
+            _with_words(command, _OPEN_CURSOR, SqlText.of(declare), *argv[2:]), now_ms
         )
         opened = isinstance(reply, bytes) and reply.startswith(resp.OK)
         return READ_STEP_DONE if opened else reply
 
     def _with_virtual_time(
-        self, command: Command, session_history: list[Words], now_ms: int
+        self, command: Command, session_history: list[Argv], now_ms: int
     ) -> Command:
         """Attach the virtual time to an external program's statement if it needs it.
 
         BEGIN always records the time, because `now()` returns the start of the transaction.
         """
-        words = command.words[0]
-        client = decode_client_settings(words)
+        argv = command.argvs[0]
+        client = decode_client_settings(argv)
         if client is None:
             return command
-        if in_transaction_after(words):
+        if in_transaction_after(argv):
             client = client._replace(now_ms=now_ms)
-        elif self._reads_clock(words):
+        elif self._reads_clock(argv):
             begins = [
                 decode_client_settings(earlier)
                 for earlier in session_history
@@ -108,10 +108,10 @@ class Database(ServerDatabase):
             ]
             begin = begins[-1] if begins and self._current.in_transaction(command.session) else None
             client = client._replace(now_ms=now_ms, begun_ms=begin.now_ms if begin else now_ms)
-        return _with_words(command, *words[:-1], client.encoded)
+        return _with_words(command, *argv[:-1], client.encoded)
 
-    def _reads_clock(self, words: Words) -> bool:
-        statement = statement_of(words)
+    def _reads_clock(self, argv: Argv) -> bool:
+        statement = statement_of(argv)
         return bool(statement.clock_calls) or self._workspace.writes_automatic_timestamp(statement)
 
     def unchecked_race(self, states: Iterable[statement_races.StatementsAtState]) -> str | None:
@@ -123,11 +123,11 @@ class Database(ServerDatabase):
         """The connection that answers external programs' metadata queries."""
         return self._workspace.reference
 
-    def _reads_then_locks(self, session: str, words: Words) -> bool:
+    def _reads_then_locks(self, session: str, argv: Argv) -> bool:
         """Return whether a SELECT needs separate read and lock steps."""
-        if words[0] not in (b"SELECT", b"WITH") or not self._current.in_transaction(session):
+        if argv[0] not in (b"SELECT", b"WITH") or not self._current.in_transaction(session):
             return False
-        access = statement_of(words).access
+        access = statement_of(argv).access
         if access.tables_written:  # a cursor cannot write
             return False
         transaction = self._current_transaction(session)
@@ -135,12 +135,12 @@ class Database(ServerDatabase):
             return access.locks_result and _has_no_snapshot_yet(transaction)
         return access.locks_result and access.reads_other_rows
 
-    def _current_transaction(self, session: str) -> list[Words]:
+    def _current_transaction(self, session: str) -> list[Argv]:
         """Return the statements of the session's open transaction, starting with its BEGIN."""
         if not self._current.in_transaction(session):
             return []
-        history = [entry.words for entry in self._current.history if entry.session == session]
-        begin = max(index for index, words in enumerate(history) if in_transaction_after(words))
+        history = [entry.argv for entry in self._current.history if entry.session == session]
+        begin = max(index for index, argv in enumerate(history) if in_transaction_after(argv))
         return history[begin:]
 
     def __init__(self, statements: Sequence[str], timeouts: Timeouts, pooled: int = 0) -> None:
@@ -149,10 +149,10 @@ class Database(ServerDatabase):
         self._timeouts = timeouts
         super().__init__(workspace, pooled)
 
-    def _reject_unsupported(self, session: str, words: Words) -> None:
-        if words[0] in (_OPEN_CURSOR, _FETCH_CURSOR):
+    def _reject_unsupported(self, session: str, argv: Argv) -> None:
+        if argv[0] in (_OPEN_CURSOR, _FETCH_CURSOR):
             return
-        statement, has_clock = statement_of(words), decode_client_settings(words) is not None
+        statement, has_clock = statement_of(argv), decode_client_settings(argv) is not None
         reject_unsupported(
             statement, begun=self._current.in_transaction(session), has_clock=has_clock
         )
@@ -162,8 +162,8 @@ class Database(ServerDatabase):
                 "supported only for external programs."
             )
 
-    def _needs_read_step(self, session: str, words: Words) -> bool:
-        if statement_of(words).verb not in WRITE_VERBS:
+    def _needs_read_step(self, session: str, argv: Argv) -> bool:
+        if statement_of(argv).verb not in WRITE_VERBS:
             return False
         transaction = self._current_transaction(session)
         if any(map(requests_snapshot_isolation, transaction)):  # snapshot is taken once
@@ -171,16 +171,16 @@ class Database(ServerDatabase):
         single_row_tables = {
             table.name for table in self._current.committed.tables if len(table.rows) < 2
         }
-        return needs_read_step(statement_of(words), self._workspace.keys, single_row_tables)
+        return needs_read_step(statement_of(argv), self._workspace.keys, single_row_tables)
 
     def _can_omit(self, entry: HistoryEntry, replies: dict[str, bytes]) -> bool:
         reply = replies.get(entry.session, b"-")
         session_history = (
-            earlier.words for earlier in self._current.history if earlier.session == entry.session
+            earlier.argv for earlier in self._current.history if earlier.session == entry.session
         )
         return (
             reply[:1] != b"-"
-            and is_plain_read(entry.words)
+            and is_plain_read(entry.argv)
             and not any(map(requests_snapshot_isolation, session_history))
         )
 
@@ -195,18 +195,18 @@ class Database(ServerDatabase):
 
     def _session_timeouts(self, session: str) -> Timeouts:
         return self._timeouts.after(
-            earlier.words for earlier in self._current.history if earlier.session == session
+            earlier.argv for earlier in self._current.history if earlier.session == session
         )
 
 
-def _with_words(command: Command, *words: bytes) -> Command:
+def _with_words(command: Command, *argv: bytes) -> Command:
     """Return the command with different SQL for the server, but the same display text."""
-    return replace(command, words=(words,))
+    return replace(command, argvs=(argv,))
 
 
-def _has_no_snapshot_yet(transaction: list[Words]) -> bool:
+def _has_no_snapshot_yet(transaction: list[Argv]) -> bool:
     """Return whether the transaction has run only BEGIN and SET, which take no snapshot."""
-    return all(in_transaction_after(words) or words[0] == b"SET" for words in transaction)
+    return all(in_transaction_after(argv) or argv[0] == b"SET" for argv in transaction)
 
 
 def _wait_reason(workspace: Workspace, sessions: Sessions, session: str) -> str:

@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from functools import cached_property, partial
 from typing import Any, NamedTuple
 
-from locklab.engine.model.errors import LabkitError, NotModelled
+from locklab.engine.model.errors import LabkitError, NotModelled, SchemaError
 from locklab.engine.model.store import Contents
 from locklab.sql import POSTGRESQL, Statement, outline
 from locklab.stores.atomicity import WRITE_VERBS
@@ -221,7 +221,7 @@ class Workspace:
             self._load_statement(number, sql)
         self.run_sql(f"SET search_path = {self.schema}")  # pg_dump output clears it
         if not self._admin.idle:
-            raise LabkitError("postgres(): its statements leave a transaction open. Add COMMIT.")
+            raise SchemaError("postgres()", "its statements leave a transaction open. Add COMMIT.")
         self._read_schema()
         triggers = [_STOP_TRIGGER.format(_quoted(table.name)) for table in self._tables]
         self.run_sql("; ".join([_STOP_FUNCTION, *triggers]))
@@ -229,14 +229,16 @@ class Workspace:
         self.statements = tuple(statements)
 
     def _load_statement(self, number: int, sql: str) -> None:
-        statement, where = outline(sql, POSTGRESQL), f"postgres(): statement {number}"
+        statement, where = outline(sql, POSTGRESQL), f"statement {number}"
         try:
             reject_nondeterministic(statement, has_clock=True)
             text = with_clock(statement, self.schema)
             self.run_sql(self._scratch.schema_statement(text) if self._scratch else text)
         except NotModelled as error:
             reason = str(error).removeprefix(f'"{statement}": ')
-            raise LabkitError(f'{where}, "{statement}", cannot be used here: {reason}') from error
+            raise SchemaError(
+                "postgres()", f'{where}, "{statement}", cannot be used here: {reason}'
+            ) from error
         except QueryError as error:
             hint = ""
             if self._scratch and str(error).startswith("InsufficientPrivilege"):
@@ -244,7 +246,9 @@ class Workspace:
                     f" With {URL}, SQL can only change Lock Lab's scratch tables. "
                     "Remove the schema name from the statement, or remove the statement."
                 )
-            raise LabkitError(f'{where}, "{statement}", fails: {error.message}.{hint}') from error
+            raise SchemaError(
+                "postgres()", f'{where}, "{statement}", fails: {error.message}.{hint}'
+            ) from error
 
     def writes_automatic_timestamp(self, statement: Statement) -> bool:
         """Return whether a statement may write to a table with an automatic timestamp."""

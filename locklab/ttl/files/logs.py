@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from locklab.engine.model.errors import LabkitError
-from locklab.ttl.files.units import LIKELY, duration_score, unit_of
+from locklab.ttl.files.units import LIKELY, detect_unit, duration_score
 
 _SAMPLE_LINES = 50  #: the number of lines used to detect the format
 _MEASURE_HINT = (
@@ -138,7 +138,7 @@ def reject_log(lines: Sequence[tuple[int, str]], origin: str, pasted: bool) -> N
     ]
     key = next(iter(sorted(set.union(*keys))), None) if keys else None
     if key and len(sample) > 1 and sum(key in line_keys for line_keys in keys) * 2 > len(sample):
-        unit = unit_of(key)
+        unit = detect_unit(key)
         hint = f'The field name suggests unit="{unit}".' if unit else ""
         command = f"sed -nE 's/.*{key}[\"=: ]+([0-9.]+ ?[a-zµ]*).*/\\1/p' FILE"
         log = LogFormat(

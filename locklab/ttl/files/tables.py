@@ -30,10 +30,10 @@ from locklab.ttl.files.units import (
     LIKELY,
     POSSIBLE,
     UNKNOWN,
+    detect_unit,
     duration_score,
     is_summary,
-    unit_of,
-    words_of,
+    split_words,
 )
 
 Row = tuple[int, list[str]]  #: (line number, cells)
@@ -278,9 +278,9 @@ def _holds_durations(cells: list[str]) -> bool:
 def header_unit(names: Sequence[str], titles: Sequence[str]) -> tuple[str | None, str]:
     """Find the unit in the header or a title. Return it with the title used, or with ""."""
     for name in reversed(names):
-        if unit := unit_of(name):
+        if unit := detect_unit(name):
             return unit, ""
-    return next(((unit, title) for title in titles if (unit := unit_of(title))), (None, ""))
+    return next(((unit, title) for title in titles if (unit := detect_unit(title))), (None, ""))
 
 
 def is_placeholder(text: str) -> bool:
@@ -292,7 +292,7 @@ def extract_column(table: Table, column: str | int | None, origin: str) -> Entri
     """Extract the duration column, with its unit and any warnings."""
     index = _select_column(table, column, origin)
     for row, (number, cells) in enumerate(table.header):
-        if is_placeholder(cells[index]) or (row and not unit_of(cells[index])):
+        if is_placeholder(cells[index]) or (row and not detect_unit(cells[index])):
             # This is a failed run, not a header: rows below the names may contain only units.
             raise invalid_value_error([cells[index]], [f"Line {number:,}"].__getitem__, 0)
     rows, warnings = _drop_comments(table.rows, index)
@@ -348,7 +348,7 @@ def _header_warnings(table: Table, index: int) -> Iterator[str]:
             f'column="{name}" to confirm.'
         )
     for n, other in enumerate(table.names):
-        if n != index and COUNT_WORDS & {*words_of(other)}:
+        if n != index and COUNT_WORDS & {*split_words(other)}:
             yield (
                 f'If "{other}" is the number of runs with that duration, expand the table to one '
                 f'row per run. Otherwise, set column="{name}".'

@@ -102,35 +102,35 @@ _CLOCK_FORMATS = {
 }
 
 
-def words_of(name: str) -> list[str]:
+def split_words(name: str) -> list[str]:
     """Split a name such as "durationMs", "duration_ms" or "Duration [ms]" into lowercase words."""
     name = re.sub(r"(?<=[a-zäöüé\d])(?=[A-ZÄÖÜ])", " ", name.replace("μ", "µ"))
     return re.findall(r"p\d+|[^\W\d_]+|%|#", name.casefold().replace("μ", "µ"))
 
 
-def unit_of(name: str) -> str | None:
+def detect_unit(name: str) -> str | None:
     """Return the unit in a column name as a key of `UNIT_MS`, or None if it is unclear."""
     name = _AMOUNT.sub(" ", name)  # "runs over 5 seconds" does not give the column's unit
     bracket = re.search(r"[(\[{<]([^)\]}>]*)[)\]}>]\W*$", name.strip())
     if bracket and ":" in bracket[1]:
-        return _CLOCK_FORMATS.get("".join(words_of(bracket[1])))
+        return _CLOCK_FORMATS.get("".join(split_words(bracket[1])))
     if bracket and re.search(r"\d", bracket[1]):
         return None  # "[1/100 s]"
-    words = words_of(bracket[1] if bracket else name)
+    words = split_words(bracket[1] if bracket else name)
     units = {_UNIT_OF[word] for word in words if word in _UNIT_OF and word not in _AMBIGUOUS_UNITS}
     if not units and words and words[-1] in _UNIT_OF:
         units = {_UNIT_OF[words[-1]]}
     if not units and bracket:  # "duration_s (worker)"
-        return unit_of(name.strip()[: bracket.start()])
+        return detect_unit(name.strip()[: bracket.start()])
     return units.pop() if len(units) == 1 else None
 
 
 def has_ambiguous_min(name: str) -> bool:
     """Whether a trailing "min" could mean minimum. "(min)" and "in min" mean minutes."""
-    words = words_of(re.sub(r"[(\[{<].*", "", name))
+    words = split_words(re.sub(r"[(\[{<].*", "", name))
     if words[-1:] != ["min"] or words[-2:] == ["in", "min"]:
         return False
-    return sum(_UNIT_OF.get(word) == "min" for word in words_of(name)) == 1
+    return sum(_UNIT_OF.get(word) == "min" for word in split_words(name)) == 1
 
 
 UNIT_MS = _BASE_UNIT_MS | UNITS
@@ -145,13 +145,13 @@ def duration_score(name: str, summary: bool = False) -> int:
     Args:
         summary: whether the table has aggregate columns, in which case "min" means minimum.
     """
-    words = words_of(name)
+    words = split_words(name)
     minutes = words[-1:] == ["min"] and len(words) > 1 and not summary
     if _NON_DURATION_WORDS & {*(words[:-1] if minutes else words)}:
         return UNLIKELY
     # The regular expressions match the ends of German and Dutch compound words.
     if (
-        unit_of(name)
+        detect_unit(name)
         or _DURATION_WORDS & {*words}
         or re.search(r"(dauer|laufzeit|duur)\b", name.lower())
     ):
@@ -163,4 +163,4 @@ def duration_score(name: str, summary: bool = False) -> int:
 
 def is_summary(names: Iterable[str]) -> bool:
     """Whether any column name indicates an aggregate, such as a mean or a maximum."""
-    return any(_SUMMARY_WORDS & {*words_of(name)} for name in names)
+    return any(_SUMMARY_WORDS & {*split_words(name)} for name in names)

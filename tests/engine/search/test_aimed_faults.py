@@ -44,17 +44,17 @@ def _exactly(faults):
     from locklab.engine.program import Program
 
     with (program := Program(TWO, None, None, anything)).virtual():
-        machine = program.machine(faults=list(faults), budget=faults)
-        ends, paths = 0, [(machine.start, Counter())]
+        space = program.space(faults=list(faults), budget=faults)
+        ends, paths = 0, [(space.start, Counter())]
         while paths:
             state, met = paths.pop()
-            following = machine.successors(state)
+            following = space.successors(state)
             ends += not following and met == Counter(faults)
             paths += [
                 (after, met + Counter([str(move)] if move.is_fault else []))
                 for move, after in following
             ]
-        machine.close()
+        space.close()
     return ends
 
 

@@ -153,13 +153,13 @@ def test_functions_that_cannot_be_called_are_refused_with_what_is_possible(funct
 
 def test_a_stress_test_is_green_where_exploration_fails():
     case = named("check-then-delete")
-    assert stress_test(case.wrong, check=case.check) == "10,000 random runs: none failed."
-    assert case.explore(case.wrong).violating == case.broken[0] > 0
+    assert stress_test(case.buggy, check=case.check) == "10,000 random runs: none failed."
+    assert case.explore(case.buggy).violating == case.violation_counts[0] > 0
 
 
 def test_a_stress_test_finds_what_needs_no_pause():
     case = named("look-then-take")
-    assert stress_test(case.wrong, check=case.check, runs=1_000) == stress_test(
-        case.wrong, check=case.check, runs=1_000
+    assert stress_test(case.buggy, check=case.check, runs=1_000) == stress_test(
+        case.buggy, check=case.check, runs=1_000
     )
-    assert "none" not in stress_test(case.wrong, check=case.check, runs=1_000)
+    assert "none" not in stress_test(case.buggy, check=case.check, runs=1_000)

@@ -92,8 +92,8 @@ def test_searches_give_the_same_results_as_on_a_private_server(log_in, role):
     log_in(ROLES[role])
     for name in ("write-skew", "rows-in-two-orders", "locked-through-a-pool"):
         case = named(name)
-        report = case.explore(case.wrong)
-        assert (report.violating, report.schedules) == case.broken
+        report = case.explore(case.buggy)
+        assert (report.violating, report.schedules) == case.violation_counts
 
 
 @each_role

@@ -19,7 +19,7 @@ def setup(lab):
 
 def check(lab):
     total = lab.value("SELECT total FROM counters")
-    # A stated limit: a retry after the commit counts again.
+    # Known limitation: a retry after the commit counts again.
     assert total in ((2, 3) if lab.crashed else (2,)), f"Two views were counted as {total}."
     assert lab.results["A"] != lab.results["B"], "Both requests got the same total."
     return "Both views are counted."

@@ -22,7 +22,7 @@ def check(lab):
     stock = lab.value("SELECT stock FROM products")
     sales = list(lab.results.values()).count("sold")
     assert stock == 0, f"The last item was sold {1 - stock} times. The stock is {stock}."
-    # A stated limit: a retry cannot tell that its first attempt took the item.
+    # Known limitation: a retry cannot tell that its first attempt took the item.
     assert sales in ((0, 1) if lab.crashed else (1,)), f"{sales} sales were confirmed."
     return "One customer gets the last item, and the other is told that it is sold out."
 

@@ -30,7 +30,7 @@ def check(lab):
     assert saved, "Both edits were rejected."
     for name in saved:
         assert name in edits, f"Worker {name}'s edit was confirmed and then overwritten."
-    # A stated limit: a retry after the commit applies the change again.
+    # Known limitation: a retry after the commit applies the change again.
     assert lab.crashed or sorted(edits) == saved, "A rejected or repeated edit was stored."
     if len(saved) == 2:
         return "Both edits are saved."

@@ -35,7 +35,7 @@ def in_parallel(worker):
 def check(lab):
     assert lab.effects == sorted(lab.effects), "The order was shipped before it was created."
     assert len(set(lab.effects)) == 2, "An event was lost."
-    # A stated limit: a crash can repeat an effect outside the database.
+    # Known limitation: a crash can repeat an effect outside the database.
     assert len(lab.effects) <= 2 + lab.crashed, "An event was processed twice."
     return "The order is created first and shipped afterwards."
 

@@ -45,7 +45,7 @@ def stored_calls(calls):
 
 def check(lab):
     calls = len(lab.effects)
-    # A stated limit: an admitted call counts even if its worker crashes.
+    # Known limitation: an admitted call counts even if its worker crashes.
     assert calls in ((0, 1) if lab.crashed else (1,)), (
         f"{calls} calls were made, but the limit is 1."
     )

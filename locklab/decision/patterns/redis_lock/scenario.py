@@ -79,7 +79,7 @@ def check(lab):
     builds = len(lab.effects)
     assert not lab.state.get("finished early"), "A job finished although there was no report."
     assert not lab.state.get("lock deleted"), "A worker deleted another worker's lock."
-    # A stated limit: a pause that outlasts the TTL allows a second build.
+    # Known limitation: a pause that outlasts the TTL allows a second build.
     assert builds in ((1, 2) if lab.paused else (1,)), f"The report was built {builds} times."
     assert not lab.redis.exists(KEY), "The lock was never released."
     return "The report is built once."

@@ -29,7 +29,7 @@ def with_ordinary_lock(worker):
 
 def check(lab):
     runs = lab.effects.count("Build the report")
-    # A stated limit: a crash skips the slot.
+    # Known limitation: a crash skips the slot.
     assert runs in ((0, 1) if lab.crashed else (1,)), f"The job ran {runs} times in one slot."
     assert all(lab.redis.ttl(key) > 0 for key in lab.redis.keys("*")), "A key never expires."
     return "The job runs once in this slot."

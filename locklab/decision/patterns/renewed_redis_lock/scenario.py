@@ -70,7 +70,7 @@ def without_renewal(worker):
 def check(lab):
     assert len(set(lab.effects)) == PARTS, "The video was never finished."
     assert "finished early" not in lab.results.values(), "A job ended before the video was ready."
-    # A stated limit: a paused holder still finishes its current step.
+    # Known limitation: a paused holder still finishes its current step.
     assert len(lab.effects) <= PARTS + lab.paused, "The lock expired, and a part was encoded twice."
     return "Renewal keeps the lock, so each part is encoded once."
 

@@ -24,7 +24,7 @@ def debit_then_credit(worker):
 def check(lab):
     (first,), (second,) = lab.sql("SELECT balance FROM accounts ORDER BY id")
     assert first + second == 200, f"The accounts held 200 in total, and now hold {first + second}."
-    # A stated limit: a retry after the commit transfers again.
+    # Known limitation: a retry after the commit transfers again.
     assert first in ((75, 45, 80) if lab.crashed else (75,)), "A transfer was lost or repeated."
     return "Both transfers complete, and the accounts still hold 200 in total."
 
