@@ -131,7 +131,7 @@ class RedisProxy(WorkerSocket):
 
     def _queue_in_multi(self, name: bytes) -> bytes:
         """Queue one command of a transaction. The whole transaction runs as one step at its end."""
-        self._multi_queue.append(self._next_words())
+        self._multi_queue.append(self._next_argv())
         if name not in (b"EXEC", b"DISCARD"):
             return resp.OK if name == b"MULTI" else resp.QUEUED
         transaction, self._multi_queue = tuple(self._multi_queue), []
