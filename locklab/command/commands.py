@@ -1,6 +1,6 @@
 """Parse the `locklab` command line and dispatch to a subcommand.
 
-Each handler takes `options`, the parsed command-line options, and returns an exit code. Handlers
+Each handler takes `chosen`, the parsed command-line options, and returns an exit code. Handlers
 import their own dependencies, so that `locklab check` and `--help` work even when packages are
 missing.
 """
@@ -72,14 +72,14 @@ def _unrecognized(parser: argparse.ArgumentParser, unknown: list[str]) -> str:
     return f"unrecognized arguments: {' '.join(unknown)}.{hint} All options: {parser.prog} --help"
 
 
-def check(options: argparse.Namespace) -> int:
+def check(chosen: argparse.Namespace) -> int:
     """Report installed and missing dependencies."""
     lines, code = checkup.report(__version__)
     print("\n".join(lines))
     return code
 
 
-def workbook(options: argparse.Namespace) -> int:
+def workbook(chosen: argparse.Namespace) -> int:
     """Open the workbook through a separate program, so that `locklab` never imports Jupyter."""
     if importlib.util.find_spec("jupyterlab") is None:
         from locklab.command.install_hints import how_to_add
@@ -101,7 +101,7 @@ def nothing(parser: argparse.ArgumentParser) -> None:
     """Add no arguments, for a subcommand that takes none."""
 
 
-def verified(options: argparse.Namespace) -> int:
+def verified(chosen: argparse.Namespace) -> int:
     """Replay the example locks on the available real servers, and compare with the simulation."""
     from locklab.faults.ladder import RUNGS
     from locklab.servers import verified_on
@@ -110,7 +110,7 @@ def verified(options: argparse.Namespace) -> int:
     return 0
 
 
-def audit(options: argparse.Namespace) -> int:
+def audit(chosen: argparse.Namespace) -> int:
     """Check the locks of installed libraries, and print the report used for docs/audit.md."""
     from locklab.faults.audit.libraries import audit as page
 
@@ -118,13 +118,13 @@ def audit(options: argparse.Namespace) -> int:
     return 0
 
 
-def case(options: argparse.Namespace) -> int:
+def case(chosen: argparse.Namespace) -> int:
     """Print a catalogue case's counterexample and the verdict for its fixed version."""
     from locklab import faults
     from locklab.engine.model.errors import LabkitError
 
     try:
-        example = faults.named(options.name)
+        example = faults.named(chosen.name)
         wrong, right = example.explore(example.buggy), example.explore(example.fixed)
     except LabkitError as error:  # unknown case, or its server is unavailable
         print(error)
@@ -137,19 +137,19 @@ def case_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("name", metavar="NAME", help="the case, such as late-delete")
 
 
-def decide(options: argparse.Namespace) -> int:
+def decide(chosen: argparse.Namespace) -> int:
     """Recommend a pattern for a concurrency problem, or review an existing lock."""
     from locklab.decision import terminal
 
-    if options.check:
-        return terminal.recheck(options.check)
-    if options.page:
+    if chosen.check:
+        return terminal.recheck(chosen.check)
+    if chosen.page:
         from locklab.command.serve_page import serve
 
         return serve()
-    if options.open:
-        return terminal.reopen(options.open)
-    start = options.start or " ".join(options.words)
+    if chosen.open:
+        return terminal.reopen(chosen.open)
+    start = chosen.start or " ".join(chosen.words)
     return terminal.run(date=datetime.date.today().isoformat(), start=start)
 
 
@@ -163,11 +163,11 @@ def decide_arguments(parser: argparse.ArgumentParser) -> None:
     add("--check", metavar="FILE", help="exit with 1 if the advice for a saved record has changed")
 
 
-def site(options: argparse.Namespace) -> int:
+def site(chosen: argparse.Namespace) -> int:
     """Build the static website, which works offline and without a server."""
     from locklab.command import build_site
 
-    return build_site.main(options.folder, *options.faults)
+    return build_site.main(chosen.folder, *chosen.faults)
 
 
 def site_arguments(parser: argparse.ArgumentParser) -> None:
@@ -183,11 +183,11 @@ def site_arguments(parser: argparse.ArgumentParser) -> None:
     )
 
 
-def explore(options: argparse.Namespace) -> int:
+def explore(chosen: argparse.Namespace) -> int:
     """Check the user's program in every interleaving of its commands."""
     from locklab.command import explore as explore_command
 
-    return explore_command.run(options)
+    return explore_command.run(chosen)
 
 
 def explore_arguments(parser: argparse.ArgumentParser) -> None:
@@ -196,12 +196,12 @@ def explore_arguments(parser: argparse.ArgumentParser) -> None:
     explore_command.arguments(parser)
 
 
-def lock_store(options: argparse.Namespace) -> int:
+def lock_store(chosen: argparse.Namespace) -> int:
     """Check a Redis configuration. Return 0 for no risks, 1 for risks, or 2 if the check fails."""
     from locklab.engine.model.errors import LabkitError
     from locklab.servers.lock_store import check_lock_store
 
-    url = options.url or os.environ.get("REDIS_URL")
+    url = chosen.url or os.environ.get("REDIS_URL")
     if not url:
         print("No server specified. Pass its URL as an argument, or set REDIS_URL.")
         return 2

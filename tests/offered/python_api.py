@@ -109,11 +109,22 @@ def incompatibilities(module: str, recorded: dict[str, Description]) -> Iterator
                 yield f"{name}.{member} is missing"
 
 
+def _keyword_aliases(function: Any) -> dict[str, str]:
+    """Return the old keywords that a constructor translates; see test_renamed_members.py."""
+    from locklab.compat.aliases import RENAMED_MEMBERS  # not present when recording old commits
+
+    if not inspect.isclass(function):
+        return {}
+    return RENAMED_MEMBERS.get(function.__module__, {}).get(function.__name__, {})
+
+
 def rejected_call(function: Any, parameters: str) -> str:
     """Say why a call that matches the recorded parameters would fail now, or return ""."""
     source = "lambda " + parameters[1:-1].replace("=", "=None") + ": None"
     old = [p for p in inspect.signature(eval(source)).parameters.values() if p.name != "self"]
     new = [p for p in inspect.signature(function).parameters.values() if p.name != "self"]
+    aliases = _keyword_aliases(function)
+    old = [p.replace(name=aliases.get(p.name, p.name)) for p in old]
     variadic = {inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD}
     if variadic & {p.kind for p in old} - {p.kind for p in new}:
         return "*args or **kwargs is no longer accepted"

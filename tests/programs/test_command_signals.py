@@ -40,7 +40,7 @@ def while_loading(request, monkeypatch, tmp_path):
     """Run the command with `action` in place of one phase of loading; return the exit code."""
     schema = tmp_path / "schema.sql"
     schema.write_text("CREATE TABLE item (id INT PRIMARY KEY);")
-    phase = (explore, "database_of") if "dump" in request.param else (mariadb, "store")
+    phase = (explore, "load_database") if "dump" in request.param else (mariadb, "store")
 
     def run(action, *options):
         monkeypatch.setattr(*phase, lambda *_: action())

@@ -240,7 +240,7 @@ def test_ctrl_c_while_it_starts(tmp_path):
 # -- the reader's own server ----------------------------------------------------------------------
 
 
-def test_an_empty_database_of_ones_own_is_used_and_left_empty(server, monkeypatch):
+def test_an_empty_load_database_ones_own_is_used_and_left_empty(server, monkeypatch):
     with server.client() as client:
         client.flushall()
         client.set("precious", 1)

@@ -58,7 +58,7 @@ REPLACEMENTS = [
     (Process, "thread_of", waits_for_a_thread),
     (threads.Lock, "_is_unlocked", takes_twice),
     (tasks.Loop, "suspend", sleeps),
-    (WorkerSocket, "_next_words", lambda me: me.redis.get("k")),
+    (WorkerSocket, "_next_argv", lambda me: me.redis.get("k")),
     (WorkerStream, "_exchange", gathers),
     (Connection, "_command", lambda me: me.shared.bank.execute("SELECT 1")),
     (ServiceClient, "_request", lambda me: me.shared.mail.send("pay")),
