@@ -135,6 +135,7 @@ from locklab.engine.model.transitions import (
     renewed_keys,
     written_keys,
 )
+from locklab.engine.model.verdict import Doubt
 from locklab.engine.runtime.handles import Lab
 from locklab.engine.search.state_space import State, StateSpace
 
@@ -142,6 +143,7 @@ from locklab.engine.search.state_space import State, StateSpace
 _MEMBER_COMMANDS = {b"HSETNX", b"SADD"}
 Observation = tuple[Any, str | None]  # the monitor's new memory, and the violation if any
 Observe = Callable[["Invariant", Any, Transition], Observation]
+FinalCheck = Callable[[Any, State], str | Doubt | None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -173,6 +175,7 @@ class Invariant:
             `locklab.engine.invariants.vacuity`.
         make_final_check: for final-state checks that have to run workers again. Given the state
             space, it returns a function from the memory and the final state to a violation or None.
+            That function may instead return a `Doubt`, which rules out the verdict "holds".
     """
 
     name: str
@@ -182,7 +185,7 @@ class Invariant:
     keys: str = "*"
     source: str = ""
     needs: tuple[Need, ...] = (data_change,)
-    make_final_check: Callable[[StateSpace], Callable[[Any, State], str | None]] | None = None
+    make_final_check: Callable[[StateSpace], FinalCheck] | None = None
 
     def __str__(self) -> str:
         return self.name

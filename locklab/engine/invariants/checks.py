@@ -15,6 +15,7 @@ from locklab.engine.model.commands import Command, Ended, final_outcome
 from locklab.engine.model.errors import CheckError, LabkitError
 from locklab.engine.model.formatting import ELLIPSIS, function_expression, name_in_caller
 from locklab.engine.model.lazy import MemoTable
+from locklab.engine.model.verdict import Doubt
 from locklab.engine.runtime.handles import Lab
 from locklab.engine.search.reply_tree import Node
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, State, StateSpace
@@ -35,6 +36,7 @@ class Checks:
         all: the invariants and functions.
         dangers: the hazards, which are only counted.
         monitors: everything that observes transitions, with the hazards last.
+        doubt: the first `Doubt` that a final-state check returned in place of a violation.
     """
 
     def __init__(self, check: Check | Iterable[Check] | None) -> None:
@@ -52,6 +54,7 @@ class Checks:
                 )
         invariants = [item for item in self.all if isinstance(item, Invariant) and item.step]
         self.monitors: list[Invariant | Danger] = [*invariants, *self.dangers]
+        self.doubt: Doubt | None = None
         self._cache: dict[Any, str | None] = {}
         self._outcomes: Mapping[int, tuple[str, Ended, str]] = {}
         self._space: StateSpace | None = None  # the caches are valid for this state space only
@@ -107,7 +110,11 @@ class Checks:
                 lab.end(worker, ended)
             violation = self.violation_in(lab)
             for check, memory in monitor_states:
-                violation = violation or self._final_checks[check](memory, state)
+                finding = violation or self._final_checks[check](memory, state)
+                if isinstance(finding, Doubt):
+                    self.doubt = self.doubt or finding
+                else:
+                    violation = finding
             self._cache[key] = violation
         return self._cache[key]
 

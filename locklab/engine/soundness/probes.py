@@ -106,6 +106,7 @@ class Probes:
             yield Doubt(Reason.NO_WORK_COMPLETED)
         for check, need in self._needs():
             yield from self._check_need(check, need, active=active)
+        yield self.checks.doubt
 
     def _check_need(
         self, invariant: KeyScope, need: Need, *, active: bool
