@@ -188,7 +188,7 @@ class BoundedSearch:
     def _probes(self) -> Probes:
         tally = self._tally
         self._evidence.record_search(
-            self._space.store_states.known_instants,
+            self._space.store_states.known_deadlines,
             tally.dangers,
             long_pauses=self._bounds.lasting,
         )

@@ -31,7 +31,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from locklab.engine.model.timestamps import EPOCH_S
+from locklab.engine.model.timestamps import start_s
 
 _LIBRARIES = "/usr/lib*/faketime/libfaketime.so.1", "/usr/lib/*/faketime/libfaketime.so.1"
 _SLOWDOWN = 10_000
@@ -254,7 +254,7 @@ class Clock:
         Without the reset, the real time that a process spends suspended would accumulate.
         """
         self.now_ms = max(self.now_ms, now_ms)
-        seconds = EPOCH_S + self.now_ms / 1000 + self._offset_s + self._drift_s
+        seconds = start_s() + self.now_ms / 1000 + self._offset_s + self._drift_s
         self._padding_toggle = not self._padding_toggle
         self._last_set_at = time.monotonic()
         separator, padding = ("  ", "") if self._padding_toggle else (" ", " ")

@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Argv, Command, ServerReply, SqlText, describe
 from locklab.engine.model.formatting import register_display_name
-from locklab.engine.model.timestamps import EPOCH_S
+from locklab.engine.model.timestamps import DAY_S, start_s
 from locklab.programs.capture import time_limited
 from locklab.programs.clock import offset_us
 from locklab.sql import parse
@@ -35,12 +35,12 @@ _MIN_TOKEN_LENGTH, _MIN_DIGITS = 8, 6
 #: A Unix timestamp between 2001 and 2096, in seconds, ms, µs or ns.
 _UNIX_TIMESTAMP = re.compile(rb"([1-3][0-9]{9})([0-9]{9}|[0-9]{6}|[0-9]{3}|\.[0-9]+)?")
 _TIMESTAMP_TOLERANCE_S = 60.0
-#: A virtual-time timestamp with at most millisecond precision, which is the same in every run.
-_VIRTUAL_TIMESTAMP = re.compile(rb"%d[0-9]{5}(?:\.[0-9]{1,3}|[0-9]{3})?" % (EPOCH_S // 100_000))
+#: A Unix timestamp with at most millisecond precision.
+_COARSE_TIMESTAMP = re.compile(rb"([0-9]{10})(?:\.[0-9]{1,3}|[0-9]{3})?")
 #: A duration measured by the program, which varies slightly with real time.
 _DURATION, _DURATION_TOLERANCE = re.compile(rb"[0-9]+\.[0-9]+(e-?[0-9]+)?"), 0.05
-#: The output of PHP's uniqid() in virtual time. It encodes microseconds.
-_UNIQID = re.compile(rb"%x[0-9a-f]{7}" % (EPOCH_S >> 8))
+#: The output of PHP's uniqid(): seconds and microseconds in hexadecimal. Matches may overlap.
+_UNIQID, _UNIQID_RANGE_S = re.compile(rb"(?=([0-9a-f]{8})[0-9a-f]{5})"), 256
 
 #: Why two runs differ: a random token, a timestamp, a process ID, a measured duration, or unknown.
 RANDOM, CLOCK, PROCESS, MEASURED, UNEXPLAINED = "random", "clock", "process", "measured", ""
@@ -74,6 +74,18 @@ def looks_random(part: bytes) -> bool:
     return len(part) >= _MIN_TOKEN_LENGTH and (class_count > 1 or not _TEXT.fullmatch(part))
 
 
+def _is_virtual_timestamp(part: bytes) -> bool:
+    """Whether this is a reading of the virtual clock that is the same in every run."""
+    match = _COARSE_TIMESTAMP.fullmatch(part)
+    return match is not None and abs(int(match[1]) - start_s()) < DAY_S
+
+
+def _has_uniqid(part: bytes) -> bool:
+    return any(
+        0 <= int(seconds, 16) - start_s() < _UNIQID_RANGE_S for seconds in _UNIQID.findall(part)
+    )
+
+
 def differences(
     canonical: tuple[Argv, ...], actual: tuple[Argv, ...], pids: tuple[bytes, bytes] = (b"", b"")
 ) -> Iterator[Difference]:
@@ -99,7 +111,7 @@ def _word_differences(
     diffs = [
         _classify(*pair, pids)
         for pair in zip(canonical_parts, actual_parts, strict=True)
-        if pair[0] != pair[1] or _UNIQID.search(pair[0])
+        if pair[0] != pair[1] or _has_uniqid(pair[0])
     ]
     kinds = {diff.kind for diff in diffs}
     # A short PID could match an unrelated number, so map the whole argument instead.
@@ -179,7 +191,7 @@ class ValueMap:
             part
             for part in time_limited(all_parts - self._actual_values.keys())
             if _number_pattern(self.pid).search(part)
-            or (looks_random(part) and not _VIRTUAL_TIMESTAMP.fullmatch(part))
+            or (looks_random(part) and not _is_virtual_timestamp(part))
         }
 
     def choose_canonical(self, difference: Difference, number: int, now_ms: int) -> bytes:

@@ -8,9 +8,9 @@ import pytest
 from locklab import assert_holds, explore, mutual_exclusion, process, replay
 from locklab.engine.model.commands import Waiting
 from locklab.engine.model.schedule import Move
+from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.program import Program
 from locklab.engine.replay import executing
-from locklab.engine.runtime.virtual_time import EPOCH_S
 from locklab.programs import clock
 from locklab.programs.controller import Controller
 from tests.engine.programs import anything

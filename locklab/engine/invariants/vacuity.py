@@ -20,7 +20,7 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended
 from locklab.engine.model.schedule import thread_name
 from locklab.engine.model.store import frozen
-from locklab.engine.model.timestamps import EPOCH_S, StoredDeadlines
+from locklab.engine.model.timestamps import DAY_S, StoredDeadlines, as_text, unix_times
 from locklab.engine.model.transitions import (
     Transition,
     found_lock_held,
@@ -35,7 +35,6 @@ SET, READ, REMOVED, RENEWED, CONTENDED = "set", "read", "removed", "renewed", "f
 _MARK_SECTION_HINT = 'Mark the critical section using "with me.critical_section():".'
 #: Faults that kill a worker or make it believe that its command failed.
 _INTERRUPTS = {moves.CRASH, moves.LOST_REPLY, moves.LOST_REQUEST}
-_TIMESTAMP = re.compile(rb"(?<![0-9])%d[0-9]{5}" % (EPOCH_S // 100_000))  # near the virtual epoch
 _PID = re.compile(r" pid-[A-Z](?= |$)")  # a process ID, as it appears in a formatted command
 
 
@@ -158,11 +157,13 @@ class Evidence(ReleasedEvidence):
             if key in transition.after and transition.after[key].expires_at_ms is not None:
                 self.leases.add(key)
         values = [word for argv in command.argvs for word in argv]
-        self.sent_timestamp |= any(map(_TIMESTAMP.search, values))
+        self.sent_timestamp |= any(
+            abs(match.ms) < DAY_S * 1_000 for match in unix_times(as_text(b" ".join(values)))
+        )
         self.sent_process_id |= bool(_PID.search(str(command)))
 
     def record_search(
-        self, instants: StoredDeadlines, dangers: Mapping[str, int], *, long_pauses: bool
+        self, deadlines: StoredDeadlines, dangers: Mapping[str, int], *, long_pauses: bool
     ) -> None:
         """Add the facts that are known only once a search has ended."""
         self.long_pauses = long_pauses
@@ -170,7 +171,7 @@ class Evidence(ReleasedEvidence):
         self.leases |= {
             name
             for name, data, at_ms in self._writes
-            if instants.has_future_deadline(name, data, at_ms)
+            if deadlines.has_future_deadline(name, data, at_ms)
         }
 
     def record_outcome(self, worker: str, events: Container[str], ended: Ended) -> None:

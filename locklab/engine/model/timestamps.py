@@ -1,10 +1,10 @@
-"""Find lease deadlines that are stored as values, such as a `locked_until` column.
+"""The start time of the virtual clock, and the timestamps and deadlines in stored values.
 
-Unlike a TTL, such a deadline takes effect only when a worker compares it with a clock. The checker
+Unlike a TTL, a deadline such as `locked_until` takes effect only through a comparison. The checker
 has to recognize it in order to advance virtual time past it. If any worker reads a clock, a stored
 value is treated as a timestamp in two cases:
 
-* It is a date, or a Unix time in s, ms, us or ns, close to the virtual clock's epoch.
+* It is a date, or a Unix time in s, ms, us or ns, close to the start time.
 * Delaying the worker's start shifts the value by the same amount.
   `locklab.engine.search.deadline_discovery` runs that experiment.
 
@@ -13,6 +13,7 @@ Recognized timestamps are converted to milliseconds of virtual time, which start
 
 from __future__ import annotations
 
+import contextlib
 import datetime
 import functools
 import re
@@ -21,17 +22,45 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model.store import Contents, frozen
 
-#: Virtual time 0 as a Unix timestamp: 2026-01-01 00:00:00 UTC.
+#: The default start time as a Unix timestamp: 2026-01-01 00:00:00 UTC. See `start_s`.
 EPOCH_S = 1_767_225_600
+# A stack rather than a context variable, because greenlets do not inherit those.
+_start_times = [EPOCH_S]
 
-#: The range of plausible Unix times. Numbers outside it are assumed to be IDs or other data.
-MIN_UNIX_TIME_S, _MAX_UNIX_TIME_S = EPOCH_S - 365 * 86_400, EPOCH_S + 2 * 365 * 86_400
+DAY_S = 86_400
+YEAR_S = 365 * DAY_S
+#: Numbers further than this from the start time are assumed to be IDs or other data.
+UNIX_TIME_RANGE_S = 15 * YEAR_S
 NUMBER = re.compile(r"(?<![\w.])-?[0-9]+(?:\.[0-9]+)?(?![\w.])")
 _DATE = re.compile(
-    r"(?<![0-9])(202[5-7]-[01][0-9]-[0-3][0-9])[T ]([0-2][0-9]:[0-5][0-9])(:[0-5][0-9])?(\.[0-9]+)?"
+    r"(?<![0-9])([0-9]{4}-[01][0-9]-[0-3][0-9])[T ]([0-2][0-9]:[0-5][0-9])(:[0-5][0-9])?(\.[0-9]+)?"
     r"(?: ?(Z|[+-][0-9]{2}(?::?[0-9]{2})?))?"
 )
 UNITS = 1, 1_000, 1_000_000, 1_000_000_000  # ticks per second for s, ms, us and ns
+
+
+def start_s() -> int:
+    """Return the Unix time that corresponds to virtual time 0 in the current search or replay."""
+    return _start_times[-1]
+
+
+@contextlib.contextmanager
+def starting_at(unix_time_s: int) -> Iterator[None]:
+    """Set the start time of all virtual clocks for the duration of the block."""
+    _start_times.append(unix_time_s)
+    try:
+        yield
+    finally:
+        _start_times.pop()
+
+
+class TimestampMatch(NamedTuple):
+    """A timestamp found at `text[start:end]`. `ms` is relative to the start time."""
+
+    start: int
+    end: int
+    ms: int
+    resolution_ms: int
 
 
 class Timestamp(NamedTuple):
@@ -144,21 +173,46 @@ def as_text(data: Any) -> str:
     return str(sorted(data, key=repr) if isinstance(data, frozenset) else data)
 
 
-def dates(text: str) -> Iterator[Timestamp]:
-    """Yield the dates and Unix times in `text` that are close to the virtual clock's epoch."""
-    for number in NUMBER.findall(text):
+def find_timestamps(text: str) -> list[TimestampMatch]:
+    """Find the timestamps in `text`, from left to right.
+
+    These are ISO 8601 dates with a time of day, which default to UTC, and Unix times in s, ms, us
+    or ns within `UNIX_TIME_RANGE_S` of the start time.
+
+    >>> with starting_at(1_000_000_000):
+    ...     for match in find_timestamps("order 42, 2001-09-09 01:46:50, 1000000000250"):
+    ...         print(match)
+    TimestampMatch(start=10, end=29, ms=10000, resolution_ms=1000)
+    TimestampMatch(start=31, end=44, ms=250, resolution_ms=1)
+    """
+    return sorted([*unix_times(text), *_iso_dates(text)])
+
+
+def unix_times(text: str) -> Iterator[TimestampMatch]:
+    """Yield only the numeric timestamps of `find_timestamps`."""
+    for match in NUMBER.finditer(text):
         for unit in UNITS:
-            if MIN_UNIX_TIME_S * unit <= float(number) < _MAX_UNIX_TIME_S * unit:
-                ms, resolution_ms = parse_timestamp(number, unit)
-                yield Timestamp(ms - EPOCH_S * 1_000, resolution_ms)
-    for day, minute, second, fraction, zone in _DATE.findall(text):
-        zone = "+00:00" if zone in ("", "Z") else zone
+            if abs(float(match[0]) / unit - start_s()) < UNIX_TIME_RANGE_S:
+                ms, resolution_ms = parse_timestamp(match[0], unit)
+                yield TimestampMatch(*match.span(), ms - start_s() * 1_000, resolution_ms)
+
+
+def _iso_dates(text: str) -> Iterator[TimestampMatch]:
+    for match in _DATE.finditer(text):
+        day, minute, second, fraction, zone = match.groups("")
         try:
-            moment = datetime.datetime.fromisoformat(f"{day}T{minute}{second or ':00'}{zone}")
+            moment = datetime.datetime.fromisoformat(f"{day}T{minute}{second}{zone or 'Z'}")
         except ValueError:  # an impossible date, such as February 31
             continue
-        ms = int(moment.timestamp() - EPOCH_S) * 1_000 + int(float(f"0{fraction}") * 1_000)
-        yield Timestamp(ms, 1 if fraction else 1_000 if second else 60_000)
+        ms = int(moment.timestamp() - start_s()) * 1_000 + int(float(f"0{fraction}") * 1_000)
+        yield TimestampMatch(*match.span(), ms, 1 if fraction else 1_000 if second else 60_000)
+
+
+def dates(text: str) -> Iterator[Timestamp]:
+    """Yield the timestamps in `text` that are close enough to the start time to be deadlines."""
+    for match in find_timestamps(text):
+        if -YEAR_S <= match.ms / 1_000 < 2 * YEAR_S:
+            yield Timestamp(match.ms, match.resolution_ms)
 
 
 def parse_timestamp(number: str, unit: int) -> Timestamp:

@@ -27,7 +27,7 @@ from locklab.engine.model.store import (
     frozen,
     in_database,
 )
-from locklab.engine.model.timestamps import EPOCH_S
+from locklab.engine.model.timestamps import start_s
 from locklab.engine.redis import lua, private_apis
 from locklab.engine.redis.versions import REDIS_7, Dialect, dialect
 
@@ -133,7 +133,7 @@ class FakeRedis:
     def execute(self, command: Command, now_ms: int) -> bytes | Waiting:
         """Return a command's RESP reply, or a wait. A transaction's replies are concatenated."""
         session = self._session(command.session)
-        with self._clock.at(EPOCH_S + now_ms / 1000), self._record_writes() as writes:
+        with self._clock.at(start_s() + now_ms / 1000), self._record_writes() as writes:
             session.use(command.db, command.protocol)
             reply = b"".join(session.run(self._normalize(argv)) for argv in command.argvs)
             self.overwritten_keys = frozenset(
@@ -433,7 +433,7 @@ def _is_evictable(pattern: str | None, name: bytes, deadline_ms: int | None) -> 
 
 def _deadline_ms(expireat_s: float) -> int:
     """Convert Unix seconds to virtual milliseconds. The 0.4 absorbs floating-point error."""
-    return math.floor((expireat_s - EPOCH_S) * 1000 + 0.4)
+    return math.floor((expireat_s - start_s()) * 1000 + 0.4)
 
 
 def _snapshot_key(item: Any, interned: dict[Any, Any]) -> Key:
@@ -463,7 +463,8 @@ def _snapshot_key(item: Any, interned: dict[Any, Any]) -> Key:
 def _field_expiries(value: Any) -> dict[bytes, int]:
     """Return the expiry times of a hash's fields in virtual milliseconds."""
     return {
-        name: expiry - EPOCH_S * 1000 for name, expiry in private_apis.field_expiries(value).items()
+        name: expiry - start_s() * 1000
+        for name, expiry in private_apis.field_expiries(value).items()
     }
 
 
@@ -474,7 +475,7 @@ def _restore_item(key: Key) -> Any:
     item: Any = private_apis.Item(value)
     if key.expires_at_ms is not None and not key.by_fields:
         # Add 0.2 ms so that floating-point error cannot expire a lease 1 ms early.
-        item.expireat = EPOCH_S + (key.expires_at_ms + 0.2) / 1000
+        item.expireat = start_s() + (key.expires_at_ms + 0.2) / 1000
     return item
 
 

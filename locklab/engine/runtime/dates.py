@@ -17,7 +17,7 @@ from typing import Any
 
 from greenlet import getcurrent
 
-from locklab.engine.model.timestamps import EPOCH_S
+from locklab.engine.model.timestamps import start_s
 from locklab.engine.redis import private_apis
 from locklab.engine.runtime.process import Process
 
@@ -40,7 +40,7 @@ def _now(zone: datetime.tzinfo | None) -> real_datetime:
     process = getattr(getcurrent(), "process", None)
     if process is None:
         return real_datetime.now(zone)
-    ms = EPOCH_S * 1000 + read_ms(process, depth=2)
+    ms = start_s() * 1000 + read_ms(process, depth=2)
     utc = real_datetime(1970, 1, 1, tzinfo=datetime.UTC) + datetime.timedelta(milliseconds=ms)
     return utc.astimezone(zone) if zone else utc.astimezone().replace(tzinfo=None)
 

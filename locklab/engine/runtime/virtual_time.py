@@ -32,7 +32,7 @@ from typing import Any
 
 from greenlet import getcurrent
 
-from locklab.engine.model.timestamps import EPOCH_S
+from locklab.engine.model.timestamps import start_s
 from locklab.engine.redis import private_apis
 from locklab.engine.runtime import dates, tasks, threads
 from locklab.engine.runtime.patching import raise_if_internal, reporting_internal_errors
@@ -47,11 +47,11 @@ def current_process() -> Process | None:
     return getattr(getcurrent(), "process", None)
 
 
-def _virtual_clock(scale: int, zero_s: int = 0) -> Replacement:
-    """Create a virtual clock function with `scale` ticks per second that starts at `zero_s`."""
+def _virtual_clock(scale: int, origin_s: Callable[[], int] = lambda: 0) -> Replacement:
+    """Create a virtual clock with `scale` ticks per second that starts at `origin_s()`."""
 
     def read(process: Process) -> float | int:
-        caller = sys._getframe(2)
+        caller, zero_s = sys._getframe(2), origin_s()
         instrumentation = dates.is_instrumentation(caller)
         if scale == 1 and not instrumentation:
             return process.read_clock_seconds(zero_s, caller)
@@ -69,7 +69,7 @@ def _default_to_now(convert: Callable[..., Any], time_index: int = 0) -> Replace
     def convert_with_default(process: Process, *args: Any) -> Any:
         if len(args) > time_index and args[time_index] is not None:
             return convert(*args)
-        seconds = EPOCH_S + dates.read_ms(process, depth=2) / 1000
+        seconds = start_s() + dates.read_ms(process, depth=2) / 1000
         # `strftime` takes a `struct_time` after its format. The other functions take seconds.
         return convert(*args[:time_index], _GMTIME(seconds) if time_index else seconds)
 
@@ -91,13 +91,13 @@ def _log(process: Process, logger: logging.Logger, record: logging.LogRecord) ->
 
 
 _PATCHES: list[tuple[Any, str, Replacement]] = [
-    (time, "time", _virtual_clock(1, EPOCH_S)),
+    (time, "time", _virtual_clock(1, start_s)),
     (time, "monotonic", _virtual_clock(1)),
     # Starts at 1, because timing code often takes a start time of 0 to mean "not started".
-    (time, "perf_counter", _virtual_clock(1, 1)),
-    (time, "time_ns", _virtual_clock(1_000_000_000, EPOCH_S)),
+    (time, "perf_counter", _virtual_clock(1, lambda: 1)),
+    (time, "time_ns", _virtual_clock(1_000_000_000, start_s)),
     (time, "monotonic_ns", _virtual_clock(1_000_000_000)),
-    (time, "perf_counter_ns", _virtual_clock(1_000_000_000, 1)),
+    (time, "perf_counter_ns", _virtual_clock(1_000_000_000, lambda: 1)),
     (time, "gmtime", _default_to_now(time.gmtime)),
     (time, "localtime", _default_to_now(time.localtime)),
     (time, "ctime", _default_to_now(time.ctime)),

@@ -24,14 +24,15 @@ from locklab.engine.model.commands import Command
 from locklab.engine.model.errors import LabkitError, NondeterminismError
 from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.timestamps import (
-    MIN_UNIX_TIME_S,
     NUMBER,
     UNITS,
+    YEAR_S,
     StoredDeadlines,
     Timestamp,
     as_text,
     dates,
     parse_timestamp,
+    start_s,
 )
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import STORE_STATE, StateSpace
@@ -312,5 +313,6 @@ def _shifted_numbers(text: str, later: str) -> Iterator[tuple[str, int, int]]:
     for position, (number, later_number) in enumerate(zip(numbers, later_numbers, strict=True)):
         for unit in UNITS:
             shift_per_second = (float(later_number) - float(number)) * 1_000 / _SHIFT_MS
-            if abs(shift_per_second - unit) < unit * 1e-6 and float(number) < MIN_UNIX_TIME_S:
+            is_relative = float(number) < start_s() - YEAR_S
+            if abs(shift_per_second - unit) < unit * 1e-6 and is_relative:
                 yield number, position, unit

@@ -206,7 +206,8 @@ class StateSpace:
             edges += self._server_faults(state)
         if self._symmetry:
             edges = self._symmetry.reduce(edges, self._unstarted(state))
-        if asleep or self._time_steps[head, can_run] is not None:
+        unfinished = can_run or not self.has_ended(state)
+        if asleep or (unfinished and self._time_steps[head, can_run] is not None):
             later = self._after_time_step(state, can_run, asleep)
             if later is not None:
                 return [*edges, (PASS_TIME, later)]
@@ -339,7 +340,7 @@ class StateSpace:
         started = node.parent is not None
         if not now_ms or not node.can_be_late:
             return
-        if self.store_states.instants.is_delay_observable(node.worker, started):
+        if self.store_states.stored_deadlines.is_delay_observable(node.worker, started):
             later = self.reply_tree.delayed(local, now_ms)
             if later is not None:
                 yield self._option(Move(moves.LATE_START, node.worker), Effect(store_state), later)
@@ -411,8 +412,7 @@ class StateSpace:
         after = () if asleep else self._time_steps[state[:WORKERS], can_run]
         if after == ():
             remaining = self._budgets.spend[state[BUDGET], PASS_TIME] if can_run else state[BUDGET]
-            at_ms = self.deadline(state)
-            if remaining is not None and at_ms is not None:
+            if remaining is not None and (at_ms := self.deadline(state)) is not None:
                 store_state, _, *rest = self.advance_to(state, at_ms)
                 return (store_state, remaining, *rest)
             return None
@@ -427,9 +427,9 @@ class StateSpace:
         caller has to compute the whole state.
         """
         (store_state, budget, monitor_state), can_run = key
-        at_ms = self.store_states.deadlines[store_state]
         remaining = self._budgets.spend[budget, PASS_TIME] if can_run else budget
-        if at_ms is None or remaining is None:
+        # Check the budget first, because asking for a deadline starts deadline discovery.
+        if remaining is None or (at_ms := self.store_states.deadlines[store_state]) is None:
             return None
         effect = self.store_states.advance_time(store_state, at_ms)
         if effect.unblocked:

@@ -349,11 +349,11 @@ class StoreStates:
             for snapshot in state.snapshots
             if (deadline := snapshot.deadline()) is not None
         ]
-        at_ms = self.instants.next(self.contents(state_id), state.now_ms)
+        at_ms = self.stored_deadlines.next(self.contents(state_id), state.now_ms)
         return min(deadlines if at_ms is None else [*deadlines, at_ms], default=None)
 
     @property
-    def instants(self) -> StoredDeadlines:
+    def stored_deadlines(self) -> StoredDeadlines:
         """The deadlines that only worker code knows. The first access runs their discovery."""
         if self._stored_deadlines is None:
             # Set a placeholder first, because discovery reads this property too.
@@ -363,7 +363,7 @@ class StoreStates:
         return self._stored_deadlines
 
     @property
-    def known_instants(self) -> StoredDeadlines:
+    def known_deadlines(self) -> StoredDeadlines:
         """The deadlines discovered so far, without triggering discovery."""
         return self._stored_deadlines or StoredDeadlines()
 
@@ -373,7 +373,7 @@ class StoreStates:
         return (
             ()
             if before_ms == now_ms
-            else self.instants.passed_deadlines(self.contents(before), before_ms, now_ms)
+            else self.stored_deadlines.passed_deadlines(self.contents(before), before_ms, now_ms)
         )
 
     def _restore(self, state_id: int) -> StoreState:

@@ -57,7 +57,7 @@ def repeat_search(
     Args:
         states: the size of the completed search, which determines the limit for this one.
     """
-    probe_machine = StateSpace(
+    probe_space = StateSpace(
         space.reply_tree.workers,
         monitors=checks.monitors,
         faults=list(faults),
@@ -66,15 +66,15 @@ def repeat_search(
         stores_of=space,
     )
     # Reuse what deadline discovery has learned about the workers.
-    probe_machine.reply_tree.read_time_sensitive = space.reply_tree.read_time_sensitive
+    probe_space.reply_tree.read_time_sensitive = space.reply_tree.read_time_sensitive
 
     def is_violation(state: State, is_final: bool) -> bool:
         return state[MONITOR_STATE] == VIOLATED or (
-            is_final and checks.final_violation(probe_machine, state) is not None
+            is_final and checks.final_violation(probe_space, state) is not None
         )
 
     states_max = min(max(states, _MIN_STATES), _MAX_STATES)
-    return search(probe_machine, pauses, is_violation, states_max)
+    return search(probe_space, pauses, is_violation, states_max)
 
 
 def search(

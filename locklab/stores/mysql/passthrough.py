@@ -15,7 +15,7 @@ from pymysql.constants import COMMAND, FIELD_TYPE
 
 from locklab.engine.model.commands import Argv, statement_of
 from locklab.engine.model.errors import NotModelled
-from locklab.engine.model.timestamps import EPOCH_S
+from locklab.engine.model.timestamps import start_s
 from locklab.engine.redis.private_apis import send_bytes, socket_of
 from locklab.sql import MYSQL, Statement, parse
 from locklab.sql.script import split
@@ -81,7 +81,9 @@ class PassthroughBackend(Backend):
         self._track_writes(statement)
         self.locks += [lock.name for lock in named_locks(statement, values)]
         sql, values = with_lock_timeout(statement, values, ONE_YEAR_S)
-        preamble = [f"SET timestamp = {EPOCH_S + client.now_ms / 1000:.3f}"] * (client.now_ms >= 0)
+        preamble = [f"SET timestamp = {start_s() + client.now_ms / 1000:.3f}"] * (
+            client.now_ms >= 0
+        )
         if explicit_isolation(statement):
             setting, sql = split(sql, client.dialect)
             preamble.append(setting)

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model.errors import LabkitError, NotModelled, SchemaError
 from locklab.engine.model.store import Contents
-from locklab.engine.model.timestamps import EPOCH_S
+from locklab.engine.model.timestamps import start_s
 from locklab.sql import MYSQL, Statement, outline
 from locklab.stores.atomicity import WRITE_VERBS
 from locklab.stores.mysql import lock_waits
@@ -196,7 +196,7 @@ class Workspace:
             raise LabkitError(
                 f"Cannot create a scratch database on {self.server.name} ({error}). {_GRANT_HINT}"
             ) from error
-        self.run_sql(f"SET foreign_key_checks = 1, timestamp = {EPOCH_S}")
+        self.run_sql(f"SET foreign_key_checks = 1, timestamp = {start_s()}")
         if self._reference is not None:
             self._reference.close()
             self._reference = None

@@ -6,7 +6,7 @@ functions of the same name in the scratch schema, which read the time from sessi
 
 from __future__ import annotations
 
-from locklab.engine.model.timestamps import EPOCH_S
+from locklab.engine.model.timestamps import start_s
 from locklab.sql import Statement
 
 #: Function -> (return type, setting). "begun" is the transaction's start, "now" the statement's.
@@ -33,7 +33,7 @@ def set_clock(begun_ms: int, now_ms: int) -> str:
     'SET labkit.begun = 1767225600.000; SET labkit.now = 1767225610.001'
     """
     return "; ".join(
-        f"SET labkit.{name} = {EPOCH_S + ms / 1000:.3f}"
+        f"SET labkit.{name} = {start_s() + ms / 1000:.3f}"
         for name, ms in (("begun", begun_ms), ("now", now_ms))
     )
 
