@@ -87,13 +87,19 @@ def render_exploration(exploration: Exploration) -> Result:
         exploration = replace(
             exploration, counterexample=replace(exploration.counterexample, trace=trace)
         )
-    text = "\n".join([str(exploration), *_lock_hints(exploration)])
-    doubt = exploration.cause or exploration.unsimulated or exploration.retry_loop
+    text = "\n".join([exploration.describe(*_scope(exploration)), *_lock_hints(exploration)])
+    doubt = (
+        exploration.cause
+        or exploration.rejected
+        or exploration.unsimulated
+        or exploration.retry_loop
+    )
     exit_code = _EXIT_CODES[exploration.verdict]
     data = {
         "verdict": exploration.verdict,
         "rule": exploration.rule,
         "tried": str(exploration.bounds),
+        "servers": list(exploration.servers),
         "schedules": exploration.schedules,
         "violating": exploration.violating,
         "exact": exploration.exact,
@@ -105,6 +111,12 @@ def render_exploration(exploration: Exploration) -> Result:
         "counterexample": None if trace is None else _trace_json(trace),
     }
     return Result(text, data, exit_code, trace)
+
+
+def _scope(exploration: Exploration) -> Iterator[str]:
+    """Say what the verdict applies to."""
+    if exploration.servers:
+        yield f"Servers: {', '.join(exploration.servers)}."
 
 
 def _lock_hints(exploration: Exploration) -> Iterator[str]:

@@ -28,6 +28,7 @@ from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.breadth_first import Layers, best_schedule
 from locklab.engine.search.state_space import MONITOR_STATE, VIOLATED, WORKERS, State, StateSpace
 from locklab.engine.soundness.probes import Assessment, Probes
+from locklab.engine.soundness.rejected_commands import find_rejected_command
 from locklab.engine.soundness.unbounded_retries import find_retry_loop
 
 Progress = Callable[[str], None]
@@ -149,6 +150,8 @@ class BoundedSearch:
             counterexample=counterexample,
             stop=stop,
             retry_loop=retry_loop,
+            rejected=find_rejected_command(space.store_states, program.functions),
+            servers=space.store_states.server_versions,
             probe_doubt=self._assessment.doubt or self._probes().passive_doubt(),
         )
 

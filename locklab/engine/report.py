@@ -139,6 +139,9 @@ class Exploration:
         reduced: whether worker states were merged; see `reductions` in `explore`.
         raised: the number of schedules for each uncaught exception.
         runs: how many times a worker function was run.
+        rejected: a command that a server rejected as unknown or malformed.
+        servers: the product and version of each server. The printed report omits them, so that
+            it is the same on every machine.
     """
 
     program: str
@@ -164,6 +167,8 @@ class Exploration:
     raised: Counter[str] = field(default_factory=Counter)
     runs: int = 0
     counterexample: Counterexample | None = None
+    rejected: Doubt | None = None
+    servers: tuple[str, ...] = ()
 
     @property
     def worked(self) -> int:
@@ -180,7 +185,7 @@ class Exploration:
         """One of "violated", "holds within bounds", "gave up" and "undecided"."""
         if self.counterexample is not None:
             return VIOLATED
-        if self.error or self.unsimulated or (self.probe_doubt and not self.stop):
+        if self.error or self.rejected or self.unsimulated or (self.probe_doubt and not self.stop):
             return UNDECIDED
         return GAVE_UP if self.stop else HOLDS
 
@@ -189,7 +194,7 @@ class Exploration:
         """The doubt that makes the verdict "undecided", or None for any other verdict."""
         if self.verdict != UNDECIDED:
             return None
-        return self.error or self.unsimulated or self.probe_doubt
+        return self.error or self.rejected or self.unsimulated or self.probe_doubt
 
     @property
     def undecided(self) -> str:
@@ -256,10 +261,14 @@ class Exploration:
             return f"undecided. {self.undecided}"
         return f"gave up, no failing schedule so far {among}"
 
-    def __str__(self) -> str:
+    def describe(self, *extra_lines: str) -> str:
+        """Return the report, with a front end's own lines before the trace."""
         status, headline = self._headline()
-        lines = [f"{status.word}: {headline}", *self._details(), self._trace_text()]
+        lines = [f"{status.word}: {headline}", *self._details(), *extra_lines, self._trace_text()]
         return "\n".join(filter(None, lines))
+
+    def __str__(self) -> str:
+        return self.describe()
 
     __repr__ = __str__
 
@@ -325,8 +334,8 @@ class Exploration:
         if self.counterexample is not None:
             if not self.counterexample.confirmed:
                 yield "There was no time left to confirm this schedule with a second run."
-            if self.unsimulated:
-                yield f"The violation may have another cause. {self.unsimulated}"
+            for doubt in filter(None, (self.rejected, self.unsimulated)):
+                yield f"The violation may have another cause. {doubt}"
 
     def _trace_text(self) -> str:
         """The counterexample's trace and the call that replays it, or "" if there is none."""

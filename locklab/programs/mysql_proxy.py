@@ -17,6 +17,7 @@ from pymysql.protocol import MysqlPacket
 from locklab.engine.model import resp
 from locklab.engine.model.commands import SendCommand
 from locklab.engine.model.errors import NotModelled
+from locklab.engine.model.rejections import Rejection
 from locklab.programs.sql_proxy import SqlProxy
 from locklab.sql import Statement, parse
 from locklab.stores.mysql import protocol
@@ -78,14 +79,19 @@ class Proxy(SqlProxy):
     """Serves one MySQL connection.
 
     Args:
-        ask, session, store: see `SqlProxy`.
+        ask, session, store, rejections: see `SqlProxy`.
         metadata: runs the statements that access no rows on a real server, outside the schedule.
     """
 
     def __init__(
-        self, ask: SendCommand, session: str, store: str, metadata: MetadataConnection
+        self,
+        ask: SendCommand,
+        session: str,
+        store: str,
+        metadata: MetadataConnection,
+        rejections: list[Rejection],
     ) -> None:
-        super().__init__(ask, session, store)
+        super().__init__(ask, session, store, rejections)
         self._metadata = metadata
         self._client: ClientSettings | None = None  # the session settings; None until the login
         self._initial_client = ClientSettings()  # restored by COM_RESET_CONNECTION
@@ -237,6 +243,7 @@ class Proxy(SqlProxy):
             self._next_isolation_level = level
             return (protocol.ok_packet(self._status),)
         response, updated_client = self._metadata.set(self._settings, sql)
+        self._check_metadata_reply(sql, response)
         if response[0][0] == protocol.ERROR:
             return response
         status = protocol.status(response)
@@ -260,6 +267,7 @@ class Proxy(SqlProxy):
         original_sql, sql = sql, with_last_id(statement, self._last_insert_id)
         if touches_no_rows(parse(sql, client.dialect), self._metadata.tables):
             response = self._metadata.reply_to(client, sql, values)
+            self._check_metadata_reply(original_sql, response)
             return protocol.restore_column_names(
                 protocol.with_status(response, self._status), sql, original_sql
             )
@@ -270,6 +278,11 @@ class Proxy(SqlProxy):
         return protocol.restore_column_names(
             self._execute_as_step(sql, values, client), sql, original_sql
         )
+
+    def _check_metadata_reply(self, sql: str, response: Packets) -> None:
+        if response[0][0] == protocol.ERROR:
+            statement = parse(sql, self._settings.dialect)
+            self._record_rejection(statement, protocol.error_to_resp(response[0]))
 
     def _reject_unsupported(self, statement: Statement) -> None:
         """Raise NotModelled for valid SQL that the checker does not support in programs."""
@@ -302,6 +315,7 @@ class Proxy(SqlProxy):
 
     def _stmt_prepare(self, text: bytes) -> Packets:
         response = self._metadata.prepare(self._settings, text)
+        self._check_metadata_reply(text.decode(errors="replace"), response)
         if response[0][0] == protocol.ERROR:
             return response
         statement_id = max(self._prepared, default=0) + 1

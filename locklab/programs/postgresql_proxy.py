@@ -13,6 +13,7 @@ from typing import Any, ClassVar, NamedTuple
 
 from locklab.engine.model.commands import SendCommand
 from locklab.engine.model.errors import NotModelled
+from locklab.engine.model.rejections import Rejection
 from locklab.programs.sql_proxy import SqlProxy
 from locklab.sql import POSTGRESQL, parse
 from locklab.sql.tokens import Kind
@@ -28,6 +29,7 @@ from locklab.stores.postgresql.protocol import (
     command_complete,
     cstring,
     error_from_resp,
+    error_to_resp,
     message,
     parameter,
     row_description,
@@ -71,14 +73,19 @@ class Proxy(SqlProxy):
     """Serves one PostgreSQL connection.
 
     Args:
-        ask, session, store: see `SqlProxy`.
+        ask, session, store, rejections: see `SqlProxy`.
         metadata: runs the statements that access no rows on a real server, outside the schedule.
     """
 
     def __init__(
-        self, ask: SendCommand, session: str, store: str, metadata: MetadataConnection
+        self,
+        ask: SendCommand,
+        session: str,
+        store: str,
+        metadata: MetadataConnection,
+        rejections: list[Rejection],
     ) -> None:
-        super().__init__(ask, session, store)
+        super().__init__(ask, session, store, rejections)
         self._metadata = metadata
         self._startup_done = False
         self._ignore_till_sync = False  # set by an error in the extended query protocol
@@ -197,6 +204,7 @@ class Proxy(SqlProxy):
         )
         response = self._metadata.prepare(self._client, qmark_sql, types)
         if isinstance(response, bytes):
+            self._record_rejection(parse(qmark_sql, POSTGRESQL), error_to_resp(response))
             return response
         self._prepared[name] = PreparedStatement(qmark_sql, parameter_indexes, *response)
         return message(b"1")  # ParseComplete
@@ -318,7 +326,9 @@ class Proxy(SqlProxy):
                 )
             return self._set(sql, portal.values, client)
         if touches_no_rows(statement, self._metadata.tables) and self._transaction_status != FAILED:
-            return b"", self._metadata.reply_to(client, sql, portal.values)
+            reply = self._metadata.reply_to(client, sql, portal.values)
+            self._record_rejection(statement, reply)
+            return b"", reply
         return b"", self._execute_as_step(sql, portal.values, client)
 
     def _set(
@@ -326,6 +336,7 @@ class Proxy(SqlProxy):
     ) -> tuple[bytes, Reply]:
         before = self._metadata.parameter_statuses(self._client)
         result, updated_client = self._metadata.set(client, sql, values)
+        self._record_rejection(parse(sql, POSTGRESQL), result)
         if not result.error:
             self._client = updated_client
         current = self._metadata.parameter_statuses(self._client)

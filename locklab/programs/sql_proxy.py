@@ -9,6 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command, Lost, SendCommand
+from locklab.engine.model.rejections import Rejection, sql_rejection
 from locklab.sql import Statement
 from locklab.stores.sql_commands import command
 
@@ -20,6 +21,7 @@ class SqlProxy:
         ask: suspends the program until the search executes a command, and returns the reply.
         session: the connection's name, such as "A1".
         store: the database's name in `lab.shared`.
+        rejections: collects the statements that the server rejects outside a step.
 
     Attributes:
         closed: whether the client has ended the session.
@@ -27,13 +29,22 @@ class SqlProxy:
 
     closed = False
 
-    def __init__(self, ask: SendCommand, session: str, store: str) -> None:
+    def __init__(
+        self, ask: SendCommand, session: str, store: str, rejections: list[Rejection]
+    ) -> None:
         self._ask, self._session, self._store = ask, session, store
+        self._rejections = rejections
         self._buffer = b""
 
     def feed(self, data: bytes) -> None:
         """Buffer data from the client without processing it."""
         self._buffer += data
+
+    def _record_rejection(self, statement: Statement, reply: bytes) -> None:
+        """Examine a RESP reply from the metadata connection, which the search never sees."""
+        rejection = sql_rejection(statement, reply)
+        if rejection is not None and rejection not in self._rejections:
+            self._rejections.append(rejection)
 
     def _request_reply(
         self,

@@ -19,6 +19,7 @@ from greenlet import greenlet
 
 from locklab.engine.model.commands import RAISED, Command, Ended, Reply, SendCommand, Waiting
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
+from locklab.engine.model.rejections import Rejection
 from locklab.engine.runtime.handles import Me
 from locklab.programs.capture import OutputLimiter
 from locklab.programs.child_process import ChildProcess, defer_sigint
@@ -48,6 +49,7 @@ class ExternalWorker:
     Attributes:
         section: advice on marking a critical section, shown if the program marks none.
         has_sent_sql: whether the program has sent an SQL statement in any schedule.
+        rejections: the unknown or malformed SQL that it sent outside a step, such as in PREPARE.
         has_database: whether it was given a database.
     """
 
@@ -76,6 +78,7 @@ class ExternalWorker:
         self._limiter = OutputLimiter()
         self._metadata: MySQL | PostgreSQL | None = None
         self.has_sent_sql = False
+        self.rejections: list[Rejection] = []
         self._trees: dict[tuple[str, int], ReplyTree] = {}  # by worker name and start time
         self._canonical_values: dict[tuple[Any, ...], bytes] = {}
         self._nesting_depth = 0
@@ -171,7 +174,9 @@ class ExternalWorker:
         """Create a proxy for the database's protocol, importing only the driver that it needs."""
         assert self._metadata is not None
         module = importlib.import_module(f"locklab.programs.{self._metadata.protocol_name}_proxy")
-        proxy: ConnectionProxy = module.Proxy(ask, session, self._database, self._metadata)
+        proxy: ConnectionProxy = module.Proxy(
+            ask, session, self._database, self._metadata, self.rejections
+        )
         return proxy
 
 

@@ -117,6 +117,7 @@ class ServerDatabase:
 
     def __init__(self, workspace: Any, pooled: int = 0) -> None:
         self._workspace = workspace
+        self.server_version: str = workspace.server.name
         self._sessions = Sessions(workspace, pooled)
         self._current = Snapshot(workspace.initial, (), workspace.initial)
         self._server_state: Snapshot | None = None  # None if unknown

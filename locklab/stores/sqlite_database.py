@@ -181,6 +181,7 @@ class Database:
     """
 
     unblocked_replies = ()  # no statement blocks, so there are never deferred replies
+    server_version = f"SQLite {sqlite3.sqlite_version}"
 
     def __init__(self, statements: Sequence[str]) -> None:
         folder = tempfile.mkdtemp(prefix="labkit-sqlite-")

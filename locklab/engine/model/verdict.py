@@ -73,6 +73,7 @@ class Reason(StrEnum):
     UNSIMULATED_RESOURCE = auto()
     UNSIMULATED_SQL = auto()
     DATABASE_UNUSED = auto()
+    COMMAND_REJECTED = auto()
 
     # The workers have a problem that the invariants do not detect.
     WORKER_ALWAYS_FAILS = auto()
@@ -154,6 +155,9 @@ _MESSAGES = {
     ),
     Reason.UNSIMULATED_SQL: "{message}",
     Reason.DATABASE_UNUSED: "The program has never sent a statement to the database of --sql.",
+    Reason.COMMAND_REJECTED: (
+        '{server} rejected "{command}": {error}. The code that depends on it was not checked.'
+    ),
     Reason.WORKER_ALWAYS_FAILS: "Worker {worker} failed in every schedule: {error}.",
     Reason.SECTION_ALWAYS_FAILS: "Every worker that entered the critical section failed: {error}.",
     Reason.WORKERS_FAIL_ALONE: "Each worker fails, even when it runs alone: {error}.",

@@ -170,6 +170,9 @@ class FakeConnection(FakeSocket):
         """Handle one reply from the server."""
         raise NotImplementedError
 
+    def on_error(self, message: str) -> None:
+        """Observe an error, including one inside a transaction or one that a script catches."""
+
     def wait(self, seconds: float) -> None:
         """Handle a command that blocks instead of replying. A timeout of 0 means forever."""
         raise NotImplementedError
@@ -239,6 +242,7 @@ class FakeConnection(FakeSocket):
         if isinstance(result, SimpleString):
             return resp.Status(result.value)
         if isinstance(result, SimpleError):
+            self.on_error(result.value)
             return resp.ErrorReply(result.value)
         return result
 
@@ -274,7 +278,11 @@ class FakeConnection(FakeSocket):
         self, runtime: Any, expected_globals: set[Any], op: bytes, *args: Any
     ) -> Any:
         argv = self.script_command((op, *args))
-        return super()._lua_redis_call(runtime, expected_globals, *argv)
+        try:
+            return super()._lua_redis_call(runtime, expected_globals, *argv)
+        except SimpleError as error:
+            self.on_error(error.value)
+            raise
 
     def _convert_lua_result(self, result: Any, nested: bool = True) -> Any:
         """Keep only the first of a script's return values, as Redis does."""

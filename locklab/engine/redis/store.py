@@ -21,6 +21,7 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import DOWN, TIMED_OUT, Argv, Command, Lost, Waiting, to_ms
 from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.formatting import format_value
+from locklab.engine.model.rejections import Rejection, is_redis_rejection
 from locklab.engine.model.store import (
     Contents,
     Key,
@@ -110,6 +111,7 @@ class FakeRedis:
 
     Attributes:
         overwritten_keys: the keys that the last command overwrote, even with the same value.
+        rejection: set if any part of the last command was unknown or malformed.
     """
 
     def __init__(self, server: str = REDIS_7) -> None:
@@ -117,12 +119,17 @@ class FakeRedis:
         self.waiters: list[Waiter] = []
         self.unblocked_replies: tuple[tuple[str, bytes], ...] = ()
         self.overwritten_keys: frozenset[str] = frozenset()
+        self.rejection: Rejection | None = None
         self._server = FakeServer(self.dialect.version, self.dialect.kind)
         self._databases = private_apis.databases(self._server)
         self._sessions: dict[str, Session] = {}
         self._clock = private_apis.FakeClock()
         self._interned_values: dict[Any, Any] = {}
         self._random = lua.Random()
+
+    @property
+    def server_version(self) -> str:
+        return f"{self.dialect.title} (simulated)"
 
     def set_version(self, server: str) -> None:
         """Switch the emulated version. Connections would keep the old one, so drop them."""
@@ -133,6 +140,7 @@ class FakeRedis:
     def execute(self, command: Command, now_ms: int) -> bytes | Waiting:
         """Return a command's RESP reply, or a wait. A transaction's replies are concatenated."""
         session = self._session(command.session)
+        session.errors = ()
         with self._clock.at(start_s() + now_ms / 1000), self._record_writes() as writes:
             session.use(command.db, command.protocol)
             reply = b"".join(session.run(self._normalize(argv)) for argv in command.argvs)
@@ -144,6 +152,8 @@ class FakeRedis:
             )
         if reply.startswith(b"-ERR unknown command"):
             raise NotModelled(self._unsupported_message(command))
+        error = next(filter(is_redis_rejection, session.errors), None)
+        self.rejection = None if error is None else Rejection(str(command), error)
         if session.block_timeout_s is None:
             return reply
         self.waiters.append(Waiter.of(command, session.block_timeout_s, now_ms))
@@ -301,11 +311,13 @@ class Session(private_apis.FakeConnection):
         extra_commands: the commands that extend fakeredis, by name.
         random: the random number generator for Lua scripts.
         block_timeout_s: the last command's timeout if it blocked (0 means forever), else None.
+        errors: the error messages of the current request, without Lua stack traces.
     """
 
     extra_commands: Mapping[str, Any] = {}
     random: lua.Random
     block_timeout_s: float | None = None
+    errors: tuple[str, ...] = ()
 
     def run(self, argv: Argv) -> bytes:
         self.block_timeout_s = None
@@ -327,6 +339,9 @@ class Session(private_apis.FakeConnection):
             is_set = self.protocol == 3 and self._command_name in _UNORDERED_REPLIES
             reply = set(reply) if is_set else sorted(reply)
         self._replies.append(resp.encode(reply, self.protocol))
+
+    def on_error(self, message: str) -> None:
+        self.errors += (message.partition("\n")[0],)
 
     def wait(self, seconds: float) -> None:
         self.block_timeout_s = seconds

@@ -28,6 +28,7 @@ from locklab.engine.model.commands import (
 )
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
 from locklab.engine.model.lazy import MemoTable
+from locklab.engine.model.rejections import Rejection, sql_rejection
 from locklab.engine.model.store import Contents, Key, Store, StoreSnapshot
 from locklab.engine.model.timestamps import StoredDeadlines
 from locklab.engine.redis.store import FakeRedis
@@ -109,6 +110,8 @@ class StoreStates:
         self.redis = FakeRedis()
         self.stores: dict[str, Store] = {"redis": self.redis}
         self.resources: dict[str, Resource] = {}
+        #: The first command of a worker that a server rejected as unknown or malformed.
+        self.first_rejection: Rejection | None = None
         #: State ID -> the next time at which something expires.
         self.deadlines = MemoTable[int, "int | None"](self._deadline)
         #: Runs deadline discovery. Called at most once, when the result is first needed.
@@ -150,6 +153,12 @@ class StoreStates:
             )
         return reply
 
+    @property
+    def server_versions(self) -> tuple[str, ...]:
+        """The product and version of each server. Models of external services have none."""
+        versions = (getattr(store, "server_version", None) for store in self.stores.values())
+        return tuple(dict.fromkeys(filter(None, versions)))
+
     def close(self) -> None:
         for store in self.stores.values():
             store.close()
@@ -180,6 +189,8 @@ class StoreStates:
             before = self._restore(state_id)
             store = self._store(command)
             reply = _execute(store, command, before.now_ms)
+            if self.first_rejection is None and command.session != _LAB_SESSION:
+                self.first_rejection = _rejection(store, command, reply)
             overwritten_keys = self.redis.overwritten_keys if store is self.redis else frozenset()
             result = self._executed[key] = Effect(
                 self._save(before), store.unblocked_replies, reply, overwritten_keys
@@ -395,6 +406,12 @@ def _execute(store: Store, command: Command, now_ms: int) -> bytes | Waiting:
     except Exception as error:
         context = f'The simulated {command.store} failed at "{command}"'
         raise LabkitBug(f"{context}: {type(error).__name__}: {error}") from error
+
+
+def _rejection(store: Store, command: Command, reply: bytes | Waiting) -> Rejection | None:
+    if command.statement is not None and isinstance(reply, bytes):
+        return sql_rejection(command.statement, reply)
+    return store.rejection if isinstance(store, FakeRedis) else None
 
 
 def merge_contents(snapshots: Iterable[tuple[str, StoreSnapshot]]) -> Contents:

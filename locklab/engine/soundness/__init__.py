@@ -8,6 +8,7 @@ The probes are heuristics: finding no doubt proves nothing beyond the bounds of 
     ignored_failures   rejected writes that a worker treats as successful
     long_pauses        violations that need a longer pause or a late reply
     extra_worker       violations that need one more worker
+    rejected_commands  commands that a server rejected as unknown or malformed
     unsimulated        real servers and files that an external program used
     unbounded_retries  retry loops that prevent a search from finishing
 """

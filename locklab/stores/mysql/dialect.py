@@ -203,10 +203,27 @@ def named_locks(statement: Statement, values: Sequence[Any] = ()) -> list[NamedL
     return locks
 
 
+def reject_unsupported_locks(statement: Statement, values: Sequence[Any], server: str) -> None:
+    """Raise `NotModelled` unless virtual time can end a GET_LOCK wait when `server` would."""
+    locks = named_locks(statement, values)
+    if count_get_lock_calls(statement) != len(locks):
+        reason = "pass the name and timeout of GET_LOCK as literals or parameters"
+    elif "MariaDB" not in server and any(lock.seconds % 1 for lock in locks):
+        reason = "MySQL converts the timeout of GET_LOCK to an integer, so pass whole seconds"
+    elif len({lock.seconds < 0 for lock in locks}) > 1:
+        reason = "send a GET_LOCK with a negative timeout as a separate statement"
+    else:
+        return
+    raise NotModelled(f'"{statement}": {reason}.')
+
+
 def with_lock_timeout(
     statement: Statement, values: Sequence[Any], seconds: int
 ) -> tuple[str, tuple[Any, ...]]:
-    """Replace each nonzero GET_LOCK timeout, in the text or in the parameters.
+    """Replace each positive GET_LOCK timeout, in the text or in the parameters.
+
+    The server must interpret a negative one: MySQL waits forever, whereas MariaDB returns NULL
+    without acquiring the lock.
 
     >>> from locklab.sql import MYSQL, parse
     >>> with_lock_timeout(parse("SELECT GET_LOCK('a', 5), GET_LOCK(?, ?)", MYSQL), ["b", 5], 0)
@@ -215,9 +232,9 @@ def with_lock_timeout(
     new_values, edits = list(values), []
     for lock in named_locks(statement, values):
         span = lock.timeout_tokens
-        if lock.seconds and span[-1] in statement.placeholders:
+        if lock.seconds > 0 and span[-1] in statement.placeholders:
             new_values[statement.placeholders.index(span[-1])] = seconds
-        elif lock.seconds:
+        elif lock.seconds > 0:
             edits.append((span.start, span.stop, str(seconds)))
     return statement.rewrite(edits), tuple(new_values)
 

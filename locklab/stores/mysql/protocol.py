@@ -240,7 +240,7 @@ def _to_resp(packets: Packets, prepared: bool, statement: Statement) -> bytes:
     """Convert a response to RESP."""
     packet = packets[-1] if packets[-1][0] == ERROR else packets[0]
     if packet[0] == ERROR:
-        return _error_to_resp(packet)
+        return error_to_resp(packet)
     if packet[0] == OK:
         if statement.verb in NO_ROW_COUNT_VERBS:
             return resp.OK
@@ -261,7 +261,7 @@ def _has_written(ok: bytes, statement: Statement) -> bool:
     return has_written(statement, ok[_status_offset(ok) + 4 :].decode("utf-8", "replace"))
 
 
-def _error_to_resp(packet: bytes) -> bytes:
+def error_to_resp(packet: bytes) -> bytes:
     """Convert an ERR packet to a RESP error that names PyMySQL's exception class."""
     state = packet[4:9].decode() if packet[3:4] == b"#" else ""
     try:

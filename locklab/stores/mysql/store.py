@@ -16,10 +16,10 @@ from locklab.stores.atomicity import needs_read_step
 from locklab.stores.mysql import protocol
 from locklab.stores.mysql.client_settings import ClientSettings, decode_client_settings
 from locklab.stores.mysql.dialect import (
-    count_get_lock_calls,
     explicit_isolation,
     named_locks,
     reject_unsupported,
+    reject_unsupported_locks,
 )
 from locklab.stores.mysql.lock_waits import LockWait
 from locklab.stores.mysql.metadata import MetadataConnection
@@ -113,10 +113,7 @@ class Database(ServerDatabase):
                 f'"{statement}": {session[0]} is already in a transaction, and this would '
                 "commit it. Write COMMIT first."
             )
-        if count_get_lock_calls(statement) != len(named_locks(statement, decode_parameters(argv))):
-            raise NotModelled(
-                f'"{statement}": pass the name and timeout of GET_LOCK as literals or parameters.'
-            )
+        reject_unsupported_locks(statement, decode_parameters(argv), self.server_version)
         if not has_clock and self._workspace.writes_automatic_timestamp(statement):
             raise NotModelled(
                 f'"{statement}" writes to a table with an automatic timestamp, which is '
@@ -199,10 +196,12 @@ class Database(ServerDatabase):
         requested = named_locks(statement_of(argv), decode_parameters(argv)) if argv[1:] else []
         if requested:
             seconds = requested[-1].seconds
+            if seconds < 0:
+                return None, _GET_LOCK_TIMEOUT
             reply = (
                 self._get_lock_timeout_reply(session, argv, client) if client else _GET_LOCK_TIMEOUT
             )
-            return (None if seconds < 0 else round(seconds * 1000)), reply
+            return round(seconds * 1000), reply
         timeout_ms = client.lock_wait_timeout_ms if client else self._lock_wait_timeout_ms
         return timeout_ms or None, _LOCK_WAIT_TIMEOUT
 

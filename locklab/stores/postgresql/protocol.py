@@ -15,6 +15,7 @@ from psycopg.pq.abc import PGresult
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import ServerReply
+from locklab.stores.sql_commands import encode_error
 
 # Type OIDs from pg_type.
 BOOL = 16
@@ -223,6 +224,12 @@ def parameter(value: bytes | None, kind: int, binary: int) -> Any:
 def command_complete(tag: str) -> bytes:
     """Build a CommandComplete message."""
     return message(b"C", cstring(tag))
+
+
+def error_to_resp(response: bytes) -> bytes:
+    """Convert an ErrorResponse to a RESP error."""
+    fields = {field[:1]: field[1:].decode(errors="replace") for field in response[5:].split(b"\0")}
+    return encode_error("Error", fields.get(b"C", ""), fields.get(b"M", ""))
 
 
 def error_from_resp(reply: bytes) -> bytes:

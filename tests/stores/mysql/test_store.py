@@ -317,10 +317,15 @@ def test_timeouts_pass_on_the_virtual_clock():
 
 def test_a_deadlock_of_a_row_and_a_named_lock_needs_a_timeout():
     """The server sees circles of rows, and circles of named locks, and none that has both."""
-    one = says("BEGIN", TAKE, "SELECT GET_LOCK('k', -1)", "COMMIT")
-    other = says("SELECT GET_LOCK('k', -1)", "BEGIN", TAKE, "COMMIT")
-    trace = replay({"A": one, "B": other}, "A A B B A B", setup=bank)
-    assert "is blocked on" in trace.about_to
+    one = says("BEGIN", TAKE, "SELECT GET_LOCK('k', 3600)", "COMMIT")
+    other = says("SELECT GET_LOCK('k', 3600)", "BEGIN", TAKE, "COMMIT")
+    trace = replay({"A": one, "B": other}, "A A B B A B", setup=bank, partial=True)
+    assert all("is blocked on" in str(pending) for pending in trace.pending.values())
+
+
+def test_mariadb_does_not_acquire_a_named_lock_with_a_negative_timeout():
+    worker = outcome("SELECT GET_LOCK('k', -1)", "SELECT IS_FREE_LOCK('k')")
+    assert returned(replay({"A": worker}, "A A", setup=bank)) == {"A": [None, 1]}
 
 
 # -- tables that change ----------------------------------------------------------------------------
