@@ -10,7 +10,6 @@ import contextlib
 import inspect
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from functools import partial
 from typing import Any
 
 import redis.asyncio
@@ -19,12 +18,10 @@ from locklab.engine.invariants.checks import Check, Checks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import ELLIPSIS, function_expression, name_in_caller, name_of
-from locklab.engine.model.timestamps import StoredDeadlines
 from locklab.engine.runtime.connection import plain_template
 from locklab.engine.runtime.handles import Lab
-from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.runtime.virtual_time import virtual_environment
-from locklab.engine.search.deadline_discovery import discover_deadlines
+from locklab.engine.search.deadline_discovery import Discovery
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.search.state_space import StateSpace
 from locklab.engine.search.store_states import StoreStates
@@ -74,7 +71,7 @@ class Program:
         self.lag = lag
         self.evict = evict
         self.deadline = _sorted_deadlines(deadline)
-        self._stored_deadlines: StoredDeadlines | None = None
+        self._discovery = Discovery(self.deadline)
         self.check = check
         self.checks = Checks(check)
 
@@ -114,23 +111,8 @@ class Program:
             evict=self.evict,
             **settings,
         )
-        space.store_states.discover_deadlines = partial(self._discover_deadlines, space)
+        self._discovery.attach(space)
         return space
-
-    def _discover_deadlines(self, space: StateSpace) -> StoredDeadlines:
-        """Find the timestamps that workers store, once, so that searches and replays agree."""
-        if self._stored_deadlines is None:
-            try:
-                self._stored_deadlines = discover_deadlines(space, self.deadline)
-            except OutOfTime as error:
-                explanation = (
-                    "The search had not started, because each worker was still being run alone to "
-                    "find the timestamps that it stores"
-                )
-                raise OutOfTime(str(error) or explanation) from error
-            space.clear_step_caches()
-        space.reply_tree.read_time_sensitive = self._stored_deadlines.delay_sensitive
-        return self._stored_deadlines
 
     @contextlib.contextmanager
     def virtual(self) -> Iterator[None]:

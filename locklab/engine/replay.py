@@ -169,13 +169,9 @@ def _why_not_late(space: StateSpace, state: State, move: Move, thread: str) -> s
         return f"{thread} has no delayed request (delay one with {thread}~ first)"
     node = space.reply_tree.nodes[state[WORKERS + space.worker_names.index(thread)]]
     started = node.parent is not None
-    if started and not space.store_states.stored_deadlines.is_delay_observable(
-        thread, has_begun=True
-    ):
+    if started and not space.store_states.is_delay_observable(thread, started):
         return f"{thread} has already started"
-    if not node.can_be_late or not space.store_states.stored_deadlines.is_delay_observable(
-        thread, started
-    ):
+    if not node.can_be_late or not space.store_states.is_delay_observable(thread, started):
         when = "reads its clock" if started else "starts, because it does not depend on the clock"
         return f"it makes no difference when {thread} {when}"
     return "no time has passed yet, so it cannot be late"

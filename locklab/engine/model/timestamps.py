@@ -79,10 +79,7 @@ class StoredDeadlines:
         positions: maps (key or row name, index of a number in its value) to ticks per second. This
             identifies timestamps from clocks that start at 0.
         ages: the maximum ages that workers test for, as in `locked_at < now - age`, in ms.
-        start_time_independent: workers whose behavior does not depend on their start time.
-        delay_sensitive: workers that do additional work if a clock read between two commands is
-            delayed.
-        grace: the grace period that workers add to the deadline in each key or row, in ms.
+        grace: (key or row name, ms) for each grace period that workers add to a deadline.
     """
 
     def __init__(
@@ -91,45 +88,33 @@ class StoredDeadlines:
         reads_clock: bool = False,
         positions: Mapping[tuple[str, int], int] | None = None,
         ages: Iterable[int] = (),
-        start_time_independent: Iterable[str] = (),
-        delay_sensitive: Iterable[str] = (),
-        grace: Mapping[str, int] | None = None,
+        grace: Iterable[tuple[str, int]] = (),
     ) -> None:
         self.explicit = tuple(explicit)
-        self.start_time_independent = frozenset(start_time_independent)
-        self.delay_sensitive = frozenset(delay_sensitive)
-        self._reads_clock = reads_clock
+        self.reads_clock = reads_clock
         self._positions = positions or {}
         self._ages = tuple(ages) or (0,)
-        self._grace = grace or {}
+        self._grace = tuple(grace)
         self._timestamps_in = functools.cache(self._find_timestamps)
-
-    def is_delay_observable(self, worker: str, has_begun: bool) -> bool:
-        """Whether delaying this worker's next clock read can change its behavior."""
-        return (
-            worker in self.delay_sensitive
-            if has_begun
-            else worker not in self.start_time_independent
-        )
 
     def next(self, contents: Contents, now_ms: int) -> int | None:
         """Return the earliest future time at which a deadline has passed, if any."""
         deadlines = [ms for ms in self.explicit if ms > now_ms]
-        if self._reads_clock:
+        if self.reads_clock:
             deadlines += [deadline for _, deadline in self._deadlines(contents, now_ms)]
         return min(deadlines, default=None)
 
-    def written(self, contents: Contents) -> set[Timestamp]:
-        """Return all timestamps in `contents`, both past and future."""
+    def written(self, contents: Contents) -> set[tuple[Timestamp, str]]:
+        """Return all timestamps in `contents`, past and future, each with its key or row."""
         return {
-            timestamp
+            (timestamp, name)
             for name, key in contents.items()
             for timestamp in self._timestamps_in(name, frozen(key.value))
         }
 
     def passed_deadlines(self, contents: Contents, before_ms: int, now_ms: int) -> tuple[str, ...]:
         """Name the keys and rows whose deadline passed between `before_ms` and `now_ms`."""
-        if not self._reads_clock:
+        if not self.reads_clock:
             return ()
         names = {
             name for name, deadline in self._deadlines(contents, before_ms) if deadline <= now_ms
@@ -138,15 +123,30 @@ class StoredDeadlines:
 
     def has_future_deadline(self, name: str, data: Any, now_ms: int) -> bool:
         """Whether the hashable value `data` of the key or row `name` has a future deadline."""
-        return self._reads_clock and any(
+        return self.reads_clock and any(
             timestamp.ms + offset > now_ms
             for timestamp in self._timestamps_in(name, data)
             for offset in self._deadline_offsets(name)
         )
 
-    def _deadline_offsets(self, name: str) -> Iterator[int]:
-        """Yield the time in ms from a timestamp in the key or row `name` to each deadline."""
-        return (age or self._grace.get(name, 0) for age in self._ages)
+    def passes_at(self, contents: Contents, at_ms: int) -> bool:
+        """Whether a stored deadline passes at exactly this time."""
+        return any(deadline == at_ms for _, deadline in self._deadlines(contents, 0))
+
+    def extended(self, ages: Iterable[int], grace: Iterable[tuple[str, int]]) -> StoredDeadlines:
+        """Return a copy with additional ages and grace periods."""
+        return StoredDeadlines(
+            self.explicit,
+            self.reads_clock,
+            self._positions,
+            sorted({*self._ages, *ages}),
+            (*self._grace, *grace),
+        )
+
+    def _deadline_offsets(self, name: str) -> Iterable[int]:
+        """Return the time in ms from a timestamp in the key or row `name` to each deadline."""
+        grace = [ms for holder, ms in self._grace if holder == name]
+        return [*grace, *filter(None, self._ages)] if grace else self._ages
 
     def _deadlines(self, contents: Contents, now_ms: int) -> Iterator[tuple[str, int]]:
         """Yield (name, time) for each future deadline, one tick late so that it has passed."""

@@ -6,6 +6,7 @@ time step, this module therefore runs each worker at several start times and com
 
 - A stored number that shifts by as much as the start time is a timestamp.
 - A lock that stops another worker now, but not a week later, has a timeout in the code.
+- A key whose name changes with the minute, hour or day makes the end of that period a deadline.
 
 These are heuristics that see only the paths taken in such solo runs. Users can supply other
 deadlines with the `deadline` argument.
@@ -14,16 +15,17 @@ deadlines with the `deadline` argument.
 from __future__ import annotations
 
 import bisect
+import functools
 import itertools
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command
 from locklab.engine.model.errors import LabkitError, NondeterminismError
 from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.timestamps import (
+    DAY_S,
     NUMBER,
     UNITS,
     YEAR_S,
@@ -46,11 +48,61 @@ _AGES_MS = [
     for timeout_s in (
         *(1, 2, 3, 5, 7, 10, 15, 20, 25, 30, 45, 60, 90),
         *(minutes * 60 for minutes in (2, 3, 4, 5, 10, 15, 20, 30, 45, 60, 90)),
-        *(hours * 3_600 for hours in (2, 3, 6, 12, 24, 48, 168)),
+        *(hours * 3_600 for hours in (2, 3, 6, 12, 24, 48)),
+        7 * DAY_S + 3_660,  # also changes the hour and the minute
     )
 ]
+#: The periods after which scheduled jobs commonly switch to a new key.
+_TIME_SLOTS_S = 60, 300, 900, 3_600, DAY_S
+_WORD_WITH_DIGIT = re.compile(r"\b[^\W0-9]*[0-9]\w*")
+_TWO_DIGITS = re.compile(r"[0-9]{2}")
 _DIGITS = re.compile(r"[0-9]+")
 _REDIS_TIME = re.compile(r"\bTIME\b", re.IGNORECASE)
+
+
+class Discovery:
+    """Runs each experiment on first use, and only once, so that searches and replays agree."""
+
+    def __init__(self, explicit_deadlines: Iterable[int]) -> None:
+        self._explicit = tuple(explicit_deadlines)
+        self._deadlines: StoredDeadlines | None = None
+        self._observable_delays: dict[tuple[str, bool], bool] = {}
+
+    def attach(self, space: StateSpace) -> None:
+        """Supply the results to this state space, and use it for any remaining experiments."""
+        stores = space.store_states
+        stores.discover_deadlines = functools.partial(self._stored_deadlines, space)
+        stores.is_delay_observable = functools.partial(self._is_delay_observable, space)
+
+    def _stored_deadlines(self, space: StateSpace) -> StoredDeadlines:
+        if self._deadlines is None:
+            try:
+                self._deadlines = discover_deadlines(space, self._explicit)
+            except OutOfTime as error:
+                explanation = (
+                    "Each worker was still being run alone to find the timestamps that it stores"
+                )
+                raise OutOfTime(str(error) or explanation) from error
+        if self._deadlines.reads_clock:
+            # The clock reduction needs this in advance, but applies only to Python workers.
+            tree = space.reply_tree
+            tree.read_time_sensitive = {
+                worker
+                for worker in space.worker_names
+                if not tree.is_external(worker) and self._is_delay_observable(space, worker, True)
+            }
+        return self._deadlines
+
+    def _is_delay_observable(self, space: StateSpace, worker: str, has_begun: bool) -> bool:
+        if worker not in space.worker_names:  # added by a soundness probe
+            return not has_begun
+        if (worker, has_begun) not in self._observable_delays:
+            self._observable_delays[worker, has_begun] = (
+                _depends_on_read_time(space, worker)
+                if has_begun
+                else not _ignores_start_time(space, worker)
+            )
+        return self._observable_delays[worker, has_begun]
 
 
 def discover_deadlines(space: StateSpace, explicit_deadlines: Iterable[int]) -> StoredDeadlines:
@@ -92,26 +144,29 @@ def discover_deadlines(space: StateSpace, explicit_deadlines: Iterable[int]) -> 
         for timestamp in dates(step.command)
         if timestamp.ms <= 0
     )
-    coded_ages, grace = _find_coded_timeouts(
-        space,
-        runs,
-        StoredDeadlines(explicit_deadlines, reads_clock, timestamp_units, sorted(ages)),
-    )
-    start_insensitive = [worker for worker in runs if _ignores_start_time(space, worker)]
-    read_time_sensitive = [
-        worker
-        for worker, solo_run in runs.items()
-        if _depends_on_read_time(space, worker, solo_run)
-    ]
-    return StoredDeadlines(
-        explicit_deadlines,
-        reads_clock,
-        timestamp_units,
-        sorted({*ages, *coded_ages}),
-        start_insensitive,
-        read_time_sensitive,
-        grace,
-    )
+    slot_ends = filter(None, (_time_slot_end(space, worker, run) for worker, run in runs.items()))
+    deadlines = [*explicit_deadlines, *slot_ends]
+    known = StoredDeadlines(deadlines, reads_clock, timestamp_units, sorted(ages))
+    return _add_coded_timeouts(space, runs, known)
+
+
+def _time_slot_end(space: StateSpace, worker: str, solo_run: list[_SoloStep]) -> int | None:
+    """Return when a worker that names a key or row after the current period changes that name."""
+    start = space.start[STORE_STATE]
+
+    def numbered_names(steps: Iterable[_SoloStep]) -> set[str]:
+        names = {name for step in steps for name in step.contents}
+        return set(filter(_TWO_DIGITS.search, names - space.store_states.contents(start).keys()))
+
+    def is_renamed_at(start_ms: int) -> bool:
+        later = numbered_names(_run_alone(space, worker, start, start_ms))
+        return bool(later - original and original - later)
+
+    original = numbered_names(solo_run)
+    if not original or not is_renamed_at(_AGES_MS[-1]):
+        return None
+    ends = ((period_s - start_s() % period_s) * 1_000 for period_s in _TIME_SLOTS_S)
+    return next(filter(is_renamed_at, ends), _AGES_MS[-1])
 
 
 def _ignores_start_time(space: StateSpace, worker: str) -> bool:
@@ -134,13 +189,13 @@ def _ignores_start_time(space: StateSpace, worker: str) -> bool:
     return paused == late
 
 
-def _depends_on_read_time(space: StateSpace, worker: str, solo_run: Iterable[_SoloStep]) -> bool:
+def _depends_on_read_time(space: StateSpace, worker: str) -> bool:
     """Return whether a worker gets further if paused before a clock reading than after it.
 
     For example, a worker may abandon a lock that took too long to acquire, but fail to notice a
     pause that came before it started timing.
     """
-    steps = list(solo_run)
+    steps = list(_run_alone(space, worker, space.start[STORE_STATE], 0))
     before_section = itertools.takewhile(lambda step: "enter" not in step.events, steps)
     for step_number, step in enumerate(itertools.islice(before_section, _DELAYED_READS_MAX), 1):
         if not space.reply_tree.nodes[step.local].can_be_late:
@@ -157,58 +212,68 @@ def _depends_on_read_time(space: StateSpace, worker: str, solo_run: Iterable[_So
     return False
 
 
-def _find_coded_timeouts(
+def _add_coded_timeouts(
     space: StateSpace, runs: Mapping[str, list[_SoloStep]], known: StoredDeadlines
-) -> tuple[list[int], dict[str, int]]:
-    """Find timeouts that the code applies to stored timestamps, such as "older than 10 s".
-
-    After each step that stores a timestamp, another worker is started immediately and a week later.
-    If it behaves differently, a binary search finds the age at which that changes. If it is still
-    rejected just after a stored deadline, the code adds a grace period for clock skew.
-
-    Returns:
-        The ages in ms to try for all timestamps, and the grace periods in ms by key or row.
-    """
+) -> StoredDeadlines:
+    """Add every timeout that the code applies to a stored timestamp, such as "older than 10 s"."""
     workers = space.worker_names
     for worker, other in zip(workers, workers[1:] + workers[:1], strict=True):
-        seen: set[Timestamp] = set()
+        before: set[tuple[Timestamp, str]] = set()
         for step in runs[worker] if worker != other else ():
-            written = known.written(step.contents) - seen
-            seen |= written
-            if not written:
-                continue
-            deadline_ms = known.next(step.contents, step.at_ms)
-            immediately, *at_deadline, after_a_week = (
-                _commands_after(space, other, step, ms)
-                for ms in (
-                    0,
-                    *([] if deadline_ms is None else [deadline_ms - step.at_ms]),
-                    _AGES_MS[-1],
-                )
-            )
-            if [immediately, *at_deadline][-1] == after_a_week:
-                continue
-            index = bisect.bisect_left(
-                _AGES_MS,
-                True,
-                key=lambda ms: _commands_after(space, other, step, ms) == after_a_week,
-            )
-            timestamp = max(written)
-            age_ms = step.at_ms + _AGES_MS[index] - timestamp.ms - timestamp.resolution_ms
-            if immediately in at_deadline:  # the stored deadline passed without effect
-                return [], {
-                    name: age_ms
-                    for name, entry in step.contents.items()
-                    if timestamp in known.written({name: entry})
-                }
-            return [0, age_ms], {}
-    return [], {}
+            after = known.written(step.contents)
+            if after - before:
+                known = _add_timeouts_after(space, other, step, after - before, known)
+            before = after
+    return known
+
+
+def _add_timeouts_after(
+    space: StateSpace,
+    other: str,
+    step: _SoloStep,
+    written: set[tuple[Timestamp, str]],
+    known: StoredDeadlines,
+) -> StoredDeadlines:
+    """Start another worker at various times after a step that stored the timestamps `written`.
+
+    A change in its behavior that no known deadline explains is a timeout. If a stored deadline
+    passes without effect before then, the code adds a grace period for clock skew.
+    """
+    commands_after = functools.cache(functools.partial(_commands_after, space, other, step))
+    wait_ms = (known.next(step.contents, step.at_ms) or step.at_ms) - step.at_ms
+    timestamp, _ = max(written)
+    for delay_ms in _behavior_changes(commands_after, wait_ms):
+        if known.passes_at(step.contents, step.at_ms + delay_ms):
+            continue
+        age_ms = step.at_ms + delay_ms - timestamp.ms - timestamp.resolution_ms
+        if timestamp.ms > step.at_ms and commands_after(0) == commands_after(wait_ms):
+            grace = [(name, age_ms) for stored, name in written if stored == timestamp]
+            known = known.extended((), grace)
+        else:
+            known = known.extended((0, age_ms), ())
+    return known
+
+
+def _behavior_changes(commands_after: Callable[[int], list[str]], from_ms: int) -> Iterator[int]:
+    """Yield the delays beyond `from_ms` at which a worker's commands change, latest first."""
+    delays = [from_ms, *(ms for ms in _AGES_MS if ms > from_ms)]
+    if commands_after(from_ms) == commands_after(delays[-1]):
+        return
+    while True:
+        index = bisect.bisect_left(
+            delays, True, lo=1, key=lambda ms: commands_after(ms) == commands_after(delays[-1])
+        )
+        yield delays[index]
+        del delays[index:]
+        # Ignore repetitions, because a worker that polls needs fewer attempts the later it starts.
+        if set(commands_after(delays[-1])) == set(commands_after(from_ms)):
+            return
 
 
 def _commands_after(space: StateSpace, worker: str, after: _SoloStep, ms: int) -> list[str]:
     """Return the commands, with numbers masked, of a worker that starts `ms` after a step."""
     return [
-        _DIGITS.sub("0", step.command)
+        _WORD_WITH_DIGIT.sub("0", step.command)
         for step in _run_alone(space, worker, after.store_state, after.at_ms + ms)
     ]
 
@@ -250,14 +315,7 @@ def _run_alone(
         reads_clock = tree.nodes[local].read_clock
         for _ in range(_COMMANDS_MAX):
             now_ms, node = store_states.now_ms(store_state), tree.nodes[local]
-            option = next(
-                (
-                    candidate
-                    for candidate in space.options(store_state, local)
-                    if candidate.move.kind == moves.RUN
-                ),
-                None,
-            )
+            option = space.ordinary_step(store_state, local)
             if option is not None:
                 pending = node.pending_actions[option.move.thread - 1]
                 command = _command_text(pending)
@@ -277,7 +335,7 @@ def _run_alone(
                 continue
             deadlines = [
                 deadline
-                for deadline in (tree.wakes_at[local], store_states.deadlines[store_state])
+                for deadline in (tree.wakes_at[local], store_states.next_expiry(store_state))
                 if deadline is not None
             ]
             if node.ended or not deadlines:

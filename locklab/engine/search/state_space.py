@@ -340,7 +340,7 @@ class StateSpace:
         started = node.parent is not None
         if not now_ms or not node.can_be_late:
             return
-        if self.store_states.stored_deadlines.is_delay_observable(node.worker, started):
+        if self.store_states.is_delay_observable(node.worker, started):
             later = self.reply_tree.delayed(local, now_ms)
             if later is not None:
                 yield self._option(Move(moves.LATE_START, node.worker), Effect(store_state), later)
@@ -509,14 +509,16 @@ class StateSpace:
     def _nodes(self, state: State) -> list[Node]:
         return [self.reply_tree.nodes[local] for local in state[WORKERS:]]
 
-    def options(self, store_state: int, local: int) -> tuple[Option, ...]:
-        """Return the possible steps of one worker in a store state, ignoring the budget."""
-        return self._options[store_state][local]
-
-    def clear_step_caches(self) -> None:
-        """Clear the memoized steps, which deadline discovery may have made obsolete."""
-        for cache in (self._options, self._steps, self._time_steps):
-            cache.clear()
+    def ordinary_step(self, store_state: int, local: int) -> Option | None:
+        """Return the step of a worker's first runnable thread, without simulating any fault."""
+        node, now_ms = self.reply_tree.nodes[local], self.store_states.now_ms(store_state)
+        for thread, pending in enumerate(node.pending_actions, 1):
+            outcomes = self._outcomes(store_state, thread_name(node.worker, thread), pending)
+            if outcome := next(outcomes, None):
+                kind, effect, reply = outcome
+                next_local = self.reply_tree.after(local, thread, reply, now_ms)
+                return self._option(Move(kind, node.worker, thread), effect, next_local)
+        return None
 
     # -- Transition details, for monitors and traces -----------------------------------------------
 

@@ -116,6 +116,8 @@ class StoreStates:
         self.deadlines = MemoTable[int, "int | None"](self._deadline)
         #: Runs deadline discovery. Called at most once, when the result is first needed.
         self.discover_deadlines: Callable[[], StoredDeadlines] = StoredDeadlines
+        #: (worker, whether it has begun) -> whether delaying its clock reading can matter.
+        self.is_delay_observable: Callable[[str, bool], bool] = lambda _, has_begun: not has_begun
         self._stored_deadlines: StoredDeadlines | None = None
         self._lag, self._eviction_pattern = lag, evict
         self._states: list[StoreState] = []
@@ -353,24 +355,21 @@ class StoreStates:
             self._states.append(state)
         return state_id
 
+    def next_expiry(self, state_id: int) -> int | None:
+        """Return the next deadline that a store itself enforces, such as a TTL."""
+        deadlines = (snapshot.deadline() for snapshot in self._states[state_id].snapshots)
+        return min((ms for ms in deadlines if ms is not None), default=None)
+
     def _deadline(self, state_id: int) -> int | None:
-        state = self._states[state_id]
-        deadlines = [
-            deadline
-            for snapshot in state.snapshots
-            if (deadline := snapshot.deadline()) is not None
-        ]
-        at_ms = self.stored_deadlines.next(self.contents(state_id), state.now_ms)
-        return min(deadlines if at_ms is None else [*deadlines, at_ms], default=None)
+        stored = self.stored_deadlines.next(self.contents(state_id), self.now_ms(state_id))
+        deadlines = stored, self.next_expiry(state_id)
+        return min((ms for ms in deadlines if ms is not None), default=None)
 
     @property
     def stored_deadlines(self) -> StoredDeadlines:
         """The deadlines that only worker code knows. The first access runs their discovery."""
         if self._stored_deadlines is None:
-            # Set a placeholder first, because discovery reads this property too.
-            self._stored_deadlines = StoredDeadlines()
             self._stored_deadlines = self.discover_deadlines()
-            self.deadlines.clear()
         return self._stored_deadlines
 
     @property
