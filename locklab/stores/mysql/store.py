@@ -37,6 +37,7 @@ _LOCK_WAIT_TIMEOUT = encode_error(
 )
 #: One row with the value 0, in RESP.
 _GET_LOCK_TIMEOUT = b"*1\r\n*1\r\n:0\r\n"
+_ROLLBACK = SqlText.of(parse("ROLLBACK", MYSQL))
 _BEGIN = SqlText.of(parse("BEGIN", MYSQL))
 
 
@@ -88,6 +89,15 @@ class Database(ServerDatabase):
         if statement.clock_calls or self._workspace.writes_automatic_timestamp(statement):
             argv = (*argv[:-1], client._replace(now_ms=now_ms, starts_transaction=False).encoded)
         return super().execute(replace(command, argvs=(argv,)), now_ms)
+
+    def _apply(self, entry: HistoryEntry, now_ms: int) -> dict[str, bytes]:
+        """Also record the rollbacks that the server performs itself, as it does in a deadlock."""
+        replies = super()._apply(entry, now_ms)
+        for session in [session for session, reply in replies.items() if reply[:1] == b"-"]:
+            if self._current.in_transaction(session) and not self._sessions.in_transaction(session):
+                rollback = HistoryEntry(session, (b"ROLLBACK", _ROLLBACK))
+                replies = super()._apply(rollback, now_ms) | replies
+        return replies
 
     def _sync_server(self) -> None:
         server_state, state = self._server_state, self._current

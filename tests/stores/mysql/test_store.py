@@ -302,6 +302,14 @@ def test_the_server_ends_a_deadlock():
     assert trace.broken == "[(70,), (70,)]"
 
 
+def test_a_deadlock_victim_can_begin_again_without_a_rollback():
+    one, two = TAKE, TAKE.replace("id = 1", "id = 2")
+    retries = outcome("BEGIN", two, one, "BEGIN", two, one, "COMMIT")
+    workers = {"A": outcome("BEGIN", one, two, "COMMIT"), "B": retries}
+    trace = replay(workers, "A A B B A B B A B B B", setup=bank, check=balance)
+    assert trace.broken == "[(40,), (40,)]"
+
+
 def test_timeouts_pass_on_the_virtual_clock():
     holds = says("BEGIN", TAKE, "SELECT GET_LOCK('k', 0)", "COMMIT")
     waits = outcome("BEGIN", "SELECT GET_LOCK('k', 2.5)", TAKE, "SELECT 7", "COMMIT")
