@@ -66,6 +66,7 @@ if TYPE_CHECKING:
     from locklab.engine.invariants.builtin import only_the_owner_releases as only_the_owner_releases
     from locklab.engine.invariants.builtin import only_the_owner_renews as only_the_owner_renews
     from locklab.engine.invariants.builtin import serializable as serializable
+    from locklab.engine.invariants.builtin import serializable_outcome as serializable_outcome
     from locklab.engine.model.errors import LabkitError as LabkitError
     from locklab.engine.model.errors import NotModelled as NotModelled
     from locklab.engine.model.errors import ScheduleError as ScheduleError

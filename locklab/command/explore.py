@@ -23,7 +23,7 @@ from locklab.command.invariants import key_and_value, parse_invariant
 from locklab.command.result import EXIT_NOT_RUN, FORMATS, Result, render_exploration, render_replay
 from locklab.command.signals import enforce_time_limit, interrupt_on_termination
 from locklab.engine.explore import explore
-from locklab.engine.invariants.builtin import serializable
+from locklab.engine.invariants.builtin import serializable_outcome
 from locklab.engine.model.errors import LabkitError, SchemaError
 from locklab.engine.model.option_names import using_flags
 from locklab.engine.model.verdict import Doubt, Reason
@@ -94,7 +94,7 @@ def _check_outputs(files: list[Path]) -> None:
 
 def _search_or_replay(args: argparse.Namespace) -> Result:
     workers = _workers(args)
-    invariants = [parse_invariant(text) for text in args.check] or [serializable]
+    invariants = [parse_invariant(text) for text in args.check] or [serializable_outcome]
     program = {"worker": workers, "setup": _setup(args), "deadline": args.deadline}
     if args.replay is not None:
         return render_replay(

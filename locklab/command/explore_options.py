@@ -151,8 +151,8 @@ def _add_search_options(parser: argparse.ArgumentParser) -> None:
         action="append",
         default=[],
         metavar="INVARIANT",
-        help="an invariant from the list below (repeatable); the default is serializable: the "
-        "final state is the same as if the workers had run one at a time",
+        help="an invariant from the list below (repeatable); the default is serializable-outcome: "
+        "the data, results and side effects are the same as if the workers had run one at a time",
     )
     group.add_argument(
         "--pauses",

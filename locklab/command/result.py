@@ -15,7 +15,7 @@ from typing import Any
 from locklab.command import report_files, streams
 from locklab.command.replay_line import command_line
 from locklab.drawing import saving  # noqa: F401 (lets a trace be saved as a page)
-from locklab.engine.invariants.builtin import serializable
+from locklab.engine.invariants.builtin import serializable, serializable_outcome
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.trace import RENDERERS, Trace
 from locklab.engine.model.verdict import Doubt
@@ -105,6 +105,7 @@ def render_exploration(exploration: Exploration) -> Result:
         "exact": exploration.exact,
         "work_done": exploration.worked,
         "raised": dict(exploration.raised),
+        "excused": list(exploration.excused),
         "warning": str(doubt or ""),
         "reason": None if doubt is None else _doubt_json(doubt),
         "stopped_by": None if exploration.stop is None else exploration.stop.reason,
@@ -125,7 +126,10 @@ def _lock_hints(exploration: Exploration) -> Iterator[str]:
         return
     if exploration.bounds.pauses and not (exploration.time_passed or exploration.stop):
         yield _NO_EXPIRY_HINT
-    if exploration.verdict == HOLDS and exploration.rule == serializable.name:
+    if exploration.verdict == HOLDS and exploration.rule in (
+        serializable.name,
+        serializable_outcome.name,
+    ):
         yield _OWNERSHIP_HINT
 
 

@@ -139,6 +139,7 @@ class BoundedSearch:
             left=tally.left_section,
             returned=tally.returned,
             sections=tally.has_sections,
+            excused=tuple(sorted(space.excused_workers)),
             raised=tally.raised,
             states=self._visited,
             cut=sum(self._truncated.values()),

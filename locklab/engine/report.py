@@ -142,6 +142,7 @@ class Exploration:
         rejected: a command that a server rejected as unknown or malformed.
         servers: the product and version of each server. The printed report omits them, so that
             it is the same on every machine.
+        excused: the workers that, in some schedule, were refused and stopped without an effect.
     """
 
     program: str
@@ -169,6 +170,7 @@ class Exploration:
     counterexample: Counterexample | None = None
     rejected: Doubt | None = None
     servers: tuple[str, ...] = ()
+    excused: tuple[str, ...] = ()
 
     @property
     def worked(self) -> int:
@@ -304,6 +306,12 @@ class Exploration:
             yield f"Not tried: {longer}{self.bounds.not_tried}."
             progress = "completed the critical section" if self.sections else "ran to completion"
             yield f"At least one worker {progress} in {_schedules(self.worked)}."
+            if self.excused:
+                yield (
+                    f"In some schedules worker {' or '.join(self.excused)} was refused a lock or a "
+                    "guarded write and stopped without doing its work. This is not counted as a "
+                    "violation, so make sure that the work is retried or may be skipped."
+                )
             for danger, count in self.dangers.items():
                 yield f"In {_schedules(count)} {danger}."
         for reason, count in self.raised.items():

@@ -27,6 +27,8 @@ EVENTS = {
     "returned": ("value",),
 }
 MARKER_PREFIX = "labkit:"
+#: The optional last argument of "effect".
+_IDEMPOTENCY_KEY = re.compile(r"\s+idempotency[-_]key=(.*)", re.IGNORECASE)
 #: A probably misspelled marker, such as "Labkit: leave", "labkit leave" or "labkit - effect 7".
 _NEAR_MISS = re.compile(
     rf"\W*labkit\b\s*[^\w\s]*\s*(?P<event>{'|'.join(EVENTS)})\b(?P<rest>.*)", re.IGNORECASE
@@ -67,6 +69,9 @@ def _parse_event(text: str) -> MarkerEvent:
     if fields is None:
         known = ", ".join(" ".join((name, *names)) for name, names in EVENTS.items())
         raise LabkitError(f'printed "{MARKER_PREFIX} {text}". The known events are: {known}')
+    if name == "effect" and (key := _IDEMPOTENCY_KEY.search(text)):
+        _, operation = _parse_event(text[: key.start()])
+        return name, (*operation, ("idempotency_key", key[1].strip()))
     values = arguments[0].rsplit(None, len(fields) - 1) if arguments and fields else []
     details = dict(zip(fields, map(_parse_value, values), strict=False))
     if name == "note":

@@ -127,7 +127,8 @@ class ExternalWorker:
         node, returned = tree.first, None
         while True:
             action = self._action_at(tree, node)
-            returned = _emit_events(me, action) or returned
+            if (value := _emit_events(me, action)) is not None:
+                returned = value
             if isinstance(action.pending, Ended):
                 break
             if isinstance(action.pending, Command) and action.pending.store != "redis":

@@ -7,6 +7,8 @@ ownership        infers which worker owns each lock in Redis
 capacity         measures how many additional workers can enter the critical section
 serializability  compares a final state with the results of serial executions
 comparison       finds the differences between the data in two store states
+outcome          also compares how the workers ended, and their side effects
+effects          counts side effects, respecting idempotency keys
 net_changes      tracks what each worker has changed, for the serializability check
 generated_ids    distinguishes generated IDs from numbers that the program chose
 """

@@ -65,6 +65,8 @@ Here is each built-in invariant with a worker that violates it:
     ...         me.redis.set("paid", 1)
     >>> refute(one_effect_per_key, pay)
     A B: B repeated the operation order 7, which A had already performed
+    >>> refute(serializable_outcome, pay)  # doctest: +ELLIPSIS
+    A B B A: the effect "order 7" happened twice, but would happen once if the workers ran ...
 
     >>> def ignore_loss(me):
     ...     me.redis.set("lock", me.name, px=100)
@@ -95,7 +97,10 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from locklab.engine.invariants.capacity import slots_released_check
+from locklab.engine.invariants.effects import SideEffect
 from locklab.engine.invariants.net_changes import track_changes
+from locklab.engine.invariants.outcome.check import OutcomeCheck
+from locklab.engine.invariants.outcome.history import History, track_history
 from locklab.engine.invariants.ownership import (
     DELIVERS_REPLY,
     decode_name,
@@ -419,19 +424,29 @@ def _no_stale_write(invariant: Invariant, memory: Any, transition: Transition) -
     return frozenset(highest.items()), None
 
 
-def _uniqueness_monitor(event_name: str, field: str, template: str) -> Observe:
-    """Build a monitor that forbids two events of this name with the same value in `field`."""
+def _no_shared_number(invariant: Invariant, memory: Any, transition: Transition) -> Observation:
+    """The memory maps each fencing token to the worker that received it."""
+    holders = dict(memory)
+    for worker, event in _events(transition):
+        if event.name == "granted":
+            if (token := event["number"]) in holders:
+                return memory, f"{worker} and {holders[token]} both received fencing token {token}"
+            holders[token] = worker
+    return frozenset(holders.items()), None
 
-    def step(invariant: Invariant, memory: Any, transition: Transition) -> Observation:
-        first_reporter = dict(memory)
-        for worker, event in _events(transition):
-            if event.name == event_name:
-                if (value := event[field]) in first_reporter:
-                    return memory, template.format(worker, first_reporter[value], value)
-                first_reporter[value] = worker
-        return frozenset(first_reporter.items()), None
 
-    return step
+def _one_effect_per_key(invariant: Invariant, memory: Any, transition: Transition) -> Observation:
+    """The memory maps each side effect to the worker that performed it."""
+    performed = dict(memory)
+    for worker, event in _events(transition):
+        if event.name != "effect" or (effect := SideEffect.of(event)).is_discarded_after(performed):
+            continue
+        for earlier, first in performed.items():
+            if earlier.operation == effect.operation:
+                repeated = f"{worker} repeated the operation {effect.operation}"
+                return memory, f"{repeated}, which {first} had already performed"
+        performed[effect] = worker
+    return frozenset(performed.items()), None
 
 
 #: Events that a worker must not report after losing its lease, with their descriptions.
@@ -484,6 +499,13 @@ serializable = Invariant(
     make_final_check=serializability_check,
     needs=(data_change, lease_expiry),
 )
+serializable_outcome = replace(
+    serializable,
+    name="The data, results and side effects match running the workers one at a time",
+    step=lambda invariant, memory, transition: (track_history(memory, transition), None),
+    start=History(),
+    make_final_check=OutcomeCheck,
+)
 only_the_owner_releases = Invariant(
     "Only the owner releases a lock", _owner_releases, needs=(key_operations(REMOVED), lease_expiry)
 )
@@ -503,14 +525,12 @@ no_stale_write = Invariant(
 )
 no_shared_number = Invariant(
     "Every acquisition gets a unique fencing token",
-    _uniqueness_monitor("granted", "number", "{} and {} both received fencing token {}"),
+    _no_shared_number,
     needs=(event_reported("granted"),),
 )
 one_effect_per_key = Invariant(
     "Each operation takes effect at most once",
-    _uniqueness_monitor(
-        "effect", "key", "{0} repeated the operation {2}, which {1} had already performed"
-    ),
+    _one_effect_per_key,
     needs=(event_reported("effect"),),
 )
 nothing_after_loss = Invariant(

@@ -91,11 +91,7 @@ def _after_step(memory: frozenset[Change], transition: Transition) -> frozenset[
     others = {entry for entry in memory if entry.worker != worker}
     own = {entry.location: entry for entry in memory if entry.worker == worker}
     before, after = values_by_location(transition.before), values_by_location(transition.after)
-    changed = {
-        location
-        for location in before.keys() | after.keys()
-        if before.get(location) != after.get(location)
-    }
+    changed = _differing(before, after)
     for location in changed:
         change = _combine(own.pop(location, None), before.get(location), after.get(location))
         if change is not None:
@@ -113,6 +109,16 @@ def _after_step(memory: frozenset[Change], transition: Transition) -> frozenset[
     return frozenset(others | set(own.values()))
 
 
+def changed_locations(transition: Transition) -> set[Location]:
+    """Return the locations whose values a transition changed."""
+    return _differing(values_by_location(transition.before), values_by_location(transition.after))
+
+
+def _differing(before: dict[Location, Any], after: dict[Location, Any]) -> set[Location]:
+    locations = before.keys() | after.keys()
+    return {location for location in locations if before.get(location) != after.get(location)}
+
+
 def _track_transaction(
     own: dict[Location, Change], worker: str, command: Command, reply: bytes
 ) -> dict[Location, Change]:
@@ -128,12 +134,12 @@ def _track_transaction(
     elif command.name in ("BEGIN", "START") and current in own:
         del own[current]
         own[committed] = Change(worker, committed, None, _UNKNOWN)
-    elif command.name in _SQL_WRITES and not failed and _has_written(reply):
+    elif command.name in _SQL_WRITES and not failed and has_written(reply):
         own[current] = Change(worker, current, None, _UNKNOWN)
     return own
 
 
-def _has_written(reply: bytes) -> bool:
+def has_written(reply: bytes) -> bool:
     wrote = isinstance(reply, ServerReply) and reply.wrote
     return wrote or not reply.startswith(_NO_ROWS_REPLIES)
 

@@ -145,7 +145,7 @@ def _update_delegates(lock: OwnedLock, transition: Transition, value: Any) -> Ow
     token, delegates = _token(lock.member, value), set(lock.delegates)
     if token is None:
         return lock
-    for worker, command, reply in _delivered_replies(transition):
+    for worker, command, reply in delivered_replies(transition):
         if worker == lock.owner:
             continue
         targets_lock = _mentions_key(command, lock.key)
@@ -156,7 +156,7 @@ def _update_delegates(lock: OwnedLock, transition: Transition, value: Any) -> Ow
     return lock._replace(delegates=frozenset(delegates)) if delegates != lock.delegates else lock
 
 
-def _delivered_replies(transition: Transition) -> Iterator[tuple[str, Command, bytes]]:
+def delivered_replies(transition: Transition) -> Iterator[tuple[str, Command, bytes]]:
     """Yield (worker, command, reply) for the step itself and for commands that it unblocked."""
     if (
         transition.command is not None

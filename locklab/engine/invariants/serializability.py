@@ -14,10 +14,11 @@ from __future__ import annotations
 import functools
 import math
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
 from itertools import combinations
 from typing import Any, NamedTuple
 
-from locklab.engine.invariants.comparison.states import data_differences, values_match
+from locklab.engine.invariants.comparison.states import _normalize, data_differences, values_match
 from locklab.engine.invariants.generated_ids import (
     GeneratedIds,
     IdTracker,
@@ -25,8 +26,11 @@ from locklab.engine.invariants.generated_ids import (
 from locklab.engine.invariants.net_changes import NON_COUNTER_WRITE, Change, values_by_location
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.model import schedule as moves
+from locklab.engine.model.commands import Ended
 from locklab.engine.model.errors import LabkitError, NotModelled
+from locklab.engine.model.events import Event
 from locklab.engine.model.store import Contents
+from locklab.engine.model.transitions import Transition
 from locklab.engine.search.reply_dependence import ignores_reply
 from locklab.engine.search.state_space import (
     BUDGET,
@@ -40,11 +44,23 @@ from locklab.engine.search.state_space import (
 _MAX_WORKERS, _MAX_STEPS, _MAX_EXPIRIES = 5, 1_000, 10
 
 
+@dataclass(frozen=True, eq=False)
+class SoloRun:
+    """One worker's part of a serial execution. `steps` omits the time steps."""
+
+    worker: str
+    store_state: int
+    ended: Ended
+    events: tuple[Event, ...]
+    steps: tuple[Transition, ...]
+
+
 class SerialResult(NamedTuple):
     """The store state after a serial execution, and the total time that passed between workers."""
 
     store_state: int
     idle_ms: int
+    runs: tuple[SoloRun, ...] = ()
 
 
 class SerialExecutions:
@@ -73,6 +89,7 @@ class SerialExecutions:
         self._results: Callable[[frozenset[str]], frozenset[SerialResult]] = functools.cache(
             self._run_all_orders
         )
+        self.run_alone: Callable[[str, int], SoloRun | None] = functools.cache(self._run_alone)
         #: The data in a store state, by key (`contents`) and by location (`values`).
         self.contents: Callable[[int], Contents] = functools.cache(space.store_states.contents)
         self.values: Callable[[int], Mapping[Location, Any]] = functools.cache(
@@ -85,21 +102,21 @@ class SerialExecutions:
         Args:
             max_idle_ms: the total time that may pass between workers.
         """
-        return {
-            result.store_state
-            for result in self._results(worker_names)
-            if result.idle_ms <= max_idle_ms
-        }
+        return {result.store_state for result in self.results(worker_names, max_idle_ms)}
+
+    def results(self, workers: frozenset[str], max_idle_ms: float = math.inf) -> list[SerialResult]:
+        """Return the serial executions behind `final_states`."""
+        return [result for result in self._results(workers) if result.idle_ms <= max_idle_ms]
 
     def _run_all_orders(self, workers: frozenset[str]) -> frozenset[SerialResult]:
         if not workers:
             return frozenset({SerialResult(self.start, 0)})
         return frozenset(
-            SerialResult(store_state, later.idle_ms)
+            SerialResult(run.store_state, later.idle_ms, (*before.runs, run))
             for last in workers
             for before in self._results(workers - {last})
             for later in self._after_each_expiry(before)
-            if (store_state := self._run_alone(last, later.store_state)) is not None
+            if (run := self.run_alone(last, later.store_state)) is not None
         )
 
     def _after_each_expiry(self, result: SerialResult) -> Iterator[SerialResult]:
@@ -115,8 +132,8 @@ class SerialExecutions:
                 idle_ms,
             )
 
-    def _run_alone(self, worker: str, store_state: int) -> int | None:
-        """Run one worker alone. Return the final store state, or None if it does not finish."""
+    def _run_alone(self, worker: str, store_state: int) -> SoloRun | None:
+        """Run one worker alone. Return None if it does not finish."""
         space = self._serial_space
         root = space.reply_tree.begin(worker, space.store_states.now_ms(store_state))
         # The other workers count as crashed, and `VIOLATED` disables the monitors.
@@ -126,22 +143,27 @@ class SerialExecutions:
         )
         state: State = (store_state, space.start[BUDGET], VIOLATED, *node_ids)
         tracker = IdTracker(self.ids)
+        steps: list[Transition] = []
+        events = list(space.reply_tree.nodes[root].events)
         for _ in range(_MAX_STEPS):
             enabled = space.successors(state)
             if not enabled:
-                ended = all(
-                    node.ended for node in map(space.reply_tree.nodes.__getitem__, state[WORKERS:])
-                )
-                return state[STORE_STATE] if ended else None
+                local = state[WORKERS + space.worker_names.index(worker)]
+                if (ended := space.reply_tree.nodes[local].ended) is None:
+                    return None
+                return SoloRun(worker, state[STORE_STATE], ended, tuple(events), tuple(steps))
             run = next(((move, after) for move, after in enabled if move.kind == moves.RUN), None)
+            move, next_state = run or enabled[-1]  # if the worker is waiting, take the time step
+            step = space.transition(state, move)
+            events += (event for turn in step.turns for event in turn.events)
             if run is None:
-                _, state = enabled[-1]  # the worker is waiting, so take the time step
+                state = next_state
                 continue
-            move, next_state = run
+            steps.append(step)
             before, after = self.values(state[STORE_STATE]), self.values(next_state[STORE_STATE])
             self.freed |= before.keys() - after
             is_ignored = functools.partial(ignores_reply, space, state, move)
-            tracker.observe(space.transition(state, move), before, after, is_ignored)
+            tracker.observe(step, before, after, is_ignored)
             state = next_state
         return None
 
@@ -167,6 +189,13 @@ class SerialExecutions:
             if self.expires_at_ms(store_state, location) is not None
         }
 
+    def outputs_match(
+        self, store_state: int, serial_state: int, actual: dict[str, str], expected: dict[str, str]
+    ) -> bool:
+        """Whether named return values and effects are equal up to renaming."""
+        ours, theirs = ({(name, ""): side[name] for name in side} for side in (actual, expected))
+        return _normalize(ours, self) == _normalize(theirs, self)
+
     def now_ms(self, store_state: int) -> int:
         return self._space.store_states.now_ms(store_state)
 
@@ -174,12 +203,10 @@ class SerialExecutions:
 def serializability_check(space: StateSpace) -> Callable[[frozenset[Change], State], str | None]:
     """Build the final-state check of the `serializable` invariant for a state space."""
     serial = SerialExecutions(space)
-    return lambda memory, state: _find_violation(memory, serial, state)
+    return lambda memory, state: find_violation(memory, serial, state)
 
 
-def _find_violation(
-    memory: frozenset[Change], serial: SerialExecutions, state: State
-) -> str | None:
+def find_violation(memory: frozenset[Change], serial: SerialExecutions, state: State) -> str | None:
     """Return None if a serial result matches, or else a difference from the closest one."""
     store_state: int = state[STORE_STATE]
     now_ms = serial.now_ms(store_state)
@@ -189,22 +216,26 @@ def _find_violation(
             "The workers never finish when they run one at a time, because one waits for another. "
             "There is no serial result to compare with."
         )
-    mismatches: list[list[str]] = []
-    for omitted, counters in _omissible_workers(memory, serial):
-        for serial_state in serial.final_states(serial.worker_names - omitted, now_ms):
-            differences = data_differences(serial, store_state, serial_state, counters)
-            if not differences and (
-                not counters
-                or any(
-                    values_match(serial, store_state, complete, counters)
-                    for complete in complete_runs
-                )
-            ):
-                serial.refused |= omitted
-                return None
-            if not omitted:
-                mismatches.append(differences)
+    for omitted, _ in matching_results(memory, serial, store_state):
+        serial.refused |= omitted
+        return None
+    mismatches = [data_differences(serial, store_state, run, frozenset()) for run in complete_runs]
     return min(mismatches, key=lambda differences: (len(differences), differences))[0]
+
+
+def matching_results(
+    memory: frozenset[Change], serial: SerialExecutions, store_state: int
+) -> Iterator[tuple[frozenset[str], SerialResult]]:
+    """Yield (omitted workers, serial result) wherever the data matches, fewest omissions first."""
+    now_ms = serial.now_ms(store_state)
+    complete_runs = serial.final_states(serial.worker_names, now_ms)
+    for omitted, counters in _omissible_workers(memory, serial):
+        if not any(values_match(serial, store_state, run, counters) for run in complete_runs):
+            continue
+        results = serial.results(serial.worker_names - omitted, now_ms)
+        for serial_state in {result.store_state for result in results}:
+            if not data_differences(serial, store_state, serial_state, counters):
+                yield from ((omitted, each) for each in results if each.store_state == serial_state)
 
 
 def _omissible_workers(

@@ -82,6 +82,10 @@ class Reason(StrEnum):
     NO_WORK_COMPLETED = auto()
     PROCESS_ID_AS_VALUE = auto()
     IGNORED_FAILURE = auto()
+    SWALLOWED_FAILURE = auto()
+    WORK_MISSING = auto()
+    UNEXPLAINED_STOP = auto()
+    OUTCOME_DIFFERS = auto()
     UNBOUNDED_RETRY = auto()
 
     # An invariant holds vacuously.
@@ -147,6 +151,7 @@ class Doubt:
 
 _QUOTED_OPTIONS = {"faults", "workers"}
 _VACUOUS = "The invariant was not exercised: "
+_DATA_ONLY = "If that is intended, check the invariant serializable, which compares only the data."
 _MESSAGES = {
     Reason.SIMULATION_ERROR: "{message}",
     Reason.UNSIMULATED_RESOURCE: (
@@ -171,6 +176,21 @@ _MESSAGES = {
         "the reply or the affected-row count, and raise an error or return a different value in "
         'that case (a program can print "labkit: returned busy").'
     ),
+    Reason.SWALLOWED_FAILURE: (
+        "Worker {worker} caught {failure} ({command}) and did not retry, so it did not finish as "
+        "it would if the workers ran one at a time. " + _DATA_ONLY
+    ),
+    Reason.WORK_MISSING: (
+        "Worker {worker} continued as if it had succeeded, but its work is missing. When a lock or "
+        "a write is refused, stop and raise an error or return a different value (a program can "
+        'print "labkit: returned busy").'
+    ),
+    Reason.UNEXPLAINED_STOP: (
+        "Worker {worker} stopped without doing its work, although it was not refused a lock or a "
+        "guarded write (it {ending}). " + _DATA_ONLY
+    ),
+    Reason.OUTCOME_DIFFERS: "The stored data matches a serial run. However, {difference}. "
+    + _DATA_ONLY,
     Reason.UNBOUNDED_RETRY: (
         'Worker {worker} may repeat "{command}" forever, so the search cannot finish. Add a retry '
         "limit or a timeout."

@@ -83,7 +83,8 @@ class Me:
         """Report an application event to the invariants.
 
         The built-in invariants recognize granted(number), accepted(resource, number), effect(key),
-        renewed(), lost() and compensated(). All details must be hashable.
+        renewed(), lost() and compensated(). All details must be hashable. Effects with the same
+        optional `idempotency_key` count once.
         """
         self._process.event(name, **details)
 

@@ -137,6 +137,7 @@ class StateSpace:
         self.others: list[StateSpace] = []  # auxiliary machines that share these stores
         # Workers that the serializability check treated as rejected, because they changed nothing.
         self.rejected_workers: set[str] = set()
+        self.excused_workers: set[str] = set()  # those that `serializable_outcome` reports
         if stores_of is None:
             self.store_states = StoreStates(lag if moves.FAILOVER in faults else 0, evict)
             store_state = self.store_states.initial_state(setup)
@@ -162,11 +163,13 @@ class StateSpace:
         self._observed: dict[tuple[Any, ...], int] = {}
         self._symmetry = Symmetry(workers) if symmetry else None
         local_states = tuple(self.reply_tree.start[worker] for worker in self.worker_names)
-        monitor_state = self._monitor_states[tuple(monitor.start for monitor in self.monitors)]
         initial_transition = self._describe(
             store_state, PASS_TIME, tuple((NO_WORKER, local) for local in local_states), store_state
         )
-        monitor_state, self.initial_violation = self.observe(monitor_state, initial_transition)
+        monitor_state, self.initial_violation = self.observe(
+            self._monitor_states[tuple(monitor.start for monitor in self.monitors)],
+            initial_transition,
+        )
         self.start: State = (store_state, self._budgets.start, monitor_state, *local_states)
 
     @property

@@ -1,0 +1,115 @@
+"""Decide whether a worker that wrote nothing had a good reason to stop.
+
+Leaving such a worker out of the serial order explains the data, but would also hide a request that
+was silently dropped. What counts as a lock, and how success looks, is learned from the serial runs.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from functools import reduce
+from itertools import pairwise
+
+from locklab.engine.invariants.net_changes import changed_locations
+from locklab.engine.invariants.outcome.conflicts import DUPLICATE_KEY, Request
+from locklab.engine.invariants.outcome.history import Conflicts, History, is_within, track_history
+from locklab.engine.invariants.ownership import Location
+from locklab.engine.invariants.serializability import SerialExecutions, SoloRun
+from locklab.engine.model.commands import RAISED, RETURNED, Ended
+from locklab.engine.model.verdict import Doubt, Reason
+
+_READS = {"SELECT", "GET", "MGET", "HGET", "HMGET", "HGETALL", "LRANGE", "SMEMBERS"}
+
+
+class Excuses:
+    """Judges workers by comparing them with their own serial runs."""
+
+    def __init__(self, serial: SerialExecutions) -> None:
+        self._serial = serial
+        #: Locations with a temporary value, such as a lock or the status "processing".
+        self._claims: set[Location] = set()
+        #: (worker, how it ended, failure) for failures that occur even without concurrency.
+        self._serial_failures: set[tuple[str, str, tuple[str, Request] | None]] = set()
+        self._writers: set[str] = set()
+        for run in {run for result in serial.results(serial.worker_names) for run in result.runs}:
+            writes = Counter(place for step in run.steps for place in changed_locations(step))
+            self._claims |= {location for location, count in writes.items() if count > 1}
+            if writes or any(event.name == "effect" for event in run.events):
+                self._writers.add(run.worker)
+            self._serial_failures.add((run.worker, run.ended.how, _conflicts_in(run).failure))
+        #: Requests that change nothing even without other workers, such as an idle cleanup.
+        self._routine = {
+            (worker, request)
+            for worker in serial.worker_names
+            if (alone := serial.run_alone(worker, serial.start))
+            for request, _ in _conflicts_in(alone).refusals
+        }
+
+    def refusals(self, worker: str, conflicts: Conflicts) -> dict[Request, Request | None]:
+        """Return those of `Conflicts.refusals` that another worker caused."""
+        return dict(pair for pair in conflicts.refusals if (worker, pair[0]) not in self._routine)
+
+    def fatal_failure(self, worker: str, ended: Ended, conflicts: Conflicts) -> str | None:
+        """Describe the violation if the worker died of a failure that only a race causes."""
+        failure = self._failure(conflicts)
+        if not failure or ended.how != RAISED or conflicts.faulted:
+            return None
+        if (worker, RAISED, failure) in self._serial_failures:
+            return None
+        return (
+            f"worker {worker} failed after {failure[0]} ({failure[1]}), which would not happen if "
+            "the workers ran one at a time"
+        )
+
+    def judge(self, worker: str, ended: Ended, conflicts: Conflicts) -> Doubt | bool:
+        """Return whether the worker may be left out of the serial order, or why that is unclear."""
+        alone = self._serial.run_alone(worker, self._serial.start)
+        if alone and worker in self._writers and self._carried_on(alone, ended, conflicts):
+            return Doubt(Reason.WORK_MISSING, {"worker": worker})
+        if conflicts.faulted or ended.how not in (RETURNED, RAISED):
+            return conflicts.faulted
+        saw_claim = bool(conflicts.contended & self._claims)
+        failure = self._failure(conflicts)
+        if failure and not (saw_claim and (worker, ended.how, failure) in self._serial_failures):
+            details = {"worker": worker, "failure": failure[0], "command": str(failure[1])}
+            return Doubt(Reason.SWALLOWED_FAILURE, details)
+        saw_lock = conflicts.failure or conflicts.contended & self._serial.locks
+        if saw_lock or self.refusals(worker, conflicts):
+            return True
+        if worker not in self._writers:  # a reader saw a state that no serial run has
+            return False
+        if ended.how == RAISED and not saw_claim:
+            return False
+        if ended.how == RETURNED and saw_claim:
+            return True
+        return Doubt(Reason.UNEXPLAINED_STOP, {"worker": worker, "ending": str(ended)})
+
+    def _failure(self, conflicts: Conflicts) -> tuple[str, Request] | None:
+        """Return the worker's failure, unless it only means that a row used as a lock exists."""
+        if conflicts.failure and conflicts.failure[0] == DUPLICATE_KEY:
+            table = conflicts.failure[1].target
+            if any(is_within(lock, table) for lock in self._serial.locks):
+                return None
+        return conflicts.failure
+
+    def _carried_on(self, alone: SoloRun, ended: Ended, conflicts: Conflicts) -> bool:
+        """Whether a worker reported success, or went on to read the data behind a refused lock."""
+        if ended.how != RETURNED or str(ended) != str(alone.ended):
+            return False
+        if ended.value is not None:
+            return True
+        refused = self.refusals(alone.worker, conflicts)
+        requests = [Request.of(step.command) for step in alone.steps if step.command]
+        written = set[Location]().union(*map(changed_locations, alone.steps))
+        return any(
+            refused.get(first) == second
+            and second.verb in _READS
+            and any(is_within(location, second.target) for location in written)
+            for first, second in pairwise(
+                each for each in requests if each.target or each in refused
+            )
+        )
+
+
+def _conflicts_in(run: SoloRun) -> Conflicts:
+    return reduce(track_history, run.steps, History()).conflicts_of(run.worker)

@@ -1,0 +1,147 @@
+"""`serializable_outcome` compares how the workers ended and their effects, as well as the data."""
+
+import sqlite3
+from functools import partial
+
+import pytest
+
+from locklab import explore, one_effect_per_key, serializable, serializable_outcome
+from locklab.programs.markers import parse_events
+from locklab.stores import sqlite
+
+HOLDS = "holds within bounds"
+
+
+def check(worker, invariant=serializable_outcome, **options):
+    return explore(worker, check=invariant, pauses=0, **options)
+
+
+def conclusion(result):
+    return result.cause.reason if result.cause else result.verdict
+
+
+def pay(me, key):
+    if not me.redis.get("paid"):
+        me.event("effect", key="charge", idempotency_key=key(me))
+        me.redis.set("paid", 1)
+
+
+@pytest.mark.parametrize("invariant", [serializable_outcome, one_effect_per_key])
+@pytest.mark.parametrize(
+    ("key", "expected"),
+    [(lambda me: None, "violated"), (lambda me: me.token(), "violated"), (lambda me: 7, HOLDS)],
+)
+def test_effects_count_once_only_with_the_same_idempotency_key(invariant, key, expected):
+    assert conclusion(check(partial(pay, key=key), invariant)) == expected
+
+
+def test_a_marker_can_carry_an_idempotency_key():
+    [(_, details)] = parse_events(["labkit: effect charge order 7 idempotency_key=007"])
+    assert dict(details) == {"key": "charge order 7", "idempotency_key": "007"}
+
+
+def test_a_crash_after_an_idempotent_effect_is_harmless():
+    result = check(partial(pay, key=lambda me: 7), faults="!")
+    assert (result.verdict, result.excused) == (HOLDS, ())
+
+
+def test_return_values_count_only_in_the_outcome():
+    def cooldown(me):
+        if me.redis.exists("sent"):
+            return 429
+        me.redis.set("sent", 1)
+        return 200
+
+    assert "returned 200, but would have returned 429" in check(cooldown).counterexample.reason
+    assert check(cooldown, serializable).verdict == HOLDS
+
+
+def locked(me, when_busy, result=None):
+    if not me.redis.set("lock", me.token(), nx=True, ex=10):
+        return when_busy(me)
+    me.redis.set("n", int(me.redis.get("n") or 0) + 1)
+    me.redis.delete("lock")
+    return result
+
+
+def fail(me):
+    raise TimeoutError
+
+
+def read_anyway(me):
+    me.redis.get("n")
+
+
+@pytest.mark.parametrize("when_busy", [fail, lambda me: "busy", lambda me: None])
+def test_a_refused_worker_is_excused_and_reported(when_busy):
+    result = check(partial(locked, when_busy=when_busy))
+    assert (result.verdict, result.excused) == (HOLDS, ("A", "B"))
+    assert "worker A or B was refused" in str(result)
+
+
+@pytest.mark.parametrize(("when_busy", "result"), [(read_anyway, None), (lambda me: "ok", "ok")])
+def test_a_refused_worker_must_not_carry_on(when_busy, result):
+    assert conclusion(check(partial(locked, when_busy=when_busy, result=result))) == "work_missing"
+
+
+def test_a_reader_of_inconsistent_data_is_not_excused():
+    def transfer(me):
+        me.redis.decr("from")
+        me.redis.incr("to")
+
+    def total(me):
+        return sum(int(value or 0) for value in me.redis.mget("from", "to"))
+
+    assert "B returned -1" in check({"A": transfer, "B": total}).counterexample.reason
+
+
+def test_workers_that_divide_a_batch_are_not_a_violation():
+    def batch(me):
+        return sum(me.redis.setnx(job, "done") for job in ("first", "second"))
+
+    assert conclusion(check(batch)) == "outcome_differs"
+
+
+def tables(lab):
+    lab.shared.db = sqlite(
+        "CREATE TABLE device (name TEXT PRIMARY KEY)",
+        "CREATE TABLE item (id INTEGER PRIMARY KEY, n INTEGER)",
+        "INSERT INTO item VALUES (1, 5)",
+    )
+
+
+@pytest.mark.parametrize(
+    ("handling", "expected"),
+    [("raise", "violated"), ("swallow", "swallowed_failure"), ("continue", HOLDS)],
+)
+def test_a_duplicate_key(handling, expected):
+    def visit(me):
+        try:
+            if not me.shared.db.execute("SELECT name FROM device").rows:
+                me.shared.db.execute("INSERT INTO device VALUES ('phone')")
+        except sqlite3.IntegrityError:
+            if handling == "raise":
+                raise
+            if handling == "swallow":
+                return
+        me.redis.incr("visits")
+
+    assert conclusion(check(visit, setup=tables)) == expected
+
+
+def test_a_duplicate_key_in_a_lock_table_is_a_refusal():
+    def worker(me):
+        me.shared.db.execute("INSERT INTO device VALUES ('lock')")
+        me.redis.incr("visits")
+        me.shared.db.execute("DELETE FROM device")
+
+    assert conclusion(check(worker, setup=tables)) == HOLDS
+
+
+def test_a_refused_guarded_update_may_raise():
+    def sell(me):
+        [(n,)] = me.shared.db.execute("SELECT n FROM item").rows
+        if not me.shared.db.execute(f"UPDATE item SET n = {n - 1} WHERE n = {n}").rowcount:
+            raise RuntimeError("conflict")
+
+    assert conclusion(check(sell, setup=tables)) == HOLDS
