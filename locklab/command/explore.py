@@ -125,7 +125,8 @@ def _diagnose_database(
     unsimulated, doubt = exploration.unsimulated, exploration.probe_doubt
     stopped_early = exploration.stop is not None and not exploration.schedules
     if unsimulated is not None:
-        unsimulated = replace(unsimulated, hint=_DATABASE_ADDRESS_HINT)
+        if unsimulated.reason is not Reason.SHARED_FILE:
+            unsimulated = replace(unsimulated, hint=_DATABASE_ADDRESS_HINT)
     elif has_database and not stopped_early and not any(worker.has_sent_sql for worker in workers):
         unsimulated = Doubt(Reason.DATABASE_UNUSED, hint=_DATABASE_ADDRESS_HINT)
     if doubt and not has_database and _CONNECTION_ERROR.search(str(doubt.details.get("error", ""))):
@@ -144,6 +145,8 @@ def _workers(args: argparse.Namespace) -> dict[str, Any]:
         "real_time": args.real_time,
         "database": NAME if args.sql else "",
         "allow_connect": args.allow_connect,
+        "seed": args.seed,
+        "ignore_files": args.ignore_file,
     }
     worker_names = "".join(match[1] for match in named if match) if all(named) else args.workers
     if not re.fullmatch("[A-Z]+", worker_names) or len(set(worker_names)) < len(worker_names):

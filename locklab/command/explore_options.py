@@ -16,6 +16,8 @@ FLAGS = {
     "pauses": "--pauses {}",
     "faults": "--faults {}",
     "deadline": "--deadline {}",
+    "seed": "--seed {}",
+    "ignore_files": "--ignore-file {}",
     "workers": "--workers {}",
     "database": "--sql schema.sql.",  # ends the sentence, as "database=..." does
 }
@@ -108,6 +110,21 @@ def _add_worker_options(parser: argparse.ArgumentParser) -> None:
         metavar="HOST:PORT",
         help="let the program connect to this address, which then receives real requests in every"
         " run (repeatable)",
+    )
+    group.add_argument(
+        "--ignore-file",
+        action="append",
+        default=[],
+        metavar="PATTERN",
+        help="a file or directory that the program changes, but that cannot affect any worker, "
+        "such as 'exports/*.pdf' (repeatable)",
+    )
+    group.add_argument(
+        "--seed",
+        type=_seed,
+        default=0,
+        metavar="N",
+        help="seed for the workers' random values, or 'none' for no seeding (default: %(default)s)",
     )
     group.add_argument(
         "--real-time",
@@ -228,3 +245,9 @@ def _add_output_options(parser: argparse.ArgumentParser) -> None:
         help="save the failing schedule as a picture (.svg), a web page (.html), a pull request "
         "comment (.md) or a regression test (.sh) (repeatable)",
     )
+
+
+def _seed(text: str) -> int | None:
+    if text != "none" and not text.isdecimal():
+        raise argparse.ArgumentTypeError(f"expected a whole number or 'none', not {text!r}")
+    return None if text == "none" else int(text)

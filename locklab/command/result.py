@@ -103,6 +103,8 @@ def render_exploration(exploration: Exploration) -> Result:
         "schedules": exploration.schedules,
         "violating": exploration.violating,
         "exact": exploration.exact,
+        "seed": exploration.seed,
+        "unobserved": exploration.unobserved or None,
         "work_done": exploration.worked,
         "raised": dict(exploration.raised),
         "excused": list(exploration.excused),

@@ -17,7 +17,7 @@ from locklab.engine.bounded_search import BoundedSearch, Progress
 from locklab.engine.invariants.checks import Check
 from locklab.engine.invariants.vacuity import Evidence
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
+from locklab.engine.model.errors import LabkitBug, LabkitError, NondeterminismError, NotModelled
 from locklab.engine.model.option_names import option
 from locklab.engine.model.verdict import Doubt, Reason, Stop, StopReason, Verdict
 from locklab.engine.program import Program, Setup, fault_budget
@@ -28,7 +28,12 @@ from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.patching import as_internal_error
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.reply_tree import Worker
-from locklab.engine.soundness.unsimulated import find_unsimulated_resources
+from locklab.engine.soundness.unsimulated import (
+    find_shared_files,
+    find_unsimulated_resources,
+    used_seed,
+    why_unobserved,
+)
 
 
 def explore(
@@ -136,15 +141,12 @@ def _search(
                     bounds = replace(bounds, lasting=True)
                     search = BoundedSearch(program, space, evidence, bounds, progress, counting_s)
                     search.run()
-    except (NotModelled, LabkitBug) as error:
-        failure = Doubt(Reason.SIMULATION_ERROR, {"message": str(error)})
     except OutOfTime as error:
         timeout = Stop(StopReason.TIME_LIMIT, bounds.seconds_max, str(error) or None)
     except Exception as error:
-        checker_error = as_internal_error(error)
-        if checker_error is None:
+        failure = _as_doubt(error, program)
+        if failure is None:
             raise
-        failure = Doubt(Reason.SIMULATION_ERROR, {"message": str(checker_error)})
 
     if search is not None:
         result = search.result(timeout)
@@ -153,7 +155,21 @@ def _search(
         result = Exploration(
             program.name, program.checks.description, bounds, dangers, stop=timeout
         )
-    return replace(result, error=failure, unsimulated=find_unsimulated_resources(program.functions))
+    return replace(
+        result,
+        error=failure,
+        unsimulated=find_unsimulated_resources(program.functions),
+        seed=used_seed(program.functions),
+        unobserved=why_unobserved(program.functions),
+    )
+
+
+def _as_doubt(error: Exception, program: Program) -> Doubt | None:
+    """Return the doubt that an error stands for, or None if it must reach the caller."""
+    if isinstance(error, NondeterminismError) and find_shared_files(program.functions):
+        return find_unsimulated_resources(program.functions)
+    cause = error if isinstance(error, NotModelled | LabkitBug) else as_internal_error(error)
+    return None if cause is None else Doubt(Reason.SIMULATION_ERROR, {"message": str(cause)})
 
 
 def assert_holds(

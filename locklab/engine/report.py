@@ -143,6 +143,8 @@ class Exploration:
         servers: the product and version of each server. The printed report omits them, so that
             it is the same on every machine.
         excused: the workers that, in some schedule, were refused and stopped without an effect.
+        seed: the seed from which external programs drew random values, if any did.
+        unobserved: why their files and connections could not be observed, or "".
     """
 
     program: str
@@ -171,6 +173,8 @@ class Exploration:
     rejected: Doubt | None = None
     servers: tuple[str, ...] = ()
     excused: tuple[str, ...] = ()
+    seed: int | None = None
+    unobserved: str = ""
 
     @property
     def worked(self) -> int:
@@ -333,6 +337,7 @@ class Exploration:
             yield f"The search is not complete: {self.stop}{cut}."
             if self.retry_loop:
                 yield str(self.retry_loop)
+        yield from self._sandbox_caveats()
         if self.reduced:
             switch = option("reductions", '"off"')
             yield (
@@ -344,6 +349,15 @@ class Exploration:
                 yield "There was no time left to confirm this schedule with a second run."
             for doubt in filter(None, (self.rejected, self.unsimulated)):
                 yield f"The violation may have another cause. {doubt}"
+
+    def _sandbox_caveats(self) -> Iterator[str]:
+        if self.unobserved:
+            yield f"Shared files and connections cannot be detected here ({self.unobserved})."
+        if self.seed is not None and self.verdict == HOLDS:
+            yield (
+                "One random seed was tried. If the program makes random choices, also try "
+                f"{option('seed', self.seed + 1)}."
+            )
 
     def _trace_text(self) -> str:
         """The counterexample's trace and the call that replays it, or "" if there is none."""

@@ -10,6 +10,8 @@ The modules, starting from the entry point:
     reply_tree        memoizes what a program does after each sequence of replies
     controller        advances one process from command to command
     random_values     maps tokens, timestamps and process IDs between runs
+    seeding           reproducible random bytes for each worker
+    seeded_tokens     tells seeded tokens from constants
     markers           parses output lines such as "labkit: enter"
     redis_proxy       the server side of the Redis protocol
     sql_proxy         the base class of the two SQL proxies
@@ -20,8 +22,11 @@ The modules, starting from the entry point:
     clock             virtual time, using libfaketime and strace
     capture           captures and limits the output
     reaper            kills the processes if the checker dies
-    sandbox           applies the connection policy to one run
+    sandbox           handles the intercepted system calls of one run
     policy            decides which real servers a program may reach
     endpoints         parses HOST:PORT
+    shared_files      decides which changed files carry state between workers
+    file_calls        decodes the system calls that change files
+    read_watch        detects reads of append-only files
     seccomp           intercepts system calls
 """

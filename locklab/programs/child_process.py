@@ -31,6 +31,8 @@ from locklab.programs.database_env import database_environment
 from locklab.programs.markers import MARKER_PREFIX, may_be_event
 from locklab.programs.policy import Policy
 from locklab.programs.sandbox import Sandbox
+from locklab.programs.seeding import RandomSource
+from locklab.programs.shared_files import Run
 
 _TAIL_LINES, _SUMMARY_LINES = 8, 3
 _QUOTED_LINE_LENGTH = 2000
@@ -86,6 +88,7 @@ class ChildProcess:
         database: the protocol and name of its SQL database, if it has one.
         policy: decides which real servers it may reach, and records those that it uses.
         limiter: kills the process if it prints too much.
+        randomness: its random bytes, or None to use those of the system.
 
     Attributes:
         clock: the virtual clock, or None if the program runs in real time.
@@ -104,9 +107,10 @@ class ChildProcess:
         *,
         policy: Policy,
         limiter: OutputLimiter,
+        randomness: RandomSource | None = None,
     ) -> None:
         self.command = shlex.join(command)
-        self.policy = policy
+        self.policy, self.randomness, self.files = policy, randomness, Run(name)
         self._limiter = limiter
         self._tcp_listener = loopback_server()
         self._port = str(self._tcp_listener.getsockname()[1])
@@ -136,7 +140,11 @@ class ChildProcess:
             for sock in filter(None, [self._tcp_listener, self._sql_listener])
         }
         self._sandbox = Sandbox(
-            policy, {*proxy_addresses, str(self._socket_path)}, os.environ | environment
+            policy,
+            {*proxy_addresses, str(self._socket_path)},
+            os.environ | environment,
+            self.files,
+            randomness,
         )
         self._process = self._spawn(command, environment)
         self.pid = self._process.pid
@@ -150,8 +158,8 @@ class ChildProcess:
         for name in ("LABKIT_MYSQL_URL", "LABKIT_POSTGRES_URL"):
             inherited.pop(name, None)  # these credentials reach beyond the scratch databases
         try:
-            return subprocess.Popen(
-                _build_argv(command, environment, self.clock is not None),
+            process = subprocess.Popen(
+                _build_argv(command, environment, self.clock is not None, self.randomness),
                 env={**inherited, **environment},
                 start_new_session=True,
                 stdin=subprocess.DEVNULL,
@@ -159,6 +167,8 @@ class ChildProcess:
                 stderr=subprocess.STDOUT,
                 preexec_fn=self._prepare_child,
             )
+            self.files.pid = process.pid
+            return process
         finally:
             self._sandbox.start()
 
@@ -399,6 +409,7 @@ class ChildProcess:
         reaper.pid_file(self._socket_path.parent, self.pid).unlink(missing_ok=True)
         self._process.wait()
         self._sandbox.finish()
+        self.policy.files.finish(self.files, exited=self._process.returncode >= 0)
         for sock in (
             *self._connections,
             self._tcp_listener,
@@ -424,12 +435,17 @@ def _readable(connections: Iterable[socket.socket]) -> list[socket.socket]:
 
 
 def _build_argv(
-    command: Sequence[str], environment: Mapping[str, str], has_clock: bool
+    command: Sequence[str],
+    environment: Mapping[str, str],
+    has_clock: bool,
+    randomness: RandomSource | None,
 ) -> list[str]:
     argv = [_expand_placeholders(argument, environment) for argument in command]
     if has_clock and Path(argv[0]).name == "node":
         # V8's memory reducer sets an 8 s timer that would be mistaken for one of the program's.
         argv.insert(1, "--no-memory-reducer")
+    if randomness is not None and Path(argv[0]).name == "node":
+        argv.insert(1, randomness.node_option())
     return argv
 
 

@@ -31,7 +31,12 @@ from locklab.engine.model.commands import (
     SendCommand,
     Waiting,
 )
-from locklab.engine.model.errors import LabkitError, NotModelled, WorkerStuckInPython
+from locklab.engine.model.errors import (
+    LabkitError,
+    NondeterminismError,
+    NotModelled,
+    WorkerStuckInPython,
+)
 from locklab.engine.runtime import time_limit
 from locklab.programs import clock
 from locklab.programs.capture import time_limited
@@ -206,6 +211,8 @@ class Controller:
     @property
     def is_resumable(self) -> bool:
         """Whether the process is still suspended. Its sleep or timeout can end in real time."""
+        if self._greenlet and self.run.policy.files.lost_private_file(self.run.files):
+            return False
         if self._current_sleep is not None and self._current_sleep.has_elapsed():
             return False
         return self._awaiting_reply is None or self.run.awaits_reply(self._awaiting_reply)
@@ -443,6 +450,8 @@ class Controller:
                 "refused" in line.lower() for line in self.run.last_lines
             )
             address = _REDIS_ADDRESS_HINT + _SQL_ADDRESS_HINT * (self._make_sql_proxy is not None)
+            if not code and self.run.policy.files.shared():
+                raise NondeterminismError(self.report("has ended without sending a command"))
             raise LabkitError(
                 self.report(
                     f"{outcome} without sending a command to Redis"
@@ -457,7 +466,7 @@ class Controller:
         """Build an error message that names the worker and quotes the end of its output."""
         lines = "".join(f"\n    {line}" for line in self.run.last_lines)
         output = f" Its last lines:{lines}" if lines else " It has printed nothing."
-        unsimulated = ", ".join(sorted(self.run.policy.used))
+        unsimulated = ", ".join(sorted(self.run.policy.used | self.run.policy.files.shared()))
         resources = (
             f" It uses {unsimulated}, which Lock Lab does not simulate." if unsimulated else ""
         )

@@ -15,6 +15,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from urllib.parse import urlsplit
 
 from locklab.programs.endpoints import Endpoint, canonical_ip
+from locklab.programs.shared_files import FileLedger
 
 #: A network endpoint, or the path of a Unix socket.
 Destination = Endpoint | str
@@ -33,9 +34,16 @@ class Policy:
     Attributes:
         used: the servers and locked files outside the simulation that any run has used.
         blocked: the destinations that any run was prevented from reaching.
+        files: the files that any run has changed.
     """
 
-    def __init__(self, allowed: Sequence[Endpoint] = (), has_database: bool = False) -> None:
+    def __init__(
+        self,
+        allowed: Sequence[Endpoint] = (),
+        has_database: bool = False,
+        ignored_files: Sequence[str] = (),
+    ) -> None:
+        self.files = FileLedger(ignored_files)
         self.used: set[str] = set()
         self.blocked: set[str] = set()
         self._allowed = allowed

@@ -139,7 +139,8 @@ class Proxy(SqlProxy):
             return b""
         self._startup_done = True
         options = startup_packet[4:].rstrip(b"\0").split(b"\0")
-        for name, value in zip(options[::2], options[1::2], strict=False):
+        # Some clients, such as lib/pq, send the parameters in a different order each time.
+        for name, value in sorted(dict(zip(options[::2], options[1::2], strict=False)).items()):
             if name not in (b"user", b"database", b"replication", b"options"):
                 sql = f"SET {name.decode()} = '{value.decode()}'"
                 self._client = self._metadata.set(self._client, sql, ())[1]

@@ -11,8 +11,9 @@ Labels such as `token-A-1` are used only for display; see `locklab.engine.model.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
+from itertools import chain, zip_longest
 from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Argv, Command, ServerReply, SqlText, describe
@@ -24,6 +25,12 @@ from locklab.sql import parse
 
 #: A time of day, with an optional date and fractional seconds.
 _TIME = re.compile(rb"((?:\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(?:[.,]\d+)?)")
+#: A salted password hash: bcrypt, Argon2 or phpass. Its dots and dollar signs separate nothing.
+_PASSWORD_HASH = (
+    rb"\$2[abxy]\$\d\d\$(?:\\*/|[.0-9A-Za-z]){53}|\$[PH]\$(?:\\*/|[.0-9A-Za-z]){31}"
+    rb"|\$argon2(?:id|i|d)\$[$,=0-9a-z]+(?:\$(?:\\*/|[+0-9A-Za-z])+){2}"
+)
+_INDIVISIBLE = re.compile(rb"(%s)|%s" % (_PASSWORD_HASH, _TIME.pattern))
 #: Separates the parts of a value. Decimal points and the characters of base64 and UUIDs do not.
 _SEPARATOR = re.compile(rb"((?:[^0-9A-Za-z+/=_.-]|(?<![0-9])\.|\.(?![0-9]))+)")
 _TEXT = re.compile(rb"[\x20-\x7e\s]*")
@@ -58,7 +65,7 @@ def split_parts(word: bytes) -> list[bytes]:
     """Split a command argument at possible token boundaries. Binary data is not split."""
     if not _TEXT.fullmatch(word):
         return [word]
-    pieces = enumerate(_TIME.split(word))
+    pieces = enumerate(piece for piece in _INDIVISIBLE.split(word) if piece is not None)
     return [
         part
         for index, piece in pieces
@@ -95,7 +102,7 @@ def differences(
         pids: the process IDs of the two runs.
     """
     if list(map(len, canonical)) != list(map(len, actual)):
-        yield Difference(UNEXPLAINED, b" ".join(canonical[-1]), b" ".join(actual[-1]))
+        yield Difference(UNEXPLAINED, *(b" ".join(chain(*run[-1:])) for run in (canonical, actual)))
         return
     for line, other in time_limited(zip(canonical, actual, strict=True)):
         for word, other_word in zip(line, other, strict=True):
@@ -107,7 +114,9 @@ def _word_differences(
 ) -> list[Difference]:
     canonical_parts, actual_parts = split_parts(canonical), split_parts(actual)
     if len(canonical_parts) != len(actual_parts):
-        return [_classify(canonical, actual, pids)]
+        middle = _classify(*_without_common_ends(canonical_parts, actual_parts), pids)
+        is_token = min(len(middle.canonical), len(middle.actual)) >= _MIN_TOKEN_LENGTH
+        return [middle if is_token and middle.kind else _classify(canonical, actual, pids)]
     diffs = [
         _classify(*pair, pids)
         for pair in zip(canonical_parts, actual_parts, strict=True)
@@ -128,6 +137,13 @@ def _word_differences(
         whole = [Difference(RANDOM, canonical, actual)] if unexplained else []
         return [*whole, *(diff for diff in diffs if diff.kind != UNEXPLAINED)]
     return diffs
+
+
+def _without_common_ends(first: list[bytes], second: list[bytes]) -> tuple[bytes, bytes]:
+    for end in 0, -1:
+        while first and second and first[end] == second[end]:
+            del first[end], second[end]
+    return b"".join(first), b"".join(second)
 
 
 def _classify(canonical: bytes, actual: bytes, pids: tuple[bytes, bytes]) -> Difference:
@@ -200,21 +216,53 @@ class ValueMap:
         A matching value from another branch of the reply tree is reused, so that equivalent
         schedules reach equal states.
         """
+        if difference.kind == PROCESS:
+            return self._with_canonical_pid(difference)
         when = now_ms if difference.kind == CLOCK else None
         shape = len(difference.canonical), difference.canonical.isdigit()
         value = self._canonical_values.setdefault(
             (self._worker, difference.kind, number, shape, when), difference.canonical
         )
         if difference.kind == RANDOM:
-            register_display_name(value, f"token-{self._worker}-{number}")
+            self.label_token(value, number)
         elif difference.kind == CLOCK:
             register_display_name(value, self._display_timestamp(value))
-        elif len(value) >= _MIN_DIGITS:
-            displayed = _number_pattern(self.pid).sub(
-                b"pid-" + self._worker.encode(), difference.canonical
-            )
-            register_display_name(value, displayed.decode("utf-8", "backslashreplace"))
         return value
+
+    def label_token(self, value: bytes, number: int) -> None:
+        """Label a token, with the first number from `number` on that no other token has."""
+        known, key = self._canonical_values, (self._worker, "label", value)
+        while key not in known:
+            if known.setdefault((self._worker, "token", number), value) == value:
+                known[key] = f"token-{self._worker}-{number}".encode()
+            number += 1
+        register_display_name(value, known[key].decode())
+
+    def _with_canonical_pid(self, difference: Difference) -> bytes:
+        """Replace this run's process ID, except where the other run has the same number."""
+        pairs = zip_longest(
+            split_parts(difference.canonical), split_parts(difference.actual), fillvalue=b""
+        )
+        value = b"".join(
+            part if part == other else _number_pattern(self.pid).sub(self.canonical_pid, part)
+            for part, other in pairs
+        )
+        self._label_pid(value)
+        return value
+
+    def _label_pid(self, value: bytes) -> None:
+        if len(value) >= _MIN_DIGITS:
+            label = _number_pattern(self.canonical_pid).sub(b"pid-" + self._worker.encode(), value)
+            register_display_name(value, label.decode("utf-8", "backslashreplace"))
+
+    def bind_process_id(self, found: Iterable[Difference], values: tuple[Argv, ...]) -> None:
+        """Map the SQL literals that contain the process ID, since a query may return them."""
+        pattern = _number_pattern(self.pid)
+        if any(difference.kind == PROCESS for difference in found):
+            for value in filter(pattern.search, (word.strip(b"'") for word in chain(*values))):
+                canonical = pattern.sub(self.canonical_pid, value)
+                self._actual_values.setdefault(canonical, value)
+                self._label_pid(canonical)
 
     def _display_timestamp(self, timestamp: bytes) -> str:
         """Replace the digits below a millisecond, which vary, by the worker's fixed clock skew."""
@@ -240,7 +288,10 @@ class ValueMap:
             self._actual_values.get(self.canonical_pid),
         )
         if command.statement:
-            verb, sql, *parameters = argvs[0]
+            verb, sql, *_ = argvs[0]
+            typed = command.argvs[0][2:]  # the first byte of a parameter is its type
+            (values,) = self.canonicalize((tuple(word[1:] for word in typed),))
+            parameters = [word[:1] + value for word, value in zip(typed, values, strict=True)]
             statement = parse(sql.decode(), command.statement.dialect)
             argvs = ((verb, SqlText.of(statement), *parameters),)
         if command.store != "redis":

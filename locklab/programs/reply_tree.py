@@ -19,6 +19,7 @@ from locklab.engine.model.commands import Command, Ended, Reply
 from locklab.engine.model.errors import NondeterminismError, NotModelled
 from locklab.programs import random_values
 from locklab.programs.controller import Action, Controller
+from locklab.programs.seeded_tokens import Step, TokenFinder
 
 #: How many processes to keep suspended per tree. Each one can save a replay from the root.
 MAX_SUSPENDED = 60
@@ -53,6 +54,14 @@ class Node:
         has_reply = self.parent is not None and self.parent.parent is not None
         return self.parent.reply_count + 1 if self.parent is not None and has_reply else 0
 
+    def path(self) -> list[Step]:
+        """Return the steps from the program's start to this node."""
+        steps, node = [], self
+        while node.parent is not None and node.action is not None:
+            steps.append(Step(node.reply, node.now_ms, node.action))
+            node = node.parent
+        return steps[::-1]
+
     def child(self, reply: Reply, now_ms: int) -> Node:
         """Return the node reached by one more reply, creating it if necessary."""
         if (reply, now_ms) not in self._children:
@@ -65,7 +74,7 @@ class ReplyTree:
     """The recorded behaviour of one worker for one start time.
 
     Args:
-        start_process: starts a new run.
+        start_process: starts a new run with a variant of the seed, or with the seed itself for 0.
         start_ms: the virtual time at which the worker starts.
         previous: the tree from the previous search, whose canonical values are reused.
         undelayed: for a worker that starts late, its tree for a start at time 0.
@@ -76,7 +85,7 @@ class ReplyTree:
 
     def __init__(
         self,
-        start_process: Callable[[], Controller],
+        start_process: Callable[[int], Controller],
         start_ms: int,
         previous: ReplyTree | None = None,
         undelayed: ReplyTree | None = None,
@@ -98,6 +107,10 @@ class ReplyTree:
             previous is not None and previous._determinism_checked
         )
         self._constants: set[bytes] = set()  # values that look random and are always the same
+        self._token_finder = TokenFinder(start_process)
+        related = previous or undelayed
+        #: The constants that the token finder has examined, in any tree of this worker.
+        self._examined: set[bytes] = related._examined if related else set()
 
     @property
     def first(self) -> Node:
@@ -107,7 +120,7 @@ class ReplyTree:
     def prestart(self) -> None:
         """Start a process now, so that it initializes while other processes run."""
         self._started_count += 1
-        self._keep_suspended(self._root, self._start_process())
+        self._keep_suspended(self._root, self._start_process(0))
 
     def action_at(self, node: Node) -> Action:
         """Return the program's action at a node, running the program if it is not yet recorded."""
@@ -120,6 +133,7 @@ class ReplyTree:
                 node.action = action
             else:
                 node.action = self._compare_with_second_run(node, controller, action)
+                self._label_seeded_tokens(node, controller)
             if isinstance(action.pending, Ended) and not self._determinism_checked:
                 self._determinism_checked = True
                 self._run_to(node)
@@ -177,7 +191,8 @@ class ReplyTree:
                 controller, node, other, (str(action.pending), str(other.pending))
             )
         pids = controller.value_map.pid, second_run.value_map.pid
-        for difference in random_values.differences(action.signature, other.signature, pids):
+        found = list(random_values.differences(action.signature, other.signature, pids))
+        for difference in found:
             if difference.kind == random_values.UNEXPLAINED:
                 raise _nondeterminism_error(
                     controller, node, other, (difference.canonical, difference.actual)
@@ -189,9 +204,19 @@ class ReplyTree:
                 )
                 controller.value_map.bind(canonical, difference.canonical)
                 second_run.value_map.bind(canonical, difference.actual)
+        controller.value_map.bind_process_id(found, action.values)
+        second_run.value_map.bind_process_id(found, other.values)
         unmapped = controller.value_map.possibly_random(action.values)
         self._constants |= unmapped & second_run.value_map.possibly_random(other.values)
         return action.canonicalized(controller.value_map)
+
+    def _label_seeded_tokens(self, node: Node, controller: Controller) -> None:
+        """Find out which of the constants that first appear at this node depend on the seed."""
+        source, is_new = controller.run.randomness, not self._constants <= self._examined
+        self._examined |= self._constants
+        if is_new and source is not None and source.was_used:
+            for token in dict.fromkeys(self._token_finder.tokens(node.path())):
+                controller.value_map.label_token(token, 1)
 
     def _keep_suspended(self, node: Node, controller: Controller) -> None:
         node.suspended.append(controller)
@@ -211,13 +236,14 @@ def _reconcile(
     """
     if type(recorded.pending) is not type(action.pending):
         return recorded.pending, action.pending
-    for difference in random_values.differences(
-        recorded.signature, action.signature, (value_map.canonical_pid, value_map.pid)
-    ):
+    pids = value_map.canonical_pid, value_map.pid
+    found = list(random_values.differences(recorded.signature, action.signature, pids))
+    for difference in found:
         if difference.kind == random_values.UNEXPLAINED:
             return difference.canonical, difference.actual
         if difference.kind != random_values.MEASURED:
             value_map.bind(difference.canonical, difference.actual)
+    value_map.bind_process_id(found, action.values)
     return None
 
 
@@ -232,7 +258,12 @@ def _nondeterminism_error(
         for value in difference
     )
     hint = ". It runs on the real clock, so its client may have timed out"
-    if isinstance(difference[0], bytes) and not random_values.looks_random(difference[0]):
+    if controller.run.randomness and any(controller.run.policy.files.stateful().values()):
+        hint = (
+            ". All runs of a worker generate the same random file names. If those collide, turn "
+            "seeding off: --seed none, or seed=None"
+        )
+    elif isinstance(difference[0], bytes) and not random_values.looks_random(difference[0]):
         hint = ". If this is random, make it longer: 8 letters and digits, or 6 digits"
     elif controller.run.clock is not None:
         hint = ""

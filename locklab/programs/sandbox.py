@@ -1,4 +1,4 @@
-"""Apply the connection policy to one run of a program, and record the files that it locks.
+"""Supervise one run: apply the connection policy, record file changes and supply random bytes.
 
 Each call is inspected before it executes, so even the shortest connection is seen. Only
 non-blocking file locks are recorded, such as those of SQLite or a single-instance job. A blocking
@@ -18,15 +18,18 @@ import sys
 import threading
 from collections.abc import Container, Mapping
 
-from locklab.programs import seccomp
+from locklab.programs import file_calls, seccomp
 from locklab.programs.endpoints import Endpoint, canonical_ip
 from locklab.programs.policy import DNS_PORT, Destination, Policy, is_local
 from locklab.programs.seccomp import Notification
+from locklab.programs.seeding import RandomSource
+from locklab.programs.shared_files import Run
 
 TCP_SYN_SENT = 2
 _TCP_INFO = struct.Struct("B119xQ")  # tcpi_state and tcpi_bytes_acked
 _POLL_INTERVAL_MS = 2
 _EXIT_WAIT_S = 0.02
+_MAX_RANDOM_BYTES = 1 << 25  # getrandom(2) may return fewer bytes than requested
 #: Unix sockets of the system's name resolution and logging services.
 _SYSTEM_SOCKET = re.compile(r"nscd|dbus|systemd|/dev/log|/sss/|avahi|resolve")
 #: To sort a name's addresses, resolvers connect a UDP socket to each one without sending anything.
@@ -40,13 +43,20 @@ class Sandbox:
     Args:
         simulated: the addresses of its simulated servers, as "127.0.0.1:6379" or a socket path.
         environment: its environment variables, which may name proxies.
+        files: identifies the run in the record of file changes.
+        randomness: its random bytes, or None to use those of the system.
 
     Attributes:
         rejection: why its first blocked connection was blocked, or "".
     """
 
     def __init__(
-        self, policy: Policy, simulated: Container[str], environment: Mapping[str, str]
+        self,
+        policy: Policy,
+        simulated: Container[str],
+        environment: Mapping[str, str],
+        files: Run,
+        randomness: RandomSource | None,
     ) -> None:
         if reason := seccomp.unavailable():
             policy.warn_once(
@@ -59,6 +69,8 @@ class Sandbox:
         self._policy = policy
         self._simulated = simulated
         self._environment = environment
+        self._files = files
+        self._randomness = randomness
         self._thread: threading.Thread | None = None
         self._connecting: list[tuple[socket.socket, Notification, Destination]] = []
 
@@ -91,18 +103,40 @@ class Sandbox:
                 if event & select.POLLIN:
                     with contextlib.suppress(OSError):  # the call was interrupted
                         call = seccomp.receive(listener)
-                        seccomp.respond(listener, call, self._decide(listener, call))
+                        self._handle(listener, call)
             self._connecting = [entry for entry in self._connecting if not self._settle(*entry)]
         for duplicate, *_ in self._connecting:
             duplicate.close()
         os.close(listener)
 
+    def _handle(self, listener: int, call: Notification) -> None:
+        if call.syscall in ("connect", "sendto", "sendmsg", "sendmmsg"):
+            seccomp.respond(listener, call, self._decide(listener, call))
+            return
+        with contextlib.suppress(OSError, OverflowError):  # the kernel rejects invalid arguments
+            if call.syscall != "getrandom":
+                self._record(call)
+            elif self._randomness is not None and not seccomp.unavailable():
+                data = self._randomness.read(min(call.args[1], _MAX_RANDOM_BYTES), call.args[2])
+                seccomp.respond_with_data(listener, call, data)
+                return
+        seccomp.respond(listener, call, 0)
+
+    def _record(self, call: Notification) -> None:
+        """Record a file change, an IPC object or a file lock."""
+        if call.syscall in seccomp.FILE_SYSCALLS:
+            for change in file_calls.changes(call):
+                self._policy.files.record(self._files, change)
+        elif call.syscall in file_calls.IPC_OBJECTS:
+            if name := file_calls.ipc_object(call):
+                self._policy.used.add(name)
+        else:
+            path = os.readlink(call.fd_path).removesuffix("-shm")  # SQLite locks that file too
+            if not self._policy.files.is_harmless_lock(path):
+                self._policy.used.add(path)
+
     def _decide(self, listener: int, call: Notification) -> int:
         """Return the errno with which the call must fail, or 0 to let it continue."""
-        if call.syscall in ("fcntl", "flock"):
-            with contextlib.suppress(OSError):  # SQLite also locks the database's "-shm" file
-                self._policy.used.add(os.readlink(call.fd_path).removesuffix("-shm"))
-            return 0
         try:
             destinations = filter(None, map(_decode_sockaddr, call.destinations()))
             if all(self._admit(call, destination) for destination in destinations):

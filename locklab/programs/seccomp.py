@@ -35,6 +35,8 @@ AUDIT_ARCH_AARCH64 = 0xC00000B7
 BPF_LD, BPF_JMP, BPF_RET = 0x00, 0x05, 0x06
 BPF_ABS, BPF_JEQ, BPF_JSET = 0x20, 0x10, 0x40
 UIO_MAXIOV = 1024
+AT_FDCWD = -100
+PATH_MAX = 4096
 
 _SOCK_FILTER = struct.Struct("HBBI")
 _SOCK_FPROG = struct.Struct("HP")
@@ -49,7 +51,34 @@ _NR_OFFSET, _ARCH_OFFSET, _ARGS_OFFSET = 0, 4, 16  # in struct seccomp_data
 #: the listener. These flags have no meaning for sending, so programs do not use them.
 _HANDOVER_FLAGS = socket.MSG_PEEK | socket.MSG_WAITALL
 
+#: The calls that `file_calls` decodes. ARM64 lacks the older ones.
+FILE_SYSCALLS = {
+    "open": {"x86_64": 2},
+    "creat": {"x86_64": 85},
+    "openat": {"x86_64": 257, "aarch64": 56},
+    "truncate": {"x86_64": 76, "aarch64": 45},
+    "rename": {"x86_64": 82},
+    "renameat": {"x86_64": 264, "aarch64": 38},
+    "renameat2": {"x86_64": 316, "aarch64": 276},
+    "mkdir": {"x86_64": 83},
+    "mkdirat": {"x86_64": 258, "aarch64": 34},
+    "rmdir": {"x86_64": 84},
+    "unlink": {"x86_64": 87},
+    "unlinkat": {"x86_64": 263, "aarch64": 35},
+    "link": {"x86_64": 86},
+    "linkat": {"x86_64": 265, "aarch64": 37},
+    "symlink": {"x86_64": 88},
+    "symlinkat": {"x86_64": 266, "aarch64": 36},
+    "utime": {"x86_64": 132},
+    "utimes": {"x86_64": 235},
+    "utimensat": {"x86_64": 280, "aarch64": 88},
+}
 _SYSCALL_NUMBERS = {
+    **FILE_SYSCALLS,
+    "shmget": {"x86_64": 29, "aarch64": 194},
+    "semget": {"x86_64": 64, "aarch64": 190},
+    "msgget": {"x86_64": 68, "aarch64": 186},
+    "getrandom": {"x86_64": 318, "aarch64": 278},
     "connect": {"x86_64": 42, "aarch64": 203},
     "sendto": {"x86_64": 44, "aarch64": 206},
     "sendmsg": {"x86_64": 46, "aarch64": 211},
@@ -68,7 +97,7 @@ _SUPPORTED = LIBC is not None and bool(_ARCH) and _KERNEL >= (5, 9)
 
 
 class Notification(NamedTuple):
-    """A suspended system call. Its first argument is always a file descriptor."""
+    """A suspended system call."""
 
     id: int
     thread: int
@@ -77,7 +106,18 @@ class Notification(NamedTuple):
 
     @property
     def fd_path(self) -> str:
+        """The path in /proc of the file descriptor in the first argument."""
         return f"/proc/{self.thread}/fd/{self.args[0]}"
+
+    def path(self, directory_fd: int, pointer: int) -> str:
+        """Read a path argument, and resolve all but its last component."""
+        name = os.fsdecode(self._read(pointer, PATH_MAX).partition(b"\0")[0]) if pointer else ""
+        if not os.path.isabs(name):
+            fd = ctypes.c_int(directory_fd).value
+            link = "cwd" if fd == AT_FDCWD else f"fd/{fd}"
+            name = os.path.join(os.readlink(f"/proc/{self.thread}/{link}"), name)
+        folder, name = os.path.split(name.rstrip("/"))
+        return os.path.join(os.path.realpath(folder), name)
 
     def destinations(self) -> list[bytes]:
         """Read each `struct sockaddr` that a socket call names."""
@@ -202,12 +242,23 @@ def respond(listener: int, call: Notification, error: int) -> None:
     fcntl.ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, response)
 
 
+def respond_with_data(listener: int, call: Notification, data: bytes) -> None:
+    """Fill the buffer in the call's first argument, and make it return the number of bytes."""
+    with open(f"/proc/{call.thread}/mem", "r+b", buffering=0) as memory:
+        require_pending(listener, call)
+        size = os.pwrite(memory.fileno(), data, call.args[0])
+    fcntl.ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, _SECCOMP_NOTIF_RESP.pack(call.id, size, 0, 0))
+
+
 def _build_filter() -> bytes:
-    """Build the BPF filter that reports socket destinations and non-blocking file locks."""
+    """Build the BPF filter. Opening a file for reading never leaves the kernel."""
     allow = _SOCK_FILTER.pack(BPF_RET, 0, 0, SECCOMP_RET_ALLOW)
     notify = _SOCK_FILTER.pack(BPF_RET, 0, 0, SECCOMP_RET_USER_NOTIF)
     args = range(_ARGS_OFFSET, _ARGS_OFFSET + 6 * 8, 8)
-    rules = {
+    writing = os.O_WRONLY | os.O_RDWR | os.O_CREAT
+    rules = dict.fromkeys([*FILE_SYSCALLS, "shmget", "semget", "msgget", "getrandom"], notify) | {
+        "open": _if(args[1], BPF_JSET, writing, notify) + allow,
+        "openat": _if(args[2], BPF_JSET, writing, notify) + allow,
         "connect": notify,
         "sendto": _if(args[5], BPF_JEQ, 0, allow) + notify,  # addrlen is 0 for a plain send()
         "sendmsg": _if(args[2], BPF_JEQ, _HANDOVER_FLAGS, allow) + notify,
@@ -215,7 +266,9 @@ def _build_filter() -> bytes:
         "fcntl": _if(args[1], BPF_JEQ, fcntl.F_SETLK, notify) + allow,
         "flock": _if(args[1], BPF_JSET, fcntl.LOCK_NB, notify) + allow,
     }
-    dispatch = b"".join(_if(_NR_OFFSET, BPF_JEQ, _NR[name], rule) for name, rule in rules.items())
+    dispatch = b"".join(
+        _if(_NR_OFFSET, BPF_JEQ, _NR[name], rule) for name, rule in rules.items() if _NR[name] >= 0
+    )
     return _if(_ARCH_OFFSET, BPF_JEQ, _ARCH, dispatch) + allow
 
 

@@ -21,6 +21,7 @@ from locklab.engine.model.commands import RAISED, Command, Ended, Reply, SendCom
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
 from locklab.engine.model.rejections import Rejection
 from locklab.engine.runtime.handles import Me
+from locklab.programs import seccomp
 from locklab.programs.capture import OutputLimiter
 from locklab.programs.child_process import ChildProcess, defer_sigint
 from locklab.programs.command_line import parse_command
@@ -30,6 +31,7 @@ from locklab.programs.policy import Policy
 from locklab.programs.random_values import ValueMap
 from locklab.programs.reaper import run_folder
 from locklab.programs.reply_tree import Node, ReplyTree
+from locklab.programs.seeding import RandomSource
 
 if TYPE_CHECKING:
     from locklab.stores.mysql.metadata import MetadataConnection as MySQL
@@ -66,6 +68,8 @@ class ExternalWorker:
         real_time: bool,
         database: str = "",
         allowed: Sequence[Endpoint] = (),
+        seed: int | None = 0,
+        ignored_files: Sequence[str] = (),
     ) -> None:
         self.__name__ = f"process({list(command)})"
         self._command = command
@@ -74,7 +78,9 @@ class ExternalWorker:
         self._real_time = real_time
         self._database = database
         self.has_database = bool(database)
-        self._policy = Policy(allowed, self.has_database)
+        self._policy = Policy(allowed, self.has_database, ignored_files)
+        self._seed = seed
+        self._random_sources: list[RandomSource] = []
         self._limiter = OutputLimiter()
         self._metadata: MySQL | PostgreSQL | None = None
         self.has_sent_sql = False
@@ -90,11 +96,27 @@ class ExternalWorker:
         """The servers and locked files outside the simulation that it has used or tried to use."""
         return self._policy.used | self._policy.blocked
 
+    @property
+    def changed_files(self) -> dict[str, bool]:
+        """The files in which it keeps state, and whether each is private to one worker."""
+        return self._policy.files.stateful()
+
+    @property
+    def used_seed(self) -> int | None:
+        """The seed, if the program has drawn random values from it."""
+        return self._seed if any(source.was_used for source in self._random_sources) else None
+
+    @property
+    def unobserved(self) -> str:
+        """Why its files and connections cannot be observed on this system, or ""."""
+        return seccomp.unavailable()
+
     def __enter__(self) -> None:
         self._nesting_depth += 1
         if self._nesting_depth == 1:
             self._folder = self._cleanup.enter_context(run_folder())
             self._cleanup.enter_context(self._limiter)
+            self._cleanup.callback(self._policy.files.close)
             self._trees = {
                 key: ReplyTree(partial(self._start, *key), key[1], previous)
                 for key, previous in self._trees.items()
@@ -148,7 +170,11 @@ class ExternalWorker:
             raise LabkitBug(f"{self.__name__}: {type(error).__name__}: {error}") from error
         return action
 
-    def _start(self, name: str, now_ms: int) -> Controller:
+    def _start(self, name: str, now_ms: int, variant: int) -> Controller:
+        randomness = None
+        if self._seed is not None:
+            randomness = RandomSource(self._seed, name, variant)
+            self._random_sources.append(randomness)
         try:
             with defer_sigint():
                 metadata = self._metadata
@@ -162,6 +188,7 @@ class ExternalWorker:
                     (metadata.protocol_name, metadata.schema) if metadata else None,
                     policy=self._policy,
                     limiter=self._limiter,
+                    randomness=randomness,
                 )
                 self._cleanup.callback(run.terminate)
         except OSError as error:
@@ -210,6 +237,8 @@ def process(
     real_time: bool = False,
     database: str = "",
     allow_connect: Sequence[str] = (),
+    seed: int | None = 0,
+    ignore_files: Sequence[str] = (),
     **environment: str,
 ) -> ExternalWorker:
     """Create a worker from a program in any language that uses its own Redis client.
@@ -240,6 +269,8 @@ def process(
         allow_connect: servers on other hosts that the program may connect to, each as "HOST:PORT".
             Its requests are really sent, once per run, and a search that reaches such a server
             cannot report "holds".
+        seed: determines each worker's random values, on Linux. None turns seeding off.
+        ignore_files: shell patterns for changed files or directories that cannot affect a worker.
         environment: additional environment variables.
 
     Raises:
@@ -247,5 +278,8 @@ def process(
     """
     if os.name != "posix":
         raise LabkitError("process(...) needs Linux or macOS. On Windows, run it in WSL.")
+    ignored = [ignore_files] if isinstance(ignore_files, str) else ignore_files
     allowed = parse_endpoints(allow_connect)
-    return ExternalWorker(parse_command(command), environment, cut, real_time, database, allowed)
+    return ExternalWorker(
+        parse_command(command), environment, cut, real_time, database, allowed, seed, ignored
+    )

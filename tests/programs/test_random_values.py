@@ -103,12 +103,15 @@ def test_a_hash_that_looks_random_but_is_not_stays_what_it_is(php):
 
 def test_everything_else_that_differs_is_reported_with_the_first_difference(php, tmp_path):
     (tmp_path / "runs").write_text("0")
-    worker = php(f"""
+    worker = php(
+        f"""
         $redis->incr("runs");
         $run = (int) file_get_contents("{tmp_path}/runs") + 1;
         file_put_contents("{tmp_path}/runs", $run);
         $redis->set("n", $run, ["px" => 100]);
-    """)
+    """,
+        ignore_files=[f"{tmp_path}/runs"],
+    )
     with pytest.raises(NondeterminismError) as caught:
         explore(worker, check=anything, workers="A")
     assert "after 1 reply it was about to do\n    SET n 1 px 100\n" in str(caught.value)

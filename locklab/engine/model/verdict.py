@@ -71,6 +71,7 @@ class Reason(StrEnum):
     # The checker could not simulate everything.
     SIMULATION_ERROR = auto()
     UNSIMULATED_RESOURCE = auto()
+    SHARED_FILE = auto()
     UNSIMULATED_SQL = auto()
     DATABASE_UNUSED = auto()
     COMMAND_REJECTED = auto()
@@ -158,6 +159,11 @@ _MESSAGES = {
         "The program uses resources that Lock Lab does not simulate or reset between runs: "
         "{resources}. Replace them with stubs.{advice}"
     ),
+    Reason.SHARED_FILE: (
+        "The workers may share state through files, which Lock Lab does not schedule or reset "
+        "between runs: {files}. Keep that state in Redis or the database, and restore the files "
+        "before the next search.{advice}"
+    ),
     Reason.UNSIMULATED_SQL: "{message}",
     Reason.DATABASE_UNUSED: "The program has never sent a statement to the database of --sql.",
     Reason.COMMAND_REJECTED: (
@@ -242,6 +248,7 @@ _MESSAGES = {
 }
 #: The text for {advice} in a message. Its placeholder receives the options in `retry_with`.
 _ADVICE = {
+    Reason.SHARED_FILE: " If a file cannot affect any worker, exclude it: {}.",
     Reason.UNSIMULATED_RESOURCE: " If one of them is its database, give it a private copy with {}",
     Reason.NO_CRASH: " (add {})",
     Reason.TIME_NEVER_PASSED: " Specify a time that the clock can advance to: {} (ms).",

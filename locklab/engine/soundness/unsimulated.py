@@ -6,17 +6,22 @@ an earlier run has already done the work, and skip the code under test.
 
 from __future__ import annotations
 
+import os
+from collections import Counter
 from collections.abc import Iterable
 from typing import Any
 
 from locklab.engine.model.verdict import Doubt, Reason
 
+_MAX_LISTED_FILES = 5
+
 
 def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
     """Collect the resources that workers created by `locklab.process` have recorded."""
+    functions = list(functions)
     programs = [function for function in functions if getattr(function, "elsewhere", ())]
     if not programs:
-        return None
+        return find_shared_files(functions)
     resources = sorted({name for program in programs for name in program.elsewhere})
     have_database = all(program.has_database for program in programs)
     return Doubt(
@@ -24,3 +29,34 @@ def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
         {"resources": ", ".join(resources)},
         retry_with={} if have_database else {"database": "..."},
     )
+
+
+def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
+    """Name the changed files that are not private to one worker of one program."""
+    programs = {id(function): getattr(function, "changed_files", {}) for function in functions}
+    users = Counter(path for files in programs.values() for path in files)
+    paths = sorted(
+        {
+            path.removeprefix(os.getcwd() + os.sep)
+            for files in programs.values()
+            for path, private in files.items()
+            if not private or users[path] > 1
+        }
+    )
+    if not paths:
+        return None
+    listed = ", ".join(paths[:_MAX_LISTED_FILES])
+    if len(paths) > _MAX_LISTED_FILES:
+        listed += f" and {len(paths) - _MAX_LISTED_FILES} more"
+    return Doubt(Reason.SHARED_FILE, {"files": listed}, retry_with={"ignore_files": repr(paths[0])})
+
+
+def used_seed(functions: Iterable[Any]) -> int | None:
+    """Return the seed from which external programs drew random values, if any did."""
+    seeds = (getattr(function, "used_seed", None) for function in functions)
+    return next((seed for seed in seeds if seed is not None), None)
+
+
+def why_unobserved(functions: Iterable[Any]) -> str:
+    """Return why the files and connections of external programs were not observed, or ""."""
+    return next(filter(None, (getattr(function, "unobserved", "") for function in functions)), "")
