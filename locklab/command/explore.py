@@ -95,7 +95,12 @@ def _check_outputs(files: list[Path]) -> None:
 def _search_or_replay(args: argparse.Namespace) -> Result:
     workers = _workers(args)
     invariants = [parse_invariant(text) for text in args.check] or [serializable_outcome]
-    program = {"worker": workers, "setup": _setup(args), "deadline": args.deadline}
+    program = {
+        "worker": workers,
+        "setup": _setup(args),
+        "deadline": args.deadline,
+        "start": args.start,
+    }
     if args.replay is not None:
         return render_replay(
             replay(**program, schedule=args.replay, check=invariants, partial=True)

@@ -18,6 +18,8 @@ FLAGS = {
     "deadline": "--deadline {}",
     "seed": "--seed {}",
     "ignore_files": "--ignore-file {}",
+    "start": "--start {}",
+    "real_time": "--real-time",
     "workers": "--workers {}",
     "database": "--sql schema.sql.",  # ends the sentence, as "database=..." does
 }
@@ -125,6 +127,12 @@ def _add_worker_options(parser: argparse.ArgumentParser) -> None:
         default=0,
         metavar="N",
         help="seed for the workers' random values, or 'none' for no seeding (default: %(default)s)",
+    )
+    group.add_argument(
+        "--start",
+        metavar="TIME",
+        help="when the virtual clock starts, as an ISO 8601 date (UTC) or a Unix time "
+        "(default: just after the creation and due times in the initial data)",
     )
     group.add_argument(
         "--real-time",

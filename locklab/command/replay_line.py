@@ -10,14 +10,23 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from locklab.engine.model.start_time import format_start
+from locklab.engine.model.timestamps import EPOCH_S
+
 #: A password in a URL must not end up in logs or reports.
 _PASSWORD = re.compile(r"(://[^:/@]*):[^/@]*@")
 
 
-def command_line(*extra_options: str) -> str:
-    """The current command line with `extra_options`, and without --replay and output options."""
+def command_line(*extra_options: str, start_s: int = EPOCH_S) -> str:
+    """The current command line with `extra_options`, and without --replay and output options.
+
+    A start time that was chosen from the data is added as --start.
+    """
     words = sys.argv[1:]
     end = words.index("--") if "--" in words else len(words)  # the rest belongs to the worker
+    has_start = any(_is_one_of(word.partition("=")[0], "--start") for word in words[:end])
+    if start_s != EPOCH_S and not has_start:
+        extra_options = ("--start", format_start(start_s), *extra_options)
     worker = map(_without_password, words[end:])
     return shlex.join([*_executable(), *_search_options(words[:end]), *extra_options, *worker])
 
@@ -47,7 +56,7 @@ def _without_password(word: str) -> str:
 def _executable() -> list[str]:
     invoked_as = sys.argv[0]
     if Path(invoked_as).stem != "locklab":
-        return [_shortest_path(sys.executable), "-m", "labkit"]
+        return [_shortest_path(sys.executable), "-m", "locklab"]
     return ["locklab" if invoked_as == shutil.which("locklab") else _shortest_path(invoked_as)]
 
 

@@ -17,6 +17,7 @@ from locklab.command.replay_line import command_line
 from locklab.drawing import saving  # noqa: F401 (lets a trace be saved as a page)
 from locklab.engine.invariants.builtin import serializable, serializable_outcome
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.start_time import format_start
 from locklab.engine.model.trace import RENDERERS, Trace
 from locklab.engine.model.verdict import Doubt
 from locklab.engine.report import GAVE_UP, HOLDS, UNDECIDED, VIOLATED, Exploration
@@ -98,7 +99,9 @@ def render_exploration(exploration: Exploration) -> Result:
     data = {
         "verdict": exploration.verdict,
         "rule": exploration.rule,
-        "tried": str(exploration.bounds),
+        "tried": str(exploration.tried),
+        "start": format_start(exploration.start_time_s),
+        "real_clock": exploration.real_clock,
         "servers": list(exploration.servers),
         "schedules": exploration.schedules,
         "violating": exploration.violating,
@@ -148,6 +151,7 @@ def _trace_json(trace: Trace) -> dict[str, Any]:
         "schedule": str(trace.schedule),
         "broken": trace.broken,
         "replay": trace.call,
+        "start": format_start(trace.start_time_s),
         "steps": [
             {
                 "move": str(step.move),
@@ -163,7 +167,7 @@ def _trace_json(trace: Trace) -> dict[str, Any]:
 
 def _replay_command(trace: Trace) -> str:
     """Return the command line that replays this trace."""
-    return command_line("--replay", str(trace.schedule))
+    return command_line("--replay", str(trace.schedule), start_s=trace.start_time_s)
 
 
 def as_test(trace: Trace) -> str:

@@ -28,6 +28,7 @@ from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.breadth_first import Layers, best_schedule
 from locklab.engine.search.state_space import MONITOR_STATE, VIOLATED, WORKERS, State, StateSpace
 from locklab.engine.soundness.probes import Assessment, Probes
+from locklab.engine.soundness.real_clock import on_real_clock
 from locklab.engine.soundness.rejected_commands import find_rejected_command
 from locklab.engine.soundness.unbounded_retries import find_retry_loop
 
@@ -146,6 +147,8 @@ class BoundedSearch:
             runs=runs,
             locked=bool(self._evidence.keys[CONTENDED]),
             time_passed=self._evidence.time_passed,
+            start_time_s=program.start_s,
+            real_clock=bool(on_real_clock(program.functions)),
             short_pauses=self._assessment.truncated,
             reduced=space.reduced,
             counterexample=counterexample,

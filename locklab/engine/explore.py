@@ -19,6 +19,8 @@ from locklab.engine.invariants.vacuity import Evidence
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitBug, LabkitError, NondeterminismError, NotModelled
 from locklab.engine.model.option_names import option
+from locklab.engine.model.start_time import Start
+from locklab.engine.model.timestamps import starting_at
 from locklab.engine.model.verdict import Doubt, Reason, Stop, StopReason, Verdict
 from locklab.engine.program import Program, Setup, fault_budget
 from locklab.engine.progress import ProgressDisplay
@@ -47,6 +49,7 @@ def explore(
     lag: int = 1,
     evict: str | None = None,
     deadline: int | Iterable[int] | None = None,
+    start: Start | None = None,
     moves_max: int = 200,
     states_max: int = 2_000_000,
     seconds_max: float | None = None,
@@ -83,6 +86,8 @@ def explore(
         evict: a pattern for the keys that an eviction removes. None means all keys with a TTL.
         deadline: additional times that the clock can advance to, in ms from the start. Use it for
             a timeout that only the worker's code knows about.
+        start: the date and time at which the virtual clock starts. By default it is fixed for
+            Python workers, and chosen to suit the initial data for external programs.
         moves_max: the maximum number of steps per schedule. Longer ones are counted in `cut`.
         states_max: the maximum number of states to visit.
         seconds_max: the time limit, including the setup.
@@ -103,7 +108,7 @@ def explore(
     _require_count("states_max", states_max)
     policy.validate(reductions)
     budget = fault_budget(faults)
-    program = Program(worker, workers, setup, check, lag, evict, deadline)
+    program = Program(worker, workers, setup, check, lag, evict, deadline, start)
     if not program.checks.all:
         raise LabkitError("explore needs a check: an invariant, or a function of the finished lab.")
     if seconds_max is not None and not isinstance(seconds_max, int | float):
@@ -149,7 +154,8 @@ def _search(
             raise
 
     if search is not None:
-        result = search.result(timeout)
+        with starting_at(program.start_s):
+            result = search.result(timeout)
     else:  # the initial state could not be built
         dangers = {danger.name: 0 for danger in program.checks.dangers}
         result = Exploration(

@@ -10,6 +10,7 @@ import contextlib
 import inspect
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import cached_property
 from typing import Any
 
 import redis.asyncio
@@ -18,6 +19,8 @@ from locklab.engine.invariants.checks import Check, Checks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import ELLIPSIS, function_expression, name_in_caller, name_of
+from locklab.engine.model.start_time import Start, choose_start, format_start, parse_start
+from locklab.engine.model.timestamps import EPOCH_S, starting_at
 from locklab.engine.runtime.connection import plain_template
 from locklab.engine.runtime.handles import Lab
 from locklab.engine.runtime.virtual_time import virtual_environment
@@ -41,6 +44,8 @@ class Program:
         lag: the number of recent writes that a failover loses.
         evict: a pattern for the keys that an eviction removes. None means all keys with a TTL.
         deadline: additional times that the clock can advance to, in ms from the start.
+        start: the date and time at which the virtual clock starts. By default it is fixed for
+            Python workers, and chosen to suit the initial data for external programs.
     """
 
     def __init__(
@@ -52,6 +57,7 @@ class Program:
         lag: int = 1,
         evict: str | None = None,
         deadline: int | Iterable[int] | None = None,
+        start: Start | None = None,
     ) -> None:
         self.worker = worker
         self.workers = _workers_by_name(worker, workers)
@@ -71,6 +77,7 @@ class Program:
         self.lag = lag
         self.evict = evict
         self.deadline = _sorted_deadlines(deadline)
+        self._explicit_start_s = None if start is None else parse_start(start)
         self._discovery = Discovery(self.deadline)
         self.check = check
         self.checks = Checks(check)
@@ -88,24 +95,9 @@ class Program:
                     f'faults: "{fault}": there is no worker {fault[:-1]}, only '
                     f"{', '.join(self.workers)}."
                 )
-        setup = None
-        if self.setup is not None:
-            user_setup = self.setup
-
-            def setup(store_states: StoreStates) -> None:
-                user_setup(
-                    Lab(
-                        store_states.execute_in_setup,
-                        0,
-                        store_states.resources,
-                        store_states.declare,
-                        store_states.redis.set_version,
-                    )
-                )
-
         space = StateSpace(
             self.workers,
-            setup=setup,
+            setup=self._load_data,
             monitors=[*extra_monitors, *self.checks.monitors],
             lag=self.lag,
             evict=self.evict,
@@ -114,6 +106,32 @@ class Program:
         self._discovery.attach(space)
         return space
 
+    def _load_data(self, stores: StoreStates) -> None:
+        if self.setup is not None:
+            self.setup(
+                Lab(
+                    stores.execute_in_setup,
+                    0,
+                    stores.resources,
+                    stores.declare,
+                    stores.redis.set_version,
+                )
+            )
+
+    @cached_property
+    def start_s(self) -> int:
+        """The Unix time at which the clock starts. Choosing it takes an extra run of the setup."""
+        if self._explicit_start_s is not None:
+            return self._explicit_start_s
+        if self.setup is None or not self._external_programs:
+            return EPOCH_S
+        with starting_at(EPOCH_S), contextlib.closing(StoreStates()) as stores:
+            return choose_start(stores.contents(stores.initial_state(self._load_data)))
+
+    @property
+    def _external_programs(self) -> list[contextlib.AbstractContextManager[Any]]:
+        return [f for f in self.functions if isinstance(f, contextlib.AbstractContextManager)]
+
     @contextlib.contextmanager
     def virtual(self) -> Iterator[None]:
         """Enable virtual time, and enter workers that are context managers (external programs)."""
@@ -121,9 +139,9 @@ class Program:
         plain_template(redis.asyncio)
         functions = self.functions
         with contextlib.ExitStack() as stack:
-            for function in functions:
-                if isinstance(function, contextlib.AbstractContextManager):
-                    stack.enter_context(function)
+            stack.enter_context(starting_at(self.start_s))
+            for external in self._external_programs:
+                stack.enter_context(external)
             stack.enter_context(virtual_environment(*functions))
             yield
 
@@ -168,6 +186,8 @@ class Program:
         if self.deadline:
             is_single = len(self.deadline) == 1
             arguments.append(f"deadline={self.deadline[0] if is_single else self.deadline}")
+        if self.start_s != EPOCH_S or self._explicit_start_s:
+            options["start"] = f'"{format_start(self.start_s)}"'
         arguments += [f"{name}={value}" for name, value in options.items() if value]
         line = f"{function}({', '.join(arguments)})"
         return f"{line}  # replace {ELLIPSIS} with your arguments" if ELLIPSIS in line else line

@@ -16,6 +16,7 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command, Ended, Pending, Waiting
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled, ScheduleError
 from locklab.engine.model.schedule import Move, Schedule, thread_name
+from locklab.engine.model.start_time import Start
 from locklab.engine.model.trace import Step, Trace, step_of
 from locklab.engine.program import Program, Setup
 from locklab.engine.runtime.time_limit import OutOfTime
@@ -88,6 +89,7 @@ class Execution:
             rule=program.checks.description or None,
             call=program.call("replay", text, partial=partial),
             complete=complete,
+            start_time_s=program.start_s,
             start=self.space.store_states.contents(self.space.start[STORE_STATE]),
         )
 
@@ -228,6 +230,7 @@ def replay(
     lag: int = 1,
     evict: str | None = None,
     deadline: int | Iterable[int] | None = None,
+    start: Start | None = None,
     partial: bool = False,
 ) -> Trace:
     """Run exactly the steps of a schedule, and return the trace.
@@ -251,12 +254,13 @@ def replay(
         lag: the number of recent writes that a failover loses.
         evict: a pattern for the keys that an eviction removes. None means all keys with a TTL.
         deadline: additional times that the clock can advance to, in ms from the start.
+        start: the date and time at which the virtual clock starts; see `explore`.
         partial: accept a schedule that ends before all workers have finished.
 
     Raises:
         ScheduleError: if a step is not enabled, or the schedule ends too early.
     """
-    program = Program(worker, workers, setup, check, lag, evict, deadline)
+    program = Program(worker, workers, setup, check, lag, evict, deadline, start)
     steps = Schedule.parse(schedule)
     try:
         # Enable only the faults in the schedule, because simulating the others is expensive.

@@ -8,11 +8,13 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.option_names import option
 from locklab.engine.model.schedule import Schedule
+from locklab.engine.model.start_time import format_start
+from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.model.trace import Trace
 from locklab.engine.model.verdict import Doubt, Stop, StopReason, Verdict
 from locklab.engine.result_html import FAILED, INCONCLUSIVE, PASSED, Status, result_html
@@ -135,6 +137,8 @@ class Exploration:
         probe_doubt: the first doubt that the soundness probes raised.
         locked: whether a worker ever failed to acquire a key, which suggests a lock.
         time_passed: whether virtual time ever advanced.
+        start_time_s: the Unix time at which the virtual clock started.
+        real_clock: whether an external program ran on the real clock instead.
         short_pauses: whether the probe for longer pauses stopped at a limit.
         reduced: whether worker states were merged; see `reductions` in `explore`.
         raised: the number of schedules for each uncaught exception.
@@ -170,6 +174,8 @@ class Exploration:
     raised: Counter[str] = field(default_factory=Counter)
     runs: int = 0
     counterexample: Counterexample | None = None
+    start_time_s: int = EPOCH_S
+    real_clock: bool = False
     rejected: Doubt | None = None
     servers: tuple[str, ...] = ()
     excused: tuple[str, ...] = ()
@@ -180,6 +186,13 @@ class Exploration:
     def worked(self) -> int:
         """In how many schedules a worker left the critical section or, without one, returned."""
         return self.left if self.sections else self.returned
+
+    @property
+    def tried(self) -> Bounds:
+        """The bounds to report. A search that found nothing claims pauses only if time passed."""
+        if self.time_passed or self.counterexample is not None:
+            return self.bounds
+        return replace(self.bounds, pauses=0, lasting=False)
 
     @property
     def exact(self) -> bool:
@@ -260,7 +273,7 @@ class Exploration:
         if self.verdict == VIOLATED:
             counts = f"{at_least}{self.violating:,} of {at_least}{self.schedules:,} schedules"
             return f"violated in {counts} ({self.bounds})"
-        among = f"among {self.schedules:,} ({self.bounds})"
+        among = f"among {self.schedules:,} ({self.tried})"
         if self.verdict == HOLDS:
             return f"holds within bounds: no failing schedule {among}"
         if self.verdict == UNDECIDED:
@@ -303,11 +316,12 @@ class Exploration:
             yield f"Result: {self.summary}."
         else:
             so_far = "so far " if self.verdict == GAVE_UP else ""
-            yield f"Result: no failing schedule {so_far}among {self.schedules:,} ({self.bounds})."
+            yield f"Result: no failing schedule {so_far}among {self.schedules:,} ({self.tried})."
         yield from self._caveats()
+        yield from self._clock_notes()
         if counterexample is None:
             longer = "longer pauses, " if self.short_pauses else ""
-            yield f"Not tried: {longer}{self.bounds.not_tried}."
+            yield f"Not tried: {longer}{self.tried.not_tried}."
             progress = "completed the critical section" if self.sections else "ran to completion"
             yield f"At least one worker {progress} in {_schedules(self.worked)}."
             if self.excused:
@@ -358,6 +372,12 @@ class Exploration:
                 "One random seed was tried. If the program makes random choices, also try "
                 f"{option('seed', self.seed + 1)}."
             )
+
+    def _clock_notes(self) -> Iterator[str]:
+        if self.start_time_s != EPOCH_S:
+            yield f"The virtual clock started at {format_start(self.start_time_s)}."
+        if self.real_clock and self.verdict == HOLDS:
+            yield "The program ran on the real clock, so timeouts in its own code were not tested."
 
     def _trace_text(self) -> str:
         """The counterexample's trace and the call that replays it, or "" if there is none."""

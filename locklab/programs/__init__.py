@@ -20,6 +20,7 @@ The modules, starting from the entry point:
     database_env      environment variables that point a program at its SQL proxy
     child_process     one operating-system process, with its sockets and output
     clock             virtual time, using libfaketime and strace
+    clock_use         evidence that a program without virtual time uses its clock
     capture           captures and limits the output
     reaper            kills the processes if the checker dies
     sandbox           handles the intercepted system calls of one run

@@ -128,7 +128,7 @@ class ChildProcess:
         self._error = ""
         self._parsing_timed_out = self._terminated = False
         self.clock: Clock | None = None
-        if not (real_time or clock.unavailable_reason() or clock.needs_real_time(command[0])):
+        if not clock.real_clock_reason(command[0], real_time):
             self.clock = Clock(folder / f"{self._port}.clock", name)
         environment = {**self._environment(name, now_ms), **extra_environment}
         if self._sql_listener is not None and database is not None:

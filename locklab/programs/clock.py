@@ -31,6 +31,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
+from locklab.engine.model.option_names import option
 from locklab.engine.model.timestamps import start_s
 
 _LIBRARIES = "/usr/lib*/faketime/libfaketime.so.1", "/usr/lib/*/faketime/libfaketime.so.1"
@@ -147,6 +148,15 @@ def unavailable_reason() -> str:
         records_atime = clock.was_read
         clock.close()
     return "" if records_atime else "the temporary folder does not record file access times"
+
+
+def real_clock_reason(program: str, requested: bool) -> str | None:
+    """Return what keeps this executable from running in virtual time, if anything."""
+    if requested:
+        return f"remove {option('real_time', True)}"
+    if needs_real_time(program):
+        return "it is not available for Java, Go or statically linked programs"
+    return unavailable_reason() or None
 
 
 def _can_end_a_sleep() -> bool:

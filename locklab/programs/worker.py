@@ -20,8 +20,9 @@ from greenlet import greenlet
 from locklab.engine.model.commands import RAISED, Command, Ended, Reply, SendCommand, Waiting
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
 from locklab.engine.model.rejections import Rejection
+from locklab.engine.model.timestamps import start_s
 from locklab.engine.runtime.handles import Me
-from locklab.programs import seccomp
+from locklab.programs import clock, clock_use, seccomp
 from locklab.programs.capture import OutputLimiter
 from locklab.programs.child_process import ChildProcess, defer_sigint
 from locklab.programs.command_line import parse_command
@@ -53,6 +54,8 @@ class ExternalWorker:
         has_sent_sql: whether the program has sent an SQL statement in any schedule.
         rejections: the unknown or malformed SQL that it sent outside a step, such as in PREPARE.
         has_database: whether it was given a database.
+        real_clock_reason: why it ran without virtual time, if it did.
+        timestamped_command: the first command in which it then sent the real time.
     """
 
     section = (
@@ -87,6 +90,9 @@ class ExternalWorker:
         self.rejections: list[Rejection] = []
         self._trees: dict[tuple[str, int], ReplyTree] = {}  # by worker name and start time
         self._canonical_values: dict[tuple[Any, ...], bytes] = {}
+        self.real_clock_reason: str | None = None
+        self.timestamped_command: Command | None = None
+        self._start_s = start_s()
         self._nesting_depth = 0
         self._folder = Path()
         self._cleanup = contextlib.ExitStack()
@@ -111,9 +117,15 @@ class ExternalWorker:
         """Why its files and connections cannot be observed on this system, or ""."""
         return seccomp.unavailable()
 
+    def find_clock_call(self) -> str | None:
+        """Describe a place where the program's source reads a clock, if one can be found."""
+        return clock_use.find_clock_call(self._command)
+
     def __enter__(self) -> None:
         self._nesting_depth += 1
         if self._nesting_depth == 1:
+            if self._start_s != start_s():  # the recorded timestamps no longer apply
+                self._start_s, self._trees, self._canonical_values = start_s(), {}, {}
             self._folder = self._cleanup.enter_context(run_folder())
             self._cleanup.enter_context(self._limiter)
             self._cleanup.callback(self._policy.files.close)
@@ -153,12 +165,21 @@ class ExternalWorker:
                 returned = value
             if isinstance(action.pending, Ended):
                 break
-            if isinstance(action.pending, Command) and action.pending.store != "redis":
-                self.has_sent_sql = True
+            if isinstance(action.pending, Command):
+                self._record(action.pending)
             node = node.child(_perform(me, action), me.process.now_ms)
         if action.pending.how == RAISED:
             raise ExitCode(action.pending.reason)
         return returned
+
+    def _record(self, command: Command) -> None:
+        self.has_sent_sql |= command.store != "redis"
+        if (
+            self.real_clock_reason
+            and not self.timestamped_command
+            and clock_use.has_real_timestamp(command)
+        ):
+            self.timestamped_command = command
 
     def _action_at(self, tree: ReplyTree, node: Node) -> Action:
         """Get the action in a new greenlet, so that process control runs outside virtual time."""
@@ -194,6 +215,7 @@ class ExternalWorker:
         except OSError as error:
             advice = " Set TMPDIR to a shorter path." if "path too long" in str(error) else ""
             raise LabkitError(f"{self.__name__} cannot be started: {error}.{advice}") from error
+        self.real_clock_reason = clock.real_clock_reason(self._command[0], self._real_time)
         make_sql_proxy = self._make_sql_proxy if self._database else None
         value_map = ValueMap(self._canonical_values, name, run.pid)
         return Controller(name, run, value_map, self._reset_on_loss, make_sql_proxy)

@@ -46,7 +46,7 @@ def test_a_misspelled_marker_gets_a_correction(line, right):
 
 def test_other_lines_are_ignored():
     lines = [
-        "labkit",
+        "locklab",
         "labkit lost its connection",
         "we use labkit: no",
         "Labkit notes",

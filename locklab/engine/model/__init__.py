@@ -8,6 +8,7 @@ transitions   the effects of one step on the workers and the stores
 trace         a complete execution, formatted for the user
 verdict       verdicts, and the reasons why a search is undecided or stops early
 timestamps    lease deadlines that are stored as values instead of TTLs
+start_time    the choice of a start time that suits the initial data
 rejections    errors that mean an unknown or malformed command
 resp          encoding and decoding of the Redis wire protocol
 errors        the checker's exception types

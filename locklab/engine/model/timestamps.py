@@ -17,7 +17,7 @@ import contextlib
 import datetime
 import functools
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from locklab.engine.model.store import Contents, frozen
@@ -80,6 +80,7 @@ class StoredDeadlines:
             identifies timestamps from clocks that start at 0.
         ages: the maximum ages that workers test for, as in `locked_at < now - age`, in ms.
         grace: (key or row name, ms) for each grace period that workers add to a deadline.
+        ignored: (key or row name, ms) for timestamps that are not deadlines, such as `created_at`.
     """
 
     def __init__(
@@ -89,12 +90,14 @@ class StoredDeadlines:
         positions: Mapping[tuple[str, int], int] | None = None,
         ages: Iterable[int] = (),
         grace: Iterable[tuple[str, int]] = (),
+        ignored: Container[tuple[str, int]] = (),
     ) -> None:
         self.explicit = tuple(explicit)
         self.reads_clock = reads_clock
         self._positions = positions or {}
         self._ages = tuple(ages) or (0,)
         self._grace = tuple(grace)
+        self._ignored = ignored
         self._timestamps_in = functools.cache(self._find_timestamps)
 
     def next(self, contents: Contents, now_ms: int) -> int | None:
@@ -141,6 +144,7 @@ class StoredDeadlines:
             self._positions,
             sorted({*self._ages, *ages}),
             (*self._grace, *grace),
+            self._ignored,
         )
 
     def _deadline_offsets(self, name: str) -> Iterable[int]:
@@ -158,7 +162,7 @@ class StoredDeadlines:
 
     def _find_timestamps(self, name: str, data: Any) -> tuple[Timestamp, ...]:
         text = as_text(data)
-        timestamps = [*dates(text)]
+        timestamps = [date for date in dates(text) if (name, date.ms) not in self._ignored]
         for index, number in enumerate(NUMBER.findall(text)):
             unit = self._positions.get((name, index))
             if unit is not None:

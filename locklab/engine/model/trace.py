@@ -19,6 +19,7 @@ from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import fill, shortened, table, wrapped
 from locklab.engine.model.schedule import Move, Schedule, thread_name
 from locklab.engine.model.store import Contents
+from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.model.transitions import Transition, Turn
 
 
@@ -90,6 +91,7 @@ class Trace:
         call: Python code that replays the trace.
         complete: whether every worker has finished or is stuck.
         start: the initial contents of the stores.
+        start_time_s: the Unix time at which the virtual clock started.
     """
 
     worker: str
@@ -102,6 +104,7 @@ class Trace:
     call: str
     complete: bool
     start: Contents = field(compare=False, repr=False)
+    start_time_s: int = EPOCH_S
 
     @property
     def schedule(self) -> Schedule:

@@ -74,6 +74,7 @@ class Reason(StrEnum):
     SHARED_FILE = auto()
     UNSIMULATED_SQL = auto()
     DATABASE_UNUSED = auto()
+    REAL_CLOCK = auto()
     COMMAND_REJECTED = auto()
 
     # The workers have a problem that the invariants do not detect.
@@ -168,6 +169,10 @@ _MESSAGES = {
     Reason.DATABASE_UNUSED: "The program has never sent a statement to the database of --sql.",
     Reason.COMMAND_REJECTED: (
         '{server} rejected "{command}": {error}. The code that depends on it was not checked.'
+    ),
+    Reason.REAL_CLOCK: (
+        "The program {evidence}, but it ran on the real clock, which a simulated pause does not "
+        "advance. Checking it needs virtual time ({why})."
     ),
     Reason.WORKER_ALWAYS_FAILS: "Worker {worker} failed in every schedule: {error}.",
     Reason.SECTION_ALWAYS_FAILS: "Every worker that entered the critical section failed: {error}.",

@@ -23,6 +23,7 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Command
 from locklab.engine.model.errors import LabkitError, NondeterminismError
+from locklab.engine.model.start_time import Role, future_timestamps
 from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.timestamps import (
     DAY_S,
@@ -146,7 +147,9 @@ def discover_deadlines(space: StateSpace, explicit_deadlines: Iterable[int]) -> 
     )
     slot_ends = filter(None, (_time_slot_end(space, worker, run) for worker, run in runs.items()))
     deadlines = [*explicit_deadlines, *slot_ends]
-    known = StoredDeadlines(deadlines, reads_clock, timestamp_units, sorted(ages))
+    seeded = future_timestamps(space.store_states.contents(space.start[STORE_STATE]))
+    history = {(name, ms) for name, role, ms in seeded if role is Role.HISTORY}
+    known = StoredDeadlines(deadlines, reads_clock, timestamp_units, sorted(ages), ignored=history)
     return _add_coded_timeouts(space, runs, known)
 
 
@@ -221,8 +224,8 @@ def _add_coded_timeouts(
         before: set[tuple[Timestamp, str]] = set()
         for step in runs[worker] if worker != other else ():
             after = known.written(step.contents)
-            if after - before:
-                known = _add_timeouts_after(space, other, step, after - before, known)
+            if after and after != before:  # a removed timestamp may have masked another's timeout
+                known = _add_timeouts_after(space, other, step, after - before or after, known)
             before = after
     return known
 

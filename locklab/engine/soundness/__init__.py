@@ -7,6 +7,7 @@ The probes are heuristics: finding no doubt proves nothing beyond the bounds of 
     failing_workers    workers that always raise an exception
     ignored_failures   rejected writes that a worker treats as successful
     long_pauses        violations that need a longer pause or a late reply
+    real_clock         programs that use a clock that the checker does not control
     extra_worker       violations that need one more worker
     rejected_commands  commands that a server rejected as unknown or malformed
     unsimulated        real servers and files that an external program used

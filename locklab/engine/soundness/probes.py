@@ -19,7 +19,7 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import StateSpace
-from locklab.engine.soundness import extra_worker, failing_workers, long_pauses
+from locklab.engine.soundness import extra_worker, failing_workers, long_pauses, real_clock
 from locklab.engine.soundness.ignored_failures import find_ignored_failure
 
 _EXAMPLE_DEADLINE_MS = 10_001  # just after a ten-second lease expires
@@ -98,6 +98,9 @@ class Probes:
             yield from failing_workers.constant_failures(evidence)
             if active:
                 yield failing_workers.find_failure_when_alone(self.space, self.max_steps)
+        yield real_clock.find_dependence(
+            evidence.workers.values(), evidence.pauses, evidence.time_passed
+        )
         if evidence.pauses and evidence.sent_timestamp and not evidence.time_passed:
             yield Doubt(Reason.TIME_NEVER_PASSED, retry_with={"deadline": _EXAMPLE_DEADLINE_MS})
         if evidence.sent_process_id:

@@ -146,6 +146,7 @@ class Workspace:
         self._reference: MetadataConnection | None = None
         self.current: Committed | None = None
         self.statements: tuple[str, ...] = ()
+        self._loaded_at_s: int | None = None
         self.has_stop_triggers = False
         self._stopped: set[int] = set()
         self._admin = Backend(self._login, raw=True)
@@ -184,6 +185,10 @@ class Workspace:
             settings = [f"USE {self.schema}", *self._settings]
             self._reference = MetadataConnection(self._login, settings, self.schema)
         return self._reference
+
+    def has_loaded(self, statements: Sequence[str]) -> bool:
+        """Whether it ran these statements at the current start time, which seed rows may use."""
+        return (self.statements, self._loaded_at_s) == (tuple(statements), start_s())
 
     def create_tables(self, statements: Sequence[str]) -> None:
         """Drop all tables and run the schema statements."""
@@ -227,7 +232,7 @@ class Workspace:
         self._read_schema()
         self.has_stop_triggers = False
         self.initial = self.current = self.read()
-        self.statements = tuple(statements)
+        self.statements, self._loaded_at_s = tuple(statements), start_s()
 
     def _require_process_privilege(self) -> None:
         try:
@@ -568,9 +573,9 @@ def acquire_spare(statements: Sequence[str], level: Isolation, *, make: bool) ->
     Args:
         make: whether to create the tables if no free workspace already has them.
     """
-    server, wanted = mariadb_server(), (tuple(statements), level)
+    server = mariadb_server()
     existing = any(
-        (candidate.statements, candidate.level) == wanted
+        candidate.has_loaded(statements) and candidate.level == level
         for candidate in _free
         if candidate.server is server
     )
@@ -588,12 +593,10 @@ def acquire(statements: Sequence[str], level: Isolation) -> Workspace:
     compatible = [candidate for candidate in _free if candidate.level == level] or [
         Workspace(server, level)
     ]
-    same_schema = (
-        candidate for candidate in compatible if candidate.statements == tuple(statements)
-    )
+    same_schema = (candidate for candidate in compatible if candidate.has_loaded(statements))
     workspace = next(same_schema, compatible[0])
     workspace.end_sessions()
-    if workspace.statements != tuple(statements):
+    if not workspace.has_loaded(statements):
         workspace.statements = ()
         workspace.create_tables(statements)
         for backend in workspace.backends:  # the database was dropped and recreated

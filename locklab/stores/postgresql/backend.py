@@ -40,7 +40,7 @@ _SESSION_DEFAULTS = """
 SET statement_timeout = 0; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0;
 SET default_transaction_isolation = 'read committed'; SET TimeZone = 'UTC';
 SET synchronous_commit = off; SET client_min_messages = error;
-""" + set_clock(0, 0)
+"""
 
 
 class QueryError(Exception):
@@ -69,7 +69,7 @@ class Backend:
 
     def reset_session(self, schema: str) -> None:
         """Reset all session settings to the checker's defaults."""
-        self.run_sql(f"RESET ALL; {_SESSION_DEFAULTS}; SET search_path = {schema}")
+        self.run_sql(f"RESET ALL; {_SESSION_DEFAULTS}{set_clock(0, 0)}; SET search_path = {schema}")
 
     @property
     def idle(self) -> bool:

@@ -17,10 +17,11 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model.errors import LabkitError, NotModelled, SchemaError
 from locklab.engine.model.store import Contents
+from locklab.engine.model.timestamps import start_s
 from locklab.sql import POSTGRESQL, Statement, outline
 from locklab.stores.atomicity import WRITE_VERBS
 from locklab.stores.postgresql.backend import Backend, QueryError
-from locklab.stores.postgresql.clock import CREATE_CLOCK_FUNCTIONS, with_clock
+from locklab.stores.postgresql.clock import CREATE_CLOCK_FUNCTIONS, set_clock, with_clock
 from locklab.stores.postgresql.dialect import reject_nondeterministic
 from locklab.stores.postgresql.metadata import MetadataConnection
 from locklab.stores.postgresql.passthrough import PassthroughBackend
@@ -107,6 +108,7 @@ class Workspace:
         self._reference: MetadataConnection | None = None
         self.current: Committed | None = None
         self.statements: tuple[str, ...] = ()
+        self._loaded_at_s: int | None = None
         self._scratch = Scratch(server) if server.process is None else None
         if self._scratch:
             atexit.register(self._scratch.remove)
@@ -203,13 +205,17 @@ class Workspace:
             self._stopped.remove(pid)
             self.run_sql(f"SELECT pg_advisory_unlock(7216, {pid})")
 
+    def has_loaded(self, statements: Sequence[str]) -> bool:
+        """Whether it ran these statements at the current start time, which seed rows may use."""
+        return (self.statements, self._loaded_at_s) == (tuple(statements), start_s())
+
     def create_tables(self, statements: Sequence[str]) -> None:
         """Drop all tables and run the schema statements."""
         self.statements = ()
         if self._reference is not None:
             self._reference.close()
             self._reference = None
-        self.run_sql(f"DROP SCHEMA IF EXISTS {self.schema} CASCADE")
+        self.run_sql(f"DROP SCHEMA IF EXISTS {self.schema} CASCADE; {set_clock(0, 0)}")
         try:
             self.run_sql(f"CREATE SCHEMA {self.schema}; {CREATE_CLOCK_FUNCTIONS}")
         except QueryError as error:
@@ -226,7 +232,7 @@ class Workspace:
         triggers = [_STOP_TRIGGER.format(_quoted(table.name)) for table in self._tables]
         self.run_sql("; ".join([_STOP_FUNCTION, *triggers]))
         self.initial = self.current = self.read()
-        self.statements = tuple(statements)
+        self.statements, self._loaded_at_s = tuple(statements), start_s()
 
     def _load_statement(self, number: int, sql: str) -> None:
         statement, where = outline(sql, POSTGRESQL), f"statement {number}"
@@ -402,10 +408,10 @@ def acquire(statements: Sequence[str]) -> Workspace:
     _free[:] = [candidate for candidate in _free if candidate.server is server] or [
         Workspace(server)
     ]
-    same_schema = (candidate for candidate in _free if candidate.statements == tuple(statements))
+    same_schema = (candidate for candidate in _free if candidate.has_loaded(statements))
     workspace = next(same_schema, _free[0])
     workspace.end_sessions()
-    if workspace.statements != tuple(statements):
+    if not workspace.has_loaded(statements):
         workspace.create_tables(statements)
     _free.remove(workspace)
     return workspace

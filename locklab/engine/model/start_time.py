@@ -1,0 +1,114 @@
+"""Choose a start time that suits the initial data, or parse the one that the user gave.
+
+Test data is written relative to the day on which it was generated: its rows already exist, its jobs
+are due, and its coupons have not expired. The role of each timestamp is inferred from the name of
+its field, column or key. The real clock is never consulted, so the choice is reproducible.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import datetime
+import re
+from collections.abc import Iterator
+from enum import Enum
+from typing import NamedTuple
+
+from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.option_names import option
+from locklab.engine.model.store import Contents, Key, frozen
+from locklab.engine.model.timestamps import (
+    DAY_S,
+    UNIX_TIME_RANGE_S,
+    YEAR_S,
+    as_text,
+    find_timestamps,
+    start_s,
+)
+
+Start = datetime.datetime | str | int
+
+#: Unix times with ten digits that also fit MySQL's TIMESTAMP type.
+_SUPPORTED_S = range(10**9, 2**31)
+#: The field name before a value in JSON, PHP's serialize() or a hash.
+_FIELD_NAME = re.compile(r"([A-Za-z_]{3,})[^A-Za-z]*(?:[a-z][^A-Za-z]+)?$")
+_FIELD_NAME_MAX = 60
+_WORD_BREAK = re.compile(r"[^A-Za-z]+|(?<=[a-z])(?=[A-Z])")
+
+
+class Role(Enum):
+    """What a timestamp means, as a pattern for the words of its name. The first match applies."""
+
+    EXPIRY = r"\b(expir\w*|exp|until|till|to|ends?|closes|deadline|timeout)\b"
+    DUE = r"\b(due|available|scheduled?|delayed|next|run|send|retry|execute|valid from)\b"
+    HISTORY = r"\b(created|updated|modified|last|timestamp|heartbeat|(\w+ed|sent|paid) (at|on))\b"
+    OTHER = r"\b(at|time|date)\b"
+
+
+class SeedTimestamp(NamedTuple):
+    """A timestamp in the key or row `name`, in ms from the start time."""
+
+    name: str
+    role: Role
+    ms: int
+
+
+def future_timestamps(contents: Contents) -> Iterator[SeedTimestamp]:
+    """Yield the timestamps after the current start time whose role can be inferred."""
+    for name, key in contents.items():
+        for column, text in _columns(name, key):
+            for match in find_timestamps(text):
+                if not 0 < match.ms < UNIX_TIME_RANGE_S * 1_000:
+                    continue
+                field = _FIELD_NAME.search(text, max(match.start - _FIELD_NAME_MAX, 0), match.start)
+                if role := _role(field[1] if field else "") or _role(column):
+                    yield SeedTimestamp(name, role, match.ms)
+
+
+def _columns(name: str, key: Key) -> Iterator[tuple[str, str]]:
+    if key.table_row is None:
+        yield name, as_text(frozen(key.value))
+    else:
+        yield from zip(key.table_row.columns, map(as_text, key.table_row.values), strict=True)
+
+
+def _role(name: str) -> Role | None:
+    words = _WORD_BREAK.sub(" ", name).lower()
+    return next((role for role in Role if re.search(role.value, words)), None)
+
+
+def choose_start(contents: Contents) -> int:
+    """Return a Unix time after the recorded history and due times, but before the next expiry."""
+    times: dict[Role, list[int]] = {role: [] for role in Role}
+    for _, role, ms in future_timestamps(contents):
+        if (seconds := start_s() + ms // 1_000) + YEAR_S in _SUPPORTED_S:  # later means "never"
+            times[role].append(seconds)
+    due, other = times[Role.DUE], times[Role.OTHER]
+    seeded_at = max(times[Role.HISTORY], default=min(due + other, default=None))
+    if seeded_at is None:
+        return start_s()
+    due += [seconds for seconds in other if seconds < seeded_at + DAY_S]
+    limit = min([seeded_at + YEAR_S, *(end for end in times[Role.EXPIRY] if end > seeded_at)])
+    latest = max([seeded_at, *(seconds for seconds in due if seconds < limit)])
+    return min(latest + 1, limit - 1)
+
+
+def parse_start(start: Start) -> int:
+    """Convert a date or a Unix time to whole seconds. The time zone defaults to UTC."""
+    value = start
+    if isinstance(value, str):
+        with contextlib.suppress(ValueError):
+            value = int(value) if value.isdigit() else datetime.datetime.fromisoformat(value)
+    if isinstance(value, datetime.datetime):
+        value = int(value.replace(tzinfo=value.tzinfo or datetime.UTC).timestamp())
+    if not isinstance(value, int) or value not in _SUPPORTED_S:
+        raise LabkitError(
+            f"{option('start', repr(start))}: give an ISO 8601 date or a Unix time in whole "
+            f"seconds, from {format_start(_SUPPORTED_S[0])} to {format_start(_SUPPORTED_S[-1])}."
+        )
+    return value
+
+
+def format_start(unix_time_s: int) -> str:
+    """Format a start time as ISO 8601 in UTC."""
+    return f"{datetime.datetime.fromtimestamp(unix_time_s, datetime.UTC):%Y-%m-%dT%H:%M:%SZ}"

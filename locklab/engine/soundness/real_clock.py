@@ -1,0 +1,30 @@
+"""Doubt a result that depends on a clock that the checker does not control.
+
+A pause makes keys expire, but a program on the real clock does not see any time pass. That is
+harmless unless the program uses its clock; see `locklab.programs.clock_use` for the evidence.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from locklab.engine.model.verdict import Doubt, Reason
+
+
+def on_real_clock(workers: Iterable[Any]) -> list[Any]:
+    """Return the external programs that run without virtual time."""
+    return [worker for worker in workers if getattr(worker, "real_clock_reason", None)]
+
+
+def find_dependence(workers: Iterable[Any], pauses: int, time_passed: bool) -> Doubt | None:
+    """Return a doubt if such a program uses its clock, and time passed or could have passed."""
+    for program in on_real_clock(workers):
+        if (pauses or time_passed) and program.timestamped_command:
+            evidence = f'sends the current time in "{program.timestamped_command}"'
+        elif time_passed and (call := program.find_clock_call()):
+            evidence = f"uses {call}"
+        else:
+            continue
+        return Doubt(Reason.REAL_CLOCK, {"evidence": evidence, "why": program.real_clock_reason})
+    return None

@@ -1,0 +1,61 @@
+"""Look for signs that a program on the real clock uses that clock.
+
+Such a program's clock readings cannot be observed, so this examines its commands and the scripts
+that it was started with. Elapsed time that is measured only in compiled or autoloaded code, and
+never sent to a store, is missed.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import time
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from locklab.engine.model.commands import Command
+from locklab.engine.model.timestamps import DAY_S, as_text, find_timestamps, starting_at
+
+_real_clock = time.time  # bound at import, before virtual time replaces it
+_RECENT_MS = 32 * DAY_S * 1_000
+_CLOCK_CALL = re.compile(
+    r"\b(?:(?:micro|hr|strto|strf|local|gm)?time|(?:gm)?date|date_create|gettimeofday|monotonic"
+    r"|perf_counter|clock_gettime|(?:utc)?now|today|currentTimeMillis|nanoTime)(?:_ns)?(?=[(])"
+    r"|\bnew \\?Date\w*|\bTime\.(?:now|current)\b|\bhrtime\b|\$SECONDS\b|\bdate \+%s"
+)
+#: A quoted script name, as in `require __DIR__ . '/lock.php'`.
+_INCLUDED_FILE = re.compile(r"""["']/?([\w./-]+\.(?:php|[cm]?js|rb|sh))["']""")
+_SCRIPT_BYTES_MAX = 1_000_000
+
+
+def has_real_timestamp(command: Command) -> bool:
+    """Whether a command contains a time close to the real one."""
+    text = as_text(b" ".join(word for argv in command.argvs for word in argv))
+    with starting_at(int(_real_clock())):
+        return any(
+            abs(match.ms) < _RECENT_MS for match in find_timestamps(f"{text} {command.text}")
+        )
+
+
+def find_clock_call(argv: Sequence[str]) -> str | None:
+    """Describe the first use of a clock in a program's scripts, such as "time in job.php"."""
+    for name, source in _sources(argv):
+        if match := _CLOCK_CALL.search(source):
+            return f'"{match[0]}" in {name}'
+    return None
+
+
+def _sources(argv: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield the command line, the scripts that it names, and those that they include."""
+    yield "its command line", " ".join(argv)
+    paths, seen = [Path(word) for word in argv], set[Path]()
+    for path in paths:
+        if not (os.path.isfile(path) and os.access(path, os.R_OK)) or path.resolve() in seen:
+            continue
+        seen.add(path.resolve())
+        with path.open(encoding="latin-1") as file:
+            source = file.read(_SCRIPT_BYTES_MAX)
+        if "\0" not in source:
+            yield str(path), source
+            included = (path.parent / name for name in _INCLUDED_FILE.findall(source))
+            paths += (script for script in included if "vendor" not in script.parts)
