@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from locklab.engine.model.store import Key
+from locklab.engine.model.store import Key, TableRow
 
 
 class Table(NamedTuple):
@@ -28,8 +28,9 @@ def row_contents(table: Table) -> Iterable[tuple[str, Key]]:
         )
         if len(non_key) == 1:
             text = _text(values[non_key[0]])
-        name = " ".join([table.name, *map(_text, key)])
-        yield name, Key(text, repr(values), None, row=True, named_by=named_by)
+        row = TableRow(" ".join(map(_text, key)), table.columns, tuple(values))
+        name = f"{table.name} {row.key}"
+        yield name, Key(text, repr(values), None, row=True, named_by=named_by, table_row=row)
 
 
 def _text(value: Any) -> str:

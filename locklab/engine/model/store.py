@@ -1,12 +1,21 @@
 """The interface that every store implements, and the contents of its snapshots."""
 
 from __future__ import annotations
+from typing import NamedTuple
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from locklab.engine.model.commands import Command, Waiting
+
+
+class TableRow(NamedTuple):
+    """The values of an SQL row. `key` is its primary key, or else its position, as text."""
+
+    key: str
+    columns: tuple[str, ...]
+    values: tuple[Any, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +30,7 @@ class Key:
             fields do (Redis >= 7.4).
         named_by: the columns that identify a row. Empty if only its position identifies it.
         field_expiries_ms: the expiry times of the hash fields that have a TTL.
+        table_row: the columns and values, for a row of an SQL table.
     """
 
     text: str = field(compare=False)
@@ -30,6 +40,7 @@ class Key:
     by_fields: bool = False
     named_by: tuple[str, ...] = field(default=(), compare=False)
     field_expiries_ms: tuple[int, ...] = field(default=(), compare=False, repr=False)
+    table_row: TableRow | None = field(default=None, compare=False, repr=False)
 
     @property
     def ends_ms(self) -> Iterable[int]:
