@@ -19,7 +19,6 @@ FLAGS = {
     "seed": "--seed {}",
     "ignore_files": "--ignore-file {}",
     "start": "--start {}",
-    "real_time": "--real-time",
     "workers": "--workers {}",
     "database": "--sql schema.sql.",  # ends the sentence, as "database=..." does
 }

@@ -31,7 +31,6 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from locklab.engine.model.option_names import option
 from locklab.engine.model.timestamps import start_s
 
 _LIBRARIES = "/usr/lib*/faketime/libfaketime.so.1", "/usr/lib/*/faketime/libfaketime.so.1"
@@ -153,7 +152,7 @@ def unavailable_reason() -> str:
 def real_clock_reason(program: str, requested: bool) -> str | None:
     """Return what keeps this executable from running in virtual time, if anything."""
     if requested:
-        return f"remove {option('real_time', True)}"
+        return "remove --real-time, or real_time=True in Python"
     if needs_real_time(program):
         return "it is not available for Java, Go or statically linked programs"
     return unavailable_reason() or None

@@ -1,11 +1,10 @@
 """The interface that every store implements, and the contents of its snapshots."""
 
 from __future__ import annotations
-from typing import NamedTuple
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
 from locklab.engine.model.commands import Command, Waiting
 
