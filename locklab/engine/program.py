@@ -129,7 +129,7 @@ class Program:
             return choose_start(stores.contents(stores.initial_state(self._load_data)))
 
     @property
-    def _external_programs(self) -> list[contextlib.AbstractContextManager[Any]]:
+    def _external_programs(self) -> list[Any]:
         return [f for f in self.functions if isinstance(f, contextlib.AbstractContextManager)]
 
     @contextlib.contextmanager
