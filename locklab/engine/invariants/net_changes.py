@@ -30,6 +30,8 @@ _SQL_WRITES = {"INSERT", "UPDATE", "DELETE", "REPLACE", "MERGE", "WITH", "(WRITE
 _NO_ROWS_REPLIES = b":0\r\n", b"*0\r\n", b"+"
 #: Faults that end a database session, which rolls back its open transaction.
 _DISCONNECTS = {moves.LOST_REPLY, moves.LOST_REQUEST, moves.CRASH}
+#: Pseudo-locations of a store that record an explicit transaction and its writes.
+_UNCOMMITTED = "(begun)", "open"
 #: SQLite's internal table of auto-increment counters.
 _SQLITE_SEQUENCE = ".sqlite_sequence "
 
@@ -59,13 +61,37 @@ def track_changes(memory: frozenset[Change], transition: Transition) -> frozense
     for turn in transition.turns:
         if turn.unblocked and turn.unblocked[0].store != "redis":
             memory = _after_unblocked_statement(memory, turn.worker, *turn.unblocked)
+    memory = _discard_abandoned_writes(memory, transition)
     move, command = transition.move, transition.command
     disconnected = move.kind in _DISCONNECTS and command is not None and command.store != "redis"
     if not disconnected and move.kind != moves.CRASH:
         return memory
     return frozenset(
-        change for change in memory if change.worker != move.worker or change.location[1] != "open"
+        change
+        for change in memory
+        if change.worker != move.worker or change.location[1] not in _UNCOMMITTED
     )
+
+
+def _discard_abandoned_writes(
+    memory: frozenset[Change], transition: Transition
+) -> frozenset[Change]:
+    """Forget the writes of a worker that ends in a transaction, which the server rolls back."""
+    worker, command = transition.move.worker, transition.command
+    if worker and command and command.statement:
+        begun = Change(worker, (command.store, _UNCOMMITTED[0]))
+        if command.name in ("BEGIN", "START"):
+            memory |= {begun}
+        elif command.name in ("COMMIT", "END", "ROLLBACK"):
+            memory -= {begun}
+    ended = {turn.worker for turn in transition.turns if turn.ended}
+    abandoned = {
+        (change.worker, (change.location[0], name))
+        for change in memory
+        if change.worker in ended and change.location[1] == _UNCOMMITTED[0]
+        for name in _UNCOMMITTED
+    }
+    return frozenset(each for each in memory if (each.worker, each.location) not in abandoned)
 
 
 def _after_unblocked_statement(

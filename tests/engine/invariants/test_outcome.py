@@ -145,3 +145,16 @@ def test_a_refused_guarded_update_may_raise():
             raise RuntimeError("conflict")
 
     assert conclusion(check(sell, setup=tables)) == HOLDS
+
+
+def test_a_refused_worker_may_abandon_its_transaction():
+    def sell(me):
+        db = me.shared.db
+        [(n,)] = db.execute("SELECT n FROM item").rows
+        db.execute("BEGIN IMMEDIATE")
+        db.execute(f"INSERT INTO device VALUES ('{me.name}')")
+        if not db.execute(f"UPDATE item SET n = {n - 1} WHERE n = {n}").rowcount:
+            raise RuntimeError("conflict")
+        db.execute("COMMIT")
+
+    assert conclusion(check(sell, setup=tables)) == HOLDS
