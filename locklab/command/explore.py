@@ -19,7 +19,7 @@ from typing import Any, NoReturn
 
 from locklab.command import explore_options, report_files, streams
 from locklab.command.database import NAME, load_database
-from locklab.command.invariants import key_and_value, parse_invariant
+from locklab.command.invariants import key_and_value, parse_invariant, with_ignored
 from locklab.command.result import EXIT_NOT_RUN, FORMATS, Result, render_exploration, render_replay
 from locklab.command.signals import enforce_time_limit, interrupt_on_termination
 from locklab.engine.explore import explore
@@ -101,6 +101,7 @@ def _search_or_replay(args: argparse.Namespace) -> Result:
         "deadline": args.deadline,
         "start": args.start,
     }
+    invariants = with_ignored(invariants, args.ignore)
     if args.replay is not None:
         return render_replay(
             replay(**program, schedule=args.replay, check=invariants, partial=True)

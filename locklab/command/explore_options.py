@@ -19,6 +19,7 @@ FLAGS = {
     "seed": "--seed {}",
     "ignore_files": "--ignore-file {}",
     "start": "--start {}",
+    "ignore": "--ignore {}",
     "workers": "--workers {}",
     "database": "--sql schema.sql.",  # ends the sentence, as "database=..." does
 }
@@ -177,6 +178,14 @@ def _add_search_options(parser: argparse.ArgumentParser) -> None:
         metavar="INVARIANT",
         help="an invariant from the list below (repeatable); the default is serializable-outcome: "
         "the data, results and side effects are the same as if the workers had run one at a time",
+    )
+    group.add_argument(
+        "--ignore",
+        action="append",
+        default=[],
+        metavar="PATTERN",
+        help="a table, column or Redis key to leave out of the comparison with serial runs, such "
+        "as log, users.seen_at or 'cache:*' (repeatable)",
     )
     group.add_argument(
         "--pauses",

@@ -13,6 +13,7 @@ from locklab.command.database import NAME
 from locklab.engine.invariants import builtin
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.checks import Property
+from locklab.engine.invariants.exclusions import SerialCheck
 from locklab.engine.invariants.vacuity import SET, key_operations
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.runtime.connection import DATABASES
@@ -55,6 +56,22 @@ def parse_invariant(text: str) -> Property:
         "accepts :KEYS), at-most:NUMBER, at-most:NUMBER,given-back, no-key-without-ttl:KEYS, "
         "final:KEY=VALUE, or a query that must return no rows: SELECT ..."
     )
+
+
+def with_ignored(invariants: list[Property], patterns: list[str]) -> list[Property]:
+    """Apply the patterns of --ignore to the invariants that compare data with serial runs."""
+    result = [
+        check.ignoring(*patterns)
+        if isinstance(check, Invariant) and isinstance(check.make_final_check, SerialCheck)
+        else check
+        for check in invariants
+    ]
+    if patterns and result == invariants:
+        raise LabkitError(
+            "--ignore applies only to serializable-outcome and serializable. Add one of them with "
+            "--check, or remove --ignore."
+        )
+    return result
 
 
 def key_and_value(option: str, text: str) -> tuple[str, str]:

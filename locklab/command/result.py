@@ -111,6 +111,8 @@ def render_exploration(exploration: Exploration) -> Result:
         "work_done": exploration.worked,
         "raised": dict(exploration.raised),
         "excused": list(exploration.excused),
+        "ignored": list(exploration.ignored),
+        "unmatched_patterns": list(exploration.unmatched_patterns),
         "warning": str(doubt or ""),
         "reason": None if doubt is None else _doubt_json(doubt),
         "stopped_by": None if exploration.stop is None else exploration.stop.reason,

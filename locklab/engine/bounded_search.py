@@ -141,6 +141,8 @@ class BoundedSearch:
             returned=tally.returned,
             sections=tally.has_sections,
             excused=tuple(sorted(space.excused_workers)),
+            ignored=program.checks.ignored,
+            unmatched_patterns=program.checks.unmatched_patterns,
             raised=tally.raised,
             states=self._visited,
             cut=sum(self._truncated.values()),

@@ -149,6 +149,8 @@ class Exploration:
         excused: the workers that, in some schedule, were refused and stopped without an effect.
         seed: the seed from which external programs drew random values, if any did.
         unobserved: why their files and connections could not be observed, or "".
+        ignored: the patterns for the data that was not compared.
+        unmatched_patterns: those of them that excluded nothing.
     """
 
     program: str
@@ -181,6 +183,8 @@ class Exploration:
     excused: tuple[str, ...] = ()
     seed: int | None = None
     unobserved: str = ""
+    ignored: tuple[str, ...] = ()
+    unmatched_patterns: tuple[str, ...] = ()
 
     @property
     def worked(self) -> int:
@@ -352,6 +356,11 @@ class Exploration:
             if self.retry_loop:
                 yield str(self.retry_loop)
         yield from self._sandbox_caveats()
+        yield from (
+            f'The ignore pattern "{pattern}" matches no table, column (TABLE.COLUMN) or key '
+            "that the workers changed."
+            for pattern in self.unmatched_patterns
+        )
         if self.reduced:
             switch = option("reductions", '"off"')
             yield (

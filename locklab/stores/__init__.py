@@ -7,6 +7,7 @@ creates the state, which supports snapshot and restore, and `handle()` creates a
 Resources:
 
     sqlite_database   real SQLite, modelling a remote database
+    sqlite_ids        makes SQLite skip ahead in the IDs that it generates
     guarded_tables    rows that check a fencing token or a version
     mysql/            a real MariaDB or MySQL server
     postgresql/       a real PostgreSQL server

@@ -11,7 +11,7 @@ named "lab".
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 from operator import itemgetter
@@ -34,6 +34,7 @@ class Committed(Protocol):
     def contents(self) -> Contents: ...
     @property
     def tables(self) -> tuple[Any, ...]: ...
+    def with_skipped_ids(self, offsets: Iterator[int]) -> Committed: ...
 
 
 def canonical_order(
@@ -152,6 +153,11 @@ class ServerDatabase:
     def restore(self, snapshot: Snapshot) -> None:
         """Restore lazily, because the next command is often for another store."""
         self._current = snapshot
+
+    def skip_ids(self, offsets: Iterator[int]) -> None:
+        """Advance each sequence or AUTO_INCREMENT counter by the next offset."""
+        committed = self._current.committed.with_skipped_ids(offsets)
+        self._current = Snapshot(committed, (), committed)
 
     def expire(self, now_ms: int) -> None:
         """Cancel lock waits and terminate idle transactions whose timeouts have expired."""

@@ -20,7 +20,7 @@ import shutil
 import sqlite3
 import tempfile
 import weakref
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -33,6 +33,7 @@ from locklab.sql import SQLITE, Statement, outline
 from locklab.stores.connection import Connection, validate_schema
 from locklab.stores.rows import Table, row_contents
 from locklab.stores.sql_commands import decode_parameters, error_reply, reply
+from locklab.stores.sqlite_ids import with_skipped_ids
 
 #: Allowed only in the setup, because a connection's schema cache is state that we cannot restore.
 _DDL_VERBS = {"CREATE", "DROP", "ALTER"}
@@ -237,6 +238,12 @@ class Database:
             for entry in snapshot.history:
                 self._run(self._connections[entry.session], entry.argv)
         self._history = list(snapshot.history)
+
+    def skip_ids(self, offsets: Iterator[int]) -> None:
+        """Advance each table's next row ID by the next offset."""
+        self._memory.deserialize(with_skipped_ids(self._committed.image, offsets))
+        self._memory.backup(self._admin)
+        self._version, self._committed = self._data_version(), self._read()
 
     def expire(self, now_ms: int) -> None:
         """Rows do not expire."""

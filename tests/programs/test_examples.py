@@ -87,7 +87,7 @@ def php_packages(*names):
 JOBS = {
     "laravel": (
         php_packages("Illuminate/Cache", "Illuminate/Redis", "Illuminate/Database"),
-        "row (2) of db.tickets contains 1 at the end, but would be missing "
+        "row 2 of db.tickets contains 1 at the end, but would be missing "
         "if the workers ran one at a time",
     ),
     "symfony": (
@@ -97,7 +97,7 @@ JOBS = {
     ),
     "django": (
         {},
-        "row (1) of db.shop_order contains confirmed 0 at the end, but would contain confirmed 1 "
+        "row 1 of db.shop_order contains confirmed 0 at the end, but would contain confirmed 1 "
         "if the workers ran one at a time",
     ),
 }

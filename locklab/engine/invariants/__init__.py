@@ -9,6 +9,7 @@ serializability  compares a final state with the results of serial executions
 comparison       finds the differences between the data in two store states
 outcome          also compares how the workers ended, and their side effects
 effects          counts side effects, respecting idempotency keys
+exclusions       applies ignore patterns to that comparison, and suggests further ones
 net_changes      tracks what each worker has changed, for the serializability check
 generated_ids    distinguishes generated IDs from numbers that the program chose
 """

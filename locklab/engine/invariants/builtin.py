@@ -98,6 +98,7 @@ from typing import Any
 
 from locklab.engine.invariants.capacity import slots_released_check
 from locklab.engine.invariants.effects import SideEffect
+from locklab.engine.invariants.exclusions import FinalCheck, SerialCheck
 from locklab.engine.invariants.net_changes import track_changes
 from locklab.engine.invariants.outcome.check import OutcomeCheck
 from locklab.engine.invariants.outcome.history import History, track_history
@@ -140,15 +141,13 @@ from locklab.engine.model.transitions import (
     renewed_keys,
     written_keys,
 )
-from locklab.engine.model.verdict import Doubt
 from locklab.engine.runtime.handles import Lab
-from locklab.engine.search.state_space import State, StateSpace
+from locklab.engine.search.state_space import StateSpace
 
 #: Commands that acquire a hash field or a set member instead of a whole key.
 _MEMBER_COMMANDS = {b"HSETNX", b"SADD"}
 Observation = tuple[Any, str | None]  # the monitor's new memory, and the violation if any
 Observe = Callable[["Invariant", Any, Transition], Observation]
-FinalCheck = Callable[[Any, State], str | Doubt | None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -198,6 +197,33 @@ class Invariant:
     def on(self, keys: str) -> Invariant:
         """Return a copy that covers only the keys matching this pattern."""
         return replace(self, keys=keys)
+
+    def ignoring(self, *patterns: str) -> Invariant:
+        """Return a copy of a serializability invariant that does not compare some data.
+
+        Args:
+            patterns: globs for tables ("log"), columns ("users.seen_at") or keys ("cache:*").
+        """
+        check = self.make_final_check
+        if not isinstance(check, SerialCheck):
+            raise LabkitError(
+                f'"{self.name}" does not compare data with serial runs, so it cannot ignore any. '
+                "To limit it to some keys, use .on(pattern)."
+            )
+        for pattern in patterns:
+            if not isinstance(pattern, str) or not pattern:
+                raise LabkitError(
+                    f"Cannot ignore {pattern!r}. Name one table, column or key per pattern, such "
+                    'as "log", "users.seen_at" or "cache:*".'
+                )
+        ignored = tuple(dict.fromkeys(check.ignored + patterns))
+        return replace(self, make_final_check=replace(check, ignored=ignored))
+
+    @property
+    def ignored(self) -> tuple[str, ...]:
+        """The patterns that were passed to `ignoring`."""
+        check = self.make_final_check
+        return check.ignored if isinstance(check, SerialCheck) else ()
 
     def observe(self, memory: Any, transition: Transition) -> Observation:
         assert self.step is not None
@@ -496,7 +522,7 @@ no_lost_update = Invariant("No update is lost", _no_lost_update, needs=(key_oper
 serializable = Invariant(
     "The final state matches running the workers one at a time",
     lambda invariant, memory, transition: (track_changes(memory, transition), None),
-    make_final_check=serializability_check,
+    make_final_check=SerialCheck(serializability_check),
     needs=(data_change, lease_expiry),
 )
 serializable_outcome = replace(
@@ -504,7 +530,7 @@ serializable_outcome = replace(
     name="The data, results and side effects match running the workers one at a time",
     step=lambda invariant, memory, transition: (track_history(memory, transition), None),
     start=History(),
-    make_final_check=OutcomeCheck,
+    make_final_check=SerialCheck(OutcomeCheck),
 )
 only_the_owner_releases = Invariant(
     "Only the owner releases a lock", _owner_releases, needs=(key_operations(REMOVED), lease_expiry)

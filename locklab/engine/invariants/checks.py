@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from locklab.engine.invariants.builtin import Danger, Invariant
+from locklab.engine.invariants.exclusions import CheckWithExclusions, FinalCheck
 from locklab.engine.model.commands import Command, Ended, final_outcome
 from locklab.engine.model.errors import CheckError, LabkitError
 from locklab.engine.model.formatting import ELLIPSIS, function_expression, name_in_caller
@@ -55,6 +56,7 @@ class Checks:
         invariants = [item for item in self.all if isinstance(item, Invariant) and item.step]
         self.monitors: list[Invariant | Danger] = [*invariants, *self.dangers]
         self.doubt: Doubt | None = None
+        self._matched: list[set[str]] = []  # the ignore patterns that each final check has used
         self._cache: dict[Any, str | None] = {}
         self._outcomes: Mapping[int, tuple[str, Ended, str]] = {}
         self._space: StateSpace | None = None  # the caches are valid for this state space only
@@ -74,6 +76,17 @@ class Checks:
         return text
 
     @property
+    def ignored(self) -> tuple[str, ...]:
+        """The patterns for the data that the invariants do not compare."""
+        invariants = (check for check in self.all if isinstance(check, Invariant))
+        return tuple(dict.fromkeys(pattern for check in invariants for pattern in check.ignored))
+
+    @property
+    def unmatched_patterns(self) -> tuple[str, ...]:
+        """The ignore patterns that have excluded nothing from any final state so far."""
+        return tuple(sorted(set(self.ignored).difference(*self._matched))) if self._matched else ()
+
+    @property
     def source(self) -> str:
         """Python source for the `check` argument in a replay line."""
         names = [_source(check) for check in self.all]
@@ -86,7 +99,7 @@ class Checks:
             self._outcomes = MemoTable(
                 lambda node_id: _worker_outcome(space.reply_tree.nodes[node_id])
             )
-            self._final_checks = MemoTable[Any, Any](lambda check: check.make_final_check(space))
+            self._final_checks = MemoTable[Any, Any](self._make_final_check)
         outcomes = [self._outcomes[node_id] for node_id in state[WORKERS:]]
         monitor_states = [
             (check, memory)
@@ -117,6 +130,14 @@ class Checks:
                     violation = finding
             self._cache[key] = violation
         return self._cache[key]
+
+    def _make_final_check(self, invariant: Invariant) -> FinalCheck:
+        assert invariant.make_final_check is not None
+        assert self._space is not None
+        check = invariant.make_final_check(self._space)
+        if isinstance(check, CheckWithExclusions):
+            self._matched.append(check.matched)
+        return check
 
     def violation_in(self, lab: Lab) -> str | None:
         """Run the checks that need only the final `Lab`, and return the first violation or None."""
@@ -169,7 +190,7 @@ def _run_check(check: Property, function: Callable[[Lab], str | None], lab: Lab)
 
 def _name(check: Property) -> str:
     if isinstance(check, Invariant):
-        return check.name
+        return f"{check.name}, ignoring {', '.join(check.ignored)}" if check.ignored else check.name
     return getattr(check, "__name__", repr(check))
 
 
@@ -186,5 +207,7 @@ def _source(check: Property) -> str:
         return function_expression(check)
     for name, value in vars(builtin).items():
         if isinstance(value, Invariant) and value.name == check.name and not name_in_caller(check):
+            if check.ignored:
+                return f"{name}.ignoring({', '.join(map(repr, check.ignored))})"
             return name if value == check else f'{name}.on("{check.keys}")'
     return name_in_caller(check) or check.source or ELLIPSIS

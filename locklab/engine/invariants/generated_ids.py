@@ -3,54 +3,72 @@
 An ID from a counter, a sequence or an auto-increment column depends on which worker ran first, so
 the serializability check ignores its value. A chosen number, such as a seat number, is part of the
 result. The final state does not reveal which is which, so this module tracks where each number
-came from during the serial executions.
+came from during the serial executions. `comparison.references` then verifies these candidates.
 """
 
 from __future__ import annotations
 
-import re
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
+from locklab.engine.invariants.comparison.atoms import NUMBER, split
+from locklab.engine.invariants.comparison.records import Record, records_of
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command
-from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.transitions import Transition
 from locklab.sql import Statement
 
-#: Where a number occurs: a name pattern such as "order:#:item:#", and the index of the "#".
-Position = tuple[str, int]
-
-NUMBER = re.compile(r"(?<![\w.])[0-9]+(?![\w.])")
 #: An encoded SQL parameter starts with a type tag: n (NULL), i (integer) or s (string).
 _NULL_PARAMETER = b"n"
 
 
-def name_of(location: Location) -> str:
-    """Return a location as it is displayed: the key, followed by its field or member, if any."""
-    return apply_display_names(" ".join(filter(None, location)))
+class Position(NamedTuple):
+    """Where a number occurs: a name template such as "order:#:item:#", and the index of the "#"."""
+
+    table: str
+    template: str
+    atom: int
+
+    @property
+    def domain(self) -> str:
+        """The text before the number, which tells order 1 from invoice 1."""
+        return "#".join([self.table, *self.template.split("#")[: self.atom + 1]])
 
 
-def numbers_in(name: str) -> Iterator[tuple[Position, str]]:
-    """Yield the position and the digits of each number in a name."""
-    pattern = NUMBER.sub("#", name)
-    for index, match in enumerate(NUMBER.finditer(name)):
-        yield (pattern, index), match[0]
+def numbers_in(record: Record) -> Iterator[tuple[Position, str]]:
+    """Yield the position and the digits of each number in a record's name."""
+    parts = split(record.name)
+    for index, atom in enumerate(parts.atoms):
+        if atom.kind == NUMBER:
+            yield Position(record.table, parts.template, index), atom.digits
 
 
 class GeneratedIds:
-    """The set of positions that have only ever held generated IDs."""
+    """The set of positions that have only ever held generated IDs.
+
+    Attributes:
+        issued: the IDs that were seen, by domain.
+        counters: the keys and rows that IDs were taken from, with the command that did so.
+    """
 
     def __init__(self) -> None:
         self._generated: set[Position] = set()
         self._chosen: set[Position] = set()
+        self.issued: defaultdict[str, set[str]] = defaultdict(set)
+        self.counters: dict[Location, Command] = {}
 
     def __contains__(self, position: Position) -> bool:
         return position in self._generated and position not in self._chosen
 
-    def record(self, position: Position, *, generated: bool) -> None:
+    def __bool__(self) -> bool:
+        return bool(self._generated - self._chosen)
+
+    def record(self, position: Position, number: str, *, generated: bool) -> None:
         (self._generated if generated else self._chosen).add(position)
+        if generated:
+            self.issued[position.domain].add(number)
 
 
 class IdTracker:
@@ -58,7 +76,8 @@ class IdTracker:
 
     def __init__(self, ids: GeneratedIds) -> None:
         self._ids = ids
-        self._received_ids: set[str] = set()  # from counters and auto-increment columns
+        #: The numbers from counters and sequences, each with the counters that returned it.
+        self._received: dict[str, dict[Location, Command]] = {}
         self._commands: list[Command] = []
 
     def observe(
@@ -77,26 +96,31 @@ class IdTracker:
         if command is None or transition.reply is None:
             return
         self._commands.append(command)
-        counter_values = _counter_values(command, transition.reply, before, after)
-        if counter_values and not ignores_reply():
-            self._received_ids |= counter_values
-        new_numbers = [
-            (location, position, number)
-            for location in after.keys() - before.keys()
-            for position, number in numbers_in(name_of(location))
-        ]
-        self._received_ids |= {
-            number
-            for (key, _), _, number in new_numbers
-            if (row := transition.after[key]).row
-            and not self._supplied_by_worker(key, row.named_by, number)
-        }
-        for _, position, number in new_numbers:
-            self._ids.record(position, generated=number in self._received_ids)
+        returned = set(_flatten(resp.decode(transition.reply)))
+        if command.statement and "nextval" in command.statement.functions:
+            self._received = {number: {} for number in returned} | self._received
+        counters = _incremented_counters(returned, before, after)
+        if counters and not ignores_reply():
+            for location, number in counters.items():
+                self._received.setdefault(number, {})[location] = command
+        for name in {name for name, _ in after.keys() - before.keys()}:
+            key = transition.after[name]
+            for record in records_of(name, key):
+                if record.location not in before:
+                    self._classify(record, key.named_by)
+
+    def _classify(self, record: Record, key_columns: tuple[str, ...]) -> None:
+        for position, number in numbers_in(record):
+            assigned = bool(record.table) and not self._supplied_by_worker(
+                record.table, key_columns, number
+            )
+            self._ids.record(position, number, generated=assigned or number in self._received)
+            if not assigned:
+                self._ids.counters |= self._received.get(number, {})
 
     def _supplied_by_worker(self, name: str, columns: tuple[str, ...], number: str) -> bool:
         """Whether the worker, rather than the database, put this number in a new row's key."""
-        table = name.partition(" ")[0].rpartition(".")[2].lower()
+        table = name.rpartition(".")[2].lower()
         inserts = [
             _sets_key(command, statement, columns, number)
             for command in self._commands
@@ -112,7 +136,7 @@ def _numbers(command: Command) -> list[str]:
     if command.statement:
         parameters = [_text(word[1:]) for word in command.argvs[0][2:] if word[:1] in b"is"]
         text = " ".join([command.statement.display(comments=False), *parameters])
-    return NUMBER.findall(text)
+    return [atom.digits for atom in split(text).atoms if atom.kind == NUMBER]
 
 
 def _sets_key(command: Command, insert: Statement, columns: tuple[str, ...], number: str) -> bool:
@@ -125,18 +149,15 @@ def _sets_key(command: Command, insert: Statement, columns: tuple[str, ...], num
     return bool(supplied) and number in _numbers(command)
 
 
-def _counter_values(
-    command: Command, reply: bytes, before: Mapping[Location, Any], after: Mapping[Location, Any]
-) -> set[str]:
-    """Return the numbers in a reply that come from a sequence or an incremented counter."""
-    returned = set(_flatten(resp.decode(reply)))
-    if command.statement and "nextval" in command.statement.functions:
-        return returned
+def _incremented_counters(
+    returned: set[str], before: Mapping[Location, Any], after: Mapping[Location, Any]
+) -> dict[Location, str]:
+    """Return the counters that a command incremented and whose new value it returned."""
     return {
-        number
+        location: number
         for location, value in after.items()
-        if (number := _text(value)) in returned
-        and before.get(location) != value
+        if before.get(location) != value
+        and (number := _text(value)) in returned
         and number.isdecimal()
         and int(number) > int(_digits_or_zero(before.get(location)))
     }

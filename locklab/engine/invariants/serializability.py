@@ -5,8 +5,8 @@ may pass between two workers, but no more than passed in the schedule being chec
 
 A worker that changed nothing, for example because the lock was busy, may be omitted from the
 serial order. So may one that only incremented counters, such as a count of attempts, but those
-counters must match a serial run of all workers. The comparison ignores the values of tokens,
-timestamps and generated IDs, and unreleased locks that will expire.
+counters must match a serial run of all workers. The `comparison` package defines when the data of
+two states is equivalent.
 """
 
 from __future__ import annotations
@@ -18,7 +18,8 @@ from dataclasses import dataclass
 from itertools import combinations
 from typing import Any, NamedTuple
 
-from locklab.engine.invariants.comparison.states import _normalize, data_differences, values_match
+from locklab.engine.invariants.comparison.references import skip_ids
+from locklab.engine.invariants.comparison.states import Comparison, Outputs
 from locklab.engine.invariants.generated_ids import (
     GeneratedIds,
     IdTracker,
@@ -79,7 +80,7 @@ class SerialExecutions:
                 "The serializability check runs the workers one at a time in every sequence, so "
                 f"it supports at most {_MAX_WORKERS} workers, not {len(space.worker_names)}."
             )
-        self._space = space
+        self.space = space
         self._serial_space = StateSpace(space.reply_tree.workers, stores_of=space)
         self.worker_names = frozenset(space.worker_names)
         self.refused = space.rejected_workers
@@ -89,12 +90,17 @@ class SerialExecutions:
         self._results: Callable[[frozenset[str]], frozenset[SerialResult]] = functools.cache(
             self._run_all_orders
         )
-        self.run_alone: Callable[[str, int], SoloRun | None] = functools.cache(self._run_alone)
+        self.run_alone: Callable[[str, int], SoloRun | None] = functools.cache(
+            functools.partial(self._run_alone, self.ids)
+        )
         #: The data in a store state, by key (`contents`) and by location (`values`).
         self.contents: Callable[[int], Contents] = functools.cache(space.store_states.contents)
         self.values: Callable[[int], Mapping[Location, Any]] = functools.cache(
             lambda store_state: values_by_location(self.contents(store_state))
         )
+        #: The return value and effects of a run, for an invariant that compares them.
+        self.outputs_of: Callable[[SoloRun], Outputs] = lambda run: {}
+        self.comparison = Comparison(self)
 
     def final_states(self, worker_names: frozenset[str], max_idle_ms: float = math.inf) -> set[int]:
         """Return the final store states of all serial orders of these workers.
@@ -123,16 +129,16 @@ class SerialExecutions:
         """Yield the result as it is, and again after each upcoming expiry."""
         for _ in range(_MAX_EXPIRIES):
             yield result
-            at_ms = self._space.store_states.deadlines[result.store_state]
+            at_ms = self.space.store_states.deadlines[result.store_state]
             if at_ms is None:
                 return
             idle_ms = result.idle_ms + at_ms - self.now_ms(result.store_state)
             result = SerialResult(
-                self._space.store_states.advance_time(result.store_state, at_ms).store_state,
+                self.space.store_states.advance_time(result.store_state, at_ms).store_state,
                 idle_ms,
             )
 
-    def _run_alone(self, worker: str, store_state: int) -> SoloRun | None:
+    def _run_alone(self, ids: GeneratedIds, worker: str, store_state: int) -> SoloRun | None:
         """Run one worker alone. Return None if it does not finish."""
         space = self._serial_space
         root = space.reply_tree.begin(worker, space.store_states.now_ms(store_state))
@@ -142,7 +148,7 @@ class SerialExecutions:
             for other in space.worker_names
         )
         state: State = (store_state, space.start[BUDGET], VIOLATED, *node_ids)
-        tracker = IdTracker(self.ids)
+        tracker = IdTracker(ids)
         steps: list[Transition] = []
         events = list(space.reply_tree.nodes[root].events)
         for _ in range(_MAX_STEPS):
@@ -177,32 +183,36 @@ class SerialExecutions:
             if all(location not in self.values(store_state) for store_state in store_states)
         }
 
-    def expires_at_ms(self, store_state: int, location: Location) -> int | None:
-        """Return the expiry time of an occupied location, or None if it has no TTL."""
-        return self.contents(store_state)[location[0]].expires_at_ms
-
-    def unreleased_leases(self, store_state: int) -> set[Location]:
-        """Return the locks that are still held but will expire."""
-        return {
-            location
-            for location in self.locks & self.values(store_state).keys()
-            if self.expires_at_ms(store_state, location) is not None
-        }
+    def runs_with_skipped_ids(self) -> Iterator[tuple[int, Outputs]]:
+        """Yield the state and outputs after each run of the experiment in `references`."""
+        if not self.results(self.worker_names) or not self.ids:
+            return
+        start = skip_ids(self.space.store_states, self.start, self.ids)
+        workers = sorted(self.worker_names)
+        for first in range(len(workers)):
+            store_state = start
+            for worker in workers[first:] + workers[:first]:
+                if run := self._run_alone(GeneratedIds(), worker, store_state):
+                    store_state = run.store_state
+                    yield store_state, self.outputs_of(run)
 
     def outputs_match(
         self, store_state: int, serial_state: int, actual: dict[str, str], expected: dict[str, str]
     ) -> bool:
         """Whether named return values and effects are equal up to renaming."""
-        ours, theirs = ({(name, ""): side[name] for name in side} for side in (actual, expected))
-        return _normalize(ours, self) == _normalize(theirs, self)
+        differences = functools.partial(self.comparison.differences, store_state, serial_state)
+        # The data already matches, except for the counters of omitted workers.
+        counters = {difference.record.location for difference in differences()}
+        return not differences(counters, (actual, expected))
 
     def now_ms(self, store_state: int) -> int:
-        return self._space.store_states.now_ms(store_state)
+        return self.space.store_states.now_ms(store_state)
 
 
-def serializability_check(space: StateSpace) -> Callable[[frozenset[Change], State], str | None]:
-    """Build the final-state check of the `serializable` invariant for a state space."""
-    serial = SerialExecutions(space)
+def serializability_check(
+    serial: SerialExecutions,
+) -> Callable[[frozenset[Change], State], str | None]:
+    """Build the final-state check of the `serializable` invariant."""
     return lambda memory, state: find_violation(memory, serial, state)
 
 
@@ -219,8 +229,8 @@ def find_violation(memory: frozenset[Change], serial: SerialExecutions, state: S
     for omitted, _ in matching_results(memory, serial, store_state):
         serial.refused |= omitted
         return None
-    mismatches = [data_differences(serial, store_state, run, frozenset()) for run in complete_runs]
-    return min(mismatches, key=lambda differences: (len(differences), differences))[0]
+    mismatches = [serial.comparison.differences(store_state, run) for run in complete_runs]
+    return min((len(differences), str(differences[0])) for differences in mismatches)[1]
 
 
 def matching_results(
@@ -229,13 +239,34 @@ def matching_results(
     """Yield (omitted workers, serial result) wherever the data matches, fewest omissions first."""
     now_ms = serial.now_ms(store_state)
     complete_runs = serial.final_states(serial.worker_names, now_ms)
-    for omitted, counters in _omissible_workers(memory, serial):
-        if not any(values_match(serial, store_state, run, counters) for run in complete_runs):
+    compared = frozenset(
+        change for change in memory if not serial.comparison.ignores(store_state, change.location)
+    )
+    for omitted, counters in _omissible_workers(compared, serial):
+        if not any(_values_match(serial, store_state, run, counters) for run in complete_runs):
             continue
         results = serial.results(serial.worker_names - omitted, now_ms)
         for serial_state in {result.store_state for result in results}:
-            if not data_differences(serial, store_state, serial_state, counters):
+            if not serial.comparison.differences(store_state, serial_state, counters):
                 yield from ((omitted, each) for each in results if each.store_state == serial_state)
+
+
+def _values_match(
+    serial: SerialExecutions, store_state: int, serial_state: int, locations: frozenset[Location]
+) -> bool:
+    """Whether these counters are equal in both states, and expire in both or in neither."""
+    actual, expected = (
+        {
+            location: (
+                serial.values(side)[location],
+                serial.contents(side)[location[0]].expires_at_ms is None,
+            )
+            for location in locations
+            if location in serial.values(side)
+        }
+        for side in (store_state, serial_state)
+    )
+    return actual == expected
 
 
 def _omissible_workers(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import shlex
 from collections.abc import Iterator, Mapping
 from contextvars import ContextVar
 
@@ -26,4 +27,8 @@ def using_flags(flags: Mapping[str, str]) -> Iterator[None]:
 def option(name: str, value: object) -> str:
     """Format an option with its value. The caller adds quotes if the value needs them."""
     flags = _flags.get() or {}
+    if name == "ignore" and isinstance(value, tuple):  # repeatable, and a method in Python
+        if name in flags:
+            return " ".join(flags[name].format(shlex.quote(pattern)) for pattern in value)
+        return f".ignoring({', '.join(map(repr, value))}) to the invariant"
     return flags[name].format(value) if name in flags else f"{name}={value}"

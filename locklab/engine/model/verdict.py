@@ -90,8 +90,12 @@ class Reason(StrEnum):
     OUTCOME_DIFFERS = auto()
     UNBOUNDED_RETRY = auto()
 
+    # Only data that may be unimportant differs.
+    BOOKKEEPING_DIFFERS = auto()
+
     # An invariant holds vacuously.
     NO_DATA_CHANGED = auto()
+    EVERYTHING_IGNORED = auto()
     KEY_OPERATION_MISSING = auto()
     EVENT_MISSING = auto()
     NO_CRASH = auto()
@@ -131,7 +135,7 @@ class Doubt:
     reason: Reason
     details: Mapping[str, str | int] = field(default_factory=dict)
     schedule: Schedule | None = None
-    retry_with: Mapping[str, str | int] = field(default_factory=dict)
+    retry_with: Mapping[str, str | int | tuple[str, ...]] = field(default_factory=dict)
     hint: str | None = None
 
     def describe(self, *, advice: bool = True) -> str:
@@ -207,6 +211,14 @@ _MESSAGES = {
         "limit or a timeout."
     ),
     Reason.NO_DATA_CHANGED: _VACUOUS + "no worker changed any data.",
+    Reason.EVERYTHING_IGNORED: (
+        _VACUOUS + "ignoring {patterns} excludes all the data that the workers changed. Use a "
+        "narrower pattern."
+    ),
+    Reason.BOOKKEEPING_DIFFERS: (
+        "The data differs from a serial run only in what looks like a log, a queue or a cache "
+        "({data}): {difference}.{advice}"
+    ),
     Reason.KEY_OPERATION_MISSING: _VACUOUS + "no worker {operation} {target}.",
     Reason.EVENT_MISSING: (
         _VACUOUS + 'no worker reported "{event}", either with me.event("{event}", ...) or by '
@@ -254,6 +266,7 @@ _MESSAGES = {
 #: The text for {advice} in a message. Its placeholder receives the options in `retry_with`.
 _ADVICE = {
     Reason.SHARED_FILE: " If a file cannot affect any worker, exclude it: {}.",
+    Reason.BOOKKEEPING_DIFFERS: " If such differences are harmless, add {} and run it again.",
     Reason.UNSIMULATED_RESOURCE: " If one of them is its database, give it a private copy with {}",
     Reason.NO_CRASH: " (add {})",
     Reason.TIME_NEVER_PASSED: " Specify a time that the clock can advance to: {} (ms).",

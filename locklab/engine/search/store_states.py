@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import functools
 from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
 from locklab.engine.model import schedule as moves
@@ -198,6 +198,14 @@ class StoreStates:
                 self._save(before), store.unblocked_replies, reply, overwritten_keys
             )
         return result
+
+    def skip_ids(self, state_id: int, offsets: Iterator[int]) -> int:
+        """Advance each ID generator of the databases by the next offset, outside transactions."""
+        before = self._restore(state_id)
+        for store in self.stores.values():
+            if hasattr(store, "skip_ids"):
+                store.skip_ids(offsets)
+        return self._save(before)
 
     def _advance_time(self, state_id: int, now_ms: int) -> Effect:
         before = self._restore(state_id)

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import atexit
 import contextlib
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import cached_property, partial
 from typing import Any, NamedTuple
 
@@ -110,6 +110,10 @@ class Committed:
     @cached_property
     def contents(self) -> Contents:
         return {name: key for table in self.tables for name, key in row_contents(table)}
+
+    def with_skipped_ids(self, offsets: Iterator[int]) -> Committed:
+        counters = tuple((name, int(value) + next(offsets)) for name, value in self.counters)
+        return Committed(self.layouts, self.tables, counters)
 
 
 class Workspace:

@@ -11,7 +11,7 @@ import atexit
 import contextlib
 import itertools
 import signal
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import cached_property, partial
 from typing import Any, NamedTuple
 
@@ -75,6 +75,10 @@ class Committed:
     @cached_property
     def contents(self) -> Contents:
         return {name: key for table in self.tables for name, key in row_contents(table)}
+
+    def with_skipped_ids(self, offsets: Iterator[int]) -> Committed:
+        counters = tuple((str(int(last) + next(offsets)), called) for last, called in self.counters)
+        return Committed(self.tables, counters)
 
 
 class _Layout(NamedTuple):
@@ -337,7 +341,10 @@ class Workspace:
                 sql.append(_insert(table, layout))
                 self.count_row_versions(len(table.rows))
         for name, (value, called) in zip(self._sequences, committed.counters, strict=True):
-            sql.append(f"SELECT setval({_literal(_quoted(name))}, {value}, '{called}')")
+            sql.append(  # `with_skipped_ids` may exceed the sequence's maximum
+                f"SELECT setval(seqrelid, least({value}, seqmax), '{called}') FROM pg_sequence "
+                f"WHERE seqrelid = {_literal(_quoted(name))}::regclass"
+            )
         self.run_sql("; ".join(sql) or "SELECT")
         self.current = committed
 

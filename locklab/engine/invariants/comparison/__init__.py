@@ -1,4 +1,11 @@
-"""Compare the data in two store states.
+"""Compare the data that a schedule leaves behind with that of a serial execution.
 
-states  finds the differences between a final state and a serial result
+states       the entry point: finds the differences between two store states
+records      extracts the rows and keys that differ from the initial state
+atoms        splits a value into fixed text, numbers, tokens and timestamps
+references   finds out which numbers refer to generated IDs
+matching     pairs records up to a consistent renaming of IDs and tokens
+differences  the result of a comparison, and its message
+ignored      the patterns that exclude tables, columns and keys
+bookkeeping  recognizes differences that affect only logs, queues and caches
 """

@@ -1,150 +1,201 @@
-"""Find the differences between a final state and the result of a serial execution."""
+"""Find the differences between a final state and the result of a serial execution.
+
+Rows and keys are compared cell by cell, including whether a key expires. These may differ:
+
+* generated IDs, tokens and hashes that are not in the initial data, if one renaming fits them all;
+* timestamps, by at most the time that passed in either run;
+* unreleased locks that will expire, and keys of the serial result that would have expired by now.
+"""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+import functools
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING
 
-from locklab.engine.invariants.generated_ids import (
-    NUMBER,
-    GeneratedIds,
-    name_of,
-    numbers_in,
-)
-from locklab.engine.invariants.ownership import UNIQUE_TOKEN, Location
-from locklab.engine.model.formatting import format_value
-from locklab.engine.model.timestamps import EPOCH_S
+from locklab.engine.invariants.comparison.atoms import TOKEN, split
+from locklab.engine.invariants.comparison.bookkeeping import Bookkeeping
+from locklab.engine.invariants.comparison.differences import Difference, explain
+from locklab.engine.invariants.comparison.ignored import Ignored
+from locklab.engine.invariants.comparison.matching import Item, Renaming, Symbol, Term, unmatched
+from locklab.engine.invariants.comparison.records import Kind, Record, delta, output, records_of
+from locklab.engine.invariants.comparison.references import Place, References
+from locklab.engine.invariants.ownership import Location
 
 if TYPE_CHECKING:
     from locklab.engine.invariants.serializability import SerialExecutions
 
-#: A virtual-clock time, as a Unix timestamp (in s, ms, µs or ns) or as a date.
-_TIMESTAMP = (
-    rf"(?<![0-9]){EPOCH_S // 1_000_000}[0-9]{{6}}(?:\.[0-9]+|(?:[0-9]{{3}}){{1,3}})?(?![0-9])"
-    r"|(?:2025-12-31|2026-01-0[12])[T ][0-9]{2}:[0-9]{2}:[0-9]{2}(?:\.[0-9]+)?"
-)
-#: Text that may differ between equivalent runs: timestamps, tokens and marked generated IDs.
-_VOLATILE = re.compile(rf"(?P<time>{_TIMESTAMP})|{UNIQUE_TOKEN.pattern.decode()}|\0[^\0]+\0")
+#: Return values and effects as text, by a label that is compared too.
+Outputs = Mapping[str, str]
+
+_LOCK_TABLES = {"lock", "locks", "lease", "leases", "mutex", "semaphore"}
 
 
-def data_differences(
-    serial: SerialExecutions, store_state: int, serial_state: int, ignored: frozenset[Location]
-) -> list[str]:
-    """Describe how a store state differs from a serial result, outside the ignored locations."""
-    actual, expected = serial.values(store_state), serial.values(serial_state)
-    unreleased = serial.unreleased_leases(store_state) - expected.keys()
-    expired = {
-        location
-        for location in expected.keys() - actual.keys()
-        if (at_ms := serial.expires_at_ms(serial_state, location)) is not None
-        and at_ms < serial.now_ms(store_state)
-    }
-    sides = [
-        _normalize(
-            {
-                location: value
-                for location, value in serial.values(side).items()
-                if location not in unreleased | expired | ignored
-            },
-            serial,
-        )
-        for side in (store_state, serial_state)
-    ]
-    tables = {
-        name.partition(" ")[0]
-        for side in (store_state, serial_state)
-        for name, entry in serial.contents(side).items()
-        if entry.named_by
-    }
-    return _describe_differences(sides[0], sides[1], tables)
+class Comparison:
+    """Compares the store states of one state space.
 
-
-def values_match(
-    serial: SerialExecutions, store_state: int, serial_state: int, locations: Iterable[Location]
-) -> bool:
-    """Whether two store states have equal values at these locations."""
-    actual, expected = serial.values(store_state), serial.values(serial_state)
-    return all(actual.get(location) == expected.get(location) for location in locations)
-
-
-def _normalize(data: Mapping[Location, Any], serial: SerialExecutions) -> dict[str, str]:
-    """Render the data as text, masking timestamps and renumbering tokens and generated IDs."""
-    start = serial.values(serial.start)
-    entries = []
-    for location, value in data.items():
-        name = name_of(location)
-        if location not in start:
-            name = _mark_generated_ids(name, serial.ids)
-        entries.append((name, _format_value(value)))
-    placeholders: dict[str, str] = {}
-
-    def placeholder(match: re.Match[str]) -> str:
-        if match["time"]:
-            return "(time)"
-        return placeholders.setdefault(match[0], f"({len(placeholders) + 1})")
-
-    entries.sort(key=lambda pair: [_VOLATILE.sub("()", text) for text in pair])
-    return {
-        _VOLATILE.sub(placeholder, name): _VOLATILE.sub(placeholder, value)
-        for name, value in entries
-    }
-
-
-def _mark_generated_ids(name: str, ids: GeneratedIds) -> str:
-    """Wrap each generated ID in NUL characters, so that `_VOLATILE` matches it.
-
-    The mark includes the text before the ID, because order 1 and invoice 1 are unrelated.
+    Attributes:
+        ignored: the data that is currently excluded.
     """
-    generated = (position in ids for position, _ in numbers_in(name))
 
-    def mark(match: re.Match[str]) -> str:
-        return f"\0{name[: match.start()]}{match[0]}\0" if next(generated) else match[0]
+    def __init__(self, serial: SerialExecutions) -> None:
+        self._serial = serial
+        self._initial = serial.contents(serial.start)
+        self.ignored = Ignored((), set())
+        self._delta = functools.cache(lambda state: delta(self._initial, serial.contents(state)))
+        self._new_ids = functools.cache(self._find_new_ids)
 
-    return NUMBER.sub(mark, name)
+    def differences(
+        self,
+        actual: int,
+        expected: int,
+        skipped: Collection[Location] = (),
+        outputs: tuple[Outputs, Outputs] = ({}, {}),
+    ) -> list[Difference]:
+        """Return how the store state `actual` differs from the serial result `expected`.
 
-
-def _format_value(value: Any) -> str:
-    if isinstance(value, bytes):
-        return format_value(value)
-    if isinstance(value, tuple):
-        return f"[{', '.join(map(_format_value, value))}]"
-    return str(value)
-
-
-def _differing_columns(actual: str, expected: str) -> tuple[str, str]:
-    """Reduce two formatted rows to the columns in which they differ.
-
-    >>> _differing_columns("name Ann, balance 70, open 1", "name Ann, balance 40, open 1")
-    ('balance 70', 'balance 40')
-    """
-    pairs = [*zip(actual.split(", "), expected.split(", "), strict=False)]
-    if actual.count(", ") != expected.count(", "):
-        return actual, expected
-    differing = [pair for pair in pairs if pair[0] != pair[1]]
-    return ", ".join(pair[0] for pair in differing), ", ".join(pair[1] for pair in differing)
-
-
-def _describe_differences(
-    result: Mapping[str, str], serial: Mapping[str, str], tables: set[str]
-) -> list[str]:
-    """Describe each difference between the actual result and a serial one."""
-    differences = []
-    for name in sorted(result.keys() | serial.keys()):
-        value, serial_value = (
-            f"{side[name]}" if name in side else "missing" for side in (result, serial)
+        Args:
+            skipped: locations to leave out.
+            outputs: the actual and the expected outputs, which share the renaming of the data.
+        """
+        ours, theirs = self._changed(actual, expected), self._changed(expected, actual)
+        excluded = {*skipped, *self._transient(ours, theirs, self._serial.now_ms(actual))}
+        left, right = (
+            [record for record in records if record.location not in excluded]
+            + [output(*pair) for pair in texts.items()]
+            for records, texts in zip((ours, theirs), outputs, strict=True)
         )
-        if value != serial_value:
-            value, serial_value = _differing_columns(value, serial_value)
-            table, _, key = name.partition(" ")
-            is_row = table in tables
-            subject = f"row {key} of {table}" if is_row else name
-            actual = f"contains {value}" if is_row and name in result else f"is {value}"
-            expected = (
-                f"contain {serial_value}" if is_row and name in serial else f"be {serial_value}"
+        renaming = Renaming(max(map(self._serial.now_ms, (actual, expected))))
+        extra, missing = unmatched(
+            self._items(left, actual), self._items(right, expected), renaming
+        )
+        return sorted(explain(extra, missing, renaming), key=str)
+
+    def bookkeeping(
+        self, actual: int, results: Collection[int]
+    ) -> dict[tuple[str, ...], Difference]:
+        """Map the patterns for what differs harmlessly from each serial result to an example."""
+        ids = set[Symbol]().union(*map(self._new_ids, [actual, *results]))
+        records = [record for state in results for record in self._changed(state, actual)]
+        bookkeeping = Bookkeeping(records, lambda record: self._item(record, ids))
+        found = (bookkeeping.patterns(self.differences(actual, state)) for state in results)
+        return {tuple(sorted(each)): each[min(each)] for each in found if each}
+
+    def ignores(self, store_state: int, location: Location) -> bool:
+        """Whether a pattern excludes the whole row, key or member at a location."""
+        name = location[0]
+        key = self._serial.contents(store_state).get(name) or self._initial.get(name)
+        records = records_of(name, key) if key and self.ignored.patterns else ()
+        return any(self.ignored.covers(record) for record in records if record.location == location)
+
+    def ignores_all_changes(self, store_states: Iterable[int]) -> bool:
+        """Whether these states have changes, but only in data that is excluded."""
+        changed = False
+        for state in store_states:
+            added, removed = (
+                [record for record in side.elements() if not self._is_lock(record)]
+                for side in self._delta(state)
             )
-            differences.append(
-                f"{subject} {actual} at the end, but would {expected} "
-                "if the workers ran one at a time"
-            )
-    return differences
+            changed = changed or bool(added or removed)
+            if any(unmatched(self._items(added, state), self._items(removed, state), Renaming(0))):
+                return False
+        return changed
+
+    def _changed(self, store_state: int, other: int) -> list[Record]:
+        """Return the records of a state, except the initial ones that both states still have."""
+        added, removed = self._delta(store_state)
+        return list((added + (self._delta(other).removed - removed)).elements())
+
+    def _transient(
+        self, ours: list[Record], theirs: list[Record], now_ms: int
+    ) -> Iterator[Location]:
+        """Yield the locations that exist on one side only, and only until they expire."""
+        common = {record.location for record in ours} & {record.location for record in theirs}
+        for record in ours:
+            if record.location not in common and self._is_lock(record) and _will_expire(record):
+                yield record.location
+        for record in theirs:
+            expired = record.expires_at_ms is not None and record.expires_at_ms < now_ms
+            if record.location not in common and expired:
+                yield record.location
+
+    def _is_lock(self, record: Record) -> bool:
+        return record.location in self._serial.locks
+
+    def _items(self, records: list[Record], store_state: int) -> list[Item]:
+        return [
+            self._item(record, self._new_ids(store_state))
+            for record in sorted(records, key=lambda record: record.location)
+            if not self.ignored.covers(record)
+        ]
+
+    def _item(self, record: Record, new_ids: set[Symbol]) -> Item:
+        candidates = self._references.ids_in(record) if new_ids else {}
+        ids = {place: symbol for place, symbol in candidates.items() if symbol in new_ids}
+        cells = {
+            index: self._term(text, index + 1, ids)
+            for index, (column, text) in enumerate(record.cells)
+            if not self.ignored.covers_column(record, column)
+        }
+        is_seed_row = record.kind is Kind.ROW and record.location[0] in self._initial
+        name = Term(record.name) if is_seed_row and record.name else self._term(record.name, 0, ids)
+        return Item.of(record, name, cells)
+
+    def _term(self, text: str | None, cell: int, ids: Mapping[Place, Symbol]) -> Term:
+        if text is None:
+            return Term(None)
+        atoms, suffix = split(text)
+        shape: list[Hashable] = []
+        symbols, times = [], []
+        for index, atom in enumerate(atoms):
+            is_new_token = atom.kind == TOKEN and atom.text not in self._initial_tokens
+            if symbol := (TOKEN, atom.text) if is_new_token else ids.get((cell, index)):
+                symbols.append(symbol)
+                shape.append((atom.prefix, symbol[0]))
+            elif timestamp := atom.timestamp:
+                times.append(timestamp)
+                shape.append((atom.prefix, None))
+            else:
+                shape.append(atom.prefix + atom.text)
+        return Term((*shape, suffix), tuple(symbols), tuple(times))
+
+    def _find_new_ids(self, store_state: int) -> set[Symbol]:
+        """Return the IDs of the new rows and keys. A dangling reference is not renamed."""
+        initial = self._serial.values(self._serial.start)
+        return {
+            symbol
+            for record in self._delta(store_state).added
+            if record.location not in initial
+            for symbol in self._references.defined_by(record)
+        }
+
+    @functools.cached_property
+    def _references(self) -> References:
+        marked: list[Record] = []
+        for store_state, outputs in self._serial.runs_with_skipped_ids():
+            marked += self._delta(store_state).added
+            marked += (output(*pair) for pair in outputs.items())
+        return References(self._serial.ids, self._initial, marked)
+
+    @functools.cached_property
+    def _initial_tokens(self) -> set[str]:
+        return {
+            atom.text
+            for name, key in self._initial.items()
+            for record in records_of(name, key)
+            for text in (record.name, *(cell.text or "" for cell in record.cells))
+            for atom in split(text).atoms
+            if atom.kind == TOKEN
+        }
+
+
+def _will_expire(lock: Record) -> bool:
+    """Whether a lock has a TTL, or is a row of a lock table with an expiry column."""
+    if lock.kind is not Kind.ROW:
+        return lock.expires_at_ms is not None
+    return not _LOCK_TABLES.isdisjoint(lock.words) and any(
+        atom.timestamp
+        for column, text in lock.cells
+        if "expir" in column.lower() or "until" in column.lower()
+        for atom in split(text or "").atoms
+    )

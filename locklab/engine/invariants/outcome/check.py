@@ -17,12 +17,13 @@ from locklab.engine.invariants.outcome.history import History
 from locklab.engine.invariants.serializability import (
     SerialExecutions,
     SerialResult,
+    SoloRun,
     find_violation,
     matching_results,
 )
 from locklab.engine.model.commands import RAISED, RETURNED, Ended, final_outcome
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.engine.search.state_space import STORE_STATE, WORKERS, State, StateSpace
+from locklab.engine.search.state_space import STORE_STATE, WORKERS, State
 
 _SERIALLY = "if the workers ran one at a time"
 #: An exception's class and, for a program, its exit code. Messages vary too much to be compared.
@@ -33,9 +34,10 @@ _ADDRESS = re.compile(r" at 0x[0-9A-Fa-f]+")
 class OutcomeCheck:
     """The final-state check of `serializable_outcome` for one state space."""
 
-    def __init__(self, space: StateSpace) -> None:
-        self._space = space
-        self._serial = SerialExecutions(space)
+    def __init__(self, serial: SerialExecutions) -> None:
+        self._space = serial.space
+        self._serial = serial
+        serial.outputs_of = _outputs_of
         self._excuses = Excuses(self._serial)
 
     def __call__(self, history: History, state: State) -> str | Doubt | None:
@@ -147,6 +149,10 @@ def _awaits_retry(history: History, expected: tuple[SideEffect, ...]) -> bool:
 
 def _effects_of(result: SerialResult) -> tuple[SideEffect, ...]:
     return add_effects((), (event for run in result.runs for event in run.events))
+
+
+def _outputs_of(run: SoloRun) -> dict[str, str]:
+    return _as_outputs(add_effects((), run.events)) | {run.worker: _summary(run.ended)}
 
 
 def _as_outputs(effects: tuple[SideEffect, ...]) -> dict[str, str]:

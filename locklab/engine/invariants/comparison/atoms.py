@@ -1,0 +1,69 @@
+"""Split a value into fixed text and atoms, the parts that may differ between equivalent runs."""
+
+from __future__ import annotations
+
+import functools
+import re
+from typing import NamedTuple
+
+from locklab.engine.model.timestamps import Timestamp, find_timestamps
+
+DATE, TOKEN, NUMBER = "date", "token", "number"
+
+_ATOM = re.compile(
+    r"""
+    (?P<date> \d{4}-\d\d-\d\d [T ] \d\d:\d\d (?::\d\d (?:\.\d+)?)? (?:Z|[+-]\d\d(?::?\d\d)?\b)? )
+    | (?<![a-zA-Z0-9]) (?P<token>
+        token-[A-Z]-\d+                         # a random value of an external program
+        | (?<![_-]) [A-Z]-\d+ (?![_-])          # me.token()
+        | (?i: [0-9a-f]{8} (?:-[0-9a-f]{4}){3} -[0-9a-f]{12} )
+        | (?=\d*[a-f]) [0-9a-f]{16,128}         # random bytes or a digest
+    ) (?![a-zA-Z0-9])
+    | (?P<number> \d+ (?:\.\d+)? )
+    """,
+    re.VERBOSE | re.ASCII,
+)
+
+
+class Atom(NamedTuple):
+    """A date, a token or a number, with the fixed text before it."""
+
+    prefix: str
+    kind: str
+    text: str
+
+    @property
+    def timestamp(self) -> Timestamp | None:
+        found = [] if self.kind == TOKEN else find_timestamps(self.text)
+        return Timestamp(found[0].ms, found[0].resolution_ms) if found else None
+
+    @property
+    def digits(self) -> str:
+        """A number without its leading zeros."""
+        return self.text.lstrip("0")
+
+
+class Parts(NamedTuple):
+    """The atoms of a value, and the fixed text after the last one."""
+
+    atoms: tuple[Atom, ...]
+    suffix: str
+
+    @property
+    def template(self) -> str:
+        """The value with each atom replaced by "#"."""
+        return "#".join([*(atom.prefix for atom in self.atoms), self.suffix])
+
+
+@functools.lru_cache(maxsize=8192)
+def split(text: str) -> Parts:
+    """Split a value.
+
+    >>> split("order:7 by token-A-1").template
+    'order:# by #'
+    """
+    atoms, end = [], 0
+    for match in _ATOM.finditer(text):
+        atoms.append(Atom(text[end : match.start()], match.lastgroup or "", match[0]))
+        end = match.end()
+    return Parts(tuple(atoms), text[end:])

@@ -1,0 +1,87 @@
+"""Recognize differences that probably affect only logs, queues and caches.
+
+This is a guess, so it can turn "violated" into "undecided", but never into "holds". The name of a
+table or key is not enough, because frameworks also keep counters and sessions in their caches. The
+kind of difference must be harmless too:
+
+* A log may have more, fewer or other entries, but an entry with a fixed key may not differ.
+* A queue may have a job that no serial run has, such as a retry. It may not lose or duplicate one.
+* A cache may lack an entry, or have an extra one on whose value the serial runs agree.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+
+from locklab.engine.invariants.comparison.differences import Difference
+from locklab.engine.invariants.comparison.ignored import pattern_for
+from locklab.engine.invariants.comparison.matching import Item
+from locklab.engine.invariants.comparison.records import Kind, Record
+
+_LOGS = {"log", "logs", "audit", "audits", "telescope", "watchdog"}
+_QUEUES = {"queue", "queues", "jobs", "messenger", "delayed"}
+_CACHES = {"cache", "caches"}
+
+
+class Bookkeeping:
+    """Classifies differences.
+
+    Args:
+        serial: the records that the serial runs of all workers leave behind.
+        item: converts a record to the form in which it is compared.
+    """
+
+    def __init__(self, serial: Sequence[Record], item: Callable[[Record], Item]) -> None:
+        self._item = item
+        self._serial = [item(record) for record in serial]
+
+    def patterns(self, differences: Iterable[Difference]) -> dict[str, Difference]:
+        """Return a pattern and an example for each table or key with only harmless differences."""
+        harmless: dict[str, Difference] = {}
+        harmful: dict[str, Difference] = {}
+        for difference in differences:
+            group = harmless if self._is_harmless(difference) else harmful
+            group.setdefault(pattern_for(difference.record), difference)
+        return {pattern: harmless[pattern] for pattern in harmless.keys() - harmful}
+
+    def _is_harmless(self, difference: Difference) -> bool:
+        if difference.actual and difference.expected and not difference.cells:
+            return False  # a lost TTL
+        words = set(difference.record.words)
+        if difference.record.kind is not Kind.VALUE:
+            if words & _LOGS:
+                return self._is_log_entry(difference)
+            if words & _QUEUES:
+                return self._is_requeued_job(difference)
+        return bool(words & _CACHES) and self._is_cache_fill(difference)
+
+    def _is_log_entry(self, difference: Difference) -> bool:
+        record = difference.record
+        has_fixed_key = record.name and not self._item(record).name.symbols
+        is_update = difference.actual and difference.expected and record.kind is not Kind.LIST
+        return not (is_update and has_fixed_key)
+
+    def _is_requeued_job(self, difference: Difference) -> bool:
+        if difference.actual is None:
+            return False
+        actual = self._jobs(self._item(difference.actual))
+        expected = self._jobs(self._item(difference.expected)) if difference.expected else Counter()
+        usual = {job for item in self._serial for job in self._jobs(item)}
+        return expected <= actual and usual.isdisjoint(actual - expected)
+
+    @staticmethod
+    def _jobs(item: Item) -> Counter[object]:
+        if item.record.kind is Kind.LIST:
+            return Counter((item.name.shape, term.shape) for term in item.cells.values())
+        return Counter([item.whole.shape])
+
+    def _is_cache_fill(self, difference: Difference) -> bool:
+        if difference.actual is None:
+            return difference.record.kind is not Kind.MEMBER
+        values = {
+            item.whole.shape
+            for item in self._serial
+            if item.record.location == difference.actual.location
+        }
+        return difference.expected is None and values == {self._item(difference.actual).whole.shape}

@@ -1,0 +1,221 @@
+"""Which differences from a serial result are violations, doubts or harmless."""
+
+import hashlib
+import itertools
+import random
+import time
+
+import pytest
+
+from locklab import explore, mutual_exclusion, serializable, serializable_outcome
+from locklab.command.explore_options import FLAGS
+from locklab.command.invariants import with_ignored
+from locklab.engine.invariants.comparison.matching import Item, Renaming, Term, unmatched
+from locklab.engine.invariants.comparison.records import output
+from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.option_names import using_flags
+from locklab.engine.model.verdict import Reason, Verdict
+from locklab.stores import sqlite
+
+
+def shop(lab):
+    lab.redis.set("price", 10)
+    lab.shared.db = sqlite(
+        "CREATE TABLE orders (id INTEGER PRIMARY KEY, who TEXT)",
+        "CREATE TABLE line (n INT, who TEXT)",
+        "CREATE TABLE log (id INTEGER PRIMARY KEY, message TEXT)",
+        "CREATE TABLE locks (name TEXT PRIMARY KEY, expiration INT)",
+        "CREATE TABLE stats (id INT PRIMARY KEY, n INT, note TEXT)",
+        "INSERT INTO stats VALUES (1, 0, 'a, b')",
+    )
+
+
+def run(worker, check=serializable, pauses=0, **bounds):
+    return explore(worker, check=check, setup=shop, pauses=pauses, **bounds)
+
+
+def new_order(me):
+    return me.shared.db.execute("INSERT INTO orders (who) VALUES (?) RETURNING id", me.name).value
+
+
+def references(me):
+    order = new_order(me)
+    me.shared.db.execute("INSERT INTO line VALUES (?, ?)", order, me.name)
+    me.redis.rpush("todo", f'{{"order": {order}, "quantity": 1}}')
+    me.event("effect", key=f"{me.name} confirms {order}")
+    return order
+
+
+def redis_references(me):
+    order = me.redis.incr("next")
+    me.redis.hset(f"order:{order}", mapping={"who": me.name, "quantity": 1})
+    me.redis.rpush("todo", order)
+
+
+def wrong_reference(me):
+    new_order(me)
+    me.shared.db.execute("INSERT INTO line SELECT max(id), ? FROM orders", me.name)
+
+
+def count_equal_to_id(me):
+    new_order(me)
+    count = me.shared.db.execute("SELECT n FROM stats").value
+    me.shared.db.execute("UPDATE stats SET n = ?", count + 1)
+
+
+def append_to_chain(me):
+    previous = (me.redis.lindex("chain", -1) or "")[-64:]
+    digest = hashlib.sha256(f"{previous}{time.time()}{me.name}".encode()).hexdigest()
+    me.redis.rpush("chain", f"{previous} {digest}")
+
+
+def locked_chain(me):
+    if me.redis.set("lock", me.token(), nx=True):
+        append_to_chain(me)
+        me.redis.delete("lock")
+
+
+def activate(me):
+    me.redis.get("price")
+    me.redis.setnx("until", int(time.time()) + 3_650 * 86_400)
+
+
+def extend(me):
+    me.redis.set("until", int(me.redis.get("until") or time.time()) + 3)
+
+
+def lock_row(me):
+    sql = "INSERT OR IGNORE INTO locks VALUES ('a', ?) RETURNING name"
+    if not me.shared.db.execute(sql, int(time.time()) + 10).rows:
+        return "busy"
+    me.redis.incr("sold")
+    me.shared.db.execute("DELETE FROM locks")
+
+
+def lost_update(key):
+    return lambda me: me.redis.set(key, int(me.redis.get(key) or 0) + 1, ex=60)
+
+
+def fill_cache(me):
+    me.redis.set("cache:price", me.redis.get("price"), ex=60)
+
+
+def change_price(me):
+    me.redis.set("price", 20)
+    me.redis.delete("cache:price")
+
+
+def once(work):
+    def worker(me):
+        if not me.redis.get("done"):
+            me.redis.set("done", 1)
+            work(me)
+
+    return worker
+
+
+def when_busy(action):
+    def worker(me):
+        if not me.redis.set("lock", me.token(), nx=True):
+            action(me)
+            return "busy"
+        me.redis.incrby("sold", 2)
+        me.redis.delete("lock")
+
+    return worker
+
+
+PAUSE = {"pauses": 1, "deadline": 10_000}
+
+
+@pytest.mark.parametrize(
+    ("worker", "options"),
+    [
+        (references, {"check": serializable_outcome}),
+        (redis_references, {}),
+        (locked_chain, PAUSE),
+        (activate, PAUSE),
+        (lock_row, {"faults": "!"}),
+        (count_equal_to_id, {"check": serializable.ignoring("*.n")}),
+    ],
+)
+def test_harmless_differences(worker, options):
+    result = run(worker, **options)
+    assert result.verdict == Verdict.HOLDS, result
+    assert not result.unmatched_patterns
+
+
+@pytest.mark.parametrize(
+    ("worker", "options", "message"),
+    [
+        (wrong_reference, {}, "a row of db.line contains n 2"),
+        (count_equal_to_id, {}, "row 1 of db.stats contains n 1 at the end"),
+        (count_equal_to_id, {"check": serializable.ignoring("stats.note")}, "contains n 1"),
+        (append_to_chain, {}, "chain is"),
+        (extend, PAUSE, "until is"),
+        (lost_update("cache:session"), {}, "cache:session is 1"),
+        (lost_update("log:count"), {}, "log:count is 1"),
+        ({"A": fill_cache, "B": change_price}, {}, "cache:price is 10"),
+        (once(new_order), {}, "of db.orders"),
+        (once(lambda me: me.redis.rpush("queue", me.name)), {}, "queue is"),
+    ],
+)
+def test_violations(worker, options, message):
+    assert message in run(worker, **options).counterexample.reason
+
+
+def test_a_lost_ttl_is_a_violation():
+    def worker(me):
+        me.redis.set("quota", 0, ex=60)
+        me.redis.incr("quota")
+
+    assert "quota has no TTL" in run(worker, pauses=1, workers="A").counterexample.reason
+
+
+@pytest.mark.parametrize(
+    ("worker", "pattern"),
+    [
+        (when_busy(lambda me: me.shared.db.execute("INSERT INTO log VALUES (NULL, 'x')")), "log"),
+        (when_busy(lambda me: me.redis.rpush("queue:retry", me.name)), "queue:retry"),
+        (once(lambda me: me.redis.set(f"cache:{me.token()}", "tea")), "cache:*"),
+    ],
+)
+def test_bookkeeping_is_undecided_until_it_is_ignored(worker, pattern):
+    doubt = run(worker).cause
+    assert (doubt.reason, doubt.retry_with) == (Reason.BOOKKEEPING_DIFFERS, {"ignore": (pattern,)})
+    assert f".ignoring('{pattern}')" in str(doubt)
+    with using_flags(FLAGS):
+        assert f"--ignore {pattern} " in str(doubt).replace("'", "")
+    result = run(worker, serializable.ignoring(pattern))
+    assert result.verdict == Verdict.HOLDS
+    assert f"ignoring {pattern}" in str(result)
+
+
+def test_patterns_that_match_nothing_or_everything_are_reported():
+    report = str(explore(count_equal_to_id, setup=shop, check=serializable.ignoring("n", "d*")))
+    assert '"n" matches no table' in report
+    assert '"d*" matches no table' in report
+    assert "check=serializable.ignoring('n', 'd*')" in report
+    result = run(count_equal_to_id, serializable.ignoring("db.orders", "stats.n"))
+    assert result.cause.reason == Reason.EVERYTHING_IGNORED
+
+
+def test_invalid_patterns_are_rejected():
+    with pytest.raises(LabkitError, match="Cannot ignore"):
+        serializable.ignoring(["log"])
+    with pytest.raises(LabkitError, match="applies only to"):
+        with_ignored([mutual_exclusion], ["log"])
+
+
+def test_matching_agrees_with_brute_force():
+    def items(edges):
+        return [Item.of(output("", ""), Term("edge", edge), {}) for edge in edges]
+
+    generator = random.Random(0)
+    for _ in range(200):
+        left, right = (list(enumerate(generator.sample(range(5), 5))) for _ in range(2))
+        isomorphic = any(
+            sorted((names[a], names[b]) for a, b in left) == right
+            for names in itertools.permutations(range(5))
+        )
+        assert any(unmatched(items(left), items(right), Renaming(0))) != isomorphic
