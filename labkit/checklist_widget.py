@@ -60,7 +60,7 @@ class Checklist(ipywidgets.VBox):
     def _repr_mimebundle_(self, **kwargs: Any) -> tuple[dict[Any, Any], dict[Any, Any]]:
         """Add text and HTML versions for viewers without a kernel."""
         formats = super()._repr_mimebundle_(**kwargs) or {}
-        return {**formats, "text/plain": repr(self), "text/html": panel.stored(self.page)}, {}
+        return {**formats, "text/plain": repr(self), "text/html": panel.static_html(self.page)}, {}
 
     def _update_page(self, change: Any) -> None:
         page = self.page

@@ -21,55 +21,57 @@ class Sliders(StoredWidget):
 
     Args:
         name: the widget's name in plain-text output.
-        sliders: the slider for each keyword argument of `make`.
-        make: runs the simulation. The result must be hashable, and its `str()` is the caption.
-        picture: draws that result.
+        sliders: the slider for each keyword argument of `simulate`.
+        simulate: runs the simulation. The result must be hashable, and its `str()` is the caption.
+        draw: draws that result.
     """
 
     def __init__(
         self,
         name: str,
         sliders: dict[str, Any],
-        make: Callable[..., Any],
-        picture: Callable[..., Picture],
+        simulate: Callable[..., Any],
+        draw: Callable[..., Picture],
     ) -> None:
-        self.sliders, self._simulate, self._picture = sliders, make, picture
+        self.sliders = sliders
+        self.simulate = simulate
+        self.draw = draw
         self._output = widgets.HTML()
         for slider in sliders.values():
-            slider.observe(self._draw, "value")
+            slider.observe(self._refresh, "value")
         values = ", ".join(f"{setting} {slider.value}" for setting, slider in sliders.items())
         super().__init__(
             [*sliders.values(), self._output],
             plain=f"{name} sliders: {values}",
             static=f"<p>{escape(self.run)}</p>\n<p>Run this cell to move the sliders.</p>",
         )
-        self._draw()
+        self._refresh()
 
     @property
     def run(self) -> Any:
         """The simulation result for the current slider values."""
-        return self._simulate(**{name: slider.value for name, slider in self.sliders.items()})
+        return self.simulate(**{name: slider.value for name, slider in self.sliders.items()})
 
-    def _draw(self, _: Any = None) -> None:
+    def _refresh(self, _: Any = None) -> None:
         try:
             run = self.run
         except LabkitError as error:  # Jupyter does not display exceptions from callbacks
             self._output.value = f"<p><b>Invalid setting.</b> {escape(error)}</p>"
         else:
-            self._output.value = _render_picture(run, self._picture)
+            self._output.value = _render_picture(run, self.draw)
 
 
 @lru_cache(500)  # readers often return to earlier values
-def _render_picture(run: Any, picture: Callable[..., Picture]) -> str:
-    return f"{picture(run, theme='live').svg}<p>{escape(run)}</p>"
+def _render_picture(run: Any, draw: Callable[..., Picture]) -> str:
+    return f"{draw(run, theme='live').svg}<p>{escape(run)}</p>"
 
 
-def slider(label: str, value: int, least: int, most: int, step: int = 50) -> Any:
-    """Create a slider from `least` to `most` that updates only when it is released."""
+def slider(label: str, value: int, minimum: int, maximum: int, step: int = 50) -> Any:
+    """Create a slider from `minimum` to `maximum` that updates only when it is released."""
     return widgets.IntSlider(
         value,
-        least,
-        most,
+        minimum,
+        maximum,
         step,
         description=label,
         continuous_update=False,
@@ -85,6 +87,6 @@ def lease_sliders(**initial: Any) -> Sliders:
         "ttl_ms": slider("TTL (ms)", run.ttl_ms, 0, max(2_000, run.ttl_ms)),
         "pause_ms": slider("A's pause (ms)", run.pause_ms, 0, max(2_000, run.pause_ms)),
         "work_ms": slider("work (ms)", run.work_ms, 50, max(1_000, run.work_ms)),
-        "workers": slider("workers", len(run.stays), 1, 4, step=1),
+        "workers": slider("workers", len(run.sections), 1, 4, step=1),
     }
     return Sliders("lease", sliders, lease_run, lease_picture)

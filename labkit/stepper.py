@@ -160,7 +160,7 @@ class _View:
     def _on_schedule_edited(self, change: Any) -> None:
         # Ignore the event that `_show` causes by writing the current schedule to the field.
         if change["new"] != self._shown_schedule() or self._stepper.error:
-            self._apply(lambda: self._stepper.write(change["new"]))
+            self._apply(lambda: self._stepper.set_schedule(change["new"]))
 
     def _on_keys_edited(self, change: Any) -> None:
         """Run the shortcut for each character typed, and undo a step for each one deleted."""

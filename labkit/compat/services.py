@@ -64,13 +64,13 @@ class Signals:
 def _simulate_minute(cause: str, number: int) -> Signals:
     changed = CAUSES[cause] if number >= CHANGES_AT else {}
     result = contend(**{**BASELINE, **changed, "seed": number})
-    failed = result.asked - result.done
+    failed = result.attempts - result.done
     is_outage = changed is OUTAGE
     return Signals(
         0 if is_outage else failed,
         failed if is_outage else 0,
         0 if is_outage else round(result.held_ms),
-        result.late,
+        result.expired_leases,
     )
 
 

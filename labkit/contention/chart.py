@@ -24,7 +24,7 @@ def lost_requests_chart(holds_ms: Sequence[int], **setting: Any) -> Chart:
         ("retry for 2 s", 2_000, "^--", "black"),
     ):
         runs = [contend(hold_ms=hold, budget_ms=budget_ms, **setting) for hold in holds_ms]
-        lost = [100 * run.gave_up / max(1, run.came) for run in runs]
+        lost = [100 * run.gave_up / max(1, run.arrivals) for run in runs]
         axes.plot(holds_ms, lost, style, color=color, label=label)
         rows.append((label, *(f"{percent:.0f}%" for percent in lost)))
     axes.set(xlabel="mean hold time (ms)", ylabel="requests lost (%)", xticks=holds_ms)
@@ -50,7 +50,7 @@ def contention_chart(holds_ms: Sequence[int], **setting: Any) -> Chart:
     ]
     figure = Figure(figsize=(9, 3), dpi=100, layout="constrained")
     throughput, wait, expired = figure.subplots(1, 3)
-    arrival_rates = [run.came / run.setting.seconds for run in runs]
+    arrival_rates = [run.arrivals / run.setting.seconds for run in runs]
     throughput.plot(holds_ms, arrival_rates, "k:", label="arrived")
     throughput.plot(holds_ms, [run.done_per_s for run in runs], "o-", color=BLUE, label="completed")
     throughput.set(title="requests per second", ylim=(0, 1.2 * max(arrival_rates)))
@@ -58,7 +58,9 @@ def contention_chart(holds_ms: Sequence[int], **setting: Any) -> Chart:
     wait.plot(holds_ms, [run.waits.mean for run in runs], "o-", color=BLUE, label="mean")
     wait.plot(holds_ms, [run.waits.p95 for run in runs], "s-", color=ORANGE, label="p95")
     wait.set(title="wait (ms)", yscale="log")
-    expired.plot(holds_ms, [run.late for run in runs], "s-", color=ORANGE, label="requests")
+    expired.plot(
+        holds_ms, [run.expired_leases for run in runs], "s-", color=ORANGE, label="requests"
+    )
     expired.set(title="expired leases")
     for axes in (throughput, wait, expired):
         _style_axes(axes, 1_000 / runs[0].setting.arrivals_per_s)
@@ -95,7 +97,7 @@ def _data_table(runs: Sequence[Contention], theory: Sequence[float | None]) -> s
                 f"{waits.mean:,.0f} ms",
                 "unbounded" if predicted_ms is None else f"{predicted_ms:,.0f} ms",
                 f"{waits.p95:,} ms",
-                str(run.late),
+                str(run.expired_leases),
             )
         )
     return "\n".join(table(rows))

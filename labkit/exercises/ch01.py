@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from labkit.exercises.marking import Criterion, Mark, ends_its_transaction, mark_repair
+from labkit.exercises.marking import Criterion, Mark, ends_its_transaction, mark_fix
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.model.commands import CRASHED
 from locklab.engine.model.transitions import Transition
@@ -96,7 +96,7 @@ class _Scenario:
             },
         )
         praise = "Every purchase is deducted, and the customer cannot overspend."
-        return mark_repair(checkout, [criterion], praise)
+        return mark_fix(checkout, [criterion], praise)
 
 
 _SCENARIOS = (

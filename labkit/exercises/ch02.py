@@ -11,7 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair
+from labkit.exercises.marking import Criterion, Mark, mark_fix
 from labkit.exercises.owner_tokens import review_tokens
 from locklab.command.php import has_php
 from locklab.engine.invariants.builtin import Invariant
@@ -154,7 +154,7 @@ def _grade(driver: Callable[[int], Any]) -> Mark:
     """Grade the workers that `driver` builds from a number of acquire-and-release rounds."""
     bounds = {"check": [_SPECIFICATION, no_worker_raises], "pauses": 0}
     alone = Criterion("Your lock fails with a single worker.", {**bounds, "workers": "A"})
-    mark = mark_repair(driver(2), [alone], "")
+    mark = mark_fix(driver(2), [alone], "")
     if not mark.solved:
         return mark
     criteria = [
@@ -162,7 +162,7 @@ def _grade(driver: Callable[[int], Any]) -> Mark:
         Criterion("Your lock fails when it expires before the release.", {**bounds, "pauses": 1}),
     ]
     praise = "Your lock is acquired atomically, expires on time, and is released only by its owner."
-    mark = mark_repair(driver(1), criteria, praise)
+    mark = mark_fix(driver(1), criteria, praise)
     if not mark.solved:
         return mark
     held = Criterion(
@@ -174,7 +174,7 @@ def _grade(driver: Callable[[int], Any]) -> Mark:
             "pauses": 1,  # B's lock may expire, so that A also gets to acquire it.
         },
     )
-    late_arrival = mark_repair(driver(1), [held], praise)
+    late_arrival = mark_fix(driver(1), [held], praise)
     return review_tokens(mark, _stored_tokens(driver(3))) if late_arrival.solved else late_arrival
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair
+from labkit.exercises.marking import Criterion, Mark, mark_fix
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.model.transitions import Transition
 from locklab.engine.runtime.handles import Lab, Me
@@ -121,14 +121,16 @@ def restock(job: Callable[[Me, int], str]) -> Mark:
             f"A slow checkout (worker {CHECKOUT}) holds {CHECKOUT_KEY}. Your job must acquire "
             'the same key before it changes the stock, and return "requeue" if it stays busy.',
             bounds(workers="A" + CHECKOUT),
-            endless='Your job waits too long for a busy lock. Return "requeue" instead.',
+            unbounded_retry_feedback=(
+                'Your job waits too long for a busy lock. Return "requeue" instead.'
+            ),
         ),
         Criterion(
             "A job must not be acknowledged if its update did not reach the database.",
             bounds(workers="A", faults="~"),
         ),
     ]
-    return mark_repair(
+    return mark_fix(
         worker,
         criteria,
         "Products do not block each other, and a busy or unavailable lock loses no job, "

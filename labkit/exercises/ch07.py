@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair
+from labkit.exercises.marking import Criterion, Mark, mark_fix
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import service, sqlite
 
@@ -104,6 +104,6 @@ def refund(job: Callable[[Me, int, int], str]) -> Mark:
             bounds(faults="?", pauses=1),
         ),
     ]
-    return mark_repair(
+    return mark_fix(
         worker, criteria, "Each refund is paid once, despite duplicate jobs, timeouts and crashes."
     )

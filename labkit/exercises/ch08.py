@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from labkit.exercises.marking import LEFT_OPEN, Criterion, Mark, ends_its_transaction, mark_repair
+from labkit.exercises.marking import LEFT_OPEN, Criterion, Mark, ends_its_transaction, mark_fix
 from locklab.engine.runtime.handles import Lab
 from locklab.stores import postgres
 
@@ -91,7 +91,7 @@ def cancel_once(worker: Callable[[Any], Any]) -> Mark:
         ),
     ]
     praise = "The item is restocked once, despite a failover, an outage, a pause or a crash."
-    mark = mark_repair(worker, criteria, praise)
+    mark = mark_fix(worker, criteria, praise)
     if not mark.solved:
         return mark
     conflict = _criterion(
@@ -104,5 +104,5 @@ def cancel_once(worker: Callable[[Any], Any]) -> Mark:
         _reports_the_outcome,
     )
     criteria = [conflict, wrong_result, _criterion(LEFT_OPEN, ends_its_transaction)]
-    with_shop = mark_repair({"A": worker, "S": _sell_and_ship}, criteria, praise)
+    with_shop = mark_fix({"A": worker, "S": _sell_and_ship}, criteria, praise)
     return mark if with_shop.solved else with_shop

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair
+from labkit.exercises.marking import Criterion, Mark, mark_fix
 from locklab import process
 from locklab.command.php import MISSING, WORKER, has_php
 from locklab.engine.invariants.builtin import Invariant
@@ -97,7 +97,7 @@ def _grade_sale(worker: Worker) -> Mark:
     ]
     praise = "Even with a pause and a crash, no item is oversold, lost or left locked."
     for workers, criterion in scenarios:
-        mark = mark_repair(workers, [criterion], praise)
+        mark = mark_fix(workers, [criterion], praise)
         if not mark.solved:
             return mark
     return Mark(True, praise)

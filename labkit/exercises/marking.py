@@ -86,22 +86,22 @@ class Criterion:
     """One requirement that a fix must meet.
 
     Attributes:
-        fails: the feedback if it is not met, shown before the failing schedule.
+        feedback: the feedback if it is not met, shown before the failing schedule.
         bounds: the arguments for `explore`: check, setup, pauses, faults, workers.
-        work: whether a worker must complete the critical section in every schedule.
-        endless: the feedback for an unbounded retry loop, if a retry limit is not the right fix.
+        requires_progress: whether a worker must complete the critical section in every schedule.
+        unbounded_retry_feedback: replaces the default advice to limit the retries.
     """
 
-    fails: str
+    feedback: str
     bounds: dict[str, Any]
-    work: bool = False
-    endless: str = ""
+    requires_progress: bool = False
+    unbounded_retry_feedback: str = ""
 
     def explore(self, worker: Any) -> Exploration:
         """Check every schedule of the worker within the bounds."""
         return explore(worker, **{**LIMITS, **self.bounds})
 
-    def missed(self, exploration: Exploration) -> Mark | None:
+    def failure(self, exploration: Exploration) -> Mark | None:
         """Return a failing mark, or None if the exploration meets the criterion."""
         normal_run = not exploration.bounds.pauses and not any(exploration.bounds.faults.values())
         errors = [reason for reason in exploration.raised if BUSY not in reason]
@@ -114,24 +114,24 @@ class Criterion:
             )
         if (failure := exploration.counterexample) is not None:
             if not failure.schedule:
-                return Mark(False, f"{self.fails}\nBefore any command runs, {failure.reason}.")
+                return Mark(False, f"{self.feedback}\nBefore any command runs, {failure.reason}.")
             legend = f" ({failure.schedule.legend})" if failure.schedule.legend else ""
             evidence = f'Failing schedule "{failure.schedule}"{legend}: {failure.reason}.'
-            return Mark(False, f"{self.fails}\n{evidence}", failure.trace)
+            return Mark(False, f"{self.feedback}\n{evidence}", failure.trace)
         if exploration.verdict != HOLDS:
-            endless = self.endless if exploration.cut else ""
+            endless = self.unbounded_retry_feedback if exploration.cut else ""
             doubt = exploration.cause
             hint = _hint_for(doubt) if doubt else None
             explanation = exploration.why_inconclusive(advice=False)
             if doubt and doubt.schedule is not None:
-                explanation = f"{self.fails}\n{explanation}"
+                explanation = f"{self.feedback}\n{explanation}"
             return Mark(False, endless or hint or explanation)
         worked = exploration.worked if exploration.sections else 0
-        if self.work and worked < exploration.schedules:
+        if self.requires_progress and worked < exploration.schedules:
             idle = exploration.schedules - worked
             return Mark(
                 False,
-                f"{self.fails}\nIn {idle:,} of {exploration.schedules:,} schedules "
+                f"{self.feedback}\nIn {idle:,} of {exploration.schedules:,} schedules "
                 "no worker completes the critical section.",
             )
         return None
@@ -144,7 +144,7 @@ def _hint_for(doubt: Doubt) -> str | None:
     return _UNDECIDED_HINTS.get(doubt.reason)
 
 
-def mark_repair(worker: Any, criteria: Iterable[Criterion], praise: str) -> Mark:
+def mark_fix(worker: Any, criteria: Iterable[Criterion], praise: str) -> Mark:
     """Grade a fixed worker, reporting the first criterion that it does not meet.
 
     Args:
@@ -157,7 +157,7 @@ def mark_repair(worker: Any, criteria: Iterable[Criterion], praise: str) -> Mark
             exploration = criterion.explore(worker)
         except LabkitError as error:
             return Mark(False, str(error))
-        missed = criterion.missed(exploration)
+        missed = criterion.failure(exploration)
         if missed is not None:
             return missed
         count += exploration.schedules
@@ -165,7 +165,7 @@ def mark_repair(worker: Any, criteria: Iterable[Criterion], praise: str) -> Mark
     return Mark(True, f"{praise} The invariant holds in {schedules}.")
 
 
-def with_price(mark: Mark, worker: Any, setup: Any, cheapest: str, others: str) -> Mark:
+def with_command_count(mark: Mark, worker: Any, setup: Any, cheapest: str, others: str) -> Mark:
     """Add to a solved mark how many commands the worker sends.
 
     Args:
@@ -205,7 +205,7 @@ def mark_schedule(
     )
 
 
-def somebody_is_done(lab: Lab) -> str | None:
+def some_worker_finishes(lab: Lab) -> str | None:
     """At least one worker completes its work."""
     return None if "done" in lab.returned.values() else 'no worker returned "done"'
 

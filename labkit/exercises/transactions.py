@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from itertools import permutations
 from typing import Any
 
-from labkit.exercises.marking import LEFT_OPEN, Criterion, Mark, ends_its_transaction, mark_repair
+from labkit.exercises.marking import LEFT_OPEN, Criterion, Mark, ends_its_transaction, mark_fix
 from locklab.engine.report import Exploration
 from locklab.engine.runtime.handles import Lab
 from locklab.stores import postgres
@@ -93,7 +93,7 @@ class Task:
             "pauses": 0,
             "faults": scenario.faults,
         }
-        mark = mark_repair(worker, [_DeadlockCriterion(scenario.feedback, bounds)], "")
+        mark = mark_fix(worker, [_DeadlockCriterion(scenario.feedback, bounds)], "")
         return Mark(False, min(problems)) if mark.solved and problems else mark
 
     def _serial_outcomes(
@@ -109,12 +109,12 @@ class Task:
 class _DeadlockCriterion(Criterion):
     """A criterion that shows the schedule behind a deadlock, not just the exception."""
 
-    def missed(self, exploration: Exploration) -> Mark | None:
+    def failure(self, exploration: Exploration) -> Mark | None:
         counterexample = exploration.counterexample
         if counterexample is not None and "DeadlockDetected" in counterexample.reason:
             evidence = f'Schedule "{counterexample.schedule}" leads to a deadlock.'
-            return Mark(False, f"{self.fails}\n{evidence}", counterexample.trace)
-        return super().missed(exploration)
+            return Mark(False, f"{self.feedback}\n{evidence}", counterexample.trace)
+        return super().failure(exploration)
 
 
 def _has_plain_subquery(sql: str) -> bool:

@@ -12,14 +12,14 @@ def _sale(budget_ms: int) -> Contention:
 
 def _percent_lost() -> int:
     sale = _sale(0)
-    return round(10 * sale.gave_up / sale.came) * 10
+    return round(10 * sale.gave_up / sale.arrivals) * 10
 
 
 def _effect_of_retries() -> str:
     before, after = _sale(0), _sale(10_000)
     if after.gave_up > before.gave_up / 10:
         return "no help"
-    return "slower" if after.others.p95 > before.others.p95 else "free"
+    return "slower" if after.other_waits.p95 > before.other_waits.p95 else "free"
 
 
 QUESTIONS = {

@@ -16,7 +16,7 @@ from locklab.drawing.svg import escape
 from locklab.engine.model.errors import LabkitError
 from locklab.ttl.calculation import TtlChoice, choose_ttl, example_durations
 from locklab.ttl.files.durations import Durations, read_durations, read_upload
-from locklab.ttl.files.typed import duration_from, number_from
+from locklab.ttl.files.typed import parse_duration, parse_number
 
 #: Each field's label and default. Numbers use text fields so that we can report invalid input.
 FIELDS: dict[str, tuple[str, Any]] = {
@@ -56,7 +56,7 @@ class Chooser:
         file: the name and content of the latest upload. Editing the pasted durations clears it.
         choice: the recommendation for the last valid input.
         error: why the current input is invalid, or "" if it is valid.
-        doubts: warnings about the data. They block a new result until `confirm` is called.
+        warnings: warnings about the data. They block a new result until `confirm` is called.
     """
 
     def __init__(self, **initial: Any) -> None:
@@ -73,7 +73,7 @@ class Chooser:
         self.file: tuple[str, bytes] | None = None
         self.error = ""
         self.choice: TtlChoice | None = None
-        self.doubts = self._confirmed = tuple[str, ...]()
+        self.warnings = self._confirmed = tuple[str, ...]()
         self._recalculate()
 
     def set(self, field: str, value: Any) -> None:
@@ -90,7 +90,7 @@ class Chooser:
 
     def confirm(self) -> None:
         """Accept the current warnings. Different warnings will need a new confirmation."""
-        self._confirmed = self.doubts
+        self._confirmed = self.warnings
         self._recalculate()
 
     @property
@@ -109,15 +109,15 @@ class Chooser:
         return example_durations()
 
     def _recalculate(self) -> None:
-        self.doubts, self.error = (), ""
+        self.warnings, self.error = (), ""
         try:
             numbers: dict[str, Any] = {
                 name: _parse_number(name, self.fields[name]) for name in _NUMBERS
             }
             durations = self.durations
-            if durations.doubts != self._confirmed:
-                self.doubts = durations.doubts
-            if not self.doubts:
+            if durations.warnings != self._confirmed:
+                self.warnings = durations.warnings
+            if not self.warnings:
                 self.choice = choose_ttl(durations.confirmed(), harm=self.fields["harm"], **numbers)
         except LabkitError as error:
             self.error = str(error)
@@ -125,7 +125,7 @@ class Chooser:
 
 def _parse_number(name: str, text: Any) -> float:
     """Parse a number, with an optional unit for times. Reject ambiguous input like "20.000"."""
-    parsed = duration_from(str(text)) if name.endswith("_ms") else number_from(str(text))
+    parsed = parse_duration(str(text)) if name.endswith("_ms") else parse_number(str(text))
     if isinstance(parsed, str):
         label, default = FIELDS[name]
         raise LabkitError(
@@ -199,7 +199,7 @@ class TtlChooser(StoredWidget):
 
     def _apply(self, action: Any, *arguments: Any) -> None:
         action(*arguments)
-        self._confirm.layout.display = "" if self.chooser.doubts else "none"
+        self._confirm.layout.display = "" if self.chooser.warnings else "none"
         self._output.value = _report(self.chooser)
 
 
@@ -215,9 +215,9 @@ def _report(chooser: Chooser) -> str:
     if error:  # preserve line breaks, because the message may include a shell command
         html = f'<p style="white-space:pre-wrap"><b>Invalid input.</b> {escape(error)}</p>'
     html += "".join(
-        f"<p><b>Please check first:</b> {escape(doubt)}</p>" for doubt in chooser.doubts
+        f"<p><b>Please check first:</b> {escape(doubt)}</p>" for doubt in chooser.warnings
     )
-    if '="' in f"{error}{chooser.doubts}":
+    if '="' in f"{error}{chooser.warnings}":
         html += "<p>You can set unit, decimal, column and leave_out in the fields above.</p>"
     if html and choice:
         html += "<p>The result below is for the last valid input.</p>"

@@ -82,10 +82,10 @@ def check(chosen: argparse.Namespace) -> int:
 def workbook(chosen: argparse.Namespace) -> int:
     """Open the workbook through a separate program, so that `locklab` never imports Jupyter."""
     if importlib.util.find_spec("jupyterlab") is None:
-        from locklab.command.install_hints import how_to_add
+        from locklab.command.install_hints import install_command
 
         print(
-            f"The workbook needs Jupyter. To add it:\n{how_to_add('workbook')}\n\n"
+            f"The workbook needs Jupyter. To add it:\n{install_command('workbook')}\n\n"
             "The other commands work without it: locklab --help",
             file=sys.stderr,
         )
@@ -97,7 +97,7 @@ def workbook(chosen: argparse.Namespace) -> int:
     return subprocess.call(command)
 
 
-def nothing(parser: argparse.ArgumentParser) -> None:
+def no_arguments(parser: argparse.ArgumentParser) -> None:
     """Add no arguments, for a subcommand that takes none."""
 
 
@@ -229,10 +229,10 @@ Run = Callable[[argparse.Namespace], int]
 COMMANDS: dict[str, tuple[Run, str, Callable[[argparse.ArgumentParser], None]]] = {
     "explore": (explore, "find race conditions in your own program", explore_arguments),
     "decide": (decide, "choose a concurrency pattern with the checklist", decide_arguments),
-    "check": (check, "check the installation and its dependencies", nothing),
+    "check": (check, "check the installation and its dependencies", no_arguments),
     "site": (site, "build the website of interactive bug examples", site_arguments),
-    "verified": (verified, "compare the simulation with real Redis servers", nothing),
-    "audit": (audit, "check the locks of installed libraries", nothing),
+    "verified": (verified, "compare the simulation with real Redis servers", no_arguments),
+    "audit": (audit, "check the locks of installed libraries", no_arguments),
     "case": (
         case,
         "run an example bug and its fix, such as late-delete",

@@ -13,7 +13,7 @@ import shlex
 import sys
 
 
-def how_to_add(extra: str) -> str:
+def install_command(extra: str) -> str:
     """Return the pip or uv command that installs `extra` into the running environment."""
     install = [sys.executable, "-m", "pip", "install"]
     if importlib.util.find_spec("pip") is None:  # environments created by uv have no pip

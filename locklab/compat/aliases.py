@@ -72,6 +72,10 @@ MOVED = {
     "locklab.decision.files": "locklab.ttl.files",
     "locklab.decision.lease_length": "locklab.ttl.calculation",
     "locklab.decision.sample_limits": "locklab.ttl.confidence",
+    "locklab.drawing.stepper.game": "locklab.drawing.stepper.bounded_space",
+    "locklab.site.taught": "locklab.site.chapters",
+    "locklab.faults.audit.card": "locklab.faults.audit.report",
+    "locklab.faults.audit.bringing": "locklab.faults.audit.adapters",
     "locklab.engine.bytecode": "locklab.engine.reduction.bytecode",
     "locklab.engine.checks": "locklab.engine.invariants.checks",
     "locklab.engine.commands": "locklab.engine.model.commands",
@@ -210,8 +214,55 @@ MOVED_NAMES = {
     },
     "locklab.engine.machine": {"Machine": "locklab.engine.search.state_space:StateSpace"},
     "locklab.engine.model.commands": {"Words": "locklab.engine.model.commands:Argv"},
-    "locklab.faults.rules": {"reported": "locklab.faults.rules:event_occurred"},
+    "labkit.exercises.marking": {
+        "mark_repair": "labkit.exercises.marking:mark_fix",
+        "with_price": "labkit.exercises.marking:with_command_count",
+        "somebody_is_done": "labkit.exercises.marking:some_worker_finishes",
+    },
+    "locklab.command.commands": {"nothing": "locklab.command.commands:no_arguments"},
+    "locklab.command.install_hints": {
+        "how_to_add": "locklab.command.install_hints:install_command"
+    },
+    "locklab.decision.evidence": {"Shown": "locklab.decision.evidence:EvidenceItem"},
+    "locklab.decision.panel": {"stored": "locklab.decision.panel:static_html"},
+    "locklab.drawing.stepper.bounded_space": {
+        "Game": "locklab.drawing.stepper.bounded_space:BoundedSpace"
+    },
+    "locklab.drawing.stepper.page": {"stored": "locklab.drawing.stepper.page:store_rows"},
+    "locklab.faults.audit.report": {
+        "Card": "locklab.faults.audit.report:AuditReport",
+        "card_of": "locklab.faults.audit.report:audit_worker",
+    },
+    "locklab.faults.cases.fencing": {
+        "raise_then_read": "locklab.faults.cases.fencing:advance_fence_then_read"
+    },
+    "locklab.faults.cases.forgetting": {
+        "numbered_by_the_database": "locklab.faults.cases.forgetting:database_fenced_worker"
+    },
+    "locklab.faults.cases.mariadb": {
+        "looking_first": "locklab.faults.cases.mariadb:read_before_lock_worker"
+    },
+    "locklab.faults.cases.transactions": {
+        "patiently": "locklab.faults.cases.transactions:execute_with_retry"
+    },
+    "locklab.faults.lease": {"Stay": "locklab.faults.lease:CriticalSection"},
+    "locklab.faults.scorecard": {"Line": "locklab.faults.scorecard:CaseResult"},
+    "locklab.faults.ways": {
+        "Line": "locklab.faults.ways:Measurement",
+        "Ways": "locklab.faults.ways:TechniqueTable",
+    },
+    "locklab.site.chapters": {"TAUGHT": "locklab.site.chapters:CHAPTERS"},
+    "locklab.ttl.files.typed": {
+        "number_from": "locklab.ttl.files.typed:parse_number",
+        "duration_from": "locklab.ttl.files.typed:parse_duration",
+    },
+    "locklab.faults.rules": {
+        "one_writer_per_number": "locklab.faults.rules:one_writer_per_token",
+        "in_order_of_grants": "locklab.faults.rules:writes_in_acquisition_order",
+        "reported": "locklab.faults.rules:event_occurred",
+    },
     "locklab.faults.workers": {
+        "what_can_be_left": "locklab.faults.workers:possible_balances",
         "by_hand": "locklab.faults.workers:raw_lock_worker",
         "leased": "locklab.faults.workers:lease_lock",
         "right": "locklab.faults.workers:correct_worker",
@@ -244,11 +295,103 @@ RENAMED_MEMBERS = {
     },
     "locklab.engine.model.trace": {"Trace": {"letters": "worker_names"}},
     "locklab.engine.search.state_space": {"StateSpace": {"letters": "worker_names"}},
+    "labkit.exercises.marking": {
+        "Criterion": {
+            "fails": "feedback",
+            "work": "requires_progress",
+            "endless": "unbounded_retry_feedback",
+            "missed": "failure",
+        }
+    },
+    "labkit.sliders": {"Sliders": {"make": "simulate", "picture": "draw"}},
+    "labkit.ttl.chooser": {"Chooser": {"doubts": "warnings"}},
+    "locklab.drawing.sheet": {"Sheet": {"stretch": "horizontal_line"}},
+    "locklab.drawing.stepper.bounded_space": {"BoundedSpace": {"is_broken": "is_violated"}},
+    "locklab.drawing.stepper.model": {
+        "Stepper": {
+            "whole": "full_search",
+            "write": "set_schedule",
+            "from_here": "path_to_violation",
+            "has_rule": "has_invariant",
+            "doubt": "undecided_reason",
+        }
+    },
+    "locklab.drawing.story": {
+        "Mark": {"number": "fencing_token"},
+        "Span": {"who": "workers"},
+        "Write": {"who": "worker", "number": "fencing_token"},
+    },
+    "locklab.faults.contention": {
+        "Contention": {
+            "came": "arrivals",
+            "late": "expired_leases",
+            "asked": "attempts",
+            "others": "other_waits",
+        },
+        "Job": {
+            "comes": "arrival_ms",
+            "work": "work_ms",
+            "locks": "needs_lock",
+            "slot": "assigned_ms",
+            "began": "started_ms",
+            "left": "finished_ms",
+            "asked": "attempts",
+            "late": "lease_expired",
+        },
+    },
+    "locklab.faults.lease": {
+        "Run": {"stays": "sections", "together": "overlaps", "ends": "end_ms"},
+        "CriticalSection": {
+            "who": "worker",
+            "enter": "enter_ms",
+            "leave": "leave_ms",
+            "over": "expiry_ms",
+            "late": "is_stale",
+        },
+    },
+    "locklab.faults.redis_py": {"Trap": {"instead": "fix", "seen": "outcome"}},
+    "locklab.faults.scorecard": {
+        "CaseResult": {
+            "found": "exploration",
+            "problem": "error",
+            "short": "summary",
+            "long": "details",
+        },
+        "Scorecard": {
+            "lines": "results",
+            "unfit": "unscored_reason",
+            "holding": "passed_count",
+            "remark": "baseline_note",
+        },
+    },
+    "locklab.faults.ways": {
+        "Measurement": {"found": "exploration", "met": "event_counts"},
+        "TechniqueTable": {"mine": "predicted_ranking"},
+    },
+    "locklab.servers.conformance": {"Verified": {"nowhere": "unverified"}},
+    "locklab.servers.lock_store.findings": {
+        "Finding": {"about": "topic", "found": "observed", "means": "explanation", "do": "advice"},
+        "LockStore": {"place": "address"},
+    },
+    "locklab.servers.server": {"Server": {"another": "start_extra", "beside": "extra_server"}},
+    "locklab.ttl.calculation": {
+        "Row": {
+            "outlasting": "expired_runs",
+            "a_day": "expiries_per_day",
+            "a_day_low": "expiries_per_day_low",
+            "a_day_high": "expiries_per_day_high",
+        }
+    },
+    "locklab.ttl.files.durations": {
+        "Durations": {"ask": "raise_if_unconfirmed", "doubts": "warnings"}
+    },
     "locklab.faults.case": {
         "Case": {
             "broken": "violation_counts",
             "met": "coverage_counts",
+            "keeps": "holds_for",
             "right": "fixed",
+            "shortest": "counterexample",
             "wrong": "buggy",
         }
     },

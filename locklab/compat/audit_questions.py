@@ -1,7 +1,7 @@
 """The released wording of the audit's questions, which `bring(...)[text]` still accepts."""
 
 #: Case name -> question.
-RELEASED_QUESTIONS = {
+LEGACY_QUESTIONS = {
     "look-then-take": "Can two take it at once?",
     "no-expiry": "Does a crash leave it for ever?",
     "expiry-fails": "Does a lost request leave it for ever?",

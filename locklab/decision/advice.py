@@ -6,7 +6,7 @@ from locklab.decision.migration import migrate
 from locklab.decision.model import UNKNOWN, Recommendation, catalogue, next_questions, recommend
 from locklab.decision.model.schema import Answers, Fact
 from locklab.decision.view.document import History, changed_advice
-from locklab.decision.view.result import View, assemble, identity, title
+from locklab.decision.view.result import View, assemble, record_fields, title
 from locklab.decision.view.strings import strings
 from locklab.decision.view.text import printable, result_text, wrapped
 
@@ -75,4 +75,4 @@ class Advice:
     @property
     def changed_advice(self) -> str:
         """The old and the new advice, if a saved record recommended something else."""
-        return changed_advice(identity(self.recommendation), self.history)
+        return changed_advice(record_fields(self.recommendation), self.history)

@@ -47,7 +47,7 @@ class Sentence:
 
 
 @dataclass(frozen=True)
-class Shown:
+class EvidenceItem:
     """One piece of evidence. `about` is a key of TITLES; `as_expected` means it supports it."""
 
     about: str
@@ -60,7 +60,7 @@ class Shown:
         return f"{self.title}: {self.sentence}"
 
 
-class Evidence(tuple[Shown, ...]):
+class Evidence(tuple[EvidenceItem, ...]):
     """Pieces of evidence, printed as a list."""
 
     def __repr__(self) -> str:
@@ -79,9 +79,11 @@ def gather(decision: Advice, progress: Progress | None = None) -> Evidence:
                 sentence, expected = _run(name, about == "holds")
             except (LabkitError, ImportError) as error:
                 sentence, expected = Sentence(f"{name} could not run. {error}"), False
-            found.append(Shown(about, name, TITLES[about], sentence, expected))
+            found.append(EvidenceItem(about, name, TITLES[about], sentence, expected))
     for part in decision.view["parts"][:1]:
-        found.append(Shown("limit", "", TITLES["limit"], Sentence(" ".join(part["limits"])), True))
+        found.append(
+            EvidenceItem("limit", "", TITLES["limit"], Sentence(" ".join(part["limits"])), True)
+        )
     return Evidence(found)
 
 
@@ -95,9 +97,9 @@ def _run(name: str, fixed: bool) -> tuple[Sentence, bool]:
     return Sentence(f"{name}. {result.summary}", f"ran now: {result.bounds}"), expected
 
 
-def _recorded(decision: Advice) -> Iterator[Shown]:
+def _recorded(decision: Advice) -> Iterator[EvidenceItem]:
     for part in decision.view["parts"][:1]:
         if timeline := load_timeline(part["pattern"], part["database"], part["variant"]):
             for about, run in (("danger", timeline["before"]), ("holds", timeline["after"])):
                 sentence = Sentence(f"{run['outcome']} (one recorded run)", "recorded")
-                yield Shown(about, "", TITLES[about], sentence, True)
+                yield EvidenceItem(about, "", TITLES[about], sentence, True)

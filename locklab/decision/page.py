@@ -10,8 +10,8 @@ from locklab.decision.model import deny
 from locklab.decision.model.schema import Fact
 from locklab.decision.records import Record, record
 from locklab.decision.saved import Saved, load
-from locklab.decision.view.document import TYPED
-from locklab.ttl.files.typed import duration_from, number_from
+from locklab.decision.view.document import FREE_TEXT_FIELDS
+from locklab.ttl.files.typed import parse_duration, parse_number
 
 __all__ = ["OWN", "Page"]
 
@@ -58,8 +58,8 @@ class Page(ReleasedPage):
     def set(self, key: str, value: Any) -> None:
         """Set an answer or a free-text field. An empty string clears it."""
         if isinstance(value, str) and (number := vocabulary()["numbers"].get(key)):
-            value = duration_from(value) if number["unit"] == "ms" else number_from(value)
-        if key in TYPED:
+            value = parse_duration(value) if number["unit"] == "ms" else parse_number(value)
+        if key in FREE_TEXT_FIELDS:
             self.typed[key] = value
         elif value in ("", None):
             self.answers.pop(key, None)

@@ -10,7 +10,7 @@ from locklab.decision.web.data import DESCRIPTION, TITLE
 _STYLE = "color:var(--jp-ui-font-color1,CanvasText);line-height:1.45"
 
 
-def stored(page: Page) -> str:
+def static_html(page: Page) -> str:
     """The answers and their result, or the problem families if there are no answers yet."""
     if page.answers:
         decision = page.decision

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from locklab.decision.decided import Decision
-from locklab.decision.evidence import Shown
+from locklab.decision.evidence import EvidenceItem
 from locklab.decision.view import document, markdown
 from locklab.decision.view.strings import design_id
 from locklab.decision.view.text import printable
@@ -58,7 +58,7 @@ def record(
     decided_by: str = "",
     date: str = "",
     link: str = "",
-    evidence: Sequence[Shown] = (),
+    evidence: Sequence[EvidenceItem] = (),
     unused: Mapping[str, Any] | None = None,
 ) -> Record:
     """Write up a decision.
@@ -78,7 +78,7 @@ def record(
     values = (name, design_id(chosen) if chosen else "", because, decided_by, date, link)
     typed = {
         key: replace_surrogates(str(value))
-        for key, value in zip(document.TYPED, values, strict=True)
+        for key, value in zip(document.FREE_TEXT_FIELDS, values, strict=True)
     }
     view, answers = decision.view, decision.answers
     text = markdown.pull_request(view, typed, document.link(answers), decision.changed_advice)

@@ -11,8 +11,14 @@ from typing import Any
 from locklab.decision.decided import Decision, decide
 from locklab.decision.migration.vocabulary import check
 from locklab.decision.model import MODEL_VERSION, catalogue
-from locklab.decision.view.document import FORMAT, TYPED, differs, history_of, stored_result
-from locklab.decision.view.result import identity
+from locklab.decision.view.document import (
+    FORMAT,
+    FREE_TEXT_FIELDS,
+    differs,
+    history_of,
+    stored_result,
+)
+from locklab.decision.view.result import record_fields
 from locklab.decision.view.strings import design_id, strings
 from locklab.decision.view.text import printable
 from locklab.engine.model.errors import LabkitError
@@ -57,13 +63,13 @@ def load(source: str, *, lang: str = "en") -> Saved:
     saved.answers, problems = check(answers)
     saved.unused = {key: value for key, value in answers.items() if key not in saved.answers}
     saved.problems = [f"Kept but not used: {problem}" for problem in problems]
-    for key in filter(data.get, TYPED):
+    for key in filter(data.get, FREE_TEXT_FIELDS):
         try:
             saved.typed[key] = _free_text(key, data[key])
         except LabkitError as error:
             saved.problems.append(f"Kept but not used: {error}")
             saved.unused[key] = data[key]
-    history = history_of(data, identity(decide(saved.answers).recommendation))
+    history = history_of(data, record_fields(decide(saved.answers).recommendation))
     malformed = any(not isinstance(data.get(key, {}), dict) for key in ("result", "unused"))
     if malformed and history == data.get("history", []):
         history = [*history, data]
@@ -125,7 +131,7 @@ def changes(saved: Saved) -> tuple[int, list[str]]:
     code, needs = CHANGED, list(now.recommendation.unmet_needs)
     if not isinstance(old.get("design"), str):
         lines.append(f"The record has no result. The recommendation is {now.title}.")
-    elif differs(old, identity(now.recommendation)):
+    elif differs(old, record_fields(now.recommendation)):
         used = old["answers_used"] if isinstance(old.get("answers_used"), dict) else {}
         lines.append(now.changed_advice)
         lines += [

@@ -60,7 +60,7 @@ class Sheet:
     `x` and `y` are SVG coordinates.
 
     Attributes:
-        letters: the workers' names.
+        worker_names: the workers' names.
         column: the width of one step.
         y: the top of the unused area.
         first, last: the step numbers at which the current row starts and ends.
@@ -119,7 +119,7 @@ class Sheet:
         self.front.append(self.rect(x, y, width, 20, "alarm", 4))
         self.draw_text(label, x + width / 2, y + 14.5, "strong said")
 
-    def stretch(self, start: float, end: float | None, y: float, class_: str) -> None:
+    def horizontal_line(self, start: float, end: float | None, y: float, class_: str) -> None:
         """Draw a horizontal line between two steps, clipped to this row."""
         extent = self.x_range(start, end)
         if extent is not None:
@@ -132,8 +132,8 @@ class Sheet:
         """Draw a bar, hatched unless `plain` and open where it leaves the row. Return its ends."""
         extent = self.x_range(span.start, span.end)
         if extent is not None:
-            hatched = [f"hatch h{span.who}"] if span.who and not plain else []
-            for class_ in (f"tint w{span.who}", *hatched):
+            hatched = [f"hatch h{span.workers}"] if span.workers and not plain else []
+            for class_ in (f"tint w{span.workers}", *hatched):
                 self.back.append(
                     self.rect(
                         extent[0], y - half_height, extent[1] - extent[0], 2 * half_height, class_
@@ -142,7 +142,7 @@ class Sheet:
             outline = box(
                 *extent, y, half_height, left=self.in_row(span.start), right=self.in_row(span.end)
             )
-            self.back.append(path(outline, f"line w{span.who}"))
+            self.back.append(path(outline, f"line w{span.workers}"))
         return extent
 
     def lane_name(self, name: str, y: float) -> None:

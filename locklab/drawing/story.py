@@ -65,7 +65,7 @@ class Mark:
         kind: READ, WRITE, REFUSED, CONTROL, UNSENT or WAKE.
         fault: the kind of injected fault, if any.
         notes: the worker's own notes, and its outcome if it ended in this step.
-        number: the fencing token that the worker was granted, if any.
+        fencing_token: the fencing token that the worker was granted, if any.
     """
 
     at: int
@@ -74,7 +74,7 @@ class Mark:
     command: str
     reply: str
     notes: tuple[str, ...]
-    number: str
+    fencing_token: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,14 +82,14 @@ class Span:
     """An interval between two steps. `end` is None if it lasts beyond the end of the trace.
 
     Attributes:
-        who: the names of its workers, concatenated, or "" if the setup created it.
+        workers: the names of its workers, concatenated, or "" if the setup created it.
         text: its label. For a lease, this is the value and the TTL.
         ending: why a lease ended, unless its owner released it.
     """
 
     start: int
     end: int | None
-    who: str
+    workers: str
     text: str = ""
     ending: str = ""
 
@@ -99,16 +99,16 @@ class Write:
     """A command that would change a key: accepted or rejected.
 
     Attributes:
-        number: its fencing token.
+        fencing_token: its fencing token.
         rewritten: the columns, as "name value", that it set to the value they already had.
     """
 
     at: int
-    who: str
+    worker: str
     accepted: bool
     before: str
     after: str
-    number: str = ""
+    fencing_token: str = ""
     rewritten: tuple[str, ...] = ()
 
     @property
@@ -123,7 +123,7 @@ class Write:
         if not self.accepted:
             return [vocabulary.REFUSED]
         if self.kind == REMOVED:
-            return [vocabulary.DELETED if self.who else NONE]
+            return [vocabulary.DELETED if self.worker else NONE]
         if self.after.startswith(f"{self.before}, "):  # a list that has grown
             return [f"+ {self.after.removeprefix(f'{self.before}, ')}"]
         old, new = self.before.split(", "), self.after.split(", ")

@@ -67,16 +67,16 @@ const textOf = (store, key) => (store.has(key) ? store.get(key).text || CONSTANT
 class Story {
   constructor(walk) {
     const { graph, history } = walk;
-    this.letters = graph.letters;
+    this.workerNames = graph.workers;
     this.steps = walk.steps.map(([move, at], index) => ({
-      move, at: parseInt(at, 10), who: walk.worker(history[index]), kind: move.replace(/^[A-Z]\d*/, ""),
+      move, at: parseInt(at, 10), worker: walk.worker(history[index]), kind: move.replace(/^[A-Z]\d*/, ""),
       store: this.store(walk, history[index][2]), ...this.stepEffects(walk, history[index]),
     }));
     this.start = this.store(walk, 0);
-    this.pending = graph.about[graph.nodes[walk.node][4]].map((entry) => walk.decode(entry));
+    this.pending = graph.pending[graph.nodes[walk.node][4]].map((entry) => walk.decode(entry));
     this.lanes();
     this.findCriticalSections();
-    this.idle = new Map(this.letters.map((letter) => [letter, this.idleSpans(letter)]));
+    this.idle = new Map(this.workerNames.map((letter) => [letter, this.idleSpans(letter)]));
     const keys = new Set(this.steps.flatMap((step) => step.keys));
     for (const [, , , commandKeys] of this.pending) for (const key of commandKeys) keys.add(key);
     const isLock = (key) => key.includes("lock");
@@ -107,12 +107,12 @@ class Story {
   }
 
   addIfUnchanged(at, [key, column, value]) {
-    const { who, store } = this.steps[at - 1], field = `${column} ${value}`;
+    const { worker, store } = this.steps[at - 1], field = `${column} ${value}`;
     const before = textOf(this.steps[at - 2]?.store ?? this.start, key), after = textOf(store, key);
     if (![before, after].every((text) => text === value || text.split(", ").includes(field))) return;
     if (!this.writes.some(([name]) => name === key)) this.writes.push([key, []]);
     const [, writes] = this.writes.find(([name]) => name === key);
-    if (!writes.some((write) => write.at === at)) writes.push({ at, who, accepted: true, before, after });
+    if (!writes.some((write) => write.at === at)) writes.push({ at, worker, accepted: true, before, after });
     (writes.find((write) => write.at === at).rewritten ??= []).push(field);
     writes.sort((first, second) => first.at - second.at);
   }
@@ -128,7 +128,7 @@ class Story {
   }
 
   lanes() {
-    this.marks = new Map(this.letters.map((letter) => [letter, []]));
+    this.marks = new Map(this.workerNames.map((letter) => [letter, []]));
     this.ended = new Map();
     this.steps.forEach((step, index) => {
       for (const [letter, kind, fault, command, reply, notes, token] of step.marks) {
@@ -144,18 +144,18 @@ class Story {
   findCriticalSections() {
     const inside = new Map();
     let since = 0;
-    this.sections = new Map(this.letters.map((letter) => [letter, []]));
+    this.sections = new Map(this.workerNames.map((letter) => [letter, []]));
     this.overlaps = [];
-    const recordOverlap = (who, start, end) => {
-      if (who.length > 1) this.overlaps.push({ start, end, who: [...who].sort().join("") });
+    const recordOverlap = (workers, start, end) => {
+      if (workers.length > 1) this.overlaps.push({ start, end, workers: [...workers].sort().join("") });
     };
     this.steps.forEach((step, index) => {
       const before = [...inside.keys()], at = index + 1;
-      for (const [who, name] of step.sections) {
-        if (name === "enter") inside.set(who, at);
-        else if (name === "leave" || inside.has(who)) {
-          this.sections.get(who).push({ start: inside.get(who) ?? 0, end: at, who });
-          inside.delete(who);
+      for (const [worker, name] of step.sections) {
+        if (name === "enter") inside.set(worker, at);
+        else if (name === "leave" || inside.has(worker)) {
+          this.sections.get(worker).push({ start: inside.get(worker) ?? 0, end: at, workers: worker });
+          inside.delete(worker);
         }
       }
       if ([...inside.keys()].join() !== before.join()) {
@@ -163,61 +163,61 @@ class Story {
         since = at;
       }
     });
-    for (const [who, start] of inside) this.sections.get(who).push({ start, end: null, who });
+    for (const [worker, start] of inside) this.sections.get(worker).push({ start, end: null, workers: worker });
     recordOverlap([...inside.keys()], since, null);
   }
 
   /* The intervals between a worker's turns in which it is waiting or paused. */
-  idleSpans(who) {
+  idleSpans(worker) {
     const spans = [];
     let start = 0, timePassed = false;
     const close = (end, text) => {
-      if (start && (text === WAITS || text === TIMED || (text === PAUSE && timePassed))) spans.push({ start, end, who, text });
+      if (start && (text === WAITS || text === TIMED || (text === PAUSE && timePassed))) spans.push({ start, end, workers: worker, text });
       [start, timePassed] = [end, false];
     };
     this.steps.forEach((step, index) => {
-      if (step.waitStates.has(who)) close(index + 1, step.waitStates.get(who));
+      if (step.waitStates.has(worker)) close(index + 1, step.waitStates.get(worker));
       else timePassed ||= step.move === "t";
     });
-    const next = this.pending.find(([letter]) => letter === who);
+    const next = this.pending.find(([letter]) => letter === worker);
     if (next) close(null, { command: PAUSE, waiting: WAITS }[next[1]]);
     return spans;
   }
 
   leasesOf(key) {
     const spans = [], same = (first, second) => first?.text === second?.text && first?.expires === second?.expires;
-    let current = this.start.get(key), start = 0, who = "", text = current?.text ?? "";
+    let current = this.start.get(key), start = 0, worker = "", text = current?.text ?? "";
     this.steps.forEach((step, index) => {
       const after = step.store.get(key), sets = step.sets.includes(key);
-      if (same(after, current) && !(sets && step.who !== who)) return;
-      if (current) spans.push({ start, end: index + 1, who, text, ending: after ? "" : this.ending(step, who) });
+      if (same(after, current) && !(sets && step.worker !== worker)) return;
+      if (current) spans.push({ start, end: index + 1, workers: worker, text, ending: after ? "" : this.ending(step, worker) });
       if (after) {
-        if (!current || after.text !== current.text || sets) who = step.who;
-        const value = after.text.startsWith(who) ? after.text : `${who}: ${after.text}`;
+        if (!current || after.text !== current.text || sets) worker = step.worker;
+        const value = after.text.startsWith(worker) ? after.text : `${worker}: ${after.text}`;
         const expiry = /^after (\d+) ms$/.exec(after.expires);
         text = `${value} · ${expiry ? `${expiry[1] - step.at} ms` : CONSTANTS.NO_TTL}`;
       }
       current = after;
       start = index + 1;
     });
-    if (current) spans.push({ start, end: null, who, text, ending: "" });
+    if (current) spans.push({ start, end: null, workers: worker, text, ending: "" });
     return spans;
   }
 
-  ending(step, who) {
-    return CONSTANTS.ENDINGS[step.move] ?? (step.who !== who ? `${CONSTANTS.DELETED_BY} ${step.who}` : "");
+  ending(step, worker) {
+    return CONSTANTS.ENDINGS[step.move] ?? (step.worker !== worker ? `${CONSTANTS.DELETED_BY} ${step.worker}` : "");
   }
 
   writesOf(key) {
     return this.steps.flatMap((step, index) => step.writes.filter(([name]) => name === key)
-      .map(([, accepted, before, after, token]) => ({ at: index + 1, who: step.who, accepted, before, after, token })));
+      .map(([, accepted, before, after, token]) => ({ at: index + 1, worker: step.worker, accepted, before, after, token })));
   }
 }
 
 /* Describe a write as lines of text. For a database row, omit the old values. */
-function changes({ who, accepted, before, after, rewritten = [] }) {
+function changes({ worker, accepted, before, after, rewritten = [] }) {
   if (!accepted) return [CONSTANTS.REFUSED];
-  if (before && !after) return [who ? CONSTANTS.DELETED : CONSTANTS.NONE];
+  if (before && !after) return [worker ? CONSTANTS.DELETED : CONSTANTS.NONE];
   if (after.startsWith(`${before}, `)) return [`+ ${after.slice(before.length + 2)}`];
   const old = before.split(", "), fields = after.split(", ");
   if (old.length === fields.length && fields.length > 1) {
@@ -236,7 +236,7 @@ class Timeline {
   constructor(walk, { theme = "card", caption = "", foot = [], width = CONSTANTS.PAGE_WIDTH, name = "timeline" } = {}) {
     Object.assign(this, { walk, theme, name, story: new Story(walk), violation: walk.violation });
     const { story } = this;
-    this.letters = story.letters;
+    this.workerNames = story.workerNames;
     this.stepCount = story.steps.length;
     this.hasNextColumn = story.pending.length > 0 && !this.violation;
     this.steps = Math.max(1, this.stepCount + this.hasNextColumn);
@@ -275,20 +275,20 @@ class Timeline {
     this.drawText(words, x + width / 2, y + 14.5, "strong said");
   }
 
-  stretch(start, end, y, kind) {
+  horizontalLine(start, end, y, kind) {
     const extent = this.xRange(start, end);
     if (extent) (kind === "guide" ? this.under : this.back).push(path(`M${number(extent[0])} ${number(y)}H${number(extent[1])}`, kind));
   }
 
-  bar({ start, end, who }, y, half, plain = false) {
+  bar({ start, end, workers }, y, half, plain = false) {
     const extent = this.xRange(start, end);
     if (!extent) return null;
-    for (const kind of [`tint w${who}`, ...(who && !plain ? [`hatch h${who}`] : [])]) {
+    for (const kind of [`tint w${workers}`, ...(workers && !plain ? [`hatch h${workers}`] : [])]) {
       this.back.push(this.rect(extent[0], y - half, extent[1] - extent[0], 2 * half, kind));
     }
     const [left, right, top, bottom] = [...extent, y - half, y + half].map(number);
     const sides = [[left, this.inRow(start)], [right, this.inRow(end)]].map(([x, visible]) => (visible ? `M${x} ${top}V${bottom}` : ""));
-    this.back.push(path(`M${left} ${top}H${right}M${left} ${bottom}H${right}${sides.join("")}`, `line w${who}`));
+    this.back.push(path(`M${left} ${top}H${right}M${left} ${bottom}H${right}${sides.join("")}`, `line w${workers}`));
     return extent;
   }
 
@@ -319,7 +319,7 @@ class Timeline {
     const { story } = this, top = this.y, lines = new Map();
     this.labelHeight = story.overlaps.some(({ start, end }) => this.xRange(start, end)) ? 20 : 0;
     this.header();
-    for (const letter of this.letters) lines.set(letter, this.worker(letter));
+    for (const letter of this.workerNames) lines.set(letter, this.worker(letter));
     for (const span of story.overlaps) this.overlap(span, lines);
     for (const [key, spans] of story.leases) this.lock(key, spans);
     for (const [key, writes] of story.writes.slice(0, CONSTANTS.VALUE_LANES_MAX)) this.value(key, writes);
@@ -364,7 +364,7 @@ class Timeline {
       const width = 36 + Math.trunc(label.length * 12 * SANS_EM);
       if (x + width > this.width) [x, this.y] = [MARGIN, this.y + 20];
       for (const [data, kind] of icon) {
-        this.front.push(path(`M${x + 11} ${number(this.y + 6)}${data}`, `icon ${kind.replace("@", this.letters[0])}`));
+        this.front.push(path(`M${x + 11} ${number(this.y + 6)}${data}`, `icon ${kind.replace("@", this.workerNames[0])}`));
       }
       this.drawText(label, x + 27, this.y + 10, "legend quiet start");
       x += width;
@@ -409,7 +409,7 @@ class Timeline {
     }
     this.lifeline(letter, y);
     const heights = story.marks.get(letter).filter((mark) => this.inRow(mark.at)).map((mark) => this.mark(mark, letter, y));
-    const next = story.pending.find(([who]) => who === letter);
+    const next = story.pending.find(([worker]) => worker === letter);
     if (this.hasNextColumn && this.last === this.steps && next) {
       const textLines = this.command(next[2], this.last);
       this.lines(textLines.map((line) => [line, "code quiet"]), this.x(this.last), y + 26);
@@ -423,21 +423,21 @@ class Timeline {
   lifeline(letter, y) {
     const { story } = this, end = story.ended.get(letter) ?? null, marks = story.marks.get(letter);
     const begin = marks[0]?.at ?? this.stepCount + 1;
-    this.stretch(0, begin, y, "guide");
-    this.stretch(begin, end ?? this.stepCount + 0.5, y, `line w${letter}`);
+    this.horizontalLine(0, begin, y, "guide");
+    this.horizontalLine(begin, end ?? this.stepCount + 0.5, y, `line w${letter}`);
     for (const span of story.idle.get(letter)) this.idle(span, y);
-    if (end === null) this.stretch(this.stepCount + 0.5, null, y, `line later w${letter}`);
+    if (end === null) this.horizontalLine(this.stepCount + 0.5, null, y, `line later w${letter}`);
     else if (this.inRow(end) && marks.every((mark) => mark.fault !== "!")) {
       this.symbols.add("end");
       this.front.push(path(`M${number(this.x(end))} ${number(y)}h14m0-9v18`, `line w${letter}`));
     }
   }
 
-  idle({ start, end, who, text }, y) {
+  idle({ start, end, workers, text }, y) {
     const extent = this.xRange(start + 0.15, end === null ? null : end - 0.15);
     if (!extent) return;
     const [left, right] = extent;
-    this.front.push(this.rect(left, y - 8, right - left, 16, `stall${text !== PAUSE ? " wait" : ""} w${who}`, 8));
+    this.front.push(this.rect(left, y - 8, right - left, 16, `stall${text !== PAUSE ? " wait" : ""} w${workers}`, 8));
     let label = text;
     if (text === TIMED) {
       this.symbols.add(TIMED);
@@ -480,7 +480,7 @@ class Timeline {
     }
     if (mark.token) this.drawText(`token ${mark.token}`, x, y - 14, "number");
     this.lines(lines, x, y + 26);
-    const own = letter === this.story.steps[mark.at - 1].who;
+    const own = letter === this.story.steps[mark.at - 1].worker;
     if (mark.kind !== "wake" && own) this.guideGaps.set(mark.at, [number(y), number(y + 17 + LINE_HEIGHT * lines.length)]);
     return lines.length;
   }
@@ -505,12 +505,12 @@ class Timeline {
     return kind === "refused" ? shape + path(`M${number(x - 4)} ${number(y - 4)}l8 8m0-8l-8 8`, `line w${letter}`) : shape;
   }
 
-  overlap({ start, end, who }, lines) {
+  overlap({ start, end, workers }, lines) {
     const extent = this.xRange(start, end);
     if (!extent) return;
-    const heights = [...who].map((letter) => lines.get(letter)), top = Math.min(...heights) - 12, bottom = Math.max(...heights) + 12;
+    const heights = [...workers].map((letter) => lines.get(letter)), top = Math.min(...heights) - 12, bottom = Math.max(...heights) + 12;
     this.back.push(this.rect(extent[0], top, extent[1] - extent[0], bottom - top, "clash"));
-    const label = `${[...who.slice(0, -1)].join(", ")} and ${who.at(-1)} overlap`, width = label.length * 13 * SANS_EM + 22;
+    const label = `${[...workers.slice(0, -1)].join(", ")} and ${workers.at(-1)} overlap`, width = label.length * 13 * SANS_EM + 22;
     const x = Math.min(Math.max(LABEL_WIDTH, (extent[0] + extent[1]) / 2 - width / 2), this.width - MARGIN - width);
     this.warningLabel(label, x, heights.at(-1) - 49, width);
   }
@@ -518,12 +518,12 @@ class Timeline {
   lock(key, spans) {
     const y = this.y + 14;
     this.laneName(key, y);
-    this.stretch(0, null, y, "guide");
+    this.horizontalLine(0, null, y, "guide");
     for (const span of spans) {
       const extent = this.bar(span, y, 12, true);
       if (!extent) continue;
       this.symbols.add("lease");
-      for (const label of [span.text, span.text.split(" · ")[0], span.who]) {
+      for (const label of [span.text, span.text.split(" · ")[0], span.workers]) {
         const width = label.length * MONO_EM * 13 + 8;
         if (label && width + 6 <= extent[1] - extent[0]) {
           this.back.push(this.rect(extent[0] + 4, y - 8.5, width, 17, "ground", 3));
@@ -539,7 +539,7 @@ class Timeline {
   value(key, writes) {
     const y = this.y + 10, inRow = writes.filter((write) => this.inRow(write.at));
     this.laneName(key, y);
-    this.stretch(0, null, y, "guide");
+    this.horizontalLine(0, null, y, "guide");
     const value = writes.filter((write) => write.at < this.first).at(-1)?.after ?? textOf(this.story.start, key);
     const space = (inRow.length ? this.x(inRow[0].at) : this.width) - LABEL_WIDTH - 14;
     const width = (value || CONSTANTS.NONE).length * MONO_EM * 13 + 8;
@@ -555,7 +555,7 @@ class Timeline {
     const effect = write.before && !write.after ? "removed" : "write";
     const kind = write.accepted ? effect : "refused";
     this.symbols.add(kind);
-    this.front.push(this.shape(kind, write.who, x, y));
+    this.front.push(this.shape(kind, write.worker, x, y));
     this.lines(textLines.map((line) => [line, "code"]), x, y + 21);
     if (write.token) this.drawText(write.token, x - 10, y - 6, "number end");
     return textLines.length;
@@ -563,7 +563,7 @@ class Timeline {
 
   /* The alt text: the schedule and its outcome. */
   get alt() {
-    const next = this.story.pending.map(([who, kind, text]) => `${who} ${kind === "command" ? "will run: " : ""}${text}`);
+    const next = this.story.pending.map(([worker, kind, text]) => `${worker} ${kind === "command" ? "will run: " : ""}${text}`);
     const outcome = this.violation ? `invariant violated: ${this.violation.sentence}` : next.join(" · ") || "no violation in this schedule";
     return `timeline of ${this.stepCount ? `schedule ${this.walk.schedule}` : "an empty schedule"}: ${outcome}`;
   }
@@ -575,7 +575,7 @@ class Timeline {
     const scale = Math.min(CONSTANTS.SCALE_MAX, Math.max(1, CONSTANTS.PAGE_WIDTH / width));
     const head = [
       element("title", { id: `${name}-t` }, escaped(this.alt)), element("desc", { id: `${name}-d` }, escaped(this.spoken)),
-      element("style", {}, this.style), element("defs", {}, this.letters.map((letter, index) => this.hatch(letter, index)).join("")),
+      element("style", {}, this.style), element("defs", {}, this.workerNames.map((letter, index) => this.hatch(letter, index)).join("")),
       this.rect(0.5, 0.5, width - 1, height - 1, "card", 8),
     ];
     return element("svg", {
@@ -591,7 +591,7 @@ class Timeline {
   }
 
   get style() {
-    const { COLOURS, SHEETS } = CONSTANTS, own = this.letters.map((letter, index) => {
+    const { COLOURS, SHEETS } = CONSTANTS, own = this.workerNames.map((letter, index) => {
       const plain = COLOURS[index % COLOURS.length];
       const colour = this.theme === "live" ? `var(--worker${index % COLOURS.length}, ${plain})` : plain;
       return `#NAME .w${letter}{stroke:${colour}}#NAME .tint.w${letter},#NAME .full.w${letter}{fill:${colour}}` +

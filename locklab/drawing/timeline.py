@@ -237,12 +237,14 @@ class Timeline(Sheet):
         """The worker's line, from its first step to its last."""
         marks, end = self.story.marks[worker], self.story.ended.get(worker)
         begin = marks[0].at if marks else self.step_count + 1
-        self.stretch(lanes.START, begin, y, "guide")
-        self.stretch(begin, self.step_count + 0.5 if end is None else end, y, f"line w{worker}")
+        self.horizontal_line(lanes.START, begin, y, "guide")
+        self.horizontal_line(
+            begin, self.step_count + 0.5 if end is None else end, y, f"line w{worker}"
+        )
         for span in self.story.idle[worker]:
             self._idle(span, y)
         if end is None:
-            self.stretch(self.step_count + 0.5, None, y, f"line later w{worker}")
+            self.horizontal_line(self.step_count + 0.5, None, y, f"line later w{worker}")
         elif self.in_row(end) and all(mark.fault != moves.CRASH for mark in marks):
             self.symbols.add("end")
             stop = f"M{number(self.x(end))} {number(y)}h14m0-9v18"
@@ -254,7 +256,7 @@ class Timeline(Sheet):
         if extent is None:
             return
         left, right = extent
-        class_ = f"stall{' wait' * (span.text != PAUSE)} w{span.who}"
+        class_ = f"stall{' wait' * (span.text != PAUSE)} w{span.workers}"
         self.front.append(self.rect(left, y - 8, right - left, 16, class_, 8))
         label = span.text
         if label == TIMED and span.end is not None:
@@ -306,8 +308,8 @@ class Timeline(Sheet):
         self.front.append(element("g", tooltip + _marker(mark, worker, x, y)))
         self.symbols |= {"crash"} if mark.fault == moves.CRASH else {mark.kind, mark.fault}
         lines = self._caption(mark)
-        if mark.number:
-            self.draw_text(f"token {mark.number}", x, y - 14, "number")
+        if mark.fencing_token:
+            self.draw_text(f"token {mark.fencing_token}", x, y - 14, "number")
         self.lines(lines, x, y + 26)
         if mark.kind != lanes.WAKE and worker == self.trace.steps[mark.at - 1].move.worker:
             self.guide_gaps[mark.at] = (number(y), number(y + 17 + LINE_HEIGHT * len(lines)))
@@ -318,13 +320,13 @@ class Timeline(Sheet):
         extent = self.x_range(span.start, span.end)
         if extent is None:
             return
-        worker_ys = [lane_y[worker] for worker in span.who]
+        worker_ys = [lane_y[worker] for worker in span.workers]
         top, bottom = min(worker_ys) - 12, max(worker_ys) + 12
         self.back.append(self.rect(extent[0], top, extent[1] - extent[0], bottom - top, "clash"))
         if not self.labels_overlaps:
             self.symbols.add("overlap")
             return
-        label = f"{', '.join(span.who[:-1])} and {span.who[-1]} overlap"
+        label = f"{', '.join(span.workers[:-1])} and {span.workers[-1]} overlap"
         width = len(label) * 13 * SANS_EM + 22
         x = min(max(LABEL_WIDTH, sum(extent) / 2 - width / 2), self.width - MARGIN - width)
         self.warning_label(label, x, worker_ys[-1] - 49, width)
@@ -334,7 +336,7 @@ class Timeline(Sheet):
     def _lock(self, key: str, leases: list[Span]) -> None:
         y = self.y + 14
         self.lane_name(key, y)
-        self.stretch(lanes.START, None, y, "guide")
+        self.horizontal_line(lanes.START, None, y, "guide")
         for span in leases:
             self._lease(span, y)
         self.y = y + 32
@@ -344,7 +346,7 @@ class Timeline(Sheet):
         if extent is None:
             return
         self.symbols.add("lease")
-        for label in (span.text, span.text.split(" · ")[0], span.who):
+        for label in (span.text, span.text.split(" · ")[0], span.workers):
             width = len(label) * MONO_EM * 13 + 8
             if label and width + 6 <= extent[1] - extent[0]:
                 self.back.append(self.rect(extent[0] + 4, y - 8.5, width, 17, "ground", 3))
@@ -356,7 +358,7 @@ class Timeline(Sheet):
     def _value(self, key: str, writes: list[Write]) -> None:
         y = self.y + 10
         self.lane_name(key, y)
-        self.stretch(lanes.START, None, y, "guide")
+        self.horizontal_line(lanes.START, None, y, "guide")
         earlier = [write.after for write in writes if write.at < self.first]
         value = [self.story.initial_values[key], *earlier][-1]
         visible = [write for write in writes if self.in_row(write.at)]
@@ -371,11 +373,11 @@ class Timeline(Sheet):
         """Draw a write. Return the number of lines of text below it."""
         x = self.x(write.at)
         self.symbols.add(write.kind)
-        self.front.append(_shape(write.kind, write.who, x, y))
+        self.front.append(_shape(write.kind, write.worker, x, y))
         text_lines = [line for change in write.changes for line in wrap(change, self.column, 13)]
         self.lines([(line, "code") for line in text_lines], x, y + 21)
-        if write.number:
-            self.draw_text(write.number, x - 10, y - 6, "number end")
+        if write.fencing_token:
+            self.draw_text(write.fencing_token, x - 10, y - 6, "number end")
         return len(text_lines)
 
 

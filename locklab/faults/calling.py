@@ -12,7 +12,7 @@ from typing import Any
 from locklab.engine.model.trace import Trace
 from locklab.engine.replay import simulate
 from locklab.engine.runtime.handles import Lab
-from locklab.faults.cases.transactions import patiently
+from locklab.faults.cases.transactions import execute_with_retry
 from locklab.faults.workers import Worker
 from locklab.stores import sqlite
 
@@ -39,7 +39,7 @@ def build_workers(*, inside: bool) -> dict[str, Worker]:
     def cancel_worker(order: int) -> Worker:
         def cancel(me: Any) -> None:
             sql = "UPDATE purchase SET state = 'cancelled' WHERE id = ? AND state = 'open'"
-            patiently(me, sql, order, tries=100, every_s=0.2)
+            execute_with_retry(me, sql, order, tries=100, every_s=0.2)
 
         return cancel
 

@@ -26,7 +26,7 @@ class Case:
         check: the invariant, or list of invariants, that `buggy` violates and `fixed` satisfies.
         danger: a coverage condition: the event that `fixed` must survive. Counting it shows that
             the invariant does not hold vacuously.
-        shortest: the shortest counterexample for `buggy`.
+        counterexample: the shortest counterexample for `buggy`.
         violation_counts: (violating schedules, all schedules) for `buggy`.
         coverage_counts: (schedules in which `danger` occurs, all schedules) for `fixed`.
         mutants: variants of `fixed`, keyed by the safeguard that they lack. Each must fail.
@@ -40,7 +40,7 @@ class Case:
     fixed: Workers
     check: Any
     danger: Danger
-    shortest: str
+    counterexample: str
     violation_counts: tuple[int, int]
     coverage_counts: tuple[int, int]
     mutants: Mapping[str, Workers]
@@ -71,7 +71,7 @@ class Case:
             **limits,
         )
 
-    def keeps(self, worker: Workers) -> bool:
+    def holds_for(self, worker: Workers) -> bool:
         """Whether the verdict for `worker` is "holds", as opposed to violated or undecided."""
         return self.explore(worker).verdict == HOLDS
 

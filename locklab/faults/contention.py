@@ -25,27 +25,27 @@ BACKOFF_BASE_MS, BACKOFF_CAP_MS = 50, 1_000  # as in `locklab.locks.retries.trie
 
 @dataclass(slots=True)
 class Job:
-    """One request. `Pool.run` fills in the fields from `slot` onward. Times are in ms.
+    """One request. `Pool.run` fills in the fields from `assigned_ms` onward. Times are in ms.
 
     Attributes:
-        comes: the arrival time.
-        work: the duration of the work.
-        locks: whether it needs the lock as well as a slot.
-        slot: when it was assigned a slot.
-        began: when its work started, or None if it gave up.
-        left: when it freed the slot.
-        asked: the number of attempts to acquire the lock.
-        late: whether its lease expired before the work was done.
+        arrival_ms: the arrival time.
+        work_ms: the duration of the work.
+        needs_lock: whether it needs the lock as well as a slot.
+        assigned_ms: when it was assigned a slot.
+        started_ms: when its work started, or None if it gave up.
+        finished_ms: when it freed the slot.
+        attempts: the number of attempts to acquire the lock.
+        lease_expired: whether its lease expired before the work was done.
     """
 
-    comes: int
-    work: int
-    locks: bool = True
-    slot: int = 0
-    began: int | None = None
-    left: int = 0
-    asked: int = 0
-    late: bool = False
+    arrival_ms: int
+    work_ms: int
+    needs_lock: bool = True
+    assigned_ms: int = 0
+    started_ms: int | None = None
+    finished_ms: int = 0
+    attempts: int = 0
+    lease_expired: bool = False
 
 
 class Pool:
@@ -76,7 +76,9 @@ class Pool:
 
     def run(self, jobs: Iterable[Job]) -> None:
         """Simulate until every job has finished or given up, updating the jobs in place."""
-        self._events = [(job.comes, number, self._arrive, job) for number, job in enumerate(jobs)]
+        self._events = [
+            (job.arrival_ms, number, self._arrive, job) for number, job in enumerate(jobs)
+        ]
         self._sequence = len(self._events)
         heapify(self._events)
         while self._events:
@@ -88,7 +90,7 @@ class Pool:
         heappush(self._events, (at_ms, self._sequence, handler, job))
 
     def _arrive(self, now: int, job: Job) -> None:
-        (self._lock_queue if job.locks and self._queue else self._slot_queue).append(job)
+        (self._lock_queue if job.needs_lock and self._queue else self._slot_queue).append(job)
         self._assign_slots(now, job)
 
     def _assign_slots(self, now: int, _: Job) -> None:
@@ -100,32 +102,34 @@ class Pool:
             else:
                 return
             self._free_slots -= 1
-            job.slot = now
-            (self._try_acquire if job.locks else self._start_work)(now, job)
+            job.assigned_ms = now
+            (self._try_acquire if job.needs_lock else self._start_work)(now, job)
 
     def _try_acquire(self, now: int, job: Job) -> None:
-        job.asked += 1
+        job.attempts += 1
         if now >= self._locked_until:
             expires_at = now + self._ttl_ms + 1  # a key set with PX 100 still exists at 100 ms
-            job.late = now + job.work >= expires_at
-            self._locked_until = min(now + job.work, expires_at)
-            if job.late and self._queue:
+            job.lease_expired = now + job.work_ms >= expires_at
+            self._locked_until = min(now + job.work_ms, expires_at)
+            if job.lease_expired and self._queue:
                 self._schedule(expires_at, self._assign_slots, job)
             self._start_work(now, job)
             return
         # The exponent stops at 10, where the delay is already above the cap.
-        backoff = self._jitter(job) * min(BACKOFF_CAP_MS, BACKOFF_BASE_MS << min(job.asked - 1, 10))
-        if self._budget_ms and now + backoff <= job.slot + self._budget_ms:
+        backoff = self._jitter(job) * min(
+            BACKOFF_CAP_MS, BACKOFF_BASE_MS << min(job.attempts - 1, 10)
+        )
+        if self._budget_ms and now + backoff <= job.assigned_ms + self._budget_ms:
             self._schedule(now + math.ceil(backoff), self._try_acquire, job)
         else:
             self._finish(now, job)
 
     def _start_work(self, now: int, job: Job) -> None:
-        job.began = now
-        self._schedule(now + job.work, self._finish, job)
+        job.started_ms = now
+        self._schedule(now + job.work_ms, self._finish, job)
 
     def _finish(self, now: int, job: Job) -> None:
-        job.left = now
+        job.finished_ms = now
         self._free_slots += 1
         self._assign_slots(now, job)
 
@@ -233,7 +237,7 @@ class Setting:
             work = minimum_ms + rng.expovariate(1) * self.hold_ms * self.spread
             yield Job(arrival_ms, max(1, round(work)))
         for arrival_ms in self._arrivals(self.others_per_s, "others"):
-            yield Job(arrival_ms, OTHER_WORK_MS, locks=False)
+            yield Job(arrival_ms, OTHER_WORK_MS, needs_lock=False)
 
     def _arrivals(self, per_s: float, label: str) -> Iterator[int]:
         rng, at = random.Random(f"{label} {self.seed}"), 0.0
@@ -251,7 +255,9 @@ class Waits:
 
     @classmethod
     def of(cls, jobs: Sequence[Job]) -> Waits:
-        waits = sorted(job.began - job.comes for job in jobs if job.began is not None) or [0]
+        waits = sorted(
+            job.started_ms - job.arrival_ms for job in jobs if job.started_ms is not None
+        ) or [0]
         p50, p95 = (waits[math.ceil(q * len(waits)) - 1] for q in (0.5, 0.95))
         return cls(sum(waits) / len(waits), p50, p95)
 
@@ -261,29 +267,29 @@ class Contention:
     """The result of a simulation.
 
     Attributes:
-        came, done, gave_up: requests for the lock that arrived, completed and gave up.
-        late: requests that outlived their lease.
+        arrivals, done, gave_up: requests for the lock that arrived, completed and gave up.
+        expired_leases: requests that outlived their lease.
         held_ms: the mean duration of the critical section.
         done_per_s: throughput while requests were arriving.
-        asked: attempts to acquire the lock.
-        waits, others: waiting times of completed requests, with and without the lock.
+        attempts: attempts to acquire the lock.
+        waits, other_waits: waiting times of completed requests, with and without the lock.
         busy: samples of (working, waiting) worker counts at regular intervals.
     """
 
     setting: Setting
-    came: int
+    arrivals: int
     done: int
-    late: int
+    expired_leases: int
     held_ms: float
     done_per_s: float
-    asked: int
+    attempts: int
     waits: Waits
-    others: Waits
+    other_waits: Waits
     busy: tuple[tuple[int, int], ...]
 
     @property
     def gave_up(self) -> int:
-        return self.came - self.done
+        return self.arrivals - self.done
 
     @property
     def waiting(self) -> float:
@@ -296,17 +302,17 @@ class Contention:
         if setting.load >= 1:
             sentences.append("The lock is overloaded.")
         sentences.append(
-            f"Of {self.came} requests for the lock, {self.done} completed "
+            f"Of {self.arrivals} requests for the lock, {self.done} completed "
             f"and {self.gave_up} gave up."
         )
-        if self.late:
-            sentences.append(f"The lease expired during {self.late} of them.")
+        if self.expired_leases:
+            sentences.append(f"The lease expired during {self.expired_leases} of them.")
         sentences.append(f"Completed requests {_describe_waits(self.waits)}.")
         sentences.append(
             f"On average, {self.waiting:.1f} of {setting.workers} workers were waiting."
         )
         if setting.others_per_s:
-            sentences.append(f"Requests that need no lock {_describe_waits(self.others)}.")
+            sentences.append(f"Requests that need no lock {_describe_waits(self.other_waits)}.")
         return " ".join(sentences)
 
     __repr__ = __str__
@@ -342,19 +348,19 @@ def _run(setting: Setting) -> Contention:
         jitter=lambda _: rng.random(),
     )
     pool.run(jobs)
-    locking = [job for job in jobs if job.locks]
-    done = [job for job in locking if job.began is not None]
+    locking = [job for job in jobs if job.needs_lock]
+    done = [job for job in locking if job.started_ms is not None]
     end_ms = setting.seconds * 1_000
     return Contention(
         setting,
         len(locking),
         len(done),
-        sum(job.late for job in done),
-        sum(job.work for job in done) / max(1, len(done)),
-        sum(job.left <= end_ms for job in done) / setting.seconds,
-        sum(job.asked for job in locking),
+        sum(job.lease_expired for job in done),
+        sum(job.work_ms for job in done) / max(1, len(done)),
+        sum(job.finished_ms <= end_ms for job in done) / setting.seconds,
+        sum(job.attempts for job in locking),
         Waits.of(done),
-        Waits.of([job for job in jobs if not job.locks]),
+        Waits.of([job for job in jobs if not job.needs_lock]),
         tuple(_sample_workers(jobs, end_ms)),
     )
 
@@ -364,8 +370,8 @@ def _sample_workers(jobs: Sequence[Job], end_ms: float) -> Iterator[tuple[int, i
     # changes[i] is the change in [working, waiting] between samples i - 1 and i.
     changes = [[0, 0] for _ in range(SAMPLES + 1)]
     for job in jobs:
-        began = job.left if job.began is None else job.began
-        for kind, start, end in ((0, began, job.left), (1, job.slot, began)):
+        began = job.finished_ms if job.started_ms is None else job.started_ms
+        for kind, start, end in ((0, began, job.finished_ms), (1, job.assigned_ms, began)):
             first, after = (min(SAMPLES, math.ceil(at * SAMPLES / end_ms)) for at in (start, end))
             changes[first][kind] += 1
             changes[after][kind] -= 1

@@ -21,28 +21,28 @@ DURATION_MAX_MS = 86_400_000  # one day
 
 
 @dataclass(frozen=True)
-class Stay:
+class CriticalSection:
     """One worker's time in the critical section. Times are in ms.
 
     Attributes:
-        who: the worker's name.
-        enter: when it acquires the lock and reads the counter.
-        leave: when it writes the counter and releases the lock.
-        over: the first millisecond at which its lease would have expired.
+        worker: the worker's name.
+        enter_ms: when it acquires the lock and reads the counter.
+        leave_ms: when it writes the counter and releases the lock.
+        expiry_ms: the first millisecond at which its lease would have expired.
         read, wrote: the counter values that it read and wrote.
     """
 
-    who: str
-    enter: int
-    leave: int
-    over: int
+    worker: str
+    enter_ms: int
+    leave_ms: int
+    expiry_ms: int
     read: int
     wrote: int
 
     @property
-    def late(self) -> bool:
+    def is_stale(self) -> bool:
         """Whether the write is stale, because the lease had already expired."""
-        return self.leave >= self.over
+        return self.leave_ms >= self.expiry_ms
 
 
 @dataclass(frozen=True)
@@ -56,49 +56,54 @@ class Run:
     ttl_ms: int
     pause_ms: int
     work_ms: int
-    stays: tuple[Stay, ...]
+    sections: tuple[CriticalSection, ...]
     lost: str
 
     @property
-    def together(self) -> list[tuple[str, int, int]]:
+    def overlaps(self) -> list[tuple[str, int, int]]:
         """The overlaps in the critical section, as (worker names, start, end)."""
-        instants = sorted({t for stay in self.stays for t in (stay.enter, stay.leave)})
+        instants = sorted(
+            {t for section in self.sections for t in (section.enter_ms, section.leave_ms)}
+        )
         spans: list[tuple[str, int, int]] = []
         for start, end in zip(instants, instants[1:], strict=False):
-            names = "".join(s.who for s in self.stays if s.enter <= start and end <= s.leave)
+            names = "".join(
+                s.worker for s in self.sections if s.enter_ms <= start and end <= s.leave_ms
+            )
             if len(names) > 1:
                 spans.append((names, start, end))
         return spans
 
     @property
-    def ends(self) -> int:
+    def end_ms(self) -> int:
         """The time of the last write."""
-        return max(stay.leave for stay in self.stays)
+        return max(section.leave_ms for section in self.sections)
 
     def __str__(self) -> str:
-        first = self.stays[0]
+        first = self.sections[0]
         sentences = [
-            f"{s.who}'s lease expires at {s.over:,} ms, but {s.who} still writes at {s.leave:,} ms."
-            for s in self.stays
-            if s.late
+            f"{s.worker}'s lease expires at {s.expiry_ms:,} ms, "
+            f"but {s.worker} still writes at {s.leave_ms:,} ms."
+            for s in self.sections
+            if s.is_stale
         ]
         if not sentences:
             sentences = [
-                f"Every write is in time: A writes at {first.leave:,} ms, and its lease lasts "
-                f"until {first.over:,} ms."
+                f"Every write is in time: A writes at {first.leave_ms:,} ms, and its lease lasts "
+                f"until {first.expiry_ms:,} ms."
             ]
         spans = [
             f"{_join_names(names)} from {start:,} to {end:,} ms"
-            for names, start, end in self.together
+            for names, start, end in self.overlaps
         ]
         sentences += [f"Overlap in the critical section: {', '.join(spans)}."] * bool(spans)
-        crash = f"If A crashed instead, the lock would stay blocked until {first.over:,} ms."
+        crash = f"If A crashed instead, the lock would stay blocked until {first.expiry_ms:,} ms."
         return " ".join([*sentences, self._describe_result(), crash])
 
     __repr__ = __str__
 
     def _describe_result(self) -> str:
-        n = len(self.stays)
+        n = len(self.sections)
         if n == 1:
             return "There is no other worker, so no update is lost."
         summary = f"{n} workers each added 1, and the count is {n - len(self.lost)}."
@@ -133,12 +138,14 @@ def _run(ttl: int, pause: int, work: int, count: int) -> Run:
         expires_at = free_at + ttl + 1  # a key set with PX 100 still exists at 100 ms
         times.append((worker, free_at, leave, expires_at))
         free_at = min(leave, expires_at)
-    stays, lost = _apply_increments(times)
-    return Run(ttl, pause, work, stays, lost)
+    sections, lost = _apply_increments(times)
+    return Run(ttl, pause, work, sections, lost)
 
 
-def _apply_increments(times: list[tuple[str, int, int, int]]) -> tuple[tuple[Stay, ...], str]:
-    """Return each worker's `Stay`, and the names of the workers whose updates were lost.
+def _apply_increments(
+    times: list[tuple[str, int, int, int]],
+) -> tuple[tuple[CriticalSection, ...], str]:
+    """Return each worker's `CriticalSection`, and the names of the workers whose updates were lost.
 
     `times` holds (worker, enter, leave, expiry). The counter is represented by the set of workers
     whose increments it includes.
@@ -153,11 +160,11 @@ def _apply_increments(times: list[tuple[str, int, int, int]]) -> tuple[tuple[Sta
             counted_workers = wrote[worker] = read[worker] | {worker}
         else:
             read[worker] = counted_workers
-    stays = tuple(
-        Stay(worker, enter, leave, expires_at, len(read[worker]), len(wrote[worker]))
+    sections = tuple(
+        CriticalSection(worker, enter, leave, expires_at, len(read[worker]), len(wrote[worker]))
         for worker, enter, leave, expires_at in times
     )
-    return stays, "".join(sorted({worker for worker, *_ in times} - counted_workers))
+    return sections, "".join(sorted({worker for worker, *_ in times} - counted_workers))
 
 
 def _join_names(names: str) -> str:

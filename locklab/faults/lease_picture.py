@@ -6,7 +6,7 @@ from locklab.drawing.sheet import COLUMNS, Picture, Sheet
 from locklab.drawing.story import Span
 from locklab.drawing.svg import element, number, path
 from locklab.drawing.vocabulary import DEFAULT_WIDTH, LABEL_WIDTH, MARGIN, WIDTH_MIN
-from locklab.faults.lease import Run, Stay
+from locklab.faults.lease import CriticalSection, Run
 
 
 def lease_picture(
@@ -17,11 +17,11 @@ def lease_picture(
     Args:
         until_ms: extend the axis to at least this time, so that pictures can share a scale.
     """
-    until_ms = max(until_ms, run.ends)
+    until_ms = max(until_ms, run.end_ms)
     sheet = _TimeSheet(run, until_ms, width)
     sheet.axis(until_ms)
-    lane_y = {stay.who: sheet.worker(stay, run.pause_ms) for stay in run.stays}
-    for names, start, end in run.together:
+    lane_y = {section.worker: sheet.worker(section, run.pause_ms) for section in run.sections}
+    for names, start, end in run.overlaps:
         sheet.overlap(lane_y[names[0]], lane_y[names[-1]], start, end)
     sheet.lock(run)
     sheet.count(run)
@@ -37,14 +37,14 @@ def first_lane_point(at_ms: int, run: Run, until_ms: int, width: int) -> tuple[f
     """Return the (x, y) coordinates of a time on the first worker's lane."""
     sheet = _TimeSheet(run, until_ms, width)
     sheet.axis(until_ms)
-    return sheet.x(at_ms), sheet.worker(run.stays[0], run.pause_ms)
+    return sheet.x(at_ms), sheet.worker(run.sections[0], run.pause_ms)
 
 
 class _TimeSheet(Sheet):
     """A canvas with a single row, whose positions are milliseconds instead of step numbers."""
 
     def __init__(self, run: Run, until_ms: int, width: int) -> None:
-        super().__init__(COLUMNS, tuple(stay.who for stay in run.stays), width)
+        super().__init__(COLUMNS, tuple(section.worker for section in run.sections), width)
         self._units_per_ms = (self.width - LABEL_WIDTH - 3 * MARGIN) / until_ms
 
     def x(self, at: float) -> float:
@@ -65,32 +65,38 @@ class _TimeSheet(Sheet):
             self.draw_text(f"{at:,}" if at else "0 ms", self.x(at), self.y + 10, "quiet")
         self.y += 24
 
-    def worker(self, stay: Stay, pause_ms: int) -> float:
+    def worker(self, section: CriticalSection, pause_ms: int) -> float:
         """Draw a worker's wait, critical section, pause and write. Return the lane's y."""
-        y, name = self.y + 20, stay.who
+        y, name = self.y + 20, section.worker
         badge = element("circle", cx=LABEL_WIDTH - 28, cy=y, r=12, class_=f"line w{name}")
         self.front.append(badge)
         self.draw_text(name, LABEL_WIDTH - 28, y + 5.5, "name")
-        self.stretch(0, stay.enter, y, f"line wait w{name}")
-        self.bar(Span(stay.enter, stay.leave, name), y, 9)
+        self.horizontal_line(0, section.enter_ms, y, f"line wait w{name}")
+        self.bar(Span(section.enter_ms, section.leave_ms, name), y, 9)
         if name == "A" and pause_ms:
-            left, right = self.x(stay.leave - pause_ms), self.x(stay.leave)
+            left, right = self.x(section.leave_ms - pause_ms), self.x(section.leave_ms)
             self.back.append(self.rect(left, y - 11, right - left, 22, "ground"))
             ticks = f"M{number(left)} {number(y - 9)}v18M{number(right)} {number(y - 9)}v18"
             self.back.append(path(ticks, f"line w{name}"))
             for edge in (y - 9, y + 9):
-                self.stretch(stay.leave - pause_ms, stay.leave, edge, f"line wait w{name}")
-            expiry_x = self.x(stay.over)  # keep the label clear of an overlap box starting here
+                self.horizontal_line(
+                    section.leave_ms - pause_ms, section.leave_ms, edge, f"line wait w{name}"
+                )
+            expiry_x = self.x(
+                section.expiry_ms
+            )  # keep the label clear of an overlap box starting here
             middle = (left + (expiry_x if left + 60 < expiry_x < right else right)) / 2
             self.draw_text("paused" if right - left > 60 else "", middle, y + 4)
-        self.front.append(self.dot(stay, y))
-        if stay.late:
-            self.warning_label("stale", self.x(stay.leave) - 22, y - 31, 44)
+        self.front.append(self.dot(section, y))
+        if section.is_stale:
+            self.warning_label("stale", self.x(section.leave_ms) - 22, y - 31, 44)
         self.y = y + 24
         return y
 
-    def dot(self, stay: Stay, y: float) -> str:
-        return element("circle", cx=self.x(stay.leave), cy=y, r=8, class_=f"full w{stay.who}")
+    def dot(self, section: CriticalSection, y: float) -> str:
+        return element(
+            "circle", cx=self.x(section.leave_ms), cy=y, r=8, class_=f"full w{section.worker}"
+        )
 
     def overlap(self, top: float, bottom: float, start: int, end: int) -> None:
         left, right = self.x(start), self.x(end)
@@ -106,12 +112,18 @@ class _TimeSheet(Sheet):
         """Draw the leases, with a vertical line wherever one expires before its release."""
         y = self.y + 16
         self.lane_name("lock", y)
-        for stay in run.stays:
-            extent = self.bar(Span(stay.enter, min(stay.leave, stay.over), stay.who), y, 12)
+        for section in run.sections:
+            extent = self.bar(
+                Span(section.enter_ms, min(section.leave_ms, section.expiry_ms), section.worker),
+                y,
+                12,
+            )
             if extent is not None and extent[1] - extent[0] > 30:
-                self.draw_text(stay.who, (extent[0] + extent[1]) / 2, y + 4.5, "code")
-            if stay.late:
-                self.back.append(path(f"M{number(self.x(stay.over))} 30V{number(y + 16)}", "time"))
+                self.draw_text(section.worker, (extent[0] + extent[1]) / 2, y + 4.5, "code")
+            if section.is_stale:
+                self.back.append(
+                    path(f"M{number(self.x(section.expiry_ms))} 30V{number(y + 16)}", "time")
+                )
         self.y = y + 30
 
     def count(self, run: Run) -> None:
@@ -119,11 +131,11 @@ class _TimeSheet(Sheet):
         self.lane_name("count", self.y)
         # Labels alternate between two rows, and are omitted if they would collide.
         next_free_x = [0.0, 0.0]
-        for index, stay in enumerate(sorted(run.stays, key=lambda stay: stay.leave)):
-            self.front.append(self.dot(stay, self.y))
-            x, row = self.x(stay.leave), index % 2
+        for index, section in enumerate(sorted(run.sections, key=lambda section: section.leave_ms)):
+            self.front.append(self.dot(section, self.y))
+            x, row = self.x(section.leave_ms), index % 2
             if x >= next_free_x[row]:
-                label = f"{stay.who}: {stay.read} → {stay.wrote}"
+                label = f"{section.worker}: {section.read} → {section.wrote}"
                 self.draw_text(label, min(x, self.width - 44), self.y + 22 + 15 * row, "code")
                 next_free_x[row] = x + 75
         self.y += 44

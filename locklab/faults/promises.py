@@ -48,7 +48,7 @@ class Promise(NamedTuple):
         case = faults.named(self.case)
         return replay(
             case.buggy,
-            case.shortest,
+            case.counterexample,
             setup=case.setup,
             workers=case.workers,
             check=case.checks,

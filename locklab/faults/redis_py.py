@@ -36,14 +36,14 @@ class Trap:
     Attributes:
         call: the code or situation.
         expected: the mistaken assumption.
-        instead: the fix.
+        fix: the fix.
         worker, schedule, workers: the arguments for `replay`.
         check: the invariant that is violated, or None if the problem is that B retries forever.
     """
 
     call: str
     expected: str
-    instead: str
+    fix: str
     worker: Workers
     schedule: str
     check: Check | None = None
@@ -56,7 +56,7 @@ class Trap:
         )
 
     @property
-    def seen(self) -> str:
+    def outcome(self) -> str:
         """Describe the violation or, if there is none, B's attempts to acquire the lock."""
         trace = self.trace
         if trace.broken:
@@ -191,5 +191,5 @@ def traps() -> Records:
     titles = ("your code", "you may think", "schedule", "what happens", "do instead")
     return Records(
         titles,
-        ((trap.call, trap.expected, trap.schedule, trap.seen, trap.instead) for trap in TRAPS),
+        ((trap.call, trap.expected, trap.schedule, trap.outcome, trap.fix) for trap in TRAPS),
     )

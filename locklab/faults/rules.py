@@ -187,10 +187,10 @@ trusted_lease_is_held = Invariant(
     "A worker that relies on its lease holds the lock", _check_lease_really_valid
 )
 no_false_alarm = Invariant("A lock is reported as lost only if it was lost", _check_loss_is_real)
-in_order_of_grants = Invariant(
+writes_in_acquisition_order = Invariant(
     "No write is accepted after a later holder's write", _check_acquisition_order, start=((), None)
 )
-one_writer_per_number = Invariant(
+one_writer_per_token = Invariant(
     "Each fencing token is accepted from only one worker", _check_one_writer_per_token
 )
 always_has_expiry = Invariant("A lock always has an expiry", _check_expiry, keys=KEY)

@@ -29,46 +29,46 @@ lock_taken = Danger("the lock was taken", lambda transition: KEY in transition.a
 
 
 @dataclass(frozen=True)
-class Line:
+class CaseResult:
     """The result of one case.
 
     Attributes:
-        found: the search result, or None if the search raised an error.
-        problem: the message of that error.
+        exploration: the search result, or None if the search raised an error.
+        error: the message of that error.
     """
 
     case: Case
-    found: Exploration | None
-    problem: str = ""
+    exploration: Exploration | None
+    error: str = ""
 
     @property
     def holds(self) -> bool:
-        return self.found is not None and self.found.verdict == HOLDS
+        return self.exploration is not None and self.exploration.verdict == HOLDS
 
     @property
-    def short(self) -> str:
+    def summary(self) -> str:
         """The shortest counterexample if there is one, otherwise the verdict."""
-        if self.found is None:
+        if self.exploration is None:
             return "not tested"
-        if self.found.counterexample:
-            return str(self.found.counterexample.schedule)
-        return "holds" if self.holds else self.found.verdict
+        if self.exploration.counterexample:
+            return str(self.exploration.counterexample.schedule)
+        return "holds" if self.holds else self.exploration.verdict
 
     @property
-    def long(self) -> str:
+    def details(self) -> str:
         """The verdict, with the numbers of schedules that failed or met the coverage condition."""
-        if self.found is None:
-            return self.problem
-        if self.found.counterexample:
+        if self.exploration is None:
+            return self.error
+        if self.exploration.counterexample:
             return (
-                f"breaks in {self.found.violating:,} of {self.found.schedules:,} schedules: "
-                f"{self.short}"
+                f"breaks in {self.exploration.violating:,} of {self.exploration.schedules:,} "
+                f"schedules: {self.summary}"
             )
         if not self.holds:
-            return self.found.why_inconclusive()
-        danger, covered = next(iter(self.found.dangers.items()))
+            return self.exploration.why_inconclusive()
+        danger, covered = next(iter(self.exploration.dangers.items()))
         coverage_note = f"; in {covered:,} of them {danger}" if covered else ""
-        return f"holds in all {self.found.schedules:,} schedules{coverage_note}"
+        return f"holds in all {self.exploration.schedules:,} schedules{coverage_note}"
 
 
 @dataclass(frozen=True)
@@ -76,25 +76,27 @@ class Scorecard:
     """A worker's results in several cases.
 
     Attributes:
-        lines: one result per case; empty if `unfit` is set.
-        unfit: why the worker cannot be scored as a lock, or "" if it can.
-        remark: a sentence about its behaviour without pauses or injected faults.
+        results: one result per case; empty if `unscored_reason` is set.
+        unscored_reason: why the worker cannot be scored as a lock, or "" if it can.
+        baseline_note: a sentence about its behaviour without pauses or injected faults.
     """
 
-    lines: tuple[Line, ...]
-    unfit: str
-    remark: str
+    results: tuple[CaseResult, ...]
+    unscored_reason: str
+    baseline_note: str
 
     @property
-    def holding(self) -> int:
+    def passed_count(self) -> int:
         """The number of cases in which the invariant holds."""
-        return sum(line.holds for line in self.lines)
+        return sum(result.holds for result in self.results)
 
     def __str__(self) -> str:
-        if self.unfit:
-            return f"Not scored. {self.unfit}"
-        rows = table([(line.case.name, line.long) for line in self.lines])
-        return "\n".join([*rows, f"{self.holding} of {len(self.lines)} cases hold. {self.remark}"])
+        if self.unscored_reason:
+            return f"Not scored. {self.unscored_reason}"
+        rows = table([(result.case.name, result.details) for result in self.results])
+        return "\n".join(
+            [*rows, f"{self.passed_count} of {len(self.results)} cases hold. {self.baseline_note}"]
+        )
 
     __repr__ = __str__
 
@@ -106,13 +108,13 @@ def score(worker: Workers, names: Iterable[str | Case] = DEFAULT_CASES) -> Score
         LabkitError: if a case name is unknown.
     """
     cases = [name if isinstance(name, Case) else named(name) for name in names]
-    unfit, remark = _check_baseline(worker, cases[0])
-    lines = () if unfit else tuple(_check_case(case, worker) for case in cases)
-    return Scorecard(lines, unfit, remark)
+    unscored_reason, baseline_note = _check_baseline(worker, cases[0])
+    results = () if unscored_reason else tuple(_check_case(case, worker) for case in cases)
+    return Scorecard(results, unscored_reason, baseline_note)
 
 
 def _check_baseline(worker: Workers, case: Case) -> tuple[str, str]:
-    """Check the worker without pauses or faults. Return `Scorecard`'s (unfit, remark)."""
+    """Check the worker without pauses or faults. Return (unscored_reason, baseline_note)."""
     try:
         result = explore(
             worker,
@@ -149,11 +151,11 @@ def _check_baseline(worker: Workers, case: Case) -> tuple[str, str]:
     return "", "In a normal run, the work is always done and the lock is free afterwards."
 
 
-def _check_case(case: Case, worker: Workers) -> Line:
+def _check_case(case: Case, worker: Workers) -> CaseResult:
     try:
-        return Line(case, case.explore(worker, **LIMITS))
+        return CaseResult(case, case.explore(worker, **LIMITS))
     except LabkitError as error:
-        return Line(case, None, str(error))
+        return CaseResult(case, None, str(error))
 
 
 @dataclass(frozen=True)
@@ -164,9 +166,9 @@ class Comparison:
     cards: Mapping[str, Scorecard]
 
     def __str__(self) -> str:
-        unfit = ("not scored", *[""] * (len(self.names) - 1))
+        unscored_cells = ("not scored", *[""] * (len(self.names) - 1))
         rows = [
-            (name, *(tuple(line.short for line in card.lines) or unfit))
+            (name, *(tuple(result.summary for result in card.results) or unscored_cells))
             for name, card in self.cards.items()
         ]
         rows.insert(0, ("", *self.names))

@@ -119,39 +119,43 @@ COUNTED_EVENTS = (
 
 
 @dataclass(frozen=True)
-class Line:
+class Measurement:
     """The measurements for one technique.
 
     Attributes:
         statements: the number of statements that a worker executes without contention.
-        found: the search result for two workers.
-        met: the number of schedules in which each event in `COUNTED_EVENTS` occurs.
+        exploration: the search result for two workers.
+        event_counts: the number of schedules in which each event in `COUNTED_EVENTS` occurs.
     """
 
     name: str
     statements: int
-    found: Exploration
-    met: Mapping[str, int]
+    exploration: Exploration
+    event_counts: Mapping[str, int]
 
     @property
     def cost(self) -> tuple[int, int]:
         """The sort key: statements without contention, then the number of schedules."""
-        return self.statements, self.found.schedules
+        return self.statements, self.exploration.schedules
 
 
-class Ways:
+class TechniqueTable:
     """A table of the unprotected baseline, followed by the techniques in order of cost.
 
     Attributes:
-        mine: the reader's predicted ranking, which is shown in the last column.
+        predicted_ranking: the reader's predicted ranking, which is shown in the last column.
     """
 
     def __init__(
-        self, engine: str, baseline: Line, lines: Sequence[Line], mine: Sequence[str]
+        self,
+        engine: str,
+        baseline: Measurement,
+        lines: Sequence[Measurement],
+        predicted_ranking: Sequence[str],
     ) -> None:
         self.engine = engine
         self.lines = [baseline, *sorted(lines, key=lambda line: line.cost)]
-        self.mine = mine
+        self.predicted_ranking = predicted_ranking
 
     def __repr__(self) -> str:
         titles = (
@@ -165,9 +169,9 @@ class Ways:
         for line in self.lines:
             counts = (
                 line.statements,
-                line.found.schedules,
-                line.found.violating,
-                *line.met.values(),
+                line.exploration.schedules,
+                line.exploration.violating,
+                *line.event_counts.values(),
                 self._guessed_rank(line.name),
             )
             pairs = zip(counts, titles, strict=True)
@@ -175,14 +179,16 @@ class Ways:
         return "\n".join([*table(rows), *self._unsupported_notes()])
 
     def _guessed_rank(self, name: str) -> str:
-        return f"{self.mine.index(name) + 1}." if name in self.mine else ""
+        return (
+            f"{self.predicted_ranking.index(name) + 1}." if name in self.predicted_ranking else ""
+        )
 
     def _unsupported_notes(self) -> list[str]:
         missing = [name for name in WAYS if name not in ways(self.engine)]
         return [f"{self.engine} does not support {' or '.join(missing)}."] if missing else []
 
 
-def nine_ways(mine: Sequence[str] = tuple(WAYS), *, engine: str = SQLITE) -> Ways:
+def nine_ways(mine: Sequence[str] = tuple(WAYS), *, engine: str = SQLITE) -> TechniqueTable:
     """Measure every technique that the database supports.
 
     Args:
@@ -195,7 +201,9 @@ def nine_ways(mine: Sequence[str] = tuple(WAYS), *, engine: str = SQLITE) -> Way
     if sorted(mine) != sorted(WAYS):
         raise LabkitError(f"Your list needs each of these once: {', '.join(WAYS)}.")
     lines = [_measure(name, worker, engine) for name, worker in ways(engine).items()]
-    return Ways(engine, _measure("(look, then pay)", enforcing.look_then_pay, engine), lines, mine)
+    return TechniqueTable(
+        engine, _measure("(look, then pay)", enforcing.look_then_pay, engine), lines, mine
+    )
 
 
 class SideBySide:
@@ -242,7 +250,7 @@ def _explore(worker: Worker, engine: str, *events: Danger) -> Exploration:
     return explore(worker, check=[enforcing.paid_once, *events], setup=setup, pauses=0)
 
 
-def _measure(name: str, worker: Worker, engine: str) -> Line:
+def _measure(name: str, worker: Worker, engine: str) -> Measurement:
     def setup(lab: Lab) -> None:
         enforcing.voucher(lab, ENGINES[engine])
 
@@ -254,4 +262,4 @@ def _measure(name: str, worker: Worker, engine: str) -> Line:
         if not result.violating
         else explore(worker, check=[lambda lab: None, *COUNTED_EVENTS], setup=setup, pauses=0)
     )
-    return Line(name, len(uncontended.steps), result, coverage.dangers)
+    return Measurement(name, len(uncontended.steps), result, coverage.dangers)

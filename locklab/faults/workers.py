@@ -158,7 +158,7 @@ def money_is_right(lab: Lab) -> str | None:
     )
 
 
-def what_can_be_left(worker: Any) -> str:
+def possible_balances(worker: Any) -> str:
     """List the possible final balances in schedules without pauses, as in "40 or 70"."""
     balances: set[str] = set()
     explore(

@@ -35,7 +35,7 @@ class Verified:
     rows: Mapping[str, Mapping[str, int]]
 
     @property
-    def nowhere(self) -> tuple[str, ...]:
+    def unverified(self) -> tuple[str, ...]:
         """The programs that none of the servers could run, and that remain unverified."""
         return tuple(name for name, row in self.rows.items() if not any(row.values()))
 

@@ -85,7 +85,7 @@ class FailoverPair:
 
     def _replica(self) -> Server:
         # The space keeps this name distinct from those of resources in `lab.shared`.
-        replica = self._original.beside("its replica", "A failover")
+        replica = self._original.extra_server("its replica", "A failover")
         return replica if self.server is self._original else self._original
 
     @property

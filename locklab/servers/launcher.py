@@ -74,7 +74,7 @@ def running(kind: str | None = None) -> Iterator[Server]:
         atexit.register(stack.close)
         stack.callback(atexit.unregister, stack.close)
         start_extra = functools.cache(lambda name: stack.enter_context(running(kind)))
-        yield replace(_wait_until_ready(server), another=start_extra)
+        yield replace(_wait_until_ready(server), start_extra=start_extra)
 
 
 @contextlib.contextmanager

@@ -292,7 +292,9 @@ class _LiveReplay:
 
     def _start_extra_redis(self, name: str) -> None:
         """Start another real server for a Redis resource that the setup declares."""
-        self.redis_servers[name] = ComparedServer(self.server.beside(name, f"lab.shared.{name}"))
+        self.redis_servers[name] = ComparedServer(
+            self.server.extra_server(name, f"lab.shared.{name}")
+        )
 
     def _start(self, worker_name: str, now_ms: int = 0) -> None:
         function, make_handle = (

@@ -35,7 +35,7 @@ def lose_by_failover(kind: str = STARTED, *, acknowledged: bool = False) -> str:
     with ExitStack() as stack:
         primary = stack.enter_context(running(kind))
         successor, *others = (
-            primary.beside(name, "A failover")
+            primary.extra_server(name, "A failover")
             for name in ("successor", "witness")[: 1 + acknowledged]
         )
         old_primary, new_primary = (

@@ -39,25 +39,25 @@ class Server(RunningServer):
     """A running Redis or Valkey server.
 
     Attributes:
-        another: returns an additional server of the same kind, one per name, which stops when this
-            one does. None for the user's own server.
+        start_extra: returns an additional server of the same kind, one per name, which stops when
+            this one does. None for the user's own server.
     """
 
-    another: Callable[[str], Server] | None = None
+    start_extra: Callable[[str], Server] | None = None
 
     @property
     def restart_hint(self) -> str:
         """Advice on getting a new server, for the error raised when this one has stopped."""
         return "Start another: `with running() as …`."
 
-    def beside(self, name: str, why: str) -> Server:
+    def extra_server(self, name: str, why: str) -> Server:
         """Return the additional server called `name`. `why` names its purpose in the error."""
-        if self.another is None:
+        if self.start_extra is None:
             raise NotModelled(
                 f"{why} needs a second server, which Lock Lab cannot start alongside your own. "
                 'Use `with running("started") as server`.'
             )
-        return self.another(name)
+        return self.start_extra(name)
 
     def client(self, *, asyncio: bool = False, **settings: Any) -> Any:
         """Return a redis-py client. By default, it decodes replies and has a socket timeout."""

@@ -1,12 +1,12 @@
 """The static website, on which a reader can step through every catalogue case.
 
-graph   exports a case's state space as JSON
-taught  the chapter for each bug class
-quiz    the explanations of the code review quiz
-frame   the shared page layout
-front   the home page
-sheet   the printable handout and the pull request checklist
-pages   the catalogue, the page of each bug class, and the quiz
+graph     exports a case's state space as JSON
+chapters  the chapter for each bug class
+quiz      the explanations of the code review quiz
+frame     the shared page layout
+front     the home page
+sheet     the printable handout and the pull request checklist
+pages     the catalogue, the page of each bug class, and the quiz
 
 `locklab.command.build_site` writes the pages to a directory. No server is needed, because
 stepper.js looks up each step in the exported graph. A browser test compares its output with the

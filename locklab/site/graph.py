@@ -1,21 +1,20 @@
 """Export a case's state space as JSON data, so that stepper.js can run without the checker.
 
-To keep pages small, strings in `steps`, `stores`, `about` and `nodes` are indexes into `words`,
+To keep pages small, strings in `steps`, `stores`, `pending` and `nodes` are indexes into `strings`,
 and the tables refer to each other by index. Node 0 is the initial state.
 
 The graph has these fields:
-    letters  the workers' names
-    bounds   a description of the search bounds
-    whole    false if the graph contains only the shortest counterexample
-    doubt    why finding no violation is inconclusive, or ""
-    words    the string table
-    moves    [notation, worker, is_fault, description], in the checker's tie-breaking order
-    steps    [at_ms, command, reply, notes, long description, short description, effects], where
-             effects are the step's `StepEffects` and writes
-    stores   store states, each a list of [key, value, expiry]
-    about    what the workers are about to do, each a list of [worker, COMMAND or WAITING, text,
-             keys]
-    nodes    [store, verdict, options, path, about]
+    workers    the workers' names
+    bounds     a description of the search bounds
+    complete   false if the graph contains only the shortest counterexample
+    undecided  why finding no violation is inconclusive, or ""
+    strings    the string table
+    moves      [notation, worker, is_fault, description], in the checker's tie-breaking order
+    steps      [at_ms, command, reply, notes, long description, short description, effects], where
+               effects are the step's `StepEffects` and writes
+    stores     store states, each a list of [key, value, expiry]
+    pending    the workers' next actions, each a list of [worker, COMMAND or WAITING, text, keys]
+    nodes      [store, verdict, options, path, pending]
 
 A node's verdict is NO_VIOLATION, ALREADY_VIOLATED or the message of a failed final-state check. Its
 path is the shortest list of moves to a violation, or null. An option is [move, reason] if it is
@@ -27,9 +26,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from locklab.drawing.stepper.game import Edges, Game, Node
+from locklab.drawing.stepper.bounded_space import BoundedSpace, Edges, Node
 from locklab.drawing.stepper.options import Option, options
-from locklab.drawing.stepper.page import describe_step, stored
+from locklab.drawing.stepper.page import describe_step, store_rows
 from locklab.drawing.story import command_keys, step_effects, write_to
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command, Ended
@@ -56,7 +55,7 @@ def graph_of(case: Case, worker: Workers | None = None, states_max: int = STATES
 
     Args:
         worker: the worker to run instead of `case.buggy`.
-        states_max: if there are more states, export only those along `case.shortest`.
+        states_max: if there are more states, export only those along `case.counterexample`.
     """
     budget = fault_budget(case.faults)
     program = Program(worker or case.buggy, case.workers, case.setup, case.check)
@@ -64,23 +63,29 @@ def graph_of(case: Case, worker: Workers | None = None, states_max: int = STATES
     with program.virtual():
         space = program.space(faults=list(budget))
         try:
-            game = Game(program, space, {moves.TIME: case.pauses, **budget})
-            search = _run_search(game, game.edges, states_max)
+            bounded_space = BoundedSpace(program, space, {moves.TIME: case.pauses, **budget})
+            search = _run_search(bounded_space, bounded_space.edges, states_max)
             complete = not search.stopped
             if not complete:
-                path_edges = _edges_along(game, Schedule.parse(case.shortest))
-                search = _run_search(game, path_edges.__getitem__, len(path_edges))
-            graph = _GraphEncoder(game, search, str(bounds), complete).graph()
+                path_edges = _edges_along(bounded_space, Schedule.parse(case.counterexample))
+                search = _run_search(bounded_space, path_edges.__getitem__, len(path_edges))
+            graph = _GraphEncoder(bounded_space, search, str(bounds), complete).graph()
         finally:
             space.close()
     holds = complete and all(node[1] == NO_VIOLATION for node in graph["nodes"])
-    return graph | {"doubt": case.explore(worker or case.buggy).undecided if holds else ""}
+    return graph | {"undecided": case.explore(worker or case.buggy).undecided if holds else ""}
 
 
-def _run_search(game: Game, successors: Callable[[Node], Edges], states_max: int) -> Search[Node]:
+def _run_search(
+    bounded_space: BoundedSpace, successors: Callable[[Node], Edges], states_max: int
+) -> Search[Node]:
     """Search from the initial state, stopping early if there are more than `states_max` states."""
     search = Search(
-        game.start, successors, game.is_broken, states_max=states_max + 1, moves_max=states_max
+        bounded_space.start,
+        successors,
+        bounded_space.is_violated,
+        states_max=states_max + 1,
+        moves_max=states_max,
     )
     for _ in search.steps:
         if search.stopped:
@@ -88,12 +93,12 @@ def _run_search(game: Game, successors: Callable[[Node], Edges], states_max: int
     return search
 
 
-def _edges_along(game: Game, schedule: Schedule) -> dict[Node, Edges]:
+def _edges_along(bounded_space: BoundedSpace, schedule: Schedule) -> dict[Node, Edges]:
     """Return a linear graph that contains only the steps of one schedule."""
     edges: dict[Node, Edges] = {}
-    node = game.start
+    node = bounded_space.start
     for move in schedule:
-        after = game.follow(node, move)
+        after = bounded_space.follow(node, move)
         edges[node] = [(move, after)]
         node = after
     edges[node] = []
@@ -103,8 +108,10 @@ def _edges_along(game: Game, schedule: Schedule) -> dict[Node, Edges]:
 class _GraphEncoder:
     """Encodes a finished search in the format that the module docstring describes."""
 
-    def __init__(self, game: Game, search: Search[Node], bounds: str, complete: bool) -> None:
-        self._game, self._space = game, game.space
+    def __init__(
+        self, bounded_space: BoundedSpace, search: Search[Node], bounds: str, complete: bool
+    ) -> None:
+        self._bounded_space, self._space = bounded_space, bounded_space.space
         self._search, self._edges = search, search.edges
         self._bounds, self._complete = bounds, complete
         self._node_index = {node: number for number, node in enumerate(self._edges)}
@@ -133,17 +140,17 @@ class _GraphEncoder:
             for node in self._edges
         ]
         return {
-            "letters": list(self._space.worker_names),
+            "workers": list(self._space.worker_names),
             "bounds": self._bounds,
-            "whole": self._complete,
+            "complete": self._complete,
             "moves": [
                 [str(move), move.worker or "", int(move.is_fault), moves.MEANING[move.kind]]
                 for move in in_order
             ],
-            "words": self._strings.value_of,
+            "strings": self._strings.value_of,
             "steps": self._steps.value_of,
             "stores": self._stores.value_of,
-            "about": self._pending_table.value_of,
+            "pending": self._pending_table.value_of,
             "nodes": nodes,
         }
 
@@ -151,7 +158,7 @@ class _GraphEncoder:
         return self._space.store_states.contents(node[0][STORE_STATE])
 
     def _store(self, node: Node) -> int:
-        return self._stores[self._intern(stored(self._contents(node)))]
+        return self._stores[self._intern(store_rows(self._contents(node)))]
 
     def _intern(self, value: Any) -> Any:
         """Replace the strings in a nested sequence with their indexes in the string table."""
@@ -178,7 +185,7 @@ class _GraphEncoder:
             return ALREADY_VIOLATED
         if self._space.successors(node[0]):
             return NO_VIOLATION
-        message = self._game.program.checks.final_violation(self._space, node[0])
+        message = self._bounded_space.program.checks.final_violation(self._space, node[0])
         return NO_VIOLATION if message is None else self._strings[message]
 
     def _path_to_violation(self, node: Node) -> list[int] | None:
@@ -214,11 +221,19 @@ class _GraphEncoder:
     def _effects(self, step: Step) -> Any:
         effects = step_effects(step)
         marks = [
-            (worker, mark.kind, mark.fault, mark.command, mark.reply, mark.notes, mark.number)
+            (
+                worker,
+                mark.kind,
+                mark.fault,
+                mark.command,
+                mark.reply,
+                mark.notes,
+                mark.fencing_token,
+            )
             for worker, mark in effects.marks
         ]
         writes = [
-            (key, "yes" * change.accepted, change.before, change.after, change.number)
+            (key, "yes" * change.accepted, change.before, change.after, change.fencing_token)
             for key in sorted({*self._keys, *effects.keys})
             if (change := write_to(step, key)) is not None
         ]

@@ -15,10 +15,10 @@ from locklab.engine.replay import replay
 from locklab.faults.case import Case
 from locklab.faults.snippets import OPENING, Snippet
 from locklab.faults.symptoms import SYMPTOMS, SYNONYMS
+from locklab.site.chapters import notebook_for
 from locklab.site.frame import json_script, page, read_asset, script, source, timeline_constants
 from locklab.site.graph import Graph
 from locklab.site.quiz import explanation
-from locklab.site.taught import notebook_for
 
 
 def catalogue() -> str:
@@ -80,7 +80,7 @@ def preview(case: Case) -> tuple[str, str]:
     """Return the text and the SVG image for a case's link preview."""
     trace = replay(
         case.buggy,
-        case.shortest,
+        case.counterexample,
         workers=None if isinstance(case.buggy, Mapping) else case.workers,
         setup=case.setup,
         check=case.check,
@@ -100,7 +100,7 @@ def not_found(site: str) -> str:
 
 def address(case: Case) -> str:
     """Return the URL of a case's shortest counterexample, relative to the site's root."""
-    return f"cases/{case.fault}.html#{case.name}:{quote(case.shortest.replace(' ', ''))}"
+    return f"cases/{case.fault}.html#{case.name}:{quote(case.counterexample.replace(' ', ''))}"
 
 
 def _entry(case: Case) -> str:
@@ -112,7 +112,7 @@ def _entry(case: Case) -> str:
         f'<span class="more">{"".join(f" · {escape(symptom)}" for symptom in others)}</span>'
         f"<p>{_description_html(case)}</p>"
         f"<small>{escape(case.name)}: {count} schedules fail, such as "
-        f"<code>{escape(case.shortest)}</code></small></li>"
+        f"<code>{escape(case.counterexample)}</code></small></li>"
     )
 
 
@@ -133,7 +133,7 @@ def _details(case: Case, graphs: Mapping[str, Graph]) -> str:
     return (
         f"<p{_case_attribute(case, graphs)}><b>{escape(case.name)}</b>. "
         f"Invariant: {escape(invariant)}. {failing} schedules violate it; the shortest is "
-        f"<code>{escape(case.shortest)}</code>. With the fix, it holds in every schedule, "
+        f"<code>{escape(case.counterexample)}</code>. With the fix, it holds in every schedule, "
         f"including the {covered} that exercise the fix. {note}</p>"
     )
 

@@ -77,7 +77,7 @@ BUGS = (
 def sheet() -> str:
     """Return the handout as a self-contained HTML page that prints on two sides of A4."""
     questions = "".join(_row(question) for question in QUESTIONS)
-    bugs = "".join(_row((bug.name, named(bug.case).shortest, bug.effect)) for bug in BUGS)
+    bugs = "".join(_row((bug.name, named(bug.case).counterexample, bug.effect)) for bug in BUGS)
     return (
         '<!doctype html>\n<html lang="en"><head><meta charset="utf-8">'
         '<meta name="viewport" content="width=device-width, initial-scale=1">'

@@ -20,33 +20,33 @@ class Walk {
   get options() { return this.graph.nodes[this.node][2]; }
   get schedule() { return this.history.map((option) => this.move(option)).join(" "); }
   get store() {
-    return this.graph.stores[this.graph.nodes[this.node][0]].map((row) => row.map((word) => this.word(word)));
+    return this.graph.stores[this.graph.nodes[this.node][0]].map((row) => row.map((index) => this.string(index)));
   }
 
-  word(number) { return this.graph.words[number]; }
-  decode(value) { return Array.isArray(value) ? value.map((item) => this.decode(item)) : this.word(value); }
+  string(index) { return this.graph.strings[index]; }
+  decode(value) { return Array.isArray(value) ? value.map((item) => this.decode(item)) : this.string(value); }
   move(option) { return this.graph.moves[option[0]][0]; }
   worker(option) { return this.graph.moves[option[0]][1]; }
   isFault(option) { return Boolean(this.graph.moves[option[0]][2]); }
-  label(option) { return `${this.move(option)}: ${this.word(option[1])}`; }
+  label(option) { return `${this.move(option)}: ${this.string(option[1])}`; }
 
   /* One row per step: [notation, time, command, reply, notes, description]. */
   get steps() {
     return this.history.map((option) => {
       const [at, ...texts] = this.graph.steps[option[3]];
-      return [this.move(option), `${at} ms`, ...texts.slice(0, 4).map((word) => this.word(word))];
+      return [this.move(option), `${at} ms`, ...texts.slice(0, 4).map((index) => this.string(index))];
     });
   }
 
   /* A short description of each step, for captions and screen readers. */
-  get spoken() { return this.history.map((option) => this.word(this.graph.steps[option[3]][5])); }
+  get spoken() { return this.history.map((option) => this.string(this.graph.steps[option[3]][5])); }
 
   /* The violation's message and step number, or null if there is none. */
   get violation() {
     const index = this.history.findIndex((option) => option[4] !== NO_VIOLATION);
-    if (index !== -1) return { sentence: this.word(this.history[index][4]), at: index + 1 };
+    if (index !== -1) return { sentence: this.string(this.history[index][4]), at: index + 1 };
     const end = this.graph.nodes[this.node][1];
-    return end >= 0 ? { sentence: this.word(end), at: this.history.length } : null;
+    return end >= 0 ? { sentence: this.string(end), at: this.history.length } : null;
   }
 
   /* Append a step. If it is disabled, throw an error that gives the reason and the alternatives. */
@@ -69,10 +69,10 @@ class Walk {
 
   whyNot(text, option) {
     const known = option ?? this.options.find((candidate) => candidate.length === 2 && this.worker(candidate) === text[0]);
-    const letters = this.graph.letters;
-    let why = known ? this.word(known[1]) : `this page does not offer that step (${this.graph.bounds})`;
-    if (/[A-Z]/.test(text[0]) && !letters.includes(text[0])) {
-      why = `there is no worker ${text[0]}, only ${letters.join(", ")}`;
+    const workers = this.graph.workers;
+    let why = known ? this.string(known[1]) : `this page does not offer that step (${this.graph.bounds})`;
+    if (/[A-Z]/.test(text[0]) && !workers.includes(text[0])) {
+      why = `there is no worker ${text[0]}, only ${workers.join(", ")}`;
     }
     return `Step ${this.history.length + 1}, "${text}", is not possible ` +
       `${this.schedule ? `after ${this.schedule}` : "at the start"}: ${why}. ${this.possible}`;
@@ -101,8 +101,8 @@ class Walk {
       const first = this.options.find((option) => option[0] === this.pathToViolation[0]);
       return `A violation is ${count(this.pathToViolation.length)} away: ${path}. Start with ${this.label(first)}.`;
     }
-    if (!this.shortest && this.graph.doubt)
-      return `No violation was found, but the result is inconclusive. ${this.graph.doubt}`;
+    if (!this.shortest && this.graph.undecided)
+      return `No violation was found, but the result is inconclusive. ${this.graph.undecided}`;
     if (!this.shortest) return `The invariant holds in every schedule (${bounds}).`;
     return `No violation is reachable from here (${bounds}). Undo or restart: ` +
       `the shortest failing schedule has ${count(this.shortest.length)}.`;
@@ -317,7 +317,7 @@ class Page {
         this.byId(lane).append(button);
       }
       const button = this.buttons.get(move);
-      button.replaceChildren(createElement("b", move), `: ${this.walk.word(option[1])}`);
+      button.replaceChildren(createElement("b", move), `: ${this.walk.string(option[1])}`);
       button.setAttribute("aria-disabled", String(option.length === 2));
       shown.add(move);
     }

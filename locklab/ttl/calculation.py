@@ -34,17 +34,17 @@ class Row:
 
     Attributes:
         ttl_ms: the TTL, which is also the longest that a crashed holder blocks other workers.
-        outlasting: the number of measured runs during which the lease would have expired.
-        a_day: the expected number of such runs per day.
-        a_day_low, a_day_high: the confidence bounds of `a_day`.
+        expired_runs: the number of measured runs during which the lease would have expired.
+        expiries_per_day: the expected number of such runs per day.
+        expiries_per_day_low, expiries_per_day_high: its confidence bounds.
         waiting: the expected number of callers that arrive while a crashed holder has the lock.
     """
 
     ttl_ms: int
-    outlasting: int
-    a_day: float
-    a_day_low: float
-    a_day_high: float
+    expired_runs: int
+    expiries_per_day: float
+    expiries_per_day_low: float
+    expiries_per_day_high: float
     waiting: float
 
 
@@ -261,8 +261,9 @@ def _stale_write_warning(row: Row, inputs: _Inputs, renewed: bool) -> str:
     n, subject = len(inputs.durations), "Without renewal, this TTL" if renewed else "This TTL"
     return (
         f"No TTL rules out a stale write. {subject} would have expired in "
-        f"{row.outlasting:,} of {n:,} runs, but the true rate could be as high as "
-        f"{row.a_day_high / inputs.runs_per_day:.2%}, or {_format_count(row.a_day_high)} per day. "
+        f"{row.expired_runs:,} of {n:,} runs, but the true rate could be as high as "
+        f"{row.expiries_per_day_high / inputs.runs_per_day:.2%}, "
+        f"or {_format_count(row.expiries_per_day_high)} per day. "
         "Protect the write with a conditional UPDATE or a fencing token."
     )
 
@@ -375,12 +376,13 @@ class TtlChoice:
         ]
         for row in self.rows:
             mark = " <-" if row.ttl_ms == self.ttl_ms else ""
-            bounds = f"{_format_count(row.a_day_low)} to {_format_count(row.a_day_high)}"
-            per_day = f"{_format_count(row.a_day)} ({bounds})"
+            low, high = row.expiries_per_day_low, row.expiries_per_day_high
+            bounds = f"{_format_count(low)} to {_format_count(high)}"
+            per_day = f"{_format_count(row.expiries_per_day)} ({bounds})"
             rows.append(
                 (
                     _format_ms(row.ttl_ms),
-                    f"{row.outlasting:,}",
+                    f"{row.expired_runs:,}",
                     per_day,
                     f"up to {_format_ms(row.ttl_ms)}",
                     f"{_format_count(row.waiting)}{mark}",
@@ -428,7 +430,7 @@ def choose_ttl(
             about mixed units.
     """
     durations = read_durations(durations_ms)
-    durations.ask()
+    durations.raise_if_unconfirmed()
     if not isinstance(harm, bool):
         raise LabkitError(
             f"harm={harm!r}: use True if overlapping runs damage data, or False if they only "

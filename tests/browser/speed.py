@@ -48,7 +48,7 @@ from labkit import lease_sliders
 from labkit.sliders import _render_picture
 
 sliders = lease_sliders(ttl_ms=300, pause_ms=600, work_ms=200, workers=3)
-kernel_ms, draw = [], sliders._draw
+kernel_ms, draw = [], sliders._refresh
 
 def timed(change):
     _render_picture.cache_clear()  # every picture is drawn, as for a reader who sees it first

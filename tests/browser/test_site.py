@@ -10,7 +10,7 @@ from locklab import LabkitError, faults
 from locklab.command import build_site, previews
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.model import Stepper
-from locklab.drawing.stepper.page import rows, stored
+from locklab.drawing.stepper.page import rows, store_rows
 from locklab.drawing.timeline import timeline
 from locklab.engine.model.schedule import Schedule
 from locklab.site import graph_of
@@ -59,7 +59,8 @@ WALK = """([graph, moves, LOOKS]) => {
             message: walk.steps.length ? walk.steps.at(-1)[5] : "", stored: walk.store,
             score: walk.score, hint: walk.hint,
             pictures: LOOKS.map((look) => new Timeline(walk, look).svg),
-            options: walk.options.map((one) => [walk.move(one), walk.word(one[1]), one.length > 2]),
+            options: walk.options.map(
+                (one) => [walk.move(one), walk.string(one[1]), one.length > 2]),
         });
     }
     return seen;
@@ -148,7 +149,7 @@ def random_schedule(graph, seed):
 
 def assert_same(stepper, seen):
     assert seen["rows"] == [list(row) for row in rows(stepper.trace)]
-    assert seen["stored"] == [list(row) for row in stored(stepper.contents)]
+    assert seen["stored"] == [list(row) for row in store_rows(stepper.contents)]
     assert seen["message"] == (page.describe_last_step(stepper) if stepper.trace.steps else "")
     assert seen["score"] == page.score(stepper)
     assert page.hint(stepper).startswith(seen["hint"])
@@ -165,9 +166,9 @@ def assert_same(stepper, seen):
 def test_the_page_matches_the_python_stepper_after_every_step(name, visit):
     case, page = faults.named(name), visit("cases/F04.html")
     graph, stepper = graph_of(case), stepper_of(case)
-    for way in (case.shortest.split(), random_schedule(graph, 1), random_schedule(graph, 2)):
+    for way in (case.counterexample.split(), random_schedule(graph, 1), random_schedule(graph, 2)):
         for made, seen in enumerate(page.evaluate(WALK, [graph, way, LOOKS])):
-            stepper.write(" ".join(way[:made]))
+            stepper.set_schedule(" ".join(way[:made]))
             assert_same(stepper, seen)
 
 
@@ -177,7 +178,7 @@ def test_a_link_restores_its_schedule_or_explains_why_it_is_invalid(visit):
     assert "A's DEL lock deleted a lock held by B" in message.inner_text()
     page = visit("cases/F04.html#check-then-delete:AAtC")
     stepper = stepper_of(faults.named("check-then-delete"))
-    stepper.write("AAtC")
+    stepper.set_schedule("AAtC")
     assert stepper.error in message.inner_text()
     assert page.get_by_role("textbox", name="Schedule").input_value() == "AAtC"
     visit("cases/F04.html#check-then-delete:AAAtBA).")  # the end of the sentence that it stood in

@@ -48,5 +48,5 @@ def test_the_terminal_lists_steps_as_bullets():
 @pytest.mark.parametrize("framework", ["php", "laravel", "python"])
 def test_key_lines_of_the_idempotent_consumer_show_the_whole_transaction(framework):
     answers = {"problem": "duplicate", "repeat_effect": "change", "has_status": "no"}
-    code = result_view(answers | {"stack_framework": framework})["parts"][0]["code"]["decisive"]
+    code = result_view(answers | {"stack_framework": framework})["parts"][0]["code"]["excerpt"]
     assert all(word in code for word in ("transaction(", "processed_events", "balance"))

@@ -45,7 +45,7 @@ def test_identical_commands_on_different_lines_survive_state_merging():
     while not stepper.search(1):
         pass
     for schedule, ending in (("A", "first"), ("B A", "second"), ("A A", '"y")'), ("B A A", '"y")')):
-        stepper.write(schedule)
+        stepper.set_schedule(schedule)
         (line,) = marked(stepper)
         assert line.endswith(ending)
 

@@ -312,7 +312,7 @@ def test_a_blocked_worker_is_waiting_until_its_reply_arrives():
 
 def test_long_sql_is_listed_once_on_a_single_line():
     case = named("read-then-upgrade")
-    trace = replay(case.buggy, case.shortest, setup=case.setup, partial=True)
+    trace = replay(case.buggy, case.counterexample, setup=case.setup, partial=True)
     texts = words(ET.fromstring(timeline(trace).svg))
     assert texts.count("SELECT …") == 2
     assert texts[texts.index("step 2, 5") + 1] == "SELECT balance FROM account WHERE id = 1"

@@ -1,5 +1,5 @@
 from locklab import explore
-from locklab.faults.workers import account, money_is_right, what_can_be_left
+from locklab.faults.workers import account, money_is_right, possible_balances
 
 
 def two_lines(me):
@@ -25,5 +25,5 @@ def test_one_command_loses_none():
 
 
 def test_what_can_be_left_is_collected_from_every_schedule():
-    assert what_can_be_left(two_lines) == "40 or 70"
-    assert what_can_be_left(one_command) == "40"
+    assert possible_balances(two_lines) == "40 or 70"
+    assert possible_balances(one_command) == "40"

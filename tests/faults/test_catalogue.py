@@ -24,7 +24,7 @@ CASES = {case.name: case for case in faults.every()}
 def test_buggy_worker_has_the_recorded_counts_and_counterexample(name):
     result = CASES[name].explore(CASES[name].buggy)
     assert (result.violating, result.schedules) == CASES[name].broken
-    assert str(result.counterexample.schedule) == CASES[name].shortest
+    assert str(result.counterexample.schedule) == CASES[name].counterexample
 
 
 @pytest.mark.needs("mariadb")
@@ -83,11 +83,13 @@ def test_known_schedules_violate_the_invariant(name, schedule):
     case = CASES[name]
     trace = replay(case.buggy, schedule, setup=case.setup, check=case.check, partial=True)
     assert trace.broken
-    assert len(trace.schedule) == len(case.shortest.split())
+    assert len(trace.schedule) == len(case.counterexample.split())
 
 
 def test_non_atomic_owner_check_adds_one_step_to_the_counterexample():
-    lengths = [len(CASES[name].shortest.split()) for name in ("late-delete", "check-then-delete")]
+    lengths = [
+        len(CASES[name].counterexample.split()) for name in ("late-delete", "check-then-delete")
+    ]
     assert lengths == [5, 6]
 
 
@@ -100,15 +102,17 @@ def test_a_custom_case_can_check_any_worker():
         fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
-        shortest="A B",
+        counterexample="A B",
         violation_counts=(12, 20),
         coverage_counts=(4, 6),
         mutants={},
         pauses=0,
     )
-    assert case.keeps(correct_worker)
-    assert not case.keeps(raw_lock_worker(nx=False))
-    assert not case.keeps(lambda me: me.redis.get("lock"))  # The invariant holds only vacuously.
+    assert case.holds_for(correct_worker)
+    assert not case.holds_for(raw_lock_worker(nx=False))
+    assert not case.holds_for(
+        lambda me: me.redis.get("lock")
+    )  # The invariant holds only vacuously.
     assert str(case) == "no-nx (F01): SET without NX"
 
 

@@ -35,7 +35,7 @@ def modelled(jobs, *, ttl_ms, **policy):
         **{"budget_ms": 0, "queue": False} | policy,
     )
     pool.run(all_jobs)
-    return [job.began for job in all_jobs]
+    return [job.started_ms for job in all_jobs]
 
 
 def asks(comes, work, *, ttl_ms, budget_ms):
@@ -111,7 +111,7 @@ def test_a_line_waits_as_long_as_the_formula_says(hold_ms, spread):
 
 def test_as_many_are_refused_as_the_formula_says():
     found = contend(hold_ms=100, budget_ms=0, **LONG)
-    assert found.gave_up / found.came == pytest.approx(refused_share(8, 100), rel=0.02)
+    assert found.gave_up / found.arrivals == pytest.approx(refused_share(8, 100), rel=0.02)
 
 
 def decided(id, design="D05", busy="wait", **numbers):
@@ -128,7 +128,7 @@ def waits(durations, per_s):
         at += chance.expovariate(per_s) * 1_000
         jobs.append(Job(int(at), max(1, round(duration))))
     Pool(slots=len(jobs), ttl_ms=10**9, budget_ms=0, queue=True, jitter=lambda _: 0).run(jobs)
-    return sum(job.began - job.comes for job in jobs) / len(jobs)
+    return sum(job.started_ms - job.arrival_ms for job in jobs) / len(jobs)
 
 
 @pytest.mark.parametrize("ratio", [1, 4, 8], ids=["always the same", "varies", "a long tail"])
@@ -168,7 +168,7 @@ def rush(workers, p50, p99, *, queue):
             queue=queue,
             jitter=lambda _: chance.random(),
         ).run(jobs)
-        yield max(job.began for job in jobs)
+        yield max(job.started_ms for job in jobs)
 
 
 @pytest.mark.parametrize(("workers", "p50", "p99"), [(2, 60, 300), (5, 45, 50), (10, 5, 20)])
@@ -186,7 +186,7 @@ def test_as_many_find_it_taken_as_the_formula_says_if_all_are_done_in_the_end(ho
     found = decided("busy_share", arrivals_per_s=8, work_mean_ms=hold_ms)
     jobs = list(Setting(hold_ms=hold_ms, **LONG).jobs())
     Pool(slots=1_000, ttl_ms=10**9, budget_ms=0, queue=True, jitter=lambda _: 0).run(jobs)
-    waited = sum(job.began > job.comes for job in jobs)
+    waited = sum(job.started_ms > job.arrival_ms for job in jobs)
     assert waited / len(jobs) == pytest.approx(found, rel=0.05)
 
 
@@ -212,9 +212,11 @@ def test_who_waits_up_to_the_limit_is_done_when_the_caller_leaves():
     Pool(
         slots=99, ttl_ms=10**9, budget_ms=limit, queue=False, jitter=lambda _: chance.random()
     ).run(jobs)
-    done = [job for job in jobs if job.began is not None]
-    assert max(job.began - job.comes for job in done) > limit - 20, "some had to wait that long"
-    assert sum(job.left + 50 - job.comes > 1_000 for job in done) < len(done) / 100
+    done = [job for job in jobs if job.started_ms is not None]
+    assert max(job.started_ms - job.arrival_ms for job in done) > limit - 20, (
+        "some had to wait that long"
+    )
+    assert sum(job.finished_ms + 50 - job.arrival_ms > 1_000 for job in done) < len(done) / 100
 
 
 @pytest.mark.parametrize("limit_ms", [100, 500, 1_650, 10_000])
@@ -226,7 +228,7 @@ def test_as_many_pauses_fit_into_the_limit_as_the_formula_says(limit_ms):
     Pool(
         slots=9_999, ttl_ms=10**9, budget_ms=limit_ms, queue=False, jitter=lambda _: chance.random()
     ).run(jobs)
-    pauses = sum(job.asked - 1 for job in jobs[1:]) / 3_000
+    pauses = sum(job.attempts - 1 for job in jobs[1:]) / 3_000
     assert pauses == pytest.approx(found, abs=1)
 
 
@@ -286,8 +288,8 @@ def test_asking_longer_takes_the_workers_away_from_everybody_else():
     runs = [contend(hold_ms=110, budget_ms=budget) for budget in (0, 500, 2_000, 10_000)]
     assert [run.gave_up for run in runs] == sorted((run.gave_up for run in runs), reverse=True)
     assert [run.waiting for run in runs] == sorted(run.waiting for run in runs)
-    assert runs[0].others.p95 == 0 and runs[-1].others.p95 > 1_000
-    assert contend(hold_ms=110, queue=True).others.p95 == 0
+    assert runs[0].other_waits.p95 == 0 and runs[-1].other_waits.p95 > 1_000
+    assert contend(hold_ms=110, queue=True).other_waits.p95 == 0
 
 
 def test_it_is_the_same_in_every_run_and_says_what_it_counts():
@@ -305,7 +307,7 @@ def test_it_is_the_same_in_every_run_and_says_what_it_counts():
 def test_all_that_come_are_done_or_go_away_and_workers_are_never_more_than_there_are():
     for policy in ({"budget_ms": 0}, {"budget_ms": 3_000}, {"queue": True}):
         found = contend(hold_ms=140, workers=4, **policy)
-        assert found.came == found.done + found.gave_up == 480
+        assert found.arrivals == found.done + found.gave_up == 480
         assert max(map(sum, found.busy)) <= 4
         assert all(min(both) >= 0 for both in found.busy)
 

@@ -61,17 +61,17 @@ def test_the_simulator_says_the_same(given):
     trace = simulate(
         as_worker(run.ttl_ms, run.work_ms),
         pause=paused,
-        workers="".join(stay.who for stay in run.stays),
+        workers="".join(stay.worker for stay in run.sections),
     )
     enter, leave, count = seen(trace)
-    assert enter == {stay.who: stay.enter for stay in run.stays}
-    assert leave == {stay.who: stay.leave for stay in run.stays}
-    assert count == len(run.stays) - len(run.lost)
+    assert enter == {stay.worker: stay.enter_ms for stay in run.sections}
+    assert leave == {stay.worker: stay.leave_ms for stay in run.sections}
+    assert count == len(run.sections) - len(run.lost)
 
 
 def test_a_crash_keeps_the_others_out_for_as_long_as_the_sentence_says():
     trace = replay(as_worker(300, 200), "A B B B A! t B", partial=True)
-    assert seen(trace)[0]["B"] == lease_run(ttl_ms=300).stays[0].over == 301
+    assert seen(trace)[0]["B"] == lease_run(ttl_ms=300).sections[0].expiry_ms == 301
 
 
 def test_the_sentence_says_who_was_late_who_was_inside_together_and_what_was_lost():
@@ -84,8 +84,8 @@ def test_the_sentence_says_who_was_late_who_was_inside_together_and_what_was_los
 
 def test_a_longer_ttl_only_moves_the_pause_that_is_too_long():
     for ttl in (100, 10_000, 3_600_000):
-        assert not lease_run(ttl_ms=ttl, pause_ms=ttl - 50, work_ms=50).stays[0].late
-        assert lease_run(ttl_ms=ttl, pause_ms=ttl, work_ms=50).together
+        assert not lease_run(ttl_ms=ttl, pause_ms=ttl - 50, work_ms=50).sections[0].is_stale
+        assert lease_run(ttl_ms=ttl, pause_ms=ttl, work_ms=50).overlaps
 
 
 def test_in_time_and_alone():

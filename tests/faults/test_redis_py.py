@@ -18,8 +18,8 @@ STOPS_EARLIER = {
 def test_each_trap_shows_what_it_says(call):
     trap = BY_CALL[call]
     assert trap.check is None or trap.trace.broken
-    assert trap.seen
-    assert trap.instead
+    assert trap.outcome
+    assert trap.fix
 
 
 @pytest.mark.parametrize("call", sorted(BY_CALL.keys() - STOPS_EARLIER.keys()))
@@ -35,7 +35,7 @@ def test_no_shorter_schedule_shows_it(call):
 
 def test_without_a_limit_it_asks_for_ever():
     trap = BY_CALL['lock("x").acquire()']
-    assert trap.seen == "B has tried 4 times, and B sleeps for 100 ms"
+    assert trap.outcome == "B has tried 4 times, and B sleeps for 100 ms"
     found = explore(trap.worker, check=lambda lab: None, faults="!", pauses=0, moves_max=200)
     assert found.cut > 0  # there are schedules without an end
 

@@ -6,11 +6,11 @@ from locklab import explore
 from locklab.faults.cases.losing import loss_is_reported
 from locklab.faults.rules import (
     holder_is_not_refused,
-    in_order_of_grants,
     no_false_alarm,
-    one_writer_per_number,
+    one_writer_per_token,
     tokens_never_decrease,
     trusted_lease_is_held,
+    writes_in_acquisition_order,
 )
 from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import fenced_row, service
@@ -109,14 +109,14 @@ TOYS = [
         "A relies on its lease, but no longer holds the lock",
     ),
     (
-        one_writer_per_number,
+        one_writer_per_token,
         lambda me: reports(me, "plain", 7),
         lambda me: reports(me, "row", 7),
         "A B",
         "B's write is accepted with A's fencing token, 7",
     ),
     (
-        in_order_of_grants,
+        writes_in_acquisition_order,
         granted_and("plain"),
         granted_and("row"),
         "A B B A",

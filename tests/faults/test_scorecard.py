@@ -37,8 +37,8 @@ plain_delete = taking(take, lambda redis, token: redis.delete("lock"))
 
 def test_a_plain_delete_holds_in_three_of_the_four_first_cases():
     card = score(plain_delete)
-    assert [line.case.name for line in card.lines] == list(DEFAULT_CASES)
-    assert [line.short for line in card.lines] == ["holds", "holds", "holds", "A A t B A"]
+    assert [line.case.name for line in card.results] == list(DEFAULT_CASES)
+    assert [line.summary for line in card.results] == ["holds", "holds", "holds", "A A t B A"]
     assert str(card).splitlines()[-2:] == [
         "late-delete       breaks in 14 of 44 schedules: A A t B A",
         "3 of 4 cases hold. In a normal run, the work is always done and the lock is free "
@@ -47,7 +47,7 @@ def test_a_plain_delete_holds_in_three_of_the_four_first_cases():
 
 
 def test_each_line_says_in_how_many_schedules_there_was_danger():
-    lines = [line.long for line in score(correct_worker).lines]
+    lines = [line.details for line in score(correct_worker).results]
     assert lines[0].endswith("in 4 of them a second worker was refused the lock")
     assert lines[-1].endswith("in 78 of them a late owner's release was refused")
 
@@ -62,7 +62,7 @@ def test_each_line_says_in_how_many_schedules_there_was_danger():
 )
 def test_a_refusal_counts_as_danger_in_any_form_of_the_command(take_it):
     card = score(taking(take_it, lambda redis, token: redis.delete("lock")), ["look-then-take"])
-    assert "in 4 of them a second worker was refused the lock" in card.lines[0].long
+    assert "in 4 of them a second worker was refused the lock" in card.results[0].details
 
 
 @pytest.mark.parametrize(
@@ -86,7 +86,7 @@ def test_a_refusal_counts_as_danger_in_any_form_of_the_command(take_it):
 )
 def test_what_is_no_lock_is_not_scored_and_told_why(worker, sentence):
     card = score(worker)
-    assert card.lines == ()
+    assert card.results == ()
     assert str(card).startswith("Not scored. ")
     assert sentence in str(card)
     assert ".." not in str(card)
@@ -109,18 +109,18 @@ def test_what_is_no_lock_is_not_scored_and_told_why(worker, sentence):
     ],
 )
 def test_a_release_that_does_not_work_is_remarked(release, remark):
-    assert remark in score(taking(take, release)).remark
+    assert remark in score(taking(take, release)).baseline_note
 
 
 def test_a_watched_release_is_in_danger_as_well():
     card = score(watch_release_worker(), ["late-delete"])
-    assert "in 22 of them a late owner's release was refused" in card.lines[0].long
+    assert "in 22 of them a late owner's release was refused" in card.results[0].details
 
 
 def test_a_crash_counts_whatever_the_token_looks_like():
     for token in "taken", "2cdd0fa547b417f29b79fa2e34e292d2":
         card = score(raw_lock_worker(token=lambda me, token=token: token), ["take-then-expire"])
-        assert "in 14 of them a worker crashed while it held the lock" in card.lines[0].long
+        assert "in 14 of them a worker crashed while it held the lock" in card.results[0].details
 
 
 def test_a_case_that_does_not_exist_is_an_error_that_lists_them():
@@ -142,7 +142,9 @@ def test_locks_side_by_side():
 def test_a_mutant_scores_worse_than_the_right_worker():
     """In the cases so far, each part that is left out shows."""
     for part in {"nx": False}, {"ttl_ms": None}, {"script": "return redis.call('DEL', KEYS[1])"}:
-        assert score(raw_lock_worker(**part)).holding < score(raw_lock_worker()).holding == 4
+        assert (
+            score(raw_lock_worker(**part)).passed_count < score(raw_lock_worker()).passed_count == 4
+        )
 
 
 def test_the_cases_so_far_are_cases():

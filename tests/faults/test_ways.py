@@ -4,7 +4,7 @@ import pytest
 
 from locklab import LabkitError
 from locklab.faults.calling import ready_at_ms, run
-from locklab.faults.cases.mariadb import looking_first, lost
+from locklab.faults.cases.mariadb import lost, read_before_lock_worker
 from locklab.faults.nightly_report import nights
 from locklab.faults.ways import WAYS, SideBySide, nine_ways, ways
 from locklab.servers import databases
@@ -19,19 +19,19 @@ def lines():
 
 def test_the_gap_breaks_the_rule_and_no_way_does(lines):
     gap, *others = lines.values()
-    assert (gap.found.violating, gap.found.schedules) == (4, 6)
+    assert (gap.exploration.violating, gap.exploration.schedules) == (4, 6)
     assert {line.name for line in others} == set(ways("SQLite"))
-    assert all(line.found.verdict == "holds within bounds" for line in others)
+    assert all(line.exploration.verdict == "holds within bounds" for line in others)
 
 
 def test_in_each_way_the_two_really_meet(lines):
     """Somebody is refused, waits, or begins again."""
-    assert all(any(line.met.values()) for line in list(lines.values())[1:])
+    assert all(any(line.event_counts.values()) for line in list(lines.values())[1:])
 
 
 def test_the_cheapest_ways_need_one_statement_and_come_first(lines):
     assert [lines[name].statements for name in lines][1:] == [1, 1, 2, 2, 4, 4, 4]
-    assert lines["a transaction"].met == {"refused": 0, "repeated": 0, "waited": 6}
+    assert lines["a transaction"].event_counts == {"refused": 0, "repeated": 0, "waited": 6}
 
 
 def test_the_readers_order_stands_beside_it():
@@ -78,19 +78,19 @@ def on_postgres():
 @pytest.mark.server
 def test_on_postgresql_all_nine_run_and_a_transaction_alone_is_broken(on_postgres):
     assert set(on_postgres) == {*WAYS, "(look, then pay)"}
-    broken = {name for name, line in on_postgres.items() if line.found.violating}
+    broken = {name for name, line in on_postgres.items() if line.exploration.violating}
     assert broken == {"(look, then pay)", "a transaction"}
-    assert all(any(on_postgres[name].met.values()) for name in WAYS)
+    assert all(any(on_postgres[name].event_counts.values()) for name in WAYS)
 
 
 @pytest.mark.server
 def test_what_one_statement_decides_is_the_same_on_both_engines(on_postgres, lines):
     for name in ("a unique key", "a condition in the statement", "a version"):
         one, other = on_postgres[name], lines[name]
-        assert (one.statements, one.found.schedules, one.met) == (
+        assert (one.statements, one.exploration.schedules, one.event_counts) == (
             other.statements,
-            other.found.schedules,
-            other.met,
+            other.exploration.schedules,
+            other.event_counts,
         )
 
 
@@ -111,9 +111,9 @@ def test_an_engine_that_is_not_there_is_answered_with_those_that_are():
 @pytest.mark.needs("mariadb")
 def test_on_mariadb_the_two_meet_in_each_way():
     gap, *others = nine_ways(engine="MariaDB").lines
-    assert (gap.found.violating, gap.found.schedules) == (4, 6)
+    assert (gap.exploration.violating, gap.exploration.schedules) == (4, 6)
     assert len(others) == 9
-    assert all(any(line.met.values()) for line in others)
+    assert all(any(line.event_counts.values()) for line in others)
 
 
 @pytest.mark.slow
@@ -147,4 +147,9 @@ def test_three_databases_side_by_side():
 
 @pytest.mark.needs("mariadb")
 def test_a_lock_does_not_refresh_what_mariadb_shows_by_default():
-    assert [*lost(looking_first()).values()] == ["134 of 148", "0 of 148", "0 of 148", "0 of 8"]
+    assert [*lost(read_before_lock_worker()).values()] == [
+        "134 of 148",
+        "0 of 148",
+        "0 of 148",
+        "0 of 8",
+    ]

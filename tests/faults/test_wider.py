@@ -78,8 +78,8 @@ def test_fencing_holds_with_three_workers_two_pauses_and_combined_faults():
 
 
 def test_expired_lease_fails_in_three_steps_and_ignored_fencing_token_in_five():
-    assert named("number-ignored").shortest == "A t B B A"
-    assert named("seconds-for-milliseconds").shortest == "A t B"
+    assert named("number-ignored").counterexample == "A t B B A"
+    assert named("seconds-for-milliseconds").counterexample == "A t B"
 
 
 def test_write_with_a_lost_reply_counts_as_accepted():

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from labkit import explore, mutual_exclusion, only_the_owner_releases
-from labkit.exercises.marking import Criterion, Mark, mark_repair
+from labkit.exercises.marking import Criterion, Mark, mark_fix
 
 
 def unchecked_release(me):
@@ -37,7 +37,7 @@ def test_html_has_a_status_symbol_and_the_whole_escaped_report(arguments, label)
 
 def test_a_failing_mark_carries_the_folded_counterexample():
     criterion = Criterion("The release is unsafe.", {"check": only_the_owner_releases})
-    mark = mark_repair(unchecked_release, [criterion], "Correct.")
+    mark = mark_fix(unchecked_release, [criterion], "Correct.")
     assert str(mark.trace.schedule) == "A t B A"
     assert '"A t B A" (t = time passes)' in mark.sentence
     assert visible_text(mark) == f"✗ Not solved yet: {mark.sentence}\n{mark.trace.steps_text}"
@@ -60,7 +60,7 @@ def test_a_solved_mark_without_a_trace_has_nothing_to_unfold():
     ],
 )
 def test_an_undecided_search_becomes_a_hint(worker, check, hint):
-    mark = mark_repair(worker, [Criterion("Wrong.", {"check": check})], "Correct.")
+    mark = mark_fix(worker, [Criterion("Wrong.", {"check": check})], "Correct.")
     assert not mark.solved
     assert hint in mark.sentence
 
@@ -70,7 +70,7 @@ def test_a_solved_mark_counts_the_schedules_of_every_criterion():
         Criterion("Wrong.", {"check": lambda lab: None, "workers": workers})
         for workers in ("AB", "ABC")
     ]
-    mark = mark_repair(lambda me: me.redis.incr("n"), criteria, "Correct.")
+    mark = mark_fix(lambda me: me.redis.incr("n"), criteria, "Correct.")
     assert mark.sentence == "Correct. The invariant holds in all 8 schedules."
 
 
@@ -82,6 +82,6 @@ def test_a_mark_does_not_ask_the_learner_to_change_the_bounds():
                 me.sleep(0.06)
 
     criterion = Criterion("Wrong.", {"check": mutual_exclusion, "faults": "-"})
-    assert mark_repair(worker, [criterion], "Correct.").sentence == (
+    assert mark_fix(worker, [criterion], "Correct.").sentence == (
         "Wrong.\nWith a longer pause, the invariant is violated by A A- t A t B B."
     )

@@ -101,7 +101,7 @@ def test_a_reason_is_said_once_for_each_worker():
 def test_faults_that_are_not_allowed_are_neither_offered_nor_possible():
     model = stepper(faults={"?": 1, "!": 0})
     assert set(offered(model)) == {"A", "A?", "B", "B?", "t"}
-    model.write("A!")
+    model.set_schedule("A!")
     assert model.schedule == "" and "is not possible" in model.error
 
 
@@ -171,11 +171,11 @@ def test_a_wrong_schedule_is_a_sentence_and_nothing_is_lost(text, error):
     model = stepper("A B A")
     model.undo()
     before = (model.schedule, model.trace, model.options, model.contents)
-    model.write(text)
+    model.set_schedule(text)
     assert error in model.error
     assert (model.schedule, model.trace, model.options, model.contents) == before
     assert model.can_redo
-    model.write("A B A B")
+    model.set_schedule("A B A B")
     assert model.schedule == "A B A B" and model.error == ""
 
 
@@ -187,7 +187,7 @@ def test_a_schedule_that_does_not_fit_at_the_beginning_is_said():
 def test_the_contents_are_those_after_the_last_move():
     model = stepper()
     assert {key: value.text for key, value in model.contents.items()} == {"balance": "100"}
-    model.write("A A")
+    model.set_schedule("A A")
     assert model.contents["lock"].text == "A"
 
 
@@ -238,7 +238,7 @@ def test_a_command_that_is_not_modelled_is_a_sentence_and_nothing_is_lost():
     model.play(Move("", "A"))
     assert "WAIT" in model.error and model.schedule == ""
     model.undo()
-    model.write("")
+    model.set_schedule("")
     assert model.error == "" and model.schedule == ""
 
 
@@ -249,7 +249,7 @@ def test_a_search_that_meets_an_error_says_so():
 
 def test_a_worker_that_spins_makes_the_search_give_up():
     model = search(Stepper(spins, workers="A", check=mutual_exclusion))
-    assert model.whole.stopped == "200 moves"
+    assert model.full_search.stopped == "200 moves"
     assert "one may still exist" in page.hint(model)
     assert page.counts(model).startswith("At least 0 of at least 0")
 
@@ -261,7 +261,7 @@ def test_a_worker_without_commands_and_a_check_that_fails_itself():
         return 1 / 0
 
     model = Stepper(look_then_take, setup=account, check=nonsense, workers="A")
-    model.write("A A A A A")
+    model.set_schedule("A A A A A")
     assert model.schedule == "" and "ZeroDivisionError" in model.error
 
 
@@ -289,12 +289,12 @@ def test_settings_that_make_no_sense(settings, error):
 @pytest.mark.parametrize("case", sampled(BOUNDS), ids=lambda case: case.name)
 def test_what_may_happen_is_counted_as_explore_counts_it(case):
     model = search(of_case(case))
-    assert (model.whole.violating, model.whole.schedules) == case.violation_counts
-    assert str(model.shortest) == case.shortest
-    model.write(case.shortest)
+    assert (model.full_search.violating, model.full_search.schedules) == case.violation_counts
+    assert str(model.shortest) == case.counterexample
+    model.set_schedule(case.counterexample)
     assert page.score(model).endswith(", the fewest possible.")
     right = search(of_case(case, case.fixed))
-    assert right.shortest is None and right.whole.schedules == case.coverage_counts[1]
+    assert right.shortest is None and right.full_search.schedules == case.coverage_counts[1]
     assert page.hint(right).startswith("The invariant holds in every schedule (")
 
 
@@ -317,7 +317,7 @@ def test_random_moves_never_raise_undo_is_exact_and_hints_are_true(case):
 
 def check_hint(model, case):
     """The way to a violation violates, and no shorter one does."""
-    path, stopped = model.from_here
+    path, stopped = model.path_to_violation
     assert not stopped
     if path is None or model.trace.broken is not None:
         return
@@ -336,7 +336,7 @@ def check_hint(model, case):
 def test_a_hint_names_the_shortest_way_from_here():
     model = search(stepper("A B"))
     assert page.hint(model) == "A violation is 2 steps away: A B. Start with A: SET lock A."
-    assert model.from_here[0] == Schedule.parse("A B")
+    assert model.path_to_violation[0] == Schedule.parse("A B")
 
 
 def test_a_hint_takes_back_moves_that_lead_nowhere():
@@ -372,7 +372,7 @@ def test_nothing_is_said_before_the_search_is_over_nor_without_a_rule():
     assert page.counts(model).startswith("Searching")
     assert page.hint(Stepper(look_then_take)) == page.counts(Stepper(look_then_take))
     assert page.hint(Stepper(look_then_take)) == page.NO_INVARIANT
-    model.write("A B A B")
+    model.set_schedule("A B A B")
     assert page.score(model).endswith("took 4 steps; searching for a shorter schedule.")
 
 
@@ -386,7 +386,7 @@ def test_a_schedule_is_shown_as_soon_as_one_is_known():
     model.play(Move("", "C"))
     assert "The shortest failing schedule is A B B A." in page.hint(model)
     model.undo()
-    assert not model.whole.finished
+    assert not model.full_search.finished
     while not model.search(1):
         pass
     assert page.hint(model) == early
@@ -415,7 +415,7 @@ def expires(me):
 def test_whoever_goes_beyond_the_bounds_is_told():
     model = search(Stepper(expires, check=mutual_exclusion, pauses=0))
     assert page.hint(model).startswith("The invariant holds in every schedule (2 workers")
-    model.write("A t")
+    model.set_schedule("A t")
     search(model)
     assert page.hint(model).startswith("A violation is 1 step away: B. Start with B: SET lock")
     model.play(Move("", "B"))
@@ -429,7 +429,10 @@ def test_counts_are_those_of_explore():
     settings = {"setup": account, "check": mutual_exclusion, "pauses": 2, "faults": "?~!"}
     found = explore(look_then_take, **settings)
     model = search(Stepper(look_then_take, **settings))
-    assert (model.whole.violating, model.whole.schedules) == (found.violating, found.schedules)
+    assert (model.full_search.violating, model.full_search.schedules) == (
+        found.violating,
+        found.schedules,
+    )
     assert model.shortest == found.counterexample.schedule
     assert f"{found.violating:,} of {found.schedules:,} schedules" in page.counts(model)
 

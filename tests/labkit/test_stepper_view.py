@@ -175,7 +175,7 @@ def test_everything_is_escaped():
 
 def test_a_case_brings_its_worker_rule_and_bounds():
     case = named("late-delete")
-    s = Screen(be_the_scheduler(case, case.shortest))
+    s = Screen(be_the_scheduler(case, case.counterexample))
     assert s.says("took 5 steps, the fewest possible.")
     s = Screen(be_the_scheduler(case, instead=case.fixed))
     s.click("Hint")
@@ -187,7 +187,7 @@ def test_a_case_brings_its_worker_rule_and_bounds():
 @pytest.mark.parametrize("case", sampled(every()), ids=lambda case: case.name)
 def test_every_case_can_be_shown(case):
     s = Screen(be_the_scheduler(case))
-    s.named["Schedule"].value = case.shortest
+    s.named["Schedule"].value = case.counterexample
     assert s.says("the fewest possible."), s.messages.value
     assert len(repr(s.twin)) <= 110
 

@@ -101,7 +101,7 @@ def nasty(me):
 def late_payment(name):
     """A list that grows: first by a request that arrives late."""
     case = named(name)
-    return replay(case.buggy, case.shortest, workers="A", setup=case.setup, check=case.check)
+    return replay(case.buggy, case.counterexample, workers="A", setup=case.setup, check=case.check)
 
 
 def shop(lab):

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from locklab.command.install_hints import how_to_add
+from locklab.command.install_hints import install_command
 
 GIT = {"vcs_info": {"vcs": "git", "commit_id": "0"}}
 
@@ -34,7 +34,7 @@ def test_it_names_the_place_that_lock_lab_came_from(monkeypatch, noted, wanted, 
     record = SimpleNamespace(read_text=lambda name: noted and json.dumps(noted))
     monkeypatch.setattr(importlib.metadata, "distribution", lambda name: record)
     monkeypatch.setattr(importlib.util, "find_spec", lambda name: pip or None)
-    *installer, what = shlex.split(how_to_add("workbook"))
+    *installer, what = shlex.split(install_command("workbook"))
     assert what == wanted
     assert installer == (
         [sys.executable, "-m", "pip", "install"]

@@ -31,7 +31,7 @@ ENTRANCES = {"__init__", "__main__", "tests_to_copy", "compat"}
 USE_COMPAT = {
     "locklab/decision/decided.py",
     "locklab/decision/page.py",
-    "locklab/faults/audit/card.py",
+    "locklab/faults/audit/report.py",
     "locklab/engine/invariants/vacuity.py",
 }
 #: The engine's packages, lowest first.

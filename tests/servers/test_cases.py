@@ -17,8 +17,8 @@ CASES = {case.name: case for case in faults.every()}
 def test_the_shortest_schedule_of_a_case_does_the_same_on_a_server(server, name):
     case = CASES[name]
     program = {"workers": case.workers, "setup": case.setup, "check": case.check, "partial": True}
-    simulated = replay(case.buggy, case.shortest, **program)
-    real = replay_on(server, case.buggy, case.shortest, **program)
+    simulated = replay(case.buggy, case.counterexample, **program)
+    real = replay_on(server, case.buggy, case.counterexample, **program)
     assert simulated.broken
     assert (real, str(real)) == (simulated, str(simulated))
 

@@ -110,7 +110,7 @@ def test_a_real_server_loses_and_keeps_what_the_simulated_one_does(
 def test_the_old_primary_still_has_the_lock_that_the_new_one_gives_away(server):
     """Nothing is deleted by a failover: two servers hold one lock."""
     replay_on(server, take, "A f B", partial=True)
-    with server.client() as old, server.another("its replica").client() as new:
+    with server.client() as old, server.start_extra("its replica").client() as new:
         assert (old.get("lock"), new.get("lock")) == ("A", "B")
 
 

@@ -66,7 +66,7 @@ def assert_matches_simulation(servers, name):
 
 def test_the_table_says_where_each_rung_was_verified(servers):
     table = verified_on(RUNGS, servers)
-    assert set(table.nowhere) <= {NEEDS_REDIS_8_4}
+    assert set(table.unverified) <= {NEEDS_REDIS_8_4}
     lines = str(table).splitlines()
     assert lines[0].split("  ")[0] == "verified on"
     assert all(server.name in lines[0] for server in servers)

@@ -11,8 +11,8 @@ from locklab.command.build_site import build, repository
 from locklab.faults.snippets import OPENING
 from locklab.faults.symptoms import SYMPTOMS
 from locklab.site import graph_of, pages
+from locklab.site.chapters import CHAPTERS, notebook_for
 from locklab.site.front import PAUSES_MS, front
-from locklab.site.taught import TAUGHT, notebook_for
 from tests.project.source import ROOT
 
 
@@ -42,10 +42,10 @@ def test_the_catalogue_has_every_class_with_every_case():
 
 
 def test_notebooks_exist_and_each_class_is_taught_in_one_at_most():
-    taught = " ".join(TAUGHT.values()).split()
+    taught = " ".join(CHAPTERS.values()).split()
     assert len(taught) == len(set(taught))
     assert set(taught) <= set(faults.FAULTS)
-    assert {name for name in TAUGHT if not (ROOT / f"notebooks/{name}.ipynb").is_file()} == set()
+    assert {name for name in CHAPTERS if not (ROOT / f"notebooks/{name}.ipynb").is_file()} == set()
     assert notebook_for("F04") == "02-acquire-and-release"
 
 
@@ -95,11 +95,11 @@ def test_the_quiz_has_one_change_that_can_be_merged():
 def test_of_a_case_with_too_many_states_the_shortest_schedule_is_there():
     case = faults.named("late-delete")
     graph = graph_of(case, states_max=10)
-    assert not graph["whole"]
+    assert not graph["complete"]
     ways = [[option for option in node[2] if len(option) > 2] for node in graph["nodes"]]
-    assert [graph["moves"][way[0][0]][0] for way in ways if way] == case.shortest.split()
+    assert [graph["moves"][way[0][0]][0] for way in ways if way] == case.counterexample.split()
     other_move = graph["nodes"][0][2][1]
-    assert "too many states" in graph["words"][other_move[1]]
+    assert "too many states" in graph["strings"][other_move[1]]
 
 
 def test_a_page_says_which_of_its_cases_could_not_be_run():
@@ -110,5 +110,5 @@ def test_a_page_says_which_of_its_cases_could_not_be_run():
 
 @pytest.mark.parametrize("text", ["</script><b>", "<!--"])
 def test_text_of_a_case_cannot_end_its_script(text):
-    page = pages.bug_class("F04", {"late-delete": {"words": [text]}})
+    page = pages.bug_class("F04", {"late-delete": {"strings": [text]}})
     assert text not in page

@@ -328,7 +328,7 @@ def judged(sample: Sample) -> tuple[str, str]:
     while True:
         try:
             found = read_upload(sample.content, "runs.csv", **answers)
-            said = " ".join(found.doubts)
+            said = " ".join(found.warnings)
         except LabkitError as error:
             found, said = None, str(error)
         asked = {*re.findall(r'\b(unit|decimal|column)="', said)} & sample.answers.keys()

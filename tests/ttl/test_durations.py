@@ -147,12 +147,12 @@ def test_a_file_that_is_no_text_is_named(tmp_path, content, part):
 
 def test_values_that_look_like_seconds_are_doubted_not_refused():
     assert 'Set unit="s"' in repr(read_durations("0.3 0.28 0.31 0.29 0.305"))
-    assert read_durations("0.3 0.28 0.31 0.29 0.305", unit="ms").doubts == ()
-    (doubt,) = read_durations(f"{OK}\n0.31").doubts
+    assert read_durations("0.3 0.28 0.31 0.29 0.305", unit="ms").warnings == ()
+    (doubt,) = read_durations(f"{OK}\n0.31").warnings
     assert "Line 2 is 0.31" in doubt and "a thousandth" in doubt
-    (doubt,) = read_durations(f"0.3 0.28 0.31 0.29\n{305}", unit="s").doubts
+    (doubt,) = read_durations(f"0.3 0.28 0.31 0.29\n{305}", unit="s").warnings
     assert "Line 2 is 305" in doubt and "a thousand times" in doubt
-    assert read_durations(f"{OK} 50000").doubts == (), "a run may take very long"
+    assert read_durations(f"{OK} 50000").warnings == (), "a run may take very long"
 
 
 def test_many_values_are_read():
@@ -166,7 +166,7 @@ def test_the_example_is_what_its_generator_makes():
     stored = (files("locklab.ttl") / "durations.csv").read_text("utf-8")
     assert stored == example_csv()
     found = example_durations()
-    assert len(found) == RUNS and found.doubts == ()
+    assert len(found) == RUNS and found.warnings == ()
     assert 170 < np.median(found.ordered) < 200 and found.ordered[-1] > 3_000
 
 
@@ -225,7 +225,7 @@ def test_common_file_formats_are_read(text, right):
             read_durations(text)
         return
     found = read_durations(text)
-    assert found.ordered == pytest.approx(right) and found.doubts == ()
+    assert found.ordered == pytest.approx(right) and found.warnings == ()
 
 
 @pytest.mark.parametrize(
@@ -301,13 +301,13 @@ def test_ambiguous_input_names_the_argument_that_resolves_it(text, part, answer,
     except LabkitError as error:
         assert part in str(error)
     else:
-        assert part in " ".join(found.doubts)
+        assert part in " ".join(found.warnings)
     if right is None:
         with pytest.raises(LabkitError, match="4 durations"):
             read_durations(text, **answer)
         return
     settled = read_durations(text, **answer)
-    assert settled.ordered == pytest.approx(right) and settled.doubts == ()
+    assert settled.ordered == pytest.approx(right) and settled.warnings == ()
 
 
 @pytest.mark.parametrize(
@@ -333,7 +333,7 @@ def test_the_longest_run_is_never_dropped(text):
 def test_a_total_is_left_out_with_a_word_about_it():
     rows = "run;ms\na;300\nb;280\nc;310\nd;290\ne;305\n"
     found = read_durations(f"{rows}Total;1485\nMittelwert;297\nMax;310")
-    assert [*found.ordered] == FIVE and found.doubts == ()
+    assert [*found.ordered] == FIVE and found.warnings == ()
     assert 'Line 7 ("Total", 1485) was skipped because it summarizes' in repr(found)
     assert len(read_durations(f"{rows}Max;9000")) == 6, "a person of that name"
 
@@ -343,15 +343,15 @@ def test_a_total_is_left_out_with_a_word_about_it():
 def test_a_trailing_min_needs_confirmation(name, other_column):
     text = "\n".join(f"{other_column}{cell}" for cell in (name, *FIVE))
     with pytest.raises(LabkitError, match="minutes or minimum"):
-        read_durations(text).ask()
+        read_durations(text).raise_if_unconfirmed()
     confirmed = read_durations(text, unit="min")
-    assert (confirmed.doubts, confirmed.ordered[0]) == ((), 280 * 60_000)
+    assert (confirmed.warnings, confirmed.ordered[0]) == ((), 280 * 60_000)
 
 
 @pytest.mark.parametrize("name", ["latency (min)", "latency in min", "latency_minutes"])
 def test_unambiguous_minutes_need_no_confirmation(name):
     durations = read_durations("\n".join(map(str, (name, *FIVE))))
-    assert (durations.doubts, durations.ordered[0]) == ((), 280 * 60_000)
+    assert (durations.warnings, durations.ordered[0]) == ((), 280 * 60_000)
 
 
 @pytest.mark.parametrize("name", ["file.csv", "2026 runs.csv", "runs"])

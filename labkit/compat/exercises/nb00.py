@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair, without_faults
+from labkit.exercises.marking import Criterion, Mark, mark_fix, without_faults
 from labkit.stepper import be_the_scheduler
 from labkit.stored_widget import StoredWidget
 from locklab.engine.explore import explore
@@ -76,7 +76,7 @@ def repair_it(worker: Any) -> Mark:
             "A valid withdrawal is rejected.", {"check": all_withdrawals_succeed, **no_pauses}
         ),
     ]
-    mark = mark_repair(worker, criteria, "No money is lost, and both get their 30.")
+    mark = mark_fix(worker, criteria, "No money is lost, and both get their 30.")
     if mark.solved and len(simulate(worker, workers="A", setup=account).steps) == 1:
         return replace(mark, sentence=f"{mark.sentence} With one command there is no gap.")
     return mark

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair, mark_schedule, with_price
+from labkit.exercises.marking import Criterion, Mark, mark_fix, mark_schedule, with_command_count
 from locklab.engine.invariants.builtin import Invariant, freed_after_crash, mutual_exclusion
 from locklab.engine.invariants.vacuity import SET, Evidence, KeyScope
 from locklab.engine.model.commands import CRASHED
@@ -94,8 +94,8 @@ def one_statement(worker: Any) -> Mark:
             {"check": balance_invariant(100), "setup": enough_for_both, "pauses": 1},
         ),
     ]
-    mark = mark_repair(worker, criteria, "There are no lost updates or overdrafts.")
-    return with_price(
+    mark = mark_fix(worker, criteria, "There are no lost updates or overdrafts.")
+    return with_command_count(
         mark,
         worker,
         enough_for_both,
@@ -156,7 +156,11 @@ BASIC_CRITERIA = (
     Criterion(
         "Mutual exclusion is violated.", {"check": [lock_in_redis, mutual_exclusion], "pauses": 0}
     ),
-    Criterion("No worker acquires your lock.", {"check": mutual_exclusion, "pauses": 0}, work=True),
+    Criterion(
+        "No worker acquires your lock.",
+        {"check": mutual_exclusion, "pauses": 0},
+        requires_progress=True,
+    ),
     Criterion(
         "The lock is never released, so other workers must wait for it to expire.",
         {"check": lock_is_released, "pauses": 0},
@@ -174,7 +178,7 @@ def repair_it(worker: Any) -> Mark:
         ),  # the step limit allows for polling 100 times during a 10 s TTL
     ]
     praise = "Mutual exclusion holds, and the lock expires after a crash."
-    return mark_repair(worker, criteria, praise)
+    return mark_fix(worker, criteria, praise)
 
 
 def survivor_completes(lab: Lab) -> str | None:
@@ -204,4 +208,4 @@ def be_patient(worker: Any) -> Mark:
             {"check": survivor_completes, "pauses": 0, "faults": "!"},
         ),
     ]
-    return mark_repair(worker, criteria, "After a crash, the other worker acquires the lock.")
+    return mark_fix(worker, criteria, "After a crash, the other worker acquires the lock.")

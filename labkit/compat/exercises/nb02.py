@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair, mark_schedule
+from labkit.exercises.marking import Criterion, Mark, mark_fix, mark_schedule
 from locklab.engine.invariants.builtin import Invariant, mutual_exclusion, only_the_owner_releases
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
@@ -107,7 +107,9 @@ def renew_it(worker: Any) -> Mark:
         ),
         Criterion("Mutual exclusion is violated.", {"check": mutual_exclusion, **no_pauses}),
         Criterion(
-            "No worker acquires your lock.", {"check": mutual_exclusion, **no_pauses}, work=True
+            "No worker acquires your lock.",
+            {"check": mutual_exclusion, **no_pauses},
+            requires_progress=True,
         ),
         Criterion(
             "Even without a pause, your lease expires before the work is done.",
@@ -127,7 +129,7 @@ def renew_it(worker: Any) -> Mark:
             {"check": stops_when_lost, **paused},
         ),
     ]
-    return mark_repair(worker, criteria, "Only the owner can renew, and only before expiry.")
+    return mark_fix(worker, criteria, "Only the owner can renew, and only before expiry.")
 
 
 def no_abandoned_lock(lab: Lab) -> str | None:
@@ -144,7 +146,9 @@ def ask_again(worker: Any) -> Mark:
     criteria = [
         Criterion("Mutual exclusion is violated.", {"check": mutual_exclusion, "pauses": 0}),
         Criterion(
-            "No worker acquires your lock.", {"check": mutual_exclusion, "pauses": 0}, work=True
+            "No worker acquires your lock.",
+            {"check": mutual_exclusion, "pauses": 0},
+            requires_progress=True,
         ),
         Criterion(
             "Your worker acquires the lock but gives up. A nil reply means that it was free.",
@@ -169,8 +173,8 @@ def ask_again(worker: Any) -> Mark:
         Criterion(
             "After a lost reply, the lock is held but never used.",
             {"check": mutual_exclusion, "pauses": 0, "faults": "?"},
-            work=True,
+            requires_progress=True,
         ),
     ]
     praise = "After a lost reply, the work is still done and mutual exclusion holds."
-    return mark_repair(worker, criteria, praise)
+    return mark_fix(worker, criteria, praise)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair, mark_schedule, somebody_is_done
+from labkit.exercises.marking import Criterion, Mark, mark_fix, mark_schedule, some_worker_finishes
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import Danger, only_the_owner_releases
 from locklab.engine.model.errors import LabkitError
@@ -111,7 +111,7 @@ def let_b_in(worker: Any) -> Mark:
             "Your renewal thread recreates an expired lease.", {"check": never_revived, "pauses": 2}
         ),
     ]
-    return mark_repair(workers, criteria, "The caller sees the error, and B acquires the lock.")
+    return mark_fix(workers, criteria, "The caller sees the error, and B acquires the lock.")
 
 
 def progress_row(lab: Lab) -> None:
@@ -135,7 +135,7 @@ def tidy_up(worker: Any) -> Mark:
     criteria = [
         Criterion(
             "Even without a pause, no worker finishes.",
-            {"check": somebody_is_done, "setup": progress_row, "pauses": 0},
+            {"check": some_worker_finishes, "setup": progress_row, "pauses": 0},
         ),
         Criterion(
             "Without any pause, a step is missing.",
@@ -146,4 +146,4 @@ def tidy_up(worker: Any) -> Mark:
             {"check": both_steps_recorded, "setup": progress_row, "pauses": 2},
         ),
     ]
-    return mark_repair(worker, criteria, 'If a worker says "done", both steps are saved.')
+    return mark_fix(worker, criteria, 'If a worker says "done", both steps are saved.')

@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair, mark_schedule, somebody_is_done
+from labkit.exercises.marking import Criterion, Mark, mark_fix, mark_schedule, some_worker_finishes
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.runtime.handles import Lab
 from locklab.engine.search.state_space import Transition
@@ -119,7 +119,7 @@ def refuse_the_late(save: Callable[[Any, str, int], Any]) -> Mark:
             "After a pause, the newest write is rejected.", {"check": latest_holder_saves, **paused}
         ),
     ]
-    return mark_repair(page_worker(save), criteria, "The table rejects stale writes.")
+    return mark_fix(page_worker(save), criteria, "The table rejects stale writes.")
 
 
 def for_real() -> None:
@@ -148,7 +148,7 @@ def my_repair(worker: Any) -> Mark:
     criteria = [
         Criterion(
             "Even without a pause, no withdrawal succeeds.",
-            {"check": somebody_is_done, **no_pauses},
+            {"check": some_worker_finishes, **no_pauses},
         ),
         Criterion(
             "Without any pause, money is lost.", {"check": balance_matches_withdrawals, **no_pauses}
@@ -167,7 +167,7 @@ def my_repair(worker: Any) -> Mark:
             {"check": no_late_write, "setup": bank, "pauses": 1},
         ),
     ]
-    return mark_repair(
+    return mark_fix(
         worker,
         criteria,
         "No withdrawal is lost. (If one UPDATE can do the work, "
@@ -243,7 +243,7 @@ def number_it(worker: Any) -> Mark:
             {"check": holder_writes, "setup": row, "pauses": 1},
         ),
     ]
-    return mark_repair(worker, criteria, "The lock holder can always write.")
+    return mark_fix(worker, criteria, "The lock holder can always write.")
 
 
 # -- exercise 3 -----------------------------------------------------------------------------------

@@ -14,10 +14,10 @@ from labkit.exercises.marking import (
     Criterion,
     Mark,
     ends_its_transaction,
-    mark_repair,
+    mark_fix,
     mark_schedule,
-    somebody_is_done,
-    with_price,
+    some_worker_finishes,
+    with_command_count,
 )
 from locklab.engine.explore import explore
 from locklab.engine.model.errors import LabkitError
@@ -30,12 +30,12 @@ from locklab.faults.cases.transactions import (
     total_is_conserved,
 )
 from locklab.faults.rules import no_worker_raises
-from locklab.faults.ways import SideBySide, Ways, nine_ways
+from locklab.faults.ways import SideBySide, TechniqueTable, nine_ways
 from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import sqlite
 
 
-def rank(mine: Sequence[str]) -> Ways:
+def rank(mine: Sequence[str]) -> TechniqueTable:
     """Check nine voucher implementations on SQLite, and show the reader's ranking beside them."""
     return nine_ways(mine)
 
@@ -71,8 +71,8 @@ def my_rule(worker: Any) -> Mark:
             {"check": paid_out_once, "setup": voucher, "pauses": 1},
         ),
     ]
-    mark = mark_repair(worker, criteria, "The voucher is paid out once.")
-    return with_price(
+    mark = mark_fix(worker, criteria, "The voucher is paid out once.")
+    return with_command_count(
         mark,
         worker,
         voucher,
@@ -105,7 +105,7 @@ def break_it(schedule: str) -> Mark:
 def transfer_succeeds(lab: Lab) -> str | None:
     """A transfer succeeds if the balance is sufficient."""
     received = lab.shared.bank.execute("SELECT balance FROM account WHERE id = 2").value
-    return somebody_is_done(lab) if received else "nothing has arrived in account 2"
+    return some_worker_finishes(lab) if received else "nothing has arrived in account 2"
 
 
 def repair_it(worker: Any) -> Mark:
@@ -126,7 +126,7 @@ def repair_it(worker: Any) -> Mark:
             {"check": total_is_conserved, "faults": "!", **no_pauses},
         ),
     ]
-    return mark_repair(worker, criteria, "No account is below 0, and no transfer is half done.")
+    return mark_fix(worker, criteria, "No account is below 0, and no transfer is half done.")
 
 
 # -- exercise 3 -----------------------------------------------------------------------------------

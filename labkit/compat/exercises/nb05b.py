@@ -15,7 +15,7 @@ from labkit.exercises.marking import (
     Criterion,
     Mark,
     ends_its_transaction,
-    mark_repair,
+    mark_fix,
     mark_schedule,
 )
 from locklab.engine.invariants.builtin import Invariant
@@ -97,7 +97,7 @@ def order(lines: Sequence[str]) -> Mark:
     praise = "No withdrawal is lost."
     if lines.index("begin") < lines.index("take the lock"):
         praise += " But a worker that does not get the lock returns with an open transaction."
-    return mark_repair(worker_from_lines(lines), criteria, praise)
+    return mark_fix(worker_from_lines(lines), criteria, praise)
 
 
 # -- exercise 1 -----------------------------------------------------------------------------------
@@ -138,13 +138,15 @@ def let_both_in(worker: Any) -> Mark:
     )
     criteria = [
         Criterion(
-            "Money is lost.", {"check": balance_matches_withdrawals, **no_pauses}, endless=endless
+            "Money is lost.",
+            {"check": balance_matches_withdrawals, **no_pauses},
+            unbounded_retry_feedback=endless,
         ),
         Criterion("One of the two ends with an error.", {"check": no_worker_raises, **no_pauses}),
         Criterion("One of the two is not done.", {"check": both_are_done, **no_pauses}),
         Criterion(LEFT_OPEN, {"check": ends_its_transaction, **no_pauses}),
     ]
-    return mark_repair(worker, criteria, "Both are done, and 40 is left.")
+    return mark_fix(worker, criteria, "Both are done, and 40 is left.")
 
 
 # -- exercise 3 -----------------------------------------------------------------------------------
@@ -181,4 +183,4 @@ def hand_it_on(worker: Any) -> Mark:
         ),
     ]
     praise = "The report is written even after a crash, and is never overwritten."
-    return mark_repair(worker, criteria, praise)
+    return mark_fix(worker, criteria, praise)

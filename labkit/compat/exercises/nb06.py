@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any, NamedTuple
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair, mark_schedule
+from labkit.exercises.marking import Criterion, Mark, mark_fix, mark_schedule
 from locklab.engine.invariants.builtin import Invariant, mutual_exclusion
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.transitions import Transition
@@ -28,13 +28,15 @@ def patience() -> None:
         contend(arrivals_per_s=8, hold_ms=110, budget_ms=budget_ms, workers=8)
         for budget_ms in (0, 500, 2_000, 10_000)
     ]
-    print(f"In one minute {runs[0].came} jobs want the lock, and hold it for 110 ms on average.\n")
+    print(
+        f"In one minute {runs[0].arrivals} jobs want the lock, and hold it for 110 ms on average.\n"
+    )
     print("    retry for   jobs that give up          workers waiting       p95 wait of other jobs")
     for run in runs:
         budget_s = run.setting.budget_ms / 1000
         print(
             f"{budget_s:>11g} s   {run.gave_up:>17}   {run.waiting:>17.1f} of 8"
-            f"   {run.others.p95:>23,} ms"
+            f"   {run.other_waits.p95:>23,} ms"
         )
 
 
@@ -116,14 +118,14 @@ def keep_working(worker: Any) -> Mark:
         Criterion(
             "Two invoices are written at once.",
             {"check": mutual_exclusion, **bounds},
-            endless="An invoice is requeued forever without any delay.",
+            unbounded_retry_feedback="An invoice is requeued forever without any delay.",
         ),
         Criterion("A job is lost, or done twice.", {"check": all_are_done, **bounds}),
         Criterion(
             "The email waits for a lock that it does not need.", {"check": mail_goes_out, **bounds}
         ),
     ]
-    return mark_repair(worker, criteria, "All jobs finish, and the email is not delayed.")
+    return mark_fix(worker, criteria, "All jobs finish, and the email is not delayed.")
 
 
 # -- exercise 3 -----------------------------------------------------------------------------------
@@ -166,9 +168,9 @@ INCIDENTS: tuple[tuple[str, dict[str, float]], ...] = (
 def _simulate_minute(cause: str, setting: dict[str, float]) -> Minute:
     result = contend(budget_ms=5_000, **setting)
     seconds, held = result.setting.seconds, result.setting.hold_ms * bool(result.done_per_s)
-    refused = result.asked / seconds - result.done_per_s
+    refused = result.attempts / seconds - result.done_per_s
     busy, no_answer = (0, refused) if cause == "no answer" else (refused, 0)
-    signals = (result.came / seconds, result.done_per_s, busy, no_answer, held, result.waiting)
+    signals = (result.arrivals / seconds, result.done_per_s, busy, no_answer, held, result.waiting)
     return Minute(*(round(signal, 1) for signal in signals))
 
 

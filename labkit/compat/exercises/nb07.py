@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from labkit.exercises.marking import Criterion, Mark, mark_repair, mark_schedule
+from labkit.exercises.marking import Criterion, Mark, mark_fix, mark_schedule
 from labkit.stepper import be_the_scheduler
 from labkit.stored_widget import StoredWidget
 from locklab.engine.explore import explore
@@ -114,7 +114,7 @@ def tell(*names: str) -> None:
         broken, repaired = case.explore(case.buggy), case.explore(case.fixed)
         assert broken.counterexample is not None, f"nothing goes wrong in {name}"
         print(case.text)
-        print(f"    {case.shortest}: {broken.counterexample.reason}")
+        print(f"    {case.counterexample}: {broken.counterexample.reason}")
         print(f"    repaired: {repaired.verdict}, {repaired.schedules} schedules")
 
 
@@ -193,7 +193,7 @@ def pay_once(worker: Any) -> Mark:
             {"check": no_false_confirmation, **with_faults},
         ),
     ]
-    return mark_repair(worker, criteria, "There is one payment, however often the request comes.")
+    return mark_fix(worker, criteria, "There is one payment, however often the request comes.")
 
 
 # -- exercise 3 -----------------------------------------------------------------------------------

@@ -10,7 +10,7 @@ import re
 from typing import Any
 
 from labkit.compat.exercises.nb04 import holder_writes, row_is_written
-from labkit.exercises.marking import Criterion, Mark, mark_repair, mark_schedule
+from labkit.exercises.marking import Criterion, Mark, mark_fix, mark_schedule
 from locklab.engine.invariants.builtin import Invariant, mutual_exclusion
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.errors import LabkitError
@@ -230,4 +230,4 @@ def number_it(worker: Any) -> Mark:
             {"check": holder_writes, **with_failover},
         ),
     ]
-    return mark_repair(worker, criteria, "The fencing tokens survive the failover.")
+    return mark_fix(worker, criteria, "The fencing tokens survive the failover.")

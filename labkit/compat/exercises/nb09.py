@@ -68,18 +68,18 @@ def write_the_test(test: Callable[[Any], Any]) -> Mark:
 def survive_silence(acquire: Any, release: Any) -> Mark:
     """Grade exercise 3: a lock that still works if the reply to an acquisition is lost."""
     audit = bring(acquire, release)
-    if audit.scores.unfit:
-        return Mark(False, audit.scores.unfit)
+    if audit.scores.unscored_reason:
+        return Mark(False, audit.scores.unscored_reason)
     failed = [
         question
-        for question, line in zip(audit.questions, audit.scores.lines, strict=True)
+        for question, line in zip(audit.questions, audit.scores.results, strict=True)
         if not line.holds
     ][:-1]  # every lock fails the audit's last check
     if failed:
-        return Mark(False, f'{failed[0]} Look at "{audit[failed[0]].short}".')
+        return Mark(False, f'{failed[0]} Look at "{audit[failed[0]].summary}".')
     bounds = {"check": only_the_owner_releases.on(KEY), "pauses": 0, "faults": "?"}
     safe_release = Criterion(
         "After a lost reply, your release deletes a lock that is not yours.", bounds
     )
-    failure = safe_release.missed(safe_release.explore(audit.worker))
+    failure = safe_release.failure(safe_release.explore(audit.worker))
     return failure or Mark(True, f"{audit.summary}. No lock can pass the last one.")

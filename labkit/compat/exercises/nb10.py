@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from labkit.exercises.ch10 import an_hour_apart, grade_python_or_php
-from labkit.exercises.marking import Criterion, Mark, mark_repair
+from labkit.exercises.marking import Criterion, Mark, mark_fix
 from locklab import faults
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.model.transitions import Transition
@@ -108,10 +108,10 @@ def let_one_in(job: str | Callable[[Any], Any]) -> Mark:
     )
 
     def grade(worker: Any) -> Mark:
-        mark = mark_repair(worker, criteria, praise)
+        mark = mark_fix(worker, criteria, praise)
         if not mark.solved:
             return mark
-        recovered = mark_repair(an_hour_apart(worker), [recovery], praise)
+        recovered = mark_fix(an_hour_apart(worker), [recovery], praise)
         return mark if recovered.solved else recovered
 
     return grade_python_or_php(job, grade)

@@ -13,7 +13,7 @@ from locklab.faults.cases import fencing
 FENCING_CHECKS = {
     "in PHP or Python, before the write": fencing.check_in_the_client,
     "only in the write": fencing.check_on_write,
-    "before the read, and in the write": fencing.raise_then_read,
+    "before the read, and in the write": fencing.advance_fence_then_read,
 }
 
 

@@ -17,7 +17,7 @@ from locklab.faults.contention import contend
 def _delays_unrelated_jobs() -> bool:
     """Whether a 10 s retry budget raises the p95 wait of unrelated jobs above one second."""
     run = contend(arrivals_per_s=8, hold_ms=110, budget_ms=10_000, workers=8)
-    return run.others.p95 > 1_000
+    return run.other_waits.p95 > 1_000
 
 
 def _sold_twice() -> bool:

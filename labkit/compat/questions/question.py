@@ -42,7 +42,7 @@ def shortest_schedule(name: str, **bounds: Any) -> str:
 def invariant_holds(name: str) -> bool:
     """Whether the case's invariant holds for its unfixed worker."""
     case = faults.named(name)
-    return case.keeps(case.buggy)
+    return case.holds_for(case.buggy)
 
 
 def _find_counterexample(case: Case, bounds: Mapping[str, Any]) -> Any:

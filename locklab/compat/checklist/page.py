@@ -8,7 +8,7 @@ from locklab.compat.checklist.parameters import applicable
 from locklab.compat.checklist.questions import DETAILS
 from locklab.compat.checklist.result import Check, control_state
 from locklab.decision.decided import Decision
-from locklab.decision.evidence import Progress, Shown, gather
+from locklab.decision.evidence import EvidenceItem, Progress, gather
 from locklab.decision.migration.vocabulary import vocabulary
 from locklab.decision.model.loading import read
 
@@ -25,7 +25,7 @@ class ReleasedPage(ABC):
         for key, entry in read(Path(__file__).with_name("scenarios.toml")).items():
             self.sheets[key], self.names[key] = entry["answers"], {"name": entry["name"]}
         self.histories: dict[str, list[dict[str, Any]]] = {}
-        self._evidence: dict[str, tuple[Shown, ...]] = {}
+        self._evidence: dict[str, tuple[EvidenceItem, ...]] = {}
         self.show(scenario)
 
     @property
@@ -84,9 +84,9 @@ class ReleasedPage(ABC):
         return self.decision.instead(chosen) if chosen else self.decision
 
     @property
-    def shown(self) -> tuple[Shown, ...]:
+    def shown(self) -> tuple[EvidenceItem, ...]:
         return self._evidence.get(repr(self.built), ()) if self._evidence else ()
 
-    def run_evidence(self, progress: Progress | None = None) -> tuple[Shown, ...]:
+    def run_evidence(self, progress: Progress | None = None) -> tuple[EvidenceItem, ...]:
         self._evidence[repr(self.built)] = gather(self.built, progress)
         return self.shown

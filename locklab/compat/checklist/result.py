@@ -18,7 +18,7 @@ from locklab.decision.model import MODEL_VERSION, UNKNOWN, Recommendation, catal
 from locklab.decision.model.schema import Answers, Use
 from locklab.decision.model.selection import candidates, established
 from locklab.decision.view.document import History, stored_rule
-from locklab.decision.view.result import identity
+from locklab.decision.view.result import record_fields
 from locklab.decision.view.strings import design_id, strings
 from locklab.engine.model.errors import LabkitError
 
@@ -92,7 +92,7 @@ class ReleasedDecision(Advice):
 
     @classmethod
     def _build(cls, answers: Answers, result: Recommendation, history: History) -> Self:
-        ids, used = identity(result), questions.used(answers, result.facts)
+        ids, used = record_fields(result), questions.used(answers, result.facts)
         controls = {
             name: control_state(answers, name) or "missing"
             for name in listed_ids("controls", result.variant, answers)
@@ -181,10 +181,10 @@ class ReleasedDecision(Advice):
     @cached_property
     def _neighbors(self) -> list[tuple[Change, bool]]:
         """The result of each single different answer, and whether it differs in any way."""
-        found, current = [], identity(self.recommendation)
+        found, current = [], record_fields(self.recommendation)
         for key, values in questions.choices(self.answers).items():
             for value in values:
-                ids = identity(recommend(migrate({**self.answers, key: value}).answers))
+                ids = record_fields(recommend(migrate({**self.answers, key: value}).answers))
                 change = Change(key, value, ids["design"], ids["rule"], ids["mode"])
                 found.append((change, ids != current))
         return found

@@ -3,7 +3,7 @@
 Directives are whole-line comments that start with `#`, `//` or `--`:
 
     if TAG ... / elif TAG ... / else / endif   keep a block for these databases or variants
-    begin decisive / end decisive              mark the excerpt that the result shows first
+    begin excerpt / end excerpt                mark the lines that the result shows first
 
 An import from `includes/` is replaced with that file's code, so that the result stands alone.
 An included file's excerpt is shown only if the pattern marks none of its own.
@@ -25,7 +25,7 @@ from locklab.decision.code.texts import load_text
 
 INCLUDES = Path(__file__).parent / "includes"
 _CONDITION = re.compile(r"\s*(?:#|//|--) (if|elif|else|endif)((?: \w+)*)\s*")
-_DECISIVE = re.compile(r"^ *(#|//|--) begin decisive\n(.*?)^ *\1 end decisive\n", re.M | re.S)
+_EXCERPT = re.compile(r"^ *(#|//|--) begin excerpt\n(.*?)^ *\1 end excerpt\n", re.M | re.S)
 _CONSTANT = re.compile(r"^((?:const )?([A-Z][A-Z0-9_]*) = )(\d[\d_.]*)(?=;|$|  #)", re.M)
 _INCLUDE = re.compile(
     r"^(?:from locklab\.decision\.code\.includes\.|require_once .*/includes/)(\w+).*\n", re.M
@@ -38,7 +38,7 @@ _PLACEHOLDER = re.compile(r"(?<!['%])%s\b")
 @dataclass(frozen=True)
 class Code:
     source: str
-    decisive: str
+    excerpt: str
     schema: str
     constants: Mapping[str, float]
     includes: tuple[str, ...]
@@ -116,12 +116,12 @@ def _tidy_python(source: str) -> str:
 
 
 def _tidy(source: str) -> str:
-    source = re.sub(r"\n{3,}", "\n\n", _DECISIVE.sub(r"\2", source)).strip()
+    source = re.sub(r"\n{3,}", "\n\n", _EXCERPT.sub(r"\2", source)).strip()
     return source and source + "\n"
 
 
 def _excerpts(source: str) -> list[str]:
-    return [textwrap.dedent(match[2]).strip("\n") for match in _DECISIVE.finditer(source)]
+    return [textwrap.dedent(match[2]).strip("\n") for match in _EXCERPT.finditer(source)]
 
 
 def render(
@@ -154,13 +154,13 @@ def render(
     # The included files have conditional blocks too.
     source = selected(_with_includes(own_source, Path(file).suffix, included), file)
     source = fill_constants(source, constants or {})
-    own_regions = len(_DECISIVE.findall(own_source))
+    own_regions = len(_EXCERPT.findall(own_source))
     schema = selected(read(pattern, "schema.sql"), "schema.sql") if database else ""
     if (language, database) == ("python", "sqlite"):
         source = sqlite_placeholders(source)
     return Code(
         source=_tidy_python(source) if language == "python" else _tidy(source),
-        decisive="\n\n".join(_excerpts(source)[: own_regions or None]),
+        excerpt="\n\n".join(_excerpts(source)[: own_regions or None]),
         schema=_tidy(schema),
         includes=tuple(_INCLUDE.findall(own_source)),
         constants={match[2]: float(match[3]) for match in _CONSTANT.finditer(source)},

@@ -74,7 +74,7 @@ class PatternText:
     #: What the reader must do besides pasting the code. Every step that applies is shown.
     steps: Sequence[Conditional] = ()
     #: Need -> a limit that applies unless a companion meets that need.
-    limits_without: Mapping[str, str] = field(default_factory=dict)
+    limits_if_unmet: Mapping[str, str] = field(default_factory=dict)
     #: The summary and the remaining risk when this pattern accompanies another.
     companion: str = ""
     companion_limit: str = ""

@@ -38,7 +38,14 @@ class RunnerUp:
 
 @dataclass(frozen=True)
 class Recommendation:
-    """Either a pattern or a refusal. `variant` is the design ID and mode, such as "D08 KEY"."""
+    """Either a pattern or a refusal.
+
+    Attributes:
+        variant: the design ID and mode, such as "D08 KEY". view/strings.toml names each design.
+        loser: what a worker does when it loses the race for a lock or row.
+        companions: additional patterns that cover risks which `pattern` leaves open.
+        unmet_needs: the risks that no companion covers.
+    """
 
     pattern: str | None
     variant: str

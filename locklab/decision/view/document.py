@@ -11,8 +11,8 @@ from locklab.decision.view.strings import design_name, strings
 
 FORMAT = "lock lab decision"
 #: The free-text fields of a record.
-TYPED = ("name", "chosen", "because", "decided_by", "date", "link")
-FIELDS = ("format", "model", *TYPED, "answers", "result", "unused", "history")
+FREE_TEXT_FIELDS = ("name", "chosen", "because", "decided_by", "date", "link")
+FIELDS = ("format", "model", *FREE_TEXT_FIELDS, "answers", "result", "unused", "history")
 #: Earlier records, whole and oldest first.
 History = Sequence[Mapping[str, Any]]
 
@@ -22,7 +22,7 @@ def document(
 ) -> View:
     """The JSON record. `result` is the field of that name in the view."""
     data: View = {"format": FORMAT, "model": MODEL_VERSION}
-    data |= {key: typed[key] for key in TYPED if typed.get(key)}
+    data |= {key: typed[key] for key in FREE_TEXT_FIELDS if typed.get(key)}
     data["answers"] = dict(answers)
     data["result"] = result | {"rule": stored_rule(answers, history) or result["rule"]}
     if unused:

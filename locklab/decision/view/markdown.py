@@ -17,19 +17,19 @@ def escape(text: str) -> str:
 
 def pull_request(view: View, typed: Answers, link: str, changed: str = "") -> str:
     """The short record: problem, decision, code, remaining risk, test and link."""
-    parts, fixed = view["parts"], strings()
+    parts, texts = view["parts"], strings()
     heading = ": ".join(filter(None, [escape(typed.get("name", "")), view["title"]]))
     blocks = [
         f"# {heading}",
         escape(changed),
-        fixed["provisional"] if view["open_questions"] else "",
+        texts["provisional"] if view["open_questions"] else "",
         _paragraph("problem", [view["problem"]]),
         _paragraph("decision", [view["refusal"]]),
     ]
     for part in parts[:1]:
         blocks += [
             _paragraph("decision", [part["summary"], part["loser"], part["caveat"]]),
-            _code(part, "decisive"),
+            _code(part, "excerpt"),
         ]
     blocks += [
         *(_paragraph("companion", [part["name"] + ".", part["summary"]]) for part in parts[1:]),
@@ -42,7 +42,7 @@ def pull_request(view: View, typed: Answers, link: str, changed: str = "") -> st
             _paragraph(key, [escape(typed.get(key, ""))])
             for key in ("chosen", "because", "decided_by", "date", "link")
         ),
-        f"[{fixed['link']}]({link})",
+        f"[{texts['link']}]({link})",
     ]
     return _join(blocks)
 

@@ -1,4 +1,9 @@
-"""Assembles the one-screen result as JSON-compatible data."""
+"""Assembles the one-screen result as JSON-compatible data.
+
+The result has one part for the main pattern and one for each companion: an additional pattern that
+covers a remaining risk, such as an outbox for sending email. The `loser` field says what a worker
+does when it loses the race for a lock or row. Both terms are keys in saved decision records.
+"""
 
 import math
 import re
@@ -16,6 +21,8 @@ from locklab.decision.model.selection import possible
 from locklab.decision.view.strings import strings
 
 View = dict[str, Any]
+#: The design ID of a Redis lock without renewal, whose TTL must cover the measured work time.
+REDIS_LOCK_DESIGN = "D09"
 
 
 def result_view(answers: Answers) -> View:
@@ -23,18 +30,18 @@ def result_view(answers: Answers) -> View:
     return assemble(recommend(migrate(answers).answers), answers)
 
 
-def identity(result: Recommendation) -> View:
+def record_fields(result: Recommendation) -> View:
     """The fields that identify the advice, as a record stores them."""
-    short, _, mode = result.variant.partition(" ")
+    design, _, mode = result.variant.partition(" ")
     return {
-        "design": strings()["designs"][short]["id"],
+        "design": strings()["designs"][design]["id"],
         "mode": mode,
         "rule": result.refusal.id if result.refusal else result.pattern,
         "pattern": result.pattern,
         "companions": list(result.companions),
         "loser": result.loser,
         "blockers": list(result.unmet_needs),
-        "to_build": [],
+        "to_build": [],  # required by the record format; only older records have entries
     }
 
 
@@ -46,25 +53,25 @@ def title(result: Recommendation) -> str:
 
 def assemble(result: Recommendation, answers: Answers) -> View:
     """Add texts and code to a recommendation. `answers` supplies any measured durations."""
-    model, fixed = catalogue(), strings()
-    ttl = ttl_ms(answers) if result.variant == "D09" else None
+    model, texts = catalogue(), strings()
+    ttl = ttl_ms(answers) if result.variant == REDIS_LOCK_DESIGN else None
     parts: list[View] = []
     for pattern in filter(None, (result.pattern, *result.companions)):
         facts = result.facts | {"loser": result.loser}
         parts.append(pattern_view(pattern, facts, parts, None if parts else ttl))
-    shared_steps = [one["text"] for one in fixed["steps"] if possible(one["when"], result.facts)]
+    shared_steps = [one["text"] for one in texts["steps"] if possible(one["when"], result.facts)]
     runner_up = None
     if other := result.runner_up:
         name = model.patterns[other.pattern].name
-        text = fixed["runner_up"].format(name=name, sentence=other.sentence)
+        text = texts["runner_up"].format(name=name, sentence=other.sentence)
         runner_up = asdict(other) | {"text": text}
     return {
-        "result": identity(result),
+        "result": record_fields(result),
         "title": title(result),
         "problem": model.facts["problem"].choices[result.facts["problem"]].label + ".",
         "refusal": result.refusal.reason if result.refusal else "",
         "parts": parts,
-        "warnings": [fixed["unmet_needs"][need] for need in result.unmet_needs],
+        "warnings": [texts["unmet_needs"][need] for need in result.unmet_needs],
         "steps": parts[0]["steps"] + shared_steps if parts else [],
         "limits": _remaining_limits(result),
         "notes": parts[0]["notes"] if parts else [],
@@ -75,7 +82,7 @@ def assemble(result: Recommendation, answers: Answers) -> View:
         ],
         "runner_up": runner_up,
         "open_questions": [
-            {"fact": key, "text": fixed["stack_questions"].get(key, model.facts[key].question)}
+            {"fact": key, "text": texts["stack_questions"].get(key, model.facts[key].question)}
             for key in _questions_to_show(result, migrate(answers).answers)
         ],
     }
@@ -94,7 +101,7 @@ def _remaining_limits(result: Recommendation) -> list[str]:
     text, needs = load_text(result.pattern), catalogue().patterns[result.pattern].needs
     unresolved = [
         limit
-        for need, limit in text.limits_without.items()
+        for need, limit in text.limits_if_unmet.items()
         if need in result.unmet_needs or not possible(needs[need], result.facts)
     ]
     added = (load_text(companion).companion_limit for companion in result.companions)
@@ -103,12 +110,12 @@ def _remaining_limits(result: Recommendation) -> list[str]:
 
 def _caveat(code: Code, database: str, facts: Answers) -> str:
     """How to use code that was not written for the reader's stack."""
-    fixed, sentences = strings(), []
+    texts, sentences = strings(), []
     if database and database != facts["stack_database"] and re.search(r"\b(db|DB)\b", code.source):
         label = catalogue().facts["stack_database"].choices[database].label
-        sentences.append(fixed["other_database"].format(database=label))
+        sentences.append(texts["other_database"].format(database=label))
     if facts["stack_framework"] == "laravel" and "PDO $db" in code.source:
-        sentences.append(fixed["pdo_in_laravel"])
+        sentences.append(texts["pdo_in_laravel"])
     return " ".join(sentences)
 
 
@@ -119,11 +126,11 @@ def _equivalent(text: str, database: str) -> str:
 
 
 def pattern_view(
-    pattern: str, facts: Answers, after: list[View] | None = None, ttl: int | None = None
+    pattern: str, facts: Answers, earlier_parts: list[View] | None = None, ttl: int | None = None
 ) -> View:
-    """One pattern for the stack in `facts`. Helpers in the code of `after` are not repeated."""
+    """One pattern for the stack in `facts`. Omits helpers already in `earlier_parts`."""
     text, framework = load_text(pattern), facts["stack_framework"]
-    language = after[0]["language"] if after else strings()["languages"][framework]
+    language = earlier_parts[0]["language"] if earlier_parts else strings()["languages"][framework]
     if language not in languages(pattern):
         language = "php"
     database = facts["stack_database"] if text.databases else ""
@@ -131,7 +138,7 @@ def pattern_view(
         database = text.databases[0]
     facts = {**facts, "database": facts["stack_database"], "framework": framework}
     loser = text.loser_for(facts)
-    earlier = [Code(**part["code"]) for part in after or ()]
+    earlier = [Code(**part["code"]) for part in earlier_parts or ()]
     code = render(pattern, language, database, loser.variant, after=earlier)
     if ttl and "TTL_SECONDS" in code.constants:
         constants = {"TTL_SECONDS": math.ceil(ttl / 1000)}
@@ -140,7 +147,7 @@ def pattern_view(
     return {
         "pattern": pattern,
         "name": catalogue().patterns[pattern].name,
-        "summary": text.companion if after else text.summary,
+        "summary": text.companion if earlier_parts else text.summary,
         "steps": [step.text for step in text.steps if step.applies(facts)],
         "why": text.why,
         "language": language,
@@ -151,7 +158,7 @@ def pattern_view(
         "transaction": TRANSACTION_CONTRACTS[text.transaction],
         "loser": loser.text,
         "guarantees": list(text.guarantees),
-        "limits": [*text.limits_without.values(), *text.limits],
+        "limits": [*text.limits_if_unmet.values(), *text.limits],
         "notes": text.notes_for(facts),
         "equivalent": _equivalent(text.equivalents.get(framework, ""), database),
         "test": text.test,

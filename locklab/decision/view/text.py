@@ -52,7 +52,7 @@ def code_text(part: View) -> str:
 
 def _details(part: View) -> list[str]:
     return [
-        f"\n{textwrap.indent(part['code']['decisive'], '    ')}\n",
+        f"\n{textwrap.indent(part['code']['excerpt'], '    ')}\n",
         wrapped(f"{part['transaction']} {part['caveat']}".strip()),
         _field("equivalent", part["equivalent"]),
         _field("loser", part["loser"]),

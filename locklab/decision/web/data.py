@@ -18,7 +18,7 @@ from locklab.decision.migration.vocabulary import ORDERED, vocabulary
 from locklab.decision.model import MODEL_VERSION, catalogue
 from locklab.decision.review import PRIORITIES, form
 from locklab.decision.search import CUTOFF, FILLER, MAX_HITS, SHORT_QUERY, index, problems_of
-from locklab.decision.view.document import FIELDS, FORMAT, TYPED
+from locklab.decision.view.document import FIELDS, FORMAT, FREE_TEXT_FIELDS
 from locklab.decision.view.strings import strings
 from locklab.decision.web.stories import stories
 from locklab.ttl.calculation import CLOCK_ERROR
@@ -44,7 +44,12 @@ def data() -> dict[str, Any]:
         "max_notes": MAX_NOTES,
         "transaction_contracts": TRANSACTION_CONTRACTS,
         "alerts": Path(__file__).with_name("alerts.yml").read_text("utf-8"),
-        "record": {"format": FORMAT, "model": MODEL_VERSION, "typed": TYPED, "fields": FIELDS},
+        "record": {
+            "format": FORMAT,
+            "model": MODEL_VERSION,
+            "typed": FREE_TEXT_FIELDS,
+            "fields": FIELDS,
+        },
         "translation": translation_table(),
         "vocabulary": vocabulary() | {"ordered": ORDERED},
         "numbers": {

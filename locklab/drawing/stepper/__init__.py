@@ -1,13 +1,13 @@
 """The stepper, in which the reader builds a schedule one step at a time.
 
-options  the possible next steps, and why the others are disabled
-game     the state space, in which a reader may exceed the bounds of the search
-source   the source lines at which a worker is suspended
-model    the current schedule, undo history and search
-page     messages and table rows
-listing  source listings with markers
-strip    the compact timeline
-panels   HTML for the widget and for its static form
+options        the possible next steps, and why the others are disabled
+bounded_space  the state space, in which a reader may exceed the bounds of the search
+source         the source lines at which a worker is suspended
+model          the current schedule, undo history and search
+page           messages and table rows
+listing        source listings with markers
+strip          the compact timeline
+panels         HTML for the widget and for its static form
 """
 
 from typing import TYPE_CHECKING

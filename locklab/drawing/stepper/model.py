@@ -10,7 +10,7 @@ from functools import cached_property, partial
 from typing import Any
 
 from locklab.drawing.stepper import source
-from locklab.drawing.stepper.game import Game, Node
+from locklab.drawing.stepper.bounded_space import BoundedSpace, Node
 from locklab.drawing.stepper.options import options
 from locklab.engine.explore import explore
 from locklab.engine.invariants.checks import Check
@@ -45,7 +45,7 @@ class Stepper:
         options: the candidates for the next step, including disabled ones.
         error: why the last change was rejected, or "" if it succeeded.
         bounds: the bounds of the search.
-        whole: the search of the whole state space, from the initial state.
+        full_search: the search of the whole state space, from the initial state.
     """
 
     def __init__(
@@ -83,14 +83,16 @@ class Stepper:
         with self._program.virtual():
             self._space = self._program.space(faults=list(budget))
             self._space.reply_tree.close()
-        self._game = Game(self._program, self._space, {moves.TIME: pauses, **budget})
-        self.whole = self._search_from(self._game.start)
+        self._bounded_space = BoundedSpace(
+            self._program, self._space, {moves.TIME: pauses, **budget}
+        )
+        self.full_search = self._search_from(self._bounded_space.start)
         self._extra_searches: dict[Node, Search[Node]] = {}
         self._undone: tuple[Move, ...] = ()
         self._positions: dict[int, list[source.Position]] = {}
         self._replay(())
         self.error = ""
-        self.write(schedule)
+        self.set_schedule(schedule)
 
     # -- the schedule -------------------------------------------------------------------------
 
@@ -127,7 +129,7 @@ class Stepper:
             self._positions[node_id] = stack
         return self._positions[node_id]
 
-    def write(self, text: str) -> None:
+    def set_schedule(self, text: str) -> None:
         """Replace the schedule. If the text is invalid, set `error` and change nothing else."""
         self._try_replay(lambda: Schedule.parse(text))
 
@@ -164,10 +166,10 @@ class Stepper:
     def _replay(self, schedule: Iterable[Move]) -> None:
         """Replay from the initial state, which is cheap because transitions are memoized."""
         with self._virtual_time():
-            execution, node = Execution(self._program, self._space), self._game.start
+            execution, node = Execution(self._program, self._space), self._bounded_space.start
             for move in schedule:
                 execution.make(move)
-                node = self._game.follow(node, move)
+                node = self._bounded_space.follow(node, move)
             trace = execution.trace(partial=bool(execution.enabled()))
             self.options = options(self._space, execution.state)
         self.trace: Trace = trace
@@ -184,22 +186,24 @@ class Stepper:
     # -- the search for violations ----------------------------------------------------------------
 
     @property
-    def has_rule(self) -> bool:
+    def has_invariant(self) -> bool:
         """Whether there is an invariant to check."""
         return bool(self._program.checks.all)
 
     @property
     def searched(self) -> bool:
         """Whether the searches from the initial state and the current state have both ended."""
-        return self.whole.finished and self._current_search().finished
+        return self.full_search.finished and self._current_search().finished
 
     @property
     def states(self) -> int:
         """How many states the search has seen."""
-        return sum(len(search.edges) for search in (self.whole, *self._extra_searches.values()))
+        return sum(
+            len(search.edges) for search in (self.full_search, *self._extra_searches.values())
+        )
 
     @property
-    def from_here(self) -> tuple[Schedule | None, str]:
+    def path_to_violation(self) -> tuple[Schedule | None, str]:
         """The shortest known path to a violation, and why the search stopped early (or "")."""
         search, prefix = self._current_search(), tuple(self.trace.schedule)
         path = search.path(self._node)
@@ -210,10 +214,10 @@ class Stepper:
     @property
     def shortest(self) -> Schedule | None:
         """The shortest counterexample, as `explore` would report it, once one has been found."""
-        return self.whole.shortest
+        return self.full_search.shortest
 
     @cached_property
-    def doubt(self) -> str:
+    def undecided_reason(self) -> str:
         """Why finding no violation is inconclusive (vacuity, for example), or "" if it is not."""
         result = self._explore()
         if result.stopped:
@@ -236,15 +240,19 @@ class Stepper:
 
     def _current_search(self) -> Search[Node]:
         """Return the main search, or a separate one if the user has left its bounds."""
-        if not self.whole.finished or self._node in self.whole.edges:
-            return self.whole
+        if not self.full_search.finished or self._node in self.full_search.edges:
+            return self.full_search
         if self._node not in self._extra_searches:
             self._extra_searches[self._node] = self._search_from(self._node)
         return self._extra_searches[self._node]
 
     def _search_from(self, node: Node) -> Search[Node]:
         return Search(
-            node, self._game.edges, self._game.is_broken, states_max=STATES_MAX, moves_max=MOVES_MAX
+            node,
+            self._bounded_space.edges,
+            self._bounded_space.is_violated,
+            states_max=STATES_MAX,
+            moves_max=MOVES_MAX,
         )
 
 

@@ -86,10 +86,12 @@ def score(stepper: Stepper) -> str:
     steps = trace.broken_at or 0
     result = f"{trace.broken}. That took {_count(steps)}"
     best = stepper.shortest
-    if best is None and not stepper.whole.finished:
+    if best is None and not stepper.full_search.finished:
         return f"{result}; searching for a shorter schedule."
     if best is None or steps < len(best):
-        limit = stepper.whole.stopped and f" before it stopped at {stepper.whole.stopped}"
+        limit = (
+            stepper.full_search.stopped and f" before it stopped at {stepper.full_search.stopped}"
+        )
         return f"{result}; the search ({stepper.bounds}) found nothing that short{limit}."
     if steps > len(best):
         return f"{result}; the shortest failing schedule has {len(best)}."
@@ -100,17 +102,17 @@ def finished(stepper: Stepper) -> str:
     """Describe a complete schedule without a violation; otherwise return ""."""
     if not stepper.trace.complete or stepper.trace.broken is not None:
         return ""
-    verdict = " This schedule does not violate the invariant." if stepper.has_rule else ""
+    verdict = " This schedule does not violate the invariant." if stepper.has_invariant else ""
     return f"No steps are left.{verdict}"
 
 
 def counts(stepper: Stepper) -> str:
     """How many schedules there are, and how many of them violate the invariant."""
-    if not stepper.has_rule:
+    if not stepper.has_invariant:
         return NO_INVARIANT
-    if not stepper.whole.finished:
+    if not stepper.full_search.finished:
         return progress(stepper)
-    whole = stepper.whole
+    whole = stepper.full_search
     total = f"{whole.schedules:,} schedules violate the invariant ({stepper.bounds})."
     if whole.stopped:
         limit = f"The search stopped at {whole.stopped}."
@@ -120,11 +122,11 @@ def counts(stepper: Stepper) -> str:
 
 def hint(stepper: Stepper) -> str:
     """The shortest continuation that violates the invariant, or why there is none."""
-    if not stepper.has_rule:
+    if not stepper.has_invariant:
         return NO_INVARIANT
     if stepper.trace.broken is not None:
         return "The invariant is already violated. Undo or restart to try another schedule."
-    path, stopped = stepper.from_here
+    path, stopped = stepper.path_to_violation
     if path:
         first = _option_label(stepper, path[0])
         return f"A violation is {_count(len(path))} away: {path}. Start with {first}."
@@ -137,8 +139,8 @@ def hint(stepper: Stepper) -> str:
             f"No violation is reachable from here ({stepper.bounds}). Undo or restart: "
             f"the shortest failing schedule has {_count(len(stepper.shortest))}."
         )
-    if stepper.doubt:
-        return f"No violation was found, but the result is inconclusive. {stepper.doubt}"
+    if stepper.undecided_reason:
+        return f"No violation was found, but the result is inconclusive. {stepper.undecided_reason}"
     return (
         f"The invariant holds in every schedule ({stepper.bounds}). "
         f"Not tested: {stepper.bounds.not_tried}."
@@ -163,7 +165,7 @@ def _count(steps: int) -> str:
 # -- stored data -----------------------------------------------------------------------------------
 
 
-def stored(contents: Contents) -> list[tuple[str, str, str]]:
+def store_rows(contents: Contents) -> list[tuple[str, str, str]]:
     """Return a (key, value, expiry) row for each stored value."""
     return [
         (key, value.text, _expiry_label(value.expires_at_ms, value.row))

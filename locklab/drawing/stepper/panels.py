@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 
 from locklab.drawing.stepper.listing import CALLER, CURRENT, Line, excerpt, listing
 from locklab.drawing.stepper.model import Stepper
-from locklab.drawing.stepper.page import SERVER, TITLES, VIOLATED, rows, stored
+from locklab.drawing.stepper.page import SERVER, TITLES, VIOLATED, rows, store_rows
 from locklab.drawing.stepper.source import Function, Position
 from locklab.drawing.stepper.strip import strip
 from locklab.drawing.svg import escape, read_asset
@@ -68,7 +68,7 @@ def static(stepper: Stepper, hidden: Collection[str] = ()) -> str:
         parts.append(_trace(stepper, hidden))
     messages = [("Error:", stepper.error)]
     if SERVER not in hidden:
-        values = "; ".join(f"{key} = {value}" for key, value, _ in stored(stepper.contents))
+        values = "; ".join(f"{key} = {value}" for key, value, _ in store_rows(stepper.contents))
         messages.append(("Stored data:", values))
     if not hidden:
         steps = [

@@ -40,7 +40,7 @@ class _Strip(Timeline):
         value_lanes = max(0, _LANES - len(self.worker_names) - len(story.leases))
         written_first = sorted(story.writes.items(), key=lambda lane: not lane[1])
         story.writes = dict(written_first[:value_lanes])
-        if any(mark.number for marks in story.marks.values() for mark in marks):
+        if any(mark.fencing_token for marks in story.marks.values() for mark in marks):
             self.above += 10  # room for fencing tokens
 
     def _caption(self, mark: Mark) -> list[tuple[str, str]]:

@@ -13,7 +13,7 @@ from typing import Any
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
 from locklab.faults.cases.database import duplicate_rejected, with_lease
-from locklab.faults.cases.transactions import patiently
+from locklab.faults.cases.transactions import execute_with_retry
 from locklab.faults.workers import Worker
 from locklab.stores import sqlite
 
@@ -87,7 +87,7 @@ def transaction(begin: str) -> Worker:
 
     def pay(me: Any) -> str:
         """Check and pay in one transaction."""
-        patiently(me, begin, on="db")
+        execute_with_retry(me, begin, on="db")
         result = look_then_pay(me)
         me.shared.db.execute("COMMIT")
         return result
@@ -119,7 +119,7 @@ def idempotency_record(begin: str) -> Worker:
 
     def pay(me: Any) -> str:
         """Store the idempotency key and the response in the same transaction as the payout."""
-        patiently(me, begin, on="db")
+        execute_with_retry(me, begin, on="db")
         inserted = me.shared.db.execute(
             "INSERT INTO request VALUES ('click 1', 'paid') ON CONFLICT DO NOTHING"
         ).rowcount
@@ -245,7 +245,7 @@ CASES = (
         pauses=0,
         check=paid_once,
         danger=duplicate_rejected,
-        shortest="A A S S A A",
+        counterexample="A A S S A A",
         violation_counts=(9, 14),
         coverage_counts=(4, 4),
         mutants={

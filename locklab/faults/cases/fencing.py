@@ -18,10 +18,10 @@ from locklab.faults.case import Case
 from locklab.faults.rules import (
     event_occurred,
     holder_is_not_refused,
-    in_order_of_grants,
     late_write,
-    one_writer_per_number,
+    one_writer_per_token,
     tokens_never_decrease,
+    writes_in_acquisition_order,
 )
 from locklab.faults.workers import (
     COUNTER,
@@ -309,7 +309,7 @@ def check_on_write(shared: Any, fence: int) -> bool:
     return bool(shared.fenced.write(shared.fenced.read() - 30, fence))
 
 
-def raise_then_read(shared: Any, fence: int) -> bool:
+def advance_fence_then_read(shared: Any, fence: int) -> bool:
     """Safe: advance the row's fencing token first, to shut out stale holders before the read."""
     row = shared.fenced
     return row.raise_to(fence) and row.write_as(row.read() - 30, fence)
@@ -413,7 +413,7 @@ CASES = (
         setup=rows,
         check=fencing_invariants,
         danger=late_write,
-        shortest="A t B B A",
+        counterexample="A t B B A",
         violation_counts=(12, 84),
         coverage_counts=(12, 84),
         mutants={
@@ -430,7 +430,7 @@ CASES = (
         setup=rows,
         check=fencing_invariants,
         danger=late_write,
-        shortest="A A t B B B A",
+        counterexample="A A t B B B A",
         violation_counts=(54, 298),
         coverage_counts=(12, 84),
         mutants={"without the fencing check": storage_writer("plain")},
@@ -444,7 +444,7 @@ CASES = (
         setup=setup_services,
         check=fencing_invariants,
         danger=late_write,
-        shortest="A t B B A",
+        counterexample="A t B B A",
         violation_counts=(12, 84),
         coverage_counts=(12, 84),
         mutants={"without the fencing check": payment_sender("plain")},
@@ -458,7 +458,7 @@ CASES = (
         setup=rows,
         check=holder_is_not_refused,
         danger=late_write,
-        shortest="A t B B A A B",
+        counterexample="A t B B A A B",
         violation_counts=(6, 136),
         coverage_counts=(12, 84),
         mutants={"increments before locking": fenced_writer(increment_then_lock)},
@@ -472,7 +472,7 @@ CASES = (
         setup=rows,
         check=no_shared_number,
         danger=late_write,
-        shortest="A t B B A",
+        counterexample="A t B B A",
         violation_counts=(40, 136),
         coverage_counts=(12, 84),
         mutants={
@@ -488,9 +488,9 @@ CASES = (
         fixed=with_failover(right),
         setup=counted_twice,
         workers="ABF",
-        check=one_writer_per_number,
+        check=one_writer_per_token,
         danger=late_write,
-        shortest="A A F B B",
+        counterexample="A A F B B",
         violation_counts=(28, 52),
         coverage_counts=(28, 52),
         pauses=0,
@@ -505,7 +505,7 @@ CASES = (
         setup=setup_wallet,
         check=holder_is_not_refused,
         danger=late_write,
-        shortest="A A A",
+        counterexample="A A A",
         violation_counts=(280, 286),
         coverage_counts=(108, 286),
         mutants={"without the sequence number": two_debit_worker(FENCE_LESS)},
@@ -521,7 +521,7 @@ CASES = (
         faults="?",
         pauses=0,
         danger=event_occurred("a write was retried after a lost reply", "repeated"),
-        shortest="A A B A? A A",
+        counterexample="A A B A? A A",
         violation_counts=(24, 72),
         coverage_counts=(28, 76),
         mutants={"without the sequence number": two_debit_worker(FENCE_LESS_OR_EQUAL)},
@@ -531,11 +531,11 @@ CASES = (
         "F25",
         "only the write is fenced, so a stale write can land between the read and the write",
         buggy=taking(check_on_write),
-        fixed=taking(raise_then_read),
+        fixed=taking(advance_fence_then_read),
         setup=account,
         check=[money_is_right, tokens_never_decrease],
         danger=late_write,
-        shortest="A A t B B A A B B",
+        counterexample="A A t B B A A B B",
         violation_counts=(54, 302),
         coverage_counts=(640, 1014),
         mutants={
@@ -553,7 +553,7 @@ CASES = (
         setup=account,
         check=money_is_right,
         danger=late_write,
-        shortest="A A t B B A A B B",
+        counterexample="A A t B B A A B B",
         violation_counts=(54, 302),
         coverage_counts=(108, 302),
         mutants={"the version is read later": taking(read_version_after_value)},
@@ -567,7 +567,7 @@ CASES = (
         setup=rows,
         check=no_shared_number,
         danger=late_write,
-        shortest="A t B",
+        counterexample="A t B",
         violation_counts=(30, 46),
         coverage_counts=(12, 84),
         mutants={"counter stored in the lock": fenced_writer(fence_in_lock_value)},
@@ -585,7 +585,7 @@ CASES = (
         danger=event_occurred(
             "no fencing token was issued because the counter was missing", "no counter"
         ),
-        shortest="R A A",
+        counterexample="R A A",
         violation_counts=(36, 52),
         coverage_counts=(14, 30),
         mutants={"counter reseeded from the row": with_restart(reseed_counter_from_row)},
@@ -599,9 +599,9 @@ CASES = (
         setup=setup_existing_counter,
         workers="ABR",
         pauses=0,
-        check=in_order_of_grants,
+        check=writes_in_acquisition_order,
         danger=late_write,
-        shortest="A R R B B A",
+        counterexample="A R R B B A",
         violation_counts=(12, 156),
         coverage_counts=(12, 156),
         mutants={

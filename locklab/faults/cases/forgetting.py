@@ -24,10 +24,10 @@ from locklab.faults.cases.fencing import (
 )
 from locklab.faults.rules import (
     holder_is_not_refused,
-    in_order_of_grants,
     late_release,
     late_write,
     workers_in_section,
+    writes_in_acquisition_order,
 )
 from locklab.faults.workers import (
     KEY,
@@ -60,7 +60,7 @@ def setup_rows_and_counter(lab: Lab) -> None:
     )
 
 
-def numbered_by_the_database(row: str, *, looks_again: bool = True) -> Worker:
+def database_fenced_worker(row: str, *, looks_again: bool = True) -> Worker:
     """Build a worker that gets its lock from Redis and its fencing token from the database.
 
     The two steps are not atomic, so with `looks_again` the worker verifies that it still holds the
@@ -240,20 +240,20 @@ CASES = (
         "F23",
         "a failover promotes a replica that never received the lock, so it is granted again",
         buggy=storage_writer("plain"),
-        fixed=numbered_by_the_database("fenced"),
+        fixed=database_fenced_worker("fenced"),
         setup=setup_rows_and_counter,
-        check=[in_order_of_grants, holder_is_not_refused],
+        check=[writes_in_acquisition_order, holder_is_not_refused],
         faults="f",
         pauses=0,
         danger=late_write,
-        shortest="A f B B A",
+        counterexample="A f B B A",
         violation_counts=(6, 46),
         coverage_counts=(6, 148),
         mutants={
             "fencing token from Redis": storage_writer("fenced"),
             "Redis token, compared with <=": storage_writer("equal"),
-            "without rechecking the lock": numbered_by_the_database("fenced", looks_again=False),
-            "without the fencing check": numbered_by_the_database("plain"),
+            "without rechecking the lock": database_fenced_worker("fenced", looks_again=False),
+            "without the fencing check": database_fenced_worker("plain"),
         },
     ),
     Case(
@@ -261,16 +261,16 @@ CASES = (
         "F23",
         "WAIT confirms that one replica has the lock, but a different replica is promoted",
         buggy=write_after_replica_ack,
-        fixed=numbered_by_the_database("fenced"),
+        fixed=database_fenced_worker("fenced"),
         setup=setup_replica,
-        check=in_order_of_grants,
+        check=writes_in_acquisition_order,
         faults="f",
         pauses=0,
         danger=late_write,
-        shortest="A A f B B B A",
+        counterexample="A A f B B B A",
         violation_counts=(32, 138),
         coverage_counts=(6, 148),
-        mutants={"without the fencing check": numbered_by_the_database("plain")},
+        mutants={"without the fencing check": database_fenced_worker("plain")},
     ),
     Case(
         "freed-after-a-failover",
@@ -282,7 +282,7 @@ CASES = (
         faults="f",
         pauses=0,
         danger=late_release,
-        shortest="A f A B A",
+        counterexample="A f A B A",
         violation_counts=(10, 42),
         coverage_counts=(24, 42),
         mutants={"one token for all workers": raw_lock_worker(token=lambda me: "taken")},
@@ -294,10 +294,10 @@ CASES = (
         buggy=split_brain_workers("plain"),
         fixed=split_brain_workers("fenced"),
         setup=setup_split_brain,
-        check=in_order_of_grants,
+        check=writes_in_acquisition_order,
         pauses=1,
         danger=late_write,
-        shortest="B t A t t B B t A",
+        counterexample="B t A t t B B t A",
         violation_counts=(12, 25),
         coverage_counts=(12, 25),
         mutants={"rechecks the old primary": split_brain_workers("plain", rechecks=True)},
@@ -313,7 +313,7 @@ CASES = (
         pauses=0,
         check=[*fencing_invariants, holder_is_not_refused],
         danger=late_write,
-        shortest="A e B B A",
+        counterexample="A e B B A",
         violation_counts=(6, 44),
         coverage_counts=(6, 44),
         mutants={
@@ -333,7 +333,7 @@ CASES = (
         check=mutual_exclusion,
         pauses=0,
         danger=flushed_while_held,
-        shortest="A C B",
+        counterexample="A C B",
         violation_counts=(12, 52),
         coverage_counts=(10, 34),
         mutants={
@@ -356,7 +356,7 @@ CASES = (
         check=mutual_exclusion,
         pauses=0,
         danger=flushed_while_held,
-        shortest="A R B",
+        counterexample="A R B",
         violation_counts=(6, 8),
         coverage_counts=(4, 12),
         mutants={"reopens after half the TTL": with_restart(polling_worker(), TTL_MS // 2)},

@@ -30,7 +30,7 @@ def setup_accounts(lab: Lab) -> None:
     lab.shared.bank = mariadb(*ACCOUNTS)
 
 
-def looking_first(lock: str = "") -> Worker:
+def read_before_lock_worker(lock: str = "") -> Worker:
     """Build a withdrawal whose first SELECT runs before it acquires a row lock.
 
     Row 2 stands for the customer, which is read and then locked; row 1 holds the balance. At
@@ -83,7 +83,7 @@ CASES = (
         pauses=0,
         check=balance_matches_withdrawals,
         danger=lock_contended,
-        shortest="A A A A A B B A B B B B",
+        counterexample="A A A A A B B A B B B B",
         violation_counts=(6, 18),
         coverage_counts=(10, 12),
         mutants={"without a lock": read_modify_write()},
@@ -92,15 +92,15 @@ CASES = (
         "locked-after-the-first-read",
         "F28",
         "REPEATABLE READ keeps the snapshot of the first SELECT, even after a row lock is acquired",
-        buggy=looking_first(),
-        fixed=looking_first(" FOR UPDATE"),
+        buggy=read_before_lock_worker(),
+        fixed=read_before_lock_worker(" FOR UPDATE"),
         setup=setup_accounts,
         pauses=0,
         check=balance_matches_withdrawals,
         danger=waited_for_lock,
-        shortest="A A B B B B B B A A A A",
+        counterexample="A A B B B B B B A A A A",
         violation_counts=(134, 148),
         coverage_counts=(92, 148),
-        mutants={"without FOR UPDATE": looking_first()},
+        mutants={"without FOR UPDATE": read_before_lock_worker()},
     ),
 )

@@ -2,9 +2,9 @@
 
 Covers releasing a lock before COMMIT (F27), checking before BEGIN (F28), upgrading a read
 transaction (F34), claiming jobs (F35), and a lease stored in a row (F08). SQLite allows one writer
-at a time, and here the others fail at once with "database is locked"; `patiently` stands in for its
-busy timeout. See `postgres` for statements that block. The database is always `shared.bank`,
-whatever its tables.
+at a time, and here the others fail at once with "database is locked"; `execute_with_retry` stands
+in for its busy timeout. See `postgres` for statements that block. The database is always
+`shared.bank`, whatever its tables.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from locklab.locks import Acquired
 from locklab.stores import sqlite
 
 
-def patiently(
+def execute_with_retry(
     me: Any, sql: str, *values: Any, tries: int = 3, every_s: float = 0.01, on: str = "bank"
 ) -> Any:
     """Execute a statement, retrying while the database is locked.
@@ -61,7 +61,7 @@ def with_transaction_retry(
             store.execute(begin)
             try:
                 result = work(me)
-                patiently(me, "COMMIT", on=on)
+                execute_with_retry(me, "COMMIT", on=on)
             except store.OperationalError:
                 store.execute("ROLLBACK")
                 me.event("again")
@@ -114,10 +114,12 @@ def read_then_write_worker(begin: str, *, tries: int = 1) -> Worker:
     """
 
     def withdraw(me: Any) -> str:
-        patiently(me, begin)
+        execute_with_retry(me, begin)
         balance = me.shared.bank.execute("SELECT balance FROM account WHERE id = 1").value
-        patiently(me, "UPDATE account SET balance = ? WHERE id = 1", balance - 30, tries=tries)
-        patiently(me, "COMMIT")
+        execute_with_retry(
+            me, "UPDATE account SET balance = ? WHERE id = 1", balance - 30, tries=tries
+        )
+        execute_with_retry(me, "COMMIT")
         return "done"
 
     return withdraw
@@ -126,7 +128,7 @@ def read_then_write_worker(begin: str, *, tries: int = 1) -> Worker:
 def without_a_transaction(me: Any) -> str:
     """Withdraw with an unprotected read-modify-write."""
     balance = me.shared.bank.execute("SELECT balance FROM account WHERE id = 1").value
-    patiently(me, "UPDATE account SET balance = ? WHERE id = 1", balance - 30)
+    execute_with_retry(me, "UPDATE account SET balance = ? WHERE id = 1", balance - 30)
     return "done"
 
 
@@ -157,7 +159,7 @@ def check_before_transaction(me: Any) -> str:
     """Transfer atomically, but check the balance before the transaction begins."""
     if me.shared.bank.execute("SELECT balance FROM account WHERE id = 1").value < 60:
         return "refused"
-    patiently(me, "BEGIN IMMEDIATE")
+    execute_with_retry(me, "BEGIN IMMEDIATE")
     me.shared.bank.execute(DEBIT)
     me.shared.bank.execute(CREDIT)
     me.shared.bank.execute("COMMIT")
@@ -169,10 +171,10 @@ def transfer_worker(*, transaction: bool = True, guard: str = " AND balance >= 6
 
     def transfer(me: Any) -> str:
         if transaction:
-            patiently(me, "BEGIN IMMEDIATE")
-        debited = patiently(me, DEBIT + guard).rowcount
+            execute_with_retry(me, "BEGIN IMMEDIATE")
+        debited = execute_with_retry(me, DEBIT + guard).rowcount
         if debited:
-            patiently(me, CREDIT)
+            execute_with_retry(me, CREDIT)
         if transaction:
             me.shared.bank.execute("COMMIT")
         return "done" if debited else "refused"
@@ -204,11 +206,11 @@ def run_job(me: Any, job: int | None) -> str:
 
 def select_then_claim(me: Any) -> str:
     """Select a job in one transaction and claim it in another."""
-    patiently(me, "BEGIN IMMEDIATE")
+    execute_with_retry(me, "BEGIN IMMEDIATE")
     job = me.shared.bank.execute(NEXT_JOB).value
     me.shared.bank.execute("COMMIT")
     if job is not None:
-        patiently(me, "UPDATE job SET worker = ? WHERE id = ?", me.name, job)
+        execute_with_retry(me, "UPDATE job SET worker = ? WHERE id = ?", me.name, job)
     return run_job(me, job)
 
 
@@ -308,7 +310,7 @@ CASES = (
         pauses=0,
         check=balance_matches_withdrawals,
         danger=lock_contended,
-        shortest="A A A A A B B A B B B B",
+        counterexample="A A A A A B B A B B B B",
         violation_counts=(4, 18),
         coverage_counts=(10, 12),
         mutants={"without a lock": without_a_transaction},
@@ -324,7 +326,7 @@ CASES = (
         faults="!",
         check=total_is_conserved,
         danger=insufficient_funds,
-        shortest="A B B B B B A A A A",
+        counterexample="A B B B B B A A A A",
         violation_counts=(34, 356),
         coverage_counts=(16, 76),
         mutants={
@@ -342,7 +344,7 @@ CASES = (
         pauses=0,
         check=[no_worker_raises, balance_matches_withdrawals],
         danger=database_was_locked,
-        shortest="A A A B B B A",
+        counterexample="A A A B B B A",
         violation_counts=(40, 50),
         coverage_counts=(6, 8),
         mutants={
@@ -363,7 +365,7 @@ CASES = (
         pauses=0,
         check=one_effect_per_key,
         danger=no_job_available,
-        shortest="A A A B B B B A",
+        counterexample="A A A B B B B A",
         violation_counts=(8, 14),
         coverage_counts=(2, 2),
         mutants={"claims a job that is already claimed": claim_unconditionally},
@@ -379,7 +381,7 @@ CASES = (
         faults="!",
         check=the_report_is_written,
         danger=claim_taken_over,
-        shortest="A A! B t B",
+        counterexample="A A! B t B",
         violation_counts=(4, 24),
         coverage_counts=(4, 24),
         mutants={"without an expiry": report_writer(lease_ms=NO_EXPIRY_MS)},
@@ -393,7 +395,7 @@ CASES = (
         setup=setup_report,
         check=no_stale_write,
         danger=late_write,
-        shortest="A B t B B A",
+        counterexample="A B t B B A",
         violation_counts=(4, 26),
         coverage_counts=(8, 26),
         mutants={"without the fencing token": report_writer(compares=False)},

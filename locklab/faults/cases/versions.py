@@ -10,7 +10,7 @@ from typing import Any
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
 from locklab.faults.cases.database import editor, no_edit_is_lost, setup_page, version_conflict
-from locklab.faults.cases.transactions import patiently, with_transaction_retry
+from locklab.faults.cases.transactions import execute_with_retry, with_transaction_retry
 from locklab.faults.rules import event_occurred
 from locklab.faults.workers import Worker
 from locklab.stores import sqlite
@@ -111,7 +111,7 @@ def compare_ward_version(me: Any) -> str:
     version, on_call = me.shared.bank.execute(query).rows[0]
     if on_call < 2:
         return "stays"
-    patiently(me, "BEGIN IMMEDIATE")
+    execute_with_retry(me, "BEGIN IMMEDIATE")
     affected = me.shared.bank.execute(
         "UPDATE ward SET version = version + 1 WHERE version = ?", version
     ).rowcount
@@ -134,7 +134,7 @@ CASES = (
         pauses=0,
         check=no_edit_is_lost,
         danger=version_conflict,
-        shortest="A B B A",
+        counterexample="A B B A",
         violation_counts=(4, 6),
         coverage_counts=(4, 6),
         mutants={"without the version check": editor(checks_version=False)},
@@ -149,7 +149,7 @@ CASES = (
         pauses=0,
         check=all_edits_saved,
         danger=version_conflict,
-        shortest="A B B A A",
+        counterexample="A B B A A",
         violation_counts=(4, 6),
         coverage_counts=(4, 6),
         mutants={"without a retry": retrying_editor(rereads=True, tries=1)},
@@ -164,7 +164,7 @@ CASES = (
         pauses=0,
         check=doctor_stays_on_call,
         danger=version_conflict,
-        shortest="A B B A",
+        counterexample="A B B A",
         violation_counts=(4, 6),
         coverage_counts=(34, 36),
         mutants={"without a version": count_then_leave},
@@ -179,7 +179,7 @@ CASES = (
         pauses=0,
         check=doctor_stays_on_call,
         danger=transaction_retried,
-        shortest="A B B A",
+        counterexample="A B B A",
         violation_counts=(4, 6),
         coverage_counts=(180, 190),
         mutants={"a separate version for each row": compare_own_row},

@@ -39,23 +39,27 @@ class Finding:
     """The assessment of one aspect of the configuration.
 
     Attributes:
-        about: the topic: "role", "eviction", "persistence", "replicas", "other keys" or "release".
+        topic: the topic: "role", "eviction", "persistence", "replicas", "other keys" or "release".
         level: "good", "risk", "note" or "unknown".
-        found: the observed settings.
-        means: their consequences for locks.
-        do: the recommended action, or "".
+        observed: the observed settings.
+        explanation: their consequences for locks.
+        advice: the recommended action, or "".
     """
 
-    about: str
+    topic: str
     level: str
-    found: str
-    means: str
-    do: str
+    observed: str
+    explanation: str
+    advice: str
 
     def __str__(self) -> str:
-        text = f"{self.means} Recommendation: {self.do}." if self.do else self.means
+        text = (
+            f"{self.explanation} Recommendation: {self.advice}."
+            if self.advice
+            else self.explanation
+        )
         indented = fill(text, 96, initial_indent=_INDENT, subsequent_indent=_INDENT)
-        return f"{self.level:{len(_INDENT)}}{self.about}: {self.found}\n{indented}"
+        return f"{self.level:{len(_INDENT)}}{self.topic}: {self.observed}\n{indented}"
 
     __repr__ = __str__
 
@@ -65,16 +69,16 @@ class LockStore:
     """The report on one server. Index it by topic, as in `report["eviction"]`.
 
     Attributes:
-        place: the server's address, without credentials.
+        address: the server's address, without credentials.
         name: its product name and version.
     """
 
-    place: str
+    address: str
     name: str
     findings: tuple[Finding, ...]
 
     def __getitem__(self, about: str) -> Finding:
-        by_topic = {finding.about: finding for finding in self.findings}
+        by_topic = {finding.topic: finding for finding in self.findings}
         if about not in by_topic:
             raise KeyError(f"{about!r}: there are findings about {', '.join(by_topic)}.")
         return by_topic[about]
@@ -87,7 +91,7 @@ class LockStore:
         unknown = sum(finding.level == UNKNOWN for finding in self.findings)
         totals = f"{len(self.risks)} risk{'' if len(self.risks) == 1 else 's'}"
         totals += f", {unknown} unknown" if unknown else ""
-        title = f"{self.name} at {self.place}: suitability for locks"
+        title = f"{self.name} at {self.address}: suitability for locks"
         footer = f"{totals}. The server was only read, and not changed."
         return "\n\n".join([title, *map(str, self.findings), footer])
 

@@ -51,30 +51,30 @@ class Durations:
     Attributes:
         ordered: the durations in milliseconds, in ascending order.
         origin: a short description of the source.
-        doubts: warnings that the user must resolve, or dismiss with `confirmed`, before a TTL is
+        warnings: warnings that the user must resolve, or dismiss with `confirmed`, before a TTL is
             calculated.
         notes: messages about skipped input.
     """
 
     ordered: tuple[float, ...]
     origin: str
-    doubts: tuple[str, ...] = ()
+    warnings: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
 
     def __len__(self) -> int:
         return len(self.ordered)
 
-    def ask(self) -> None:
+    def raise_if_unconfirmed(self) -> None:
         """Raise LabkitError if there are unconfirmed warnings."""
-        if self.doubts:
+        if self.warnings:
             raise LabkitError(
-                f"Please check the data first. {' '.join(self.doubts)} If it was read correctly, "
+                f"Please check the data first. {' '.join(self.warnings)} If it was read correctly, "
                 "pass read_durations(...).confirmed()."
             )
 
     def confirmed(self) -> Durations:
         """Return a copy without warnings, once the user has verified the values and the unit."""
-        return replace(self, doubts=())
+        return replace(self, warnings=())
 
     def __repr__(self) -> str:
         shortest, longest = self.ordered[0], self.ordered[-1]
@@ -82,7 +82,7 @@ class Durations:
         high = f"{longest:,.6g}" if longest < 100_000 else f"{longest:,.0f}"
         summary = f"{len(self):,} durations from {low} to {high} ms ({self.origin})"
         return "\n".join(
-            [summary, *self.notes, *(f"Please check: {doubt}" for doubt in self.doubts)]
+            [summary, *self.notes, *(f"Please check: {doubt}" for doubt in self.warnings)]
         )
 
 

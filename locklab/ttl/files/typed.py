@@ -7,7 +7,7 @@ import re
 from typing import Any
 
 
-def number_from(text: str) -> Any:
+def parse_number(text: str) -> Any:
     """Parse a number such as "12" or "0,5". Return the text if it is invalid or ambiguous.
 
     "1.500" is ambiguous, because it means 1.5 or 1500 depending on the locale.
@@ -33,7 +33,7 @@ _UNIT_MS = {
 }
 
 
-def duration_from(text: str, unit: str = "ms") -> Any:
+def parse_duration(text: str, unit: str = "ms") -> Any:
     """Convert "1.5 s" or "2 min" to milliseconds. Return the text if it is invalid.
 
     Args:
@@ -41,7 +41,7 @@ def duration_from(text: str, unit: str = "ms") -> Any:
     """
     match = re.fullmatch(r"\s*(.*?\d)\s*([a-zA-Z]+)\s*", text)
     number, suffix = (match[1], match[2].lower()) if match else (text, unit)
-    value = number_from(number)
+    value = parse_number(number)
     if isinstance(value, str) or suffix not in _UNIT_MS:
         return text
     ms = value * _UNIT_MS[suffix]

@@ -13,7 +13,7 @@ from locklab.decision.model import catalogue
 from tests.decision.patterns.harness.catalogue import scenario, selected_patterns, stacks
 from tests.requirements import ROOT
 
-MAX_DECISIVE_LINES = 18
+MAX_EXCERPT_LINES = 18
 each_pattern = pytest.mark.parametrize("pattern", selected_patterns())
 
 
@@ -28,8 +28,8 @@ def test_folder_is_complete(pattern):
     assert {mutant.language for mutant in scenario(pattern)["MUTANTS"]} == set(languages(pattern))
     assert (ROOT / "notebooks" / f"{load_text(pattern).chapter}.ipynb").exists()
     for key, code in renderings(pattern):
-        assert 0 < len(code.decisive.splitlines()) <= MAX_DECISIVE_LINES, key
-        assert "decisive" not in code.source + code.schema, key
+        assert 0 < len(code.excerpt.splitlines()) <= MAX_EXCERPT_LINES, key
+        assert "excerpt" not in code.source + code.schema, key
         assert max(map(len, code.source.splitlines())) <= 100, key
 
 
@@ -42,7 +42,7 @@ def test_conditions_use_known_facts_and_values(pattern):
     known["loser"] = {use.loser for uses in model.uses.values() for use in uses} - {"configurable"}
     known["loser"] |= {loser.action for loser in model.losers}
     text = load_text(pattern)
-    assert set(text.limits_without) <= set(model.patterns[pattern].needs)
+    assert set(text.limits_if_unmet) <= set(model.patterns[pattern].needs)
     assert set(text.equivalents) <= known["framework"]
     for entry in [*text.losers, *text.steps, *text.notes]:
         for fact, values in entry.when.items():

@@ -77,7 +77,7 @@ def test_a_counterexample_with_such_a_fault_can_be_replayed():
 def test_the_stepper_looks_for_such_a_fault_only():
     stepper = Stepper(TWO, pauses=0, faults="A!", check=anything)
     assert stepper.search(60)
-    assert stepper.whole.schedules == schedules("A!")
+    assert stepper.full_search.schedules == schedules("A!")
 
 
 @pytest.mark.parametrize(

@@ -35,8 +35,8 @@ def test_a_run_outlasts_a_ttl_that_is_shorter_than_the_decision_asks_for(work_ms
     extras = {"pause_ms": 40, "redis_p999_ms": 5}
     enough = ttl({"work_bound_ms": work_ms, **extras})
     choice = choose_ttl(HUNDRED, **DAY, **extras, ttls_ms=[enough, enough - 1])
-    assert row_of(choice, enough).outlasting == 200 - work_ms
-    assert row_of(choice, enough - 1).outlasting == 200 - work_ms + 1
+    assert row_of(choice, enough).expired_runs == 200 - work_ms
+    assert row_of(choice, enough - 1).expired_runs == 200 - work_ms + 1
 
 
 def test_the_decision_takes_the_numbers_with_the_mean_run():
@@ -52,11 +52,13 @@ def test_the_decision_takes_the_numbers_with_the_mean_run():
 def test_expiries_a_day_and_their_limits():
     choice = choose_ttl(HUNDRED * 20, **DAY, ttls_ms=[190])
     row = row_of(choice, 190)  # room for 188.1 ms: 12 of 100 outlast it
-    assert (row.outlasting, row.a_day) == (240, 120)
-    assert row.a_day_low < 120 < row.a_day_high
+    assert (row.expired_runs, row.expiries_per_day) == (240, 120)
+    assert row.expiries_per_day_low < 120 < row.expiries_per_day_high
     none_seen = row_of(choice, 5_000)
-    assert none_seen.outlasting == none_seen.a_day == none_seen.a_day_low == 0
-    assert none_seen.a_day_high == pytest.approx(1_000 * 3 / 2_000, rel=0.003)
+    assert (
+        none_seen.expired_runs == none_seen.expiries_per_day == none_seen.expiries_per_day_low == 0
+    )
+    assert none_seen.expiries_per_day_high == pytest.approx(1_000 * 3 / 2_000, rel=0.003)
 
 
 def test_a_crash_blocks_for_the_ttl_and_callers_come_meanwhile():
@@ -173,16 +175,16 @@ def test_a_doubt_is_settled_before_anything_is_recommended():
         choose_ttl(read_durations(seconds), **DAY)
     assert choose_ttl(read_durations(seconds).confirmed(), **DAY).max_ms == 0.31
     chooser = Chooser(text=seconds)
-    assert chooser.choice is None and "read as milliseconds" in chooser.doubts[0]
+    assert chooser.choice is None and "read as milliseconds" in chooser.warnings[0]
     chooser.set("unit", "s")
-    assert chooser.doubts == () and chooser.choice.max_ms == 310
+    assert chooser.warnings == () and chooser.choice.max_ms == 310
     chooser.set("text", f"{seconds}\n305")
-    assert "about a thousand times" in chooser.doubts[0]
+    assert "about a thousand times" in chooser.warnings[0]
     assert chooser.choice.max_ms == 310, "the last good choice stays"
     chooser.confirm()
-    assert chooser.doubts == () and chooser.choice.max_ms == 305_000
+    assert chooser.warnings == () and chooser.choice.max_ms == 305_000
     chooser.set("text", f"{seconds}\n306")
-    assert chooser.doubts, "another number is another question"
+    assert chooser.warnings, "another number is another question"
 
 
 def test_a_file_counts_until_something_is_typed():
@@ -198,7 +200,7 @@ def test_a_file_counts_until_something_is_typed():
     )
     assert '"n/a", is not a duration' in chooser.error
     chooser.set("leave_out", "n/a, Total")
-    assert chooser.error == "" and 'Set unit="s" if they are seconds' in chooser.doubts[0]
+    assert chooser.error == "" and 'Set unit="s" if they are seconds' in chooser.warnings[0]
     chooser.set("unit", "s")
     assert "from 280,000 to 390,000 ms (column took of Müller.csv)" in str(chooser.choice)
     assert "Skipped 1 of 6 lines as requested (n/a, total)." in str(chooser.choice)

@@ -159,8 +159,8 @@ CASES = [
 @pytest.mark.parametrize(("about", "said", "state", "seen"), CASES)
 def test_each_state_has_its_finding(about, said, state, seen):
     finding = found(about, **said)
-    assert finding.found == seen
-    assert (finding.level, finding.means, finding.do) == ASSESSMENTS[state]
+    assert finding.observed == seen
+    assert (finding.level, finding.explanation, finding.advice) == ASSESSMENTS[state]
 
 
 def test_every_text_is_used():

@@ -16,7 +16,7 @@ ALLOWED = ("+info", "+config|get", "+command|info", "+select")
 
 
 def levels(url):
-    return {finding.about: finding.level for finding in check_lock_store(url).findings}
+    return {finding.topic: finding.level for finding in check_lock_store(url).findings}
 
 
 def test_a_suitable_configuration_has_no_risks(own_server):
@@ -34,7 +34,7 @@ def test_a_suitable_configuration_has_no_risks(own_server):
 
 
 def test_a_cache_with_a_replica_is_a_bad_one(own_server):
-    other = own_server.another("replica")
+    other = own_server.start_extra("replica")
     with (
         own_server.client() as client,
         temporary_tcp_port(own_server) as port,
@@ -49,7 +49,7 @@ def test_a_cache_with_a_replica_is_a_bad_one(own_server):
             pass
         assert len(check_lock_store(own_server.url).risks) == 4
         assert levels(own_server.url)["replicas"] == "risk"
-        assert check_lock_store(other.url)["role"].found == "this server is a replica"
+        assert check_lock_store(other.url)["role"].observed == "this server is a replica"
 
 
 def test_a_read_only_user_is_sufficient(own_server):
@@ -60,7 +60,7 @@ def test_a_read_only_user_is_sufficient(own_server):
         url = own_server.url.replace("unix://", "unix://reader:s3cret@") + "?db=1"
         whole = check_lock_store(url)
         assert "unknown" not in [finding.level for finding in whole.findings]
-        assert "s3cret" not in f"{whole} {whole!r} {whole.place}"
+        assert "s3cret" not in f"{whole} {whole!r} {whole.address}"
         client.execute_command("ACL", "SETUSER", "reader", "-config", "-command")
         assert levels(url) == {
             "eviction": "good",

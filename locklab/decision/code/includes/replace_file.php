@@ -5,7 +5,7 @@ function replaceFile(string $path, string $text): void
 {
     clearstatcache(true, $path);
     $path = realpath($path) ?: $path; // Replace the target of a symbolic link, not the link.
-    // begin decisive
+    // begin excerpt
     $temporary = "$path." . bin2hex(random_bytes(16)) . '.tmp'; // In the same directory.
     $file = fopen($temporary, 'x') ?: throw new RuntimeException("Cannot create $temporary.");
     try {
@@ -22,7 +22,7 @@ function replaceFile(string $path, string $text): void
     } finally {
         fclose($file);
     }
-    // end decisive
+    // end excerpt
     $directory = fopen(dirname($path), 'r');
     if (!$directory || !fsync($directory)) { // Makes the rename survive a power failure.
         throw new RuntimeException("$path was replaced, but its directory could not be synced.");

@@ -18,7 +18,7 @@ function runLocked(
     if ($db->inTransaction()) {
         throw new RuntimeException('Do not call this inside a transaction.');
     }
-    // begin decisive
+    // begin excerpt
     // if wait
     $deadline = microtime(true) + WAIT_SECONDS;
     while (!tryAdvisoryLock($db, $name)) {
@@ -40,7 +40,7 @@ function runLocked(
     } finally {
         releaseAdvisoryLock($db, $name);
     }
-    // end decisive
+    // end excerpt
     // if requeue
     $job->acknowledge();
     // endif
@@ -50,7 +50,7 @@ function runLocked(
 /** Returns false if another connection holds the lock. */
 function tryAdvisoryLock(PDO $db, string $name): bool
 {
-    // begin decisive
+    // begin excerpt
     // if postgresql
     $query = $db->prepare('SELECT pg_try_advisory_lock(hashtextextended(?, 0))');
     $query->execute([$name]);
@@ -59,7 +59,7 @@ function tryAdvisoryLock(PDO $db, string $name): bool
     $query = $db->prepare("SELECT GET_LOCK(SHA2(CONCAT(DATABASE(), ':', ?), 256), 0)");
     $query->execute([$name]);
     // endif
-    // end decisive
+    // end excerpt
     return (bool) $query->fetchColumn();
 }
 

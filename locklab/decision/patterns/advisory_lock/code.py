@@ -25,7 +25,7 @@ def run_locked(
     """Return True if `work` ran. It must check what is left to do, and commit through `db`."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
-    # begin decisive
+    # begin excerpt
     # if wait
     deadline = time.monotonic() + WAIT_SECONDS
     while not try_advisory_lock(db, name):
@@ -43,7 +43,7 @@ def run_locked(
         work()
     finally:
         release_advisory_lock(db, name)
-    # end decisive
+    # end excerpt
     # if requeue
     job.acknowledge()
     # endif
@@ -53,14 +53,14 @@ def run_locked(
 def try_advisory_lock(db, name):
     """Return False if another connection holds the lock."""
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         # if postgresql
         cursor.execute("SELECT pg_try_advisory_lock(hashtextextended(%s, 0))", (name,))
         # else
         # Lock names are server-wide, and MySQL limits them to 64 characters.
         cursor.execute("SELECT GET_LOCK(SHA2(CONCAT(DATABASE(), ':', %s), 256), 0)", (name,))
         # endif
-        # end decisive
+        # end excerpt
         return bool(cursor.fetchone()[0])
 
 

@@ -2,7 +2,7 @@
 
 const STALLED_AFTER_SECONDS = 600;
 
-/** Call this in the same transaction as your change. A repeat keeps the first payload. */
+/** Call this in the same transaction as your change. A retry keeps the first payload. */
 function recordDelivery(PDO $db, string $deliveryId, string $payload): void
 {
     $db->prepare(
@@ -25,7 +25,7 @@ function sendAtMostOnce(PDO $db, string $deliveryId, callable $send): string
     $select->execute([$deliveryId]);
     [$payload, $status] = $select->fetchAll(PDO::FETCH_NUM)[0]
         ?? throw new LogicException("Record delivery $deliveryId before sending it.");
-    // begin decisive
+    // begin excerpt
     $claim = $db->prepare(
         "UPDATE deliveries SET status = 'sending', changed_at = ?
          WHERE id = ? AND status = 'pending'"
@@ -36,7 +36,7 @@ function sendAtMostOnce(PDO $db, string $deliveryId, callable $send): string
     }
     $send($payload); // A crash or error leaves 'sending' for a person to check.
     $db->prepare("UPDATE deliveries SET status = 'sent' WHERE id = ?")->execute([$deliveryId]);
-    // end decisive
+    // end excerpt
     return 'sent';
 }
 

@@ -7,7 +7,7 @@ STALLED_AFTER_SECONDS = 600
 
 
 def record_delivery(db, delivery_id, payload):
-    """Call this in the same transaction as your change. A repeat keeps the first payload."""
+    """Call this in the same transaction as your change. A retry keeps the first payload."""
     insert = (
         "INSERT INTO deliveries (id, payload, changed_at) VALUES (%s, %s, %s)"
         # if mysql mariadb
@@ -30,7 +30,7 @@ def send_at_most_once(db, delivery_id, send):
         if row is None:
             raise LookupError(f"Record delivery {delivery_id} before sending it.")
         payload, status = row
-        # begin decisive
+        # begin excerpt
         cursor.execute(  # Commits before anything is sent.
             "UPDATE deliveries SET status = 'sending', changed_at = %s"
             " WHERE id = %s AND status = 'pending'",
@@ -42,7 +42,7 @@ def send_at_most_once(db, delivery_id, send):
             raise RuntimeError("Use a connection in autocommit mode.")
         send(payload)  # A crash or error leaves 'sending' for a person to check.
         cursor.execute("UPDATE deliveries SET status = 'sent' WHERE id = %s", (delivery_id,))
-        # end decisive
+        # end excerpt
         return "sent"
 
 

@@ -8,7 +8,7 @@ function increment(PDO $db, int $counterId, int $delta): int
     if (!$db->inTransaction()) { // Keep the row locked until the total has been read.
         return transaction($db, fn () => increment($db, $counterId, $delta));
     }
-    // begin decisive
+    // begin excerpt
     $upsert = $db->prepare(
         'INSERT INTO counters (id, total) VALUES (:id, :initial)'
         // if mysql mariadb
@@ -18,7 +18,7 @@ function increment(PDO $db, int $counterId, int $delta): int
         // endif
     );
     $upsert->execute(['id' => $counterId, 'initial' => $delta, 'delta' => $delta]);
-    // end decisive
+    // end excerpt
     // if mysql mariadb
     $select = $db->prepare('SELECT total FROM counters WHERE id = ? FOR UPDATE');
     // else

@@ -9,7 +9,7 @@ def increment(db, counter_id, delta):
         with transaction(db):  # Keeps the row locked until the total has been read.
             return increment(db, counter_id, delta)
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         cursor.execute(
             "INSERT INTO counters (id, total) VALUES (%s, %s)"
             # if mysql mariadb
@@ -20,7 +20,7 @@ def increment(db, counter_id, delta):
             " total = counters.total + %s",
             (counter_id, delta, delta),
         )
-        # end decisive
+        # end excerpt
         # if mysql mariadb
         cursor.execute("SELECT total FROM counters WHERE id = %s FOR UPDATE", (counter_id,))
         # else

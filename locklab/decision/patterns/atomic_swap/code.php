@@ -5,7 +5,7 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 /** $loadPrices returns [product ID, cents] pairs. Returns false if a newer build is live. */
 function rebuildPrices(PDO $db, callable $loadPrices): bool
 {
-    // begin decisive
+    // begin excerpt
     $generation = nextGeneration($db); // Before loading, so that numbers follow start order.
     $rows = [...$loadPrices()];
     if (!$rows) {
@@ -17,7 +17,7 @@ function rebuildPrices(PDO $db, callable $loadPrices): bool
     }
     $switch = $db->prepare("UPDATE generations SET live = ? WHERE name = 'prices' AND live < ?");
     $switch->execute([$generation, $generation]);
-    // end decisive
+    // end excerpt
     $isPublished = $switch->rowCount() === 1;
     $db->prepare('DELETE FROM prices WHERE generation < ?')->execute([$generation]);
     return $isPublished;

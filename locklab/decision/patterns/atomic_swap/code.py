@@ -6,7 +6,7 @@ from locklab.decision.code.includes.transaction import transaction
 def rebuild_prices(db, load_prices):
     """`load_prices` yields (product ID, cents). Return False if a newer build is already live."""
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         generation = next_generation(db)  # Before loading, so that numbers follow start order.
         rows = [(generation, product_id, cents) for product_id, cents in load_prices()]
         if not rows:
@@ -16,7 +16,7 @@ def rebuild_prices(db, load_prices):
             "UPDATE generations SET live = %s WHERE name = 'prices' AND live < %s",
             (generation, generation),
         )
-        # end decisive
+        # end excerpt
         is_published = cursor.rowcount == 1
         cursor.execute("DELETE FROM prices WHERE generation < %s", (generation,))
         return is_published

@@ -12,7 +12,7 @@ def purge_drafts(db, cutoff):
         raise RuntimeError("Do not call this inside a transaction.")
     deleted = []
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         while True:
             cursor.execute(
                 "SELECT id FROM drafts WHERE expires_at < %s ORDER BY expires_at, id LIMIT %s",
@@ -27,4 +27,4 @@ def purge_drafts(db, cutoff):
             )
             deleted.append(cursor.rowcount)
             time.sleep(0.1)  # The batch is committed, so other writers can proceed.
-        # end decisive
+        # end excerpt

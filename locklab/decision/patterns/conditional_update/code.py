@@ -9,10 +9,10 @@ def take_stock(db, product_id, quantity):
     if quantity < 1:
         raise ValueError("The quantity must be positive.")
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         cursor.execute(
             "UPDATE products SET stock = stock - %s WHERE id = %s AND stock >= %s",
             (quantity, product_id, quantity),
         )
         return cursor.rowcount == 1  # False: sold out, so reject the order.
-        # end decisive
+        # end excerpt

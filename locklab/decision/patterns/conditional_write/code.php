@@ -10,7 +10,7 @@ const MAX_WRITE_ATTEMPTS = 5;
 /** Returns the stored body, which is the winner's if another worker was first. */
 function createIfAbsent(object $store, string $key, string $body): string
 {
-    // begin decisive
+    // begin excerpt
     for ($attempt = 0; $attempt < MAX_WRITE_ATTEMPTS; $attempt++) {
         if (putIf($store, $key, $body, ['If-None-Match' => '*'])) {
             return $body;
@@ -20,7 +20,7 @@ function createIfAbsent(object $store, string $key, string $body): string
         }
         usleep(random_int(0, 50_000 * 2 ** $attempt)); // The winner may still be writing.
     }
-    // end decisive
+    // end excerpt
     throw new RuntimeException("Too many conflicts on $key. Retry later.");
 }
 // else
@@ -32,7 +32,7 @@ function createIfAbsent(object $store, string $key, string $body): string
  */
 function updateDocument(object $store, string $key, ?string $operationId, callable $change): bool
 {
-    // begin decisive
+    // begin excerpt
     for ($attempt = 0; $attempt < MAX_WRITE_ATTEMPTS; $attempt++) {
         [$body, $etag] = $store->get($key) ?? ['{}', null];
         $document = json_decode($body, flags: JSON_THROW_ON_ERROR);
@@ -50,7 +50,7 @@ function updateDocument(object $store, string $key, ?string $operationId, callab
         }
         usleep(random_int(0, 50_000 * 2 ** $attempt));
     }
-    // end decisive
+    // end excerpt
     throw new RuntimeException(
         "Too many conflicts on $key. Retry later with the same operation ID."
     );

@@ -15,14 +15,14 @@ MAX_WRITE_ATTEMPTS = 5
 # if create
 def create_if_absent(store, key, body):
     """Return the stored body, which is the winner's if another worker was first."""
-    # begin decisive
+    # begin excerpt
     for attempt in range(MAX_WRITE_ATTEMPTS):
         if put_if(store, key, body, {"If-None-Match": "*"}):
             return body
         if existing := store.get(key):
             return existing[0]
         time.sleep(random.uniform(0, 0.05 * 2**attempt))  # The winner may still be writing.
-    # end decisive
+    # end excerpt
     raise RuntimeError(f"Too many conflicts on {key}. Retry later.")
 
 
@@ -33,7 +33,7 @@ def update_document(store, key, operation_id, change):
     `change(document)` returns the new dictionary, or None to decline. It can run several times.
     `operation_id` can be None only if applying the change twice is harmless.
     """
-    # begin decisive
+    # begin excerpt
     for attempt in range(MAX_WRITE_ATTEMPTS):
         body, etag = store.get(key) or ("{}", None)
         document = json.loads(body)
@@ -47,7 +47,7 @@ def update_document(store, key, operation_id, change):
         if put_if(store, key, encode_document(document, applied, operation_id), condition):
             return True
         time.sleep(random.uniform(0, 0.05 * 2**attempt))
-    # end decisive
+    # end excerpt
     raise RuntimeError(f"Too many conflicts on {key}. Retry later with the same operation ID.")
 
 

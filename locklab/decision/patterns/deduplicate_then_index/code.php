@@ -17,7 +17,7 @@ function deduplicate(PDO $db, array $reviewedPairs): void
     if ($db->inTransaction()) {
         throw new LogicException('Do not call this inside a transaction.');
     }
-    // begin decisive
+    // begin excerpt
     foreach ($reviewedPairs as [$duplicateId, $keepId]) {
         // Archive the duplicate, move its children, and delete it.
         transaction($db, fn () => mergeUser($db, $duplicateId, $keepId));
@@ -33,7 +33,7 @@ function deduplicate(PDO $db, array $reviewedPairs): void
     // else
     $db->exec('CREATE UNIQUE INDEX IF NOT EXISTS users_one_per_email ON users (email)');
     // endif
-    // end decisive
+    // end excerpt
 }
 
 function mergeUser(PDO $db, int $duplicateId, int $keepId): void

@@ -22,7 +22,7 @@ def deduplicate(db, reviewed_pairs):
     """Raise a duplicate-key error if duplicates remain. Review them and run this again."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
-    # begin decisive
+    # begin excerpt
     for duplicate_id, keep_id in reviewed_pairs:
         with transaction(db) as cursor:
             merge_user(cursor, duplicate_id, keep_id)  # Archive, move children, delete.
@@ -36,7 +36,7 @@ def deduplicate(db, reviewed_pairs):
         # else
         cursor.execute("CREATE UNIQUE INDEX IF NOT EXISTS users_one_per_email ON users (email)")
         # endif
-    # end decisive
+    # end excerpt
 
 
 def merge_user(cursor, duplicate_id, keep_id):

@@ -57,12 +57,12 @@ function releaseAsset(PDO $db, int $assetId, string $usedBy): void
 /** Call this instead of deleting. No new use can be registered afterwards. */
 function retireAsset(PDO $db, int $assetId): void
 {
-    // begin decisive
+    // begin excerpt
     $db->prepare(
         "UPDATE assets SET status = 'retired', delete_after = " . ASSET_NOW . " + ?"
         . " WHERE id = ? AND status = 'active'"
     )->execute([GRACE_SECONDS, $assetId]);
-    // end decisive
+    // end excerpt
 }
 
 /** Call this on a schedule. $deleteFile must succeed if the file is already gone. */
@@ -71,7 +71,7 @@ function purgeAssets(PDO $db, callable $deleteFile): void
     if ($db->inTransaction()) {
         throw new RuntimeException('Do not call this inside a transaction.');
     }
-    // begin decisive
+    // begin excerpt
     // Later, in the clean-up job. Retirement is final, so an unused asset stays unused.
     $query = $db->query(
         "SELECT id FROM assets WHERE status = 'retired' AND delete_after <= " . ASSET_NOW
@@ -81,5 +81,5 @@ function purgeAssets(PDO $db, callable $deleteFile): void
         $deleteFile($assetId);
         $db->prepare("UPDATE assets SET status = 'deleted' WHERE id = ?")->execute([$assetId]);
     }
-    // end decisive
+    // end excerpt
 }

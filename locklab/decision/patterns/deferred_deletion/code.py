@@ -56,13 +56,13 @@ def release_asset(db, asset_id, used_by):
 def retire_asset(db, asset_id):
     """Call this instead of deleting. No new use can be registered afterwards."""
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         cursor.execute(
             f"UPDATE assets SET status = 'retired', delete_after = {ASSET_NOW} + %s"
             " WHERE id = %s AND status = 'active'",
             (GRACE_SECONDS, asset_id),
         )
-        # end decisive
+        # end excerpt
 
 
 def purge_assets(db, delete_file):
@@ -70,7 +70,7 @@ def purge_assets(db, delete_file):
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         # Later, in the clean-up job. Retirement is final, so an unused asset stays unused.
         cursor.execute(
             f"SELECT id FROM assets WHERE status = 'retired' AND delete_after <= {ASSET_NOW}"
@@ -79,4 +79,4 @@ def purge_assets(db, delete_file):
         for (asset_id,) in cursor.fetchall():
             delete_file(asset_id)
             cursor.execute("UPDATE assets SET status = 'deleted' WHERE id = %s", (asset_id,))
-        # end decisive
+        # end excerpt

@@ -7,14 +7,14 @@ const MAX_JOB_ATTEMPTS = 10;
 /** If $dispatch throws, the order is already saved, so retry only the dispatch. */
 function placeOrder(PDO $db, int $orderId, string $details, callable $dispatch): void
 {
-    // begin decisive
+    // begin excerpt
     transaction($db, function () use ($db, $orderId, $details) {
         $db->prepare('INSERT INTO orders (id, details) VALUES (?, ?)')
             ->execute([$orderId, $details]);
         // Make the order's other changes here.
     });
     $dispatch($orderId); // After the commit, other connections can see the order.
-    // end decisive
+    // end excerpt
 }
 
 /** Returns 'done' or 'requeue'. $attempt is the queue's delivery count, starting at 1. */
@@ -26,7 +26,7 @@ function handleOrderJob(PDO $db, int $orderId, int $attempt, callable $process):
     $select = $db->prepare('SELECT details FROM orders WHERE id = ?');
     $select->execute([$orderId]);
     $order = $select->fetchAll(PDO::FETCH_OBJ)[0] ?? null;
-    // begin decisive
+    // begin excerpt
     // In the consumer, a missing row is never a success:
     if ($order === null) {
         if ($attempt >= MAX_JOB_ATTEMPTS) {
@@ -36,7 +36,7 @@ function handleOrderJob(PDO $db, int $orderId, int $attempt, callable $process):
         }
         return 'requeue';
     }
-    // end decisive
+    // end excerpt
     $process($orderId, $order->details);
     return 'done';
 }

@@ -65,13 +65,13 @@ function acquireLease(PDO $db, string $name): ?int
         $db->prepare('INSERT INTO leases (name) VALUES (?) ON CONFLICT DO NOTHING')
             ->execute([$name]);
         // endif
-        // begin decisive
+        // begin excerpt
         $update = $db->prepare(
             'UPDATE leases SET token = token + 1, expires_at = ' . LEASE_NOW . ' + ?'
             . ' WHERE name = ? AND expires_at <= ' . LEASE_NOW
         );
         $update->execute([TTL_SECONDS, $name]);
-        // end decisive
+        // end excerpt
         if ($update->rowCount() === 0) {
             return null;
         }
@@ -84,7 +84,7 @@ function acquireLease(PDO $db, string $name): ?int
 /** Renews the lease. $write runs in the same transaction, and must write through $db. */
 function fencedWrite(PDO $db, string $name, int $token, callable $write): mixed
 {
-    // begin decisive
+    // begin excerpt
     return transaction($db, function () use ($db, $name, $token, $write) {
         $update = $db->prepare(
             'UPDATE leases SET expires_at = ' . LEASE_NOW . ' + ?, renewals = renewals + 1'
@@ -96,5 +96,5 @@ function fencedWrite(PDO $db, string $name, int $token, callable $write): mixed
         }
         return $write(); // The lease stays locked until the commit, so no takeover can intervene.
     });
-    // end decisive
+    // end excerpt
 }

@@ -70,13 +70,13 @@ def acquire_lease(db, name):
         # else
         cursor.execute("INSERT INTO leases (name) VALUES (%s) ON CONFLICT DO NOTHING", (name,))
         # endif
-        # begin decisive
+        # begin excerpt
         cursor.execute(
             f"UPDATE leases SET token = token + 1, expires_at = {LEASE_NOW} + %s"
             f" WHERE name = %s AND expires_at <= {LEASE_NOW}",
             (TTL_SECONDS, name),
         )
-        # end decisive
+        # end excerpt
         if cursor.rowcount == 0:
             return None
         cursor.execute("SELECT token FROM leases WHERE name = %s", (name,))
@@ -85,7 +85,7 @@ def acquire_lease(db, name):
 
 def fenced_write(db, name, token, write):
     """Renew the lease. `write` runs in the same transaction, and must write through `db`."""
-    # begin decisive
+    # begin excerpt
     with transaction(db) as cursor:
         cursor.execute(
             f"UPDATE leases SET expires_at = {LEASE_NOW} + %s, renewals = renewals + 1"
@@ -95,4 +95,4 @@ def fenced_write(db, name, token, write):
         if cursor.rowcount == 0:
             raise RuntimeError(f"The lease on {name} was lost. Stop this run.")
         return write()  # The lease stays locked until the commit, so no takeover can intervene.
-    # end decisive
+    # end excerpt

@@ -9,7 +9,7 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
  */
 function fetchLatest(PDO $db, string $objectId, callable $fetch): bool
 {
-    // begin decisive
+    // begin excerpt
     $sequence = nextFetchSequence($db, $objectId); // Number the fetch before it starts.
     $state = $fetch($objectId); // Ignore the state in the event.
     if (!is_string($state)) {
@@ -20,7 +20,7 @@ function fetchLatest(PDO $db, string $objectId, callable $fetch): bool
     );
     $update->execute([$state, $sequence, $objectId, $sequence]);
     return $update->rowCount() === 1;
-    // end decisive
+    // end excerpt
 }
 
 function nextFetchSequence(PDO $db, string $objectId): int

@@ -9,7 +9,7 @@ def fetch_latest(db, object_id, fetch):
     `fetch(id)` returns the current state as a string, and raises if it fails.
     """
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         sequence = next_fetch_sequence(db, object_id)  # Number the fetch before it starts.
         state = fetch(object_id)  # Ignore the state in the event.
         if not isinstance(state, str):
@@ -19,7 +19,7 @@ def fetch_latest(db, object_id, fetch):
             " WHERE id = %s AND saved_fetch < %s",
             (state, sequence, object_id, sequence),
         )
-        # end decisive
+        # end excerpt
         if in_transaction(db):
             raise RuntimeError("Use a connection in autocommit mode.")
         return cursor.rowcount == 1

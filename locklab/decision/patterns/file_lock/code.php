@@ -10,7 +10,7 @@ const RETRY_SECONDS = 15;
 /** Returns false without running $work if every slot is locked. */
 function runIfFree(string $path, callable $work, int $slots = 1): bool
 {
-    // begin decisive
+    // begin excerpt
     for ($slot = 0; $slot < $slots; $slot++) {
         $name = "$path.$slot.lock";
         $lock = fopen($name, 'ce') ?: throw new RuntimeException("Cannot open $name.");
@@ -33,7 +33,7 @@ function runIfFree(string $path, callable $work, int $slots = 1): bool
     // else
     return false; // Skip this run.
     // endif
-    // end decisive
+    // end excerpt
 }
 // if wait
 

@@ -11,7 +11,7 @@ RETRY_SECONDS = 15
 
 def run_if_free(path, work, slots=1):
     """Return False without running `work` if every slot is locked. Requires Unix."""
-    # begin decisive
+    # begin excerpt
     for slot in range(slots):
         with open(f"{path}.{slot}.lock", "a") as lock:  # Closing it releases the lock.
             try:
@@ -27,7 +27,7 @@ def run_if_free(path, work, slots=1):
     # else
     return False  # Skip this run.
     # endif
-    # end decisive
+    # end excerpt
 
 
 # if wait

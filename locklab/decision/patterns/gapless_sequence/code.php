@@ -23,7 +23,7 @@ function nextNumber(PDO $db, string $series): int
     if (!$db->inTransaction()) {
         throw new LogicException('Start a transaction before taking a number.');
     }
-    // begin decisive
+    // begin excerpt
     // The row stays locked until you commit it together with the invoice.
     $db->prepare(
         'INSERT INTO number_series (name, last_number) VALUES (?, 1)'
@@ -36,5 +36,5 @@ function nextNumber(PDO $db, string $series): int
     $select = $db->prepare('SELECT last_number FROM number_series WHERE name = ?');
     $select->execute([$series]);
     return (int) $select->fetchColumn();
-    // end decisive
+    // end excerpt
 }

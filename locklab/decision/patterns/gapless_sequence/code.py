@@ -27,7 +27,7 @@ def next_number(db, series):
     if not in_transaction(db):
         raise RuntimeError("Start a transaction before taking a number.")
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         # The row stays locked until you commit it together with the invoice.
         cursor.execute(
             "INSERT INTO number_series (name, last_number) VALUES (%s, 1)"
@@ -41,4 +41,4 @@ def next_number(db, series):
         )
         cursor.execute("SELECT last_number FROM number_series WHERE name = %s", (series,))
         return cursor.fetchone()[0]
-        # end decisive
+        # end excerpt

@@ -21,7 +21,7 @@ def call_once(db, operation_id, request, send, on_result):
         return {"result": result, "first": False}
     if time.time() - created_at > RETRY_WINDOW_SECONDS:
         raise RuntimeError(f"The key {operation_id} may have expired. Check with the provider.")
-    # begin decisive
+    # begin excerpt
     result = send(operation_id, request)  # Every retry sends the same key.
     if not isinstance(result, str):
         raise TypeError("send() must return the outcome as a string.")
@@ -33,7 +33,7 @@ def call_once(db, operation_id, request, send, on_result):
         first = cursor.rowcount == 1
         if first:
             on_result(result)  # Only one caller commits the local changes.
-    # end decisive
+    # end excerpt
     return {"result": result, "first": first}
 
 

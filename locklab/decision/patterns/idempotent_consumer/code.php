@@ -9,7 +9,7 @@ class OperationRejected extends RuntimeException
 /** Returns false for a duplicate. Acknowledge the event unless this throws. */
 function creditWallet(PDO $db, string $eventId, int $walletId, int $cents): bool
 {
-    // begin decisive
+    // begin excerpt
     $credit = function () use ($db, $eventId, $walletId, $cents) {
         // if mysql mariadb
         try { // event_id is the primary key.
@@ -37,7 +37,7 @@ function creditWallet(PDO $db, string $eventId, int $walletId, int $cents): bool
         return true;
     };
     return $db->inTransaction() ? $credit() : transaction($db, $credit); // Both commit together.
-    // end decisive
+    // end excerpt
 }
 
 /**

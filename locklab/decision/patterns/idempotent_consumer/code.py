@@ -14,7 +14,7 @@ class OperationRejected(Exception):
 
 def credit_wallet(db, event_id, wallet_id, cents):
     """Return False for a duplicate. Acknowledge the event unless this raises."""
-    # begin decisive
+    # begin excerpt
     # Join the caller's transaction, or open one.
     with closing(db.cursor()) if in_transaction(db) else transaction(db) as cursor:
         # if mysql mariadb
@@ -38,7 +38,7 @@ def credit_wallet(db, event_id, wallet_id, cents):
         if cents != 0 and cursor.rowcount == 0:
             raise LookupError("No such wallet.")  # Rolls back the event ID too.
         return True
-    # end decisive
+    # end excerpt
 
 
 def process_once(db, event_id, work):

@@ -12,7 +12,7 @@ class OperationRejected extends RuntimeException
 /** Returns false for a duplicate. Acknowledge the event unless this throws. */
 function creditWallet(string $eventId, int $walletId, int $cents): bool
 {
-    // begin decisive
+    // begin excerpt
     return DB::transaction(function () use ($eventId, $walletId, $cents) {
         // if mysql mariadb
         try { // event_id is the primary key.
@@ -35,7 +35,7 @@ function creditWallet(string $eventId, int $walletId, int $cents): bool
         }
         return true;
     });
-    // end decisive
+    // end excerpt
 }
 
 /**

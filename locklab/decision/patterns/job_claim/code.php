@@ -28,7 +28,7 @@ function runClaimed(PDO $db, string $key, callable $work, callable $save): strin
     $db->prepare('INSERT INTO job_claims (job_key) VALUES (?) ON CONFLICT DO NOTHING')
         ->execute([$key]);
     // endif
-    // begin decisive
+    // begin excerpt
     $update = $db->prepare(
         'UPDATE job_claims SET token = ?, expires_at = ' . CLAIM_NOW . ' + ?'
         . ' WHERE job_key = ? AND done = 0 AND expires_at <= ' . CLAIM_NOW
@@ -41,7 +41,7 @@ function runClaimed(PDO $db, string $key, callable $work, callable $save): strin
     $query = $db->prepare('SELECT done FROM job_claims WHERE job_key = ?');
     $query->execute([$key]);
     return $query->fetchColumn() ? 'done' : 'busy';
-    // end decisive
+    // end excerpt
 }
 
 /** Runs $save unless another worker has taken over the claim. */

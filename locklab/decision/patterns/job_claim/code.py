@@ -32,7 +32,7 @@ def run_claimed(db, key, work, save):
             (key,),
         )
         # endif
-        # begin decisive
+        # begin excerpt
         cursor.execute(
             f"UPDATE job_claims SET token = %s, expires_at = {CLAIM_NOW} + %s"
             f" WHERE job_key = %s AND done = 0 AND expires_at <= {CLAIM_NOW}",
@@ -43,7 +43,7 @@ def run_claimed(db, key, work, save):
             complete_claim(db, key, token, lambda: save(result))
         cursor.execute("SELECT done FROM job_claims WHERE job_key = %s", (key,))
         return "done" if cursor.fetchone()[0] else "busy"
-        # end decisive
+        # end excerpt
 
 
 def complete_claim(db, key, owner_token, save):

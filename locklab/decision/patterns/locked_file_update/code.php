@@ -7,7 +7,7 @@ function updateFile(string $path, callable $change): bool
 {
     clearstatcache(true, $path);
     $path = realpath($path) ?: $path; // All symbolic links to the file must share one lock.
-    // begin decisive
+    // begin excerpt
     $lock = fopen("$path.lock", 'ce');
     if (!$lock || !flock($lock, LOCK_EX)) {
         throw new RuntimeException("Cannot lock $path.lock.");
@@ -25,7 +25,7 @@ function updateFile(string $path, callable $change): bool
     } finally {
         fclose($lock); // Releases the lock.
     }
-    // end decisive
+    // end excerpt
 }
 
 /** An update that is safe to retry. Returns false if it was already applied. */

@@ -8,7 +8,7 @@ from locklab.decision.code.includes.replace_file import replace_file
 def update_file(path, change):
     """`change` receives the text or None. It returns the new text, or None to decline."""
     path = os.path.realpath(path)  # All symbolic links to the file must share one lock.
-    # begin decisive
+    # begin excerpt
     with open(f"{path}.lock", "a") as lock:  # Closing it releases the lock.
         fcntl.flock(lock, fcntl.LOCK_EX)
         try:
@@ -20,7 +20,7 @@ def update_file(path, change):
         if changed is not None:
             replace_file(path, changed)  # Writes a temporary file and renames it.
         return changed is not None
-    # end decisive
+    # end excerpt
 
 
 def add_credit(path, operation_id, cents):

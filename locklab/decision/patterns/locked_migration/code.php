@@ -19,7 +19,7 @@ function migrate(PDO $db, array $migrations): void
     // if sqlite
     applyPending($db, $migrations);
     // else
-    // begin decisive
+    // begin excerpt
     // if postgresql
     $db->prepare('SELECT pg_advisory_lock(?)')->execute([MIGRATION_LOCK_ID]);
     // else
@@ -38,7 +38,7 @@ function migrate(PDO $db, array $migrations): void
         $db->query("SELECT RELEASE_LOCK('migrations')");
         // endif
     }
-    // end decisive
+    // end excerpt
     // endif
 }
 
@@ -69,7 +69,7 @@ function applyPending(PDO $db, array $migrations): void
                 ->execute([$name]);
         }
         // else
-        // begin decisive
+        // begin excerpt
         transaction($db, function () use ($db, $name, $statement) {
             $update = $db->prepare(
                 'INSERT INTO applied_migrations VALUES (?) ON CONFLICT DO NOTHING'
@@ -79,7 +79,7 @@ function applyPending(PDO $db, array $migrations): void
                 $db->exec($statement);
             }
         });
-        // end decisive
+        // end excerpt
         // endif
     }
 }

@@ -17,7 +17,7 @@ def migrate(db, migrations):
     apply_pending(db, migrations)
     # else
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         # if postgresql
         cursor.execute("SELECT pg_advisory_lock(%s)", (MIGRATION_LOCK_ID,))
         # else
@@ -33,7 +33,7 @@ def migrate(db, migrations):
             # else
             cursor.execute("SELECT RELEASE_LOCK('migrations')")
             # endif
-        # end decisive
+        # end excerpt
     # endif
 
 
@@ -64,7 +64,7 @@ def apply_pending(db, migrations):
                     (name,),
                 )
         # else
-        # begin decisive
+        # begin excerpt
         with transaction(db) as cursor:
             cursor.execute(
                 "INSERT INTO applied_migrations VALUES (%s) ON CONFLICT DO NOTHING",
@@ -72,5 +72,5 @@ def apply_pending(db, migrations):
             )
             if cursor.rowcount == 1:
                 cursor.execute(statement)
-        # end decisive
+        # end excerpt
         # endif

@@ -16,7 +16,7 @@ function getAccessToken(PDO $db, int $accountId, callable $refresh): string
     if ($tokens->expires_at > time() + EXPIRY_MARGIN_SECONDS) {
         return $tokens->access_token;
     }
-    // begin decisive
+    // begin excerpt
     return transaction($db, function () use ($db, $select, $accountId, $refresh) {
         // if sqlite
         $db->prepare('UPDATE oauth_tokens SET expires_at = expires_at WHERE account_id = ?')
@@ -33,7 +33,7 @@ function getAccessToken(PDO $db, int $accountId, callable $refresh): string
         saveTokens($db, $accountId, $response, $requestedAt);
         return $response['access_token'];
     });
-    // end decisive
+    // end excerpt
 }
 
 function readTokens(PDO $db, string $select, int $accountId): object

@@ -18,7 +18,7 @@ def get_access_token(db, account_id, refresh):
         access_token, _, is_fresh = read_tokens(cursor, select, account_id)
     if is_fresh:
         return access_token
-    # begin decisive
+    # begin excerpt
     with transaction(db) as cursor:
         # if mysql mariadb postgresql
         select += " FOR UPDATE"
@@ -30,7 +30,7 @@ def get_access_token(db, account_id, refresh):
         response = refresh(refresh_token)
         save_tokens(cursor, account_id, response, requested_at)
         return response["access_token"]
-    # end decisive
+    # end excerpt
 
 
 def read_tokens(cursor, select, account_id):

@@ -24,7 +24,7 @@ function bookRoom(
         // if postgresql
         $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
         // endif
-        // begin decisive
+        // begin excerpt
         // if sqlite
         $lock = $db->prepare('UPDATE rooms SET id = id WHERE id = ?'); // Takes the write lock.
         // else
@@ -44,7 +44,7 @@ function bookRoom(
         }
         $db->prepare('INSERT INTO bookings (id, room_id, starts_at, ends_at) VALUES (?, ?, ?, ?)')
             ->execute([$bookingId, $roomId, $start, $end]);
-        // end decisive
+        // end excerpt
         if ($onBooked) {
             $onBooked();
         }

@@ -19,7 +19,7 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
         # if postgresql
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
         # endif
-        # begin decisive
+        # begin excerpt
         # if sqlite
         # BEGIN IMMEDIATE has already taken the write lock.
         cursor.execute("SELECT id FROM rooms WHERE id = %s", (room_id,))
@@ -39,7 +39,7 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
             "INSERT INTO bookings (id, room_id, starts_at, ends_at) VALUES (%s, %s, %s, %s)",
             (booking_id, room_id, start, end),
         )
-        # end decisive
+        # end excerpt
         if on_booked:
             on_booked()
         return True

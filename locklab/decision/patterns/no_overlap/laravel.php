@@ -23,7 +23,7 @@ function bookRoom(
         // if postgresql
         DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
         // endif
-        // begin decisive
+        // begin excerpt
         // if sqlite
         // lockForUpdate() does nothing on SQLite, but an UPDATE takes the write lock.
         $found = DB::table('rooms')->where('id', $roomId)->update(['id' => $roomId]);
@@ -46,7 +46,7 @@ function bookRoom(
         DB::table('bookings')->insert(
             ['id' => $bookingId, 'room_id' => $roomId, 'starts_at' => $start, 'ends_at' => $end]
         );
-        // end decisive
+        // end excerpt
         if ($onBooked) {
             $onBooked();
         }

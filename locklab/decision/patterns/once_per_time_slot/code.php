@@ -10,7 +10,7 @@ function runDueSlots(PDO $db, string $name, callable $work): void
     if ($db->inTransaction()) {
         throw new RuntimeException('Do not call this inside a transaction.');
     }
-    // begin decisive
+    // begin excerpt
     while (($slot = dueSlot($db, $name)) !== null) {
         transaction($db, function () use ($db, $name, $slot, $work) {
             if (recordSlot($db, $name, $slot)) { // Only one server succeeds.
@@ -18,7 +18,7 @@ function runDueSlots(PDO $db, string $name, callable $work): void
             }
         });
     }
-    // end decisive
+    // end excerpt
 }
 
 /** Returns the Unix time of the oldest slot that is due, or null. */
@@ -36,11 +36,11 @@ function dueSlot(PDO $db, string $name): ?int
 /** Returns false if the slot has already run. Commit this together with the work. */
 function recordSlot(PDO $db, string $name, int $slot): bool
 {
-    // begin decisive
+    // begin excerpt
     $update = $db->prepare(
         'UPDATE job_schedules SET next_slot = ? WHERE name = ? AND next_slot = ?'
     );
     $update->execute([$slot + PERIOD_SECONDS, $name, $slot]);
     return $update->rowCount() === 1;
-    // end decisive
+    // end excerpt
 }

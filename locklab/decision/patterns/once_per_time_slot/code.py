@@ -10,12 +10,12 @@ def run_due_slots(db, name, work):
     """Run `work` for each slot that is due, oldest first. It must write through `db`."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
-    # begin decisive
+    # begin excerpt
     while (slot := due_slot(db, name)) is not None:
         with transaction(db):
             if record_slot(db, name, slot):  # Only one server succeeds.
                 work(slot)
-    # end decisive
+    # end excerpt
 
 
 def due_slot(db, name):
@@ -31,10 +31,10 @@ def due_slot(db, name):
 def record_slot(db, name, slot):
     """Return False if the slot has already run. Commit this together with the work."""
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         cursor.execute(
             "UPDATE job_schedules SET next_slot = %s WHERE name = %s AND next_slot = %s",
             (slot + PERIOD_SECONDS, name, slot),
         )
         return cursor.rowcount == 1
-        # end decisive
+        # end excerpt

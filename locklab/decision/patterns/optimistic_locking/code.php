@@ -7,13 +7,13 @@ const SAVE_ATTEMPTS = 5;
 /** Returns false if the document has been changed or deleted since it was loaded. */
 function saveDocument(PDO $db, int $id, string $body, int $loadedVersion): bool
 {
-    // begin decisive
+    // begin excerpt
     $update = $db->prepare(
         'UPDATE documents SET body = ?, version = version + 1 WHERE id = ? AND version = ?'
     );
     $update->execute([$body, $id, $loadedVersion]);
     return $update->rowCount() === 1; // False: another writer saved first.
-    // end decisive
+    // end excerpt
 }
 
 // if retry

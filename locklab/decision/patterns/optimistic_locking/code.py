@@ -11,13 +11,13 @@ def save_document(db, document_id, body, loaded_version):
     `db` must be in autocommit mode, or in a transaction that you commit.
     """
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         cursor.execute(
             "UPDATE documents SET body = %s, version = version + 1 WHERE id = %s AND version = %s",
             (body, document_id, loaded_version),
         )
         return cursor.rowcount == 1  # False: another writer saved first.
-        # end decisive
+        # end excerpt
 
 
 # if retry

@@ -3,7 +3,7 @@
 /** @return array{id: int, created: bool} */
 function getOrCreateUser(PDO $db, string $email): array
 {
-    // begin decisive
+    // begin excerpt
     // The unique index covers only rows whose deleted_at is NULL.
     // if mysql mariadb
     try {
@@ -29,7 +29,7 @@ function getOrCreateUser(PDO $db, string $email): array
     $select = $db->prepare('SELECT id FROM users WHERE email = ? AND deleted_at IS NULL');
     // endif
     $select->execute([$email]);
-    // end decisive
+    // end excerpt
     $id = $select->fetchColumn();
     if ($id === false) {
         throw new RuntimeException('The row was just deleted, or another unique key conflicts.');

@@ -10,7 +10,7 @@ from pymysql.constants import ER
 def get_or_create_user(db, email):
     """`db` must be in autocommit mode, or in a transaction that you commit."""
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         # The unique index covers only rows whose deleted_at is NULL.
         # if mysql mariadb
         try:
@@ -33,7 +33,7 @@ def get_or_create_user(db, email):
         created = cursor.rowcount == 1
         cursor.execute("SELECT id FROM users WHERE email = %s AND deleted_at IS NULL", (email,))
         # endif
-        # end decisive
+        # end excerpt
         row = cursor.fetchone()
         if row is None:
             raise LookupError("The row was just deleted, or another unique key conflicts.")

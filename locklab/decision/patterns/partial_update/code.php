@@ -3,7 +3,7 @@
 // if rows
 function saveAnswer(PDO $db, int $formId, string $field, string $answer): void
 {
-    // begin decisive
+    // begin excerpt
     $db->prepare(
         'INSERT INTO answers (form_id, field, answer) VALUES (?, ?, ?)'
         // if mysql mariadb
@@ -12,16 +12,16 @@ function saveAnswer(PDO $db, int $formId, string $field, string $answer): void
         . ' ON CONFLICT (form_id, field) DO UPDATE SET answer = ?'
         // endif
     )->execute([$formId, $field, $answer, $answer]);
-    // end decisive
+    // end excerpt
 }
 // else
 function saveAnswerInHash(Redis $redis, int $formId, string $field, string $answer): void
 {
-    // begin decisive
+    // begin excerpt
     // HSET leaves the other fields unchanged. Read them all with HGETALL.
     if ($redis->hSet("answers:$formId", $field, $answer) === false) {
         throw new RuntimeException("Cannot save the answer: {$redis->getLastError()}");
     }
-    // end decisive
+    // end excerpt
 }
 // endif

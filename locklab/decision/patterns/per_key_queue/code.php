@@ -35,7 +35,7 @@ function runNextJob(PDO $db, string $key, callable $process): bool
 {
     createQueue($db, $key);
     return transaction($db, function () use ($db, $key, $process) {
-        // begin decisive
+        // begin excerpt
         // if sqlite
         $query = $db->prepare(
             'UPDATE job_queues SET last_sequence = last_sequence WHERE queue_key = ?'
@@ -58,7 +58,7 @@ function runNextJob(PDO $db, string $key, callable $process): bool
             . ' WHERE done = 0 AND queue_key = ? ORDER BY sequence_number, id LIMIT 1'
         );
         $query->execute([$key]);
-        // end decisive
+        // end excerpt
         $job = $query->fetch(PDO::FETCH_NUM);
         if (!$job) {
             return false;
@@ -67,10 +67,10 @@ function runNextJob(PDO $db, string $key, callable $process): bool
         if ($sequence > $queue[0] + 1) {
             return false; // An earlier job has not arrived yet.
         }
-        // begin decisive
+        // begin excerpt
         $process($payload, $operationId);
         $db->prepare('UPDATE queued_jobs SET done = 1 WHERE id = ?')->execute([$jobId]);
-        // end decisive
+        // end excerpt
         if ($sequence > $queue[0]) {
             $db->prepare('UPDATE job_queues SET last_sequence = ? WHERE queue_key = ?')
                 ->execute([$sequence, $key]);

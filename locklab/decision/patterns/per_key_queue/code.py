@@ -36,7 +36,7 @@ def run_next_job(db, key, process):
     """Return False if no job of this key can run now. `process` runs in the transaction."""
     create_queue(db, key)
     with transaction(db) as cursor:
-        # begin decisive
+        # begin excerpt
         # if sqlite
         cursor.execute(
             "UPDATE job_queues SET last_sequence = last_sequence WHERE queue_key = %s"
@@ -57,7 +57,7 @@ def run_next_job(db, key, process):
             " WHERE done = 0 AND queue_key = %s ORDER BY sequence_number, id LIMIT 1",
             (key,),
         )
-        # end decisive
+        # end excerpt
         job = cursor.fetchone()
         if not job:
             return False
@@ -67,10 +67,10 @@ def run_next_job(db, key, process):
         # endif
         if sequence > queue[0] + 1:
             return False  # An earlier job has not arrived yet.
-        # begin decisive
+        # begin excerpt
         process(payload, operation_id)
         cursor.execute("UPDATE queued_jobs SET done = 1 WHERE id = %s", (job_id,))
-        # end decisive
+        # end excerpt
         if sequence > queue[0]:
             cursor.execute(
                 "UPDATE job_queues SET last_sequence = %s WHERE queue_key = %s",

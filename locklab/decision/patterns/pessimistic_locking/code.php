@@ -36,7 +36,7 @@ function withLockedTeams(PDO $db, array $teamIds, callable $work): mixed
     }
     $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
     // endif
-    // begin decisive
+    // begin excerpt
     sort($teamIds); // A fixed order avoids deadlocks.
     return transaction($db, function () use ($db, $teamIds, $work) {
         // if mysql mariadb
@@ -59,5 +59,5 @@ function withLockedTeams(PDO $db, array $teamIds, callable $work): mixed
         }
         return $work(); // Reads, checks and writes while the rows are locked.
     });
-    // end decisive
+    // end excerpt
 }

@@ -35,7 +35,7 @@ def with_locked_teams(db, team_ids, work):
     with closing(db.cursor()) as cursor:  # This applies to the next transaction only.
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
     # endif
-    # begin decisive
+    # begin excerpt
     with transaction(db) as cursor:
         # if mysql mariadb
         # This timeout also applies to later queries on the connection.
@@ -54,4 +54,4 @@ def with_locked_teams(db, team_ids, work):
             if cursor.fetchone() is None:
                 raise LookupError("No such team.")
         return work()  # Reads, checks and writes while the rows are locked.
-    # end decisive
+    # end excerpt

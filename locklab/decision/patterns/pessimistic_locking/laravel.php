@@ -32,7 +32,7 @@ function withLockedTeams(array $teamIds, callable $work): mixed
     DB::unprepared('SET SESSION innodb_lock_wait_timeout = ' . WAIT_SECONDS);
     DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
     // endif
-    // begin decisive
+    // begin excerpt
     sort($teamIds); // A fixed order avoids deadlocks.
     return DB::transaction(function () use ($teamIds, $work) {
         // if postgresql
@@ -52,5 +52,5 @@ function withLockedTeams(array $teamIds, callable $work): mixed
         }
         return $work(); // Reads, checks and writes while the rows are locked.
     });
-    // end decisive
+    // end excerpt
 }

@@ -8,7 +8,7 @@ const MAX_CALLS = 60;
 const WINDOW_SECONDS = 60;
 
 // if redis
-// begin decisive
+// begin excerpt
 const ADMIT = <<<'LUA'
     local time = redis.call('TIME')
     local now, window = time[1] + time[2] / 1000000, tonumber(ARGV[2])
@@ -21,7 +21,7 @@ const ADMIT = <<<'LUA'
     redis.call('EXPIRE', KEYS[1], math.ceil(window) + 1)
     return 0
     LUA;
-// end decisive
+// end excerpt
 
 /** Returns 0 if the call is admitted, or the seconds to wait before trying again. */
 function throttle(Redis $redis, string $name): int
@@ -37,7 +37,7 @@ function throttle(Redis $redis, string $name): int
 /** Returns 0 if the call is admitted, or the seconds to wait before trying again. */
 function throttleInDatabase(PDO $db, string $name): int
 {
-    // begin decisive
+    // begin excerpt
     return transaction($db, function () use ($db, $name): int {
         $db->prepare( // Creates the row if necessary, and locks it in either case.
             "INSERT INTO rate_limits (name, calls) VALUES (?, '[]')"
@@ -59,6 +59,6 @@ function throttleInDatabase(PDO $db, string $name): int
             ->execute([json_encode([...$calls, $now]), $name]);
         return 0;
     });
-    // end decisive
+    // end excerpt
 }
 // endif

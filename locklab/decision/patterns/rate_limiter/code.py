@@ -14,7 +14,7 @@ MAX_CALLS = 60
 WINDOW_SECONDS = 60
 
 # if redis
-# begin decisive
+# begin excerpt
 ADMIT = """
 local time = redis.call('TIME')
 local now, window = time[1] + time[2] / 1000000, tonumber(ARGV[2])
@@ -27,7 +27,7 @@ redis.call('ZADD', KEYS[1], now, ARGV[3])
 redis.call('EXPIRE', KEYS[1], math.ceil(window) + 1)
 return 0
 """
-# end decisive
+# end excerpt
 
 
 def throttle(redis, name):
@@ -40,7 +40,7 @@ def throttle(redis, name):
 
 def throttle_in_database(db, name):
     """Return 0 if the call is admitted, or the seconds to wait before trying again."""
-    # begin decisive
+    # begin excerpt
     with transaction(db) as cursor:
         cursor.execute(  # Creates the row if necessary, and locks it in either case.
             "INSERT INTO rate_limits (name, calls) VALUES (%s, '[]')"
@@ -59,7 +59,7 @@ def throttle_in_database(db, name):
         updated = json.dumps([*calls, now])
         cursor.execute("UPDATE rate_limits SET calls = %s WHERE name = %s", (updated, name))
         return 0
-    # end decisive
+    # end excerpt
 
 
 # endif

@@ -3,7 +3,7 @@
 // Must exceed a worker's maximum run time plus the provider's processing and search delay.
 const SETTLE_SECONDS = 3600;
 
-/** Call this in the same transaction as your change. A repeat keeps the first payload. */
+/** Call this in the same transaction as your change. A retry keeps the first payload. */
 function recordRequest(PDO $db, string $reference, string $payload): void
 {
     $db->prepare(
@@ -34,7 +34,7 @@ function sendOrReconcile(PDO $db, string $reference, object $provider): string
     if ($request->status === 'done') {
         return 'done';
     }
-    // begin decisive
+    // begin excerpt
     $settled = time() >= $request->retry_at; // Read the clock before the lookup.
     if ((int) $request->attempts === 0 || !$provider->exists($reference)) {
         if (!$settled) {
@@ -50,7 +50,7 @@ function sendOrReconcile(PDO $db, string $reference, object $provider): string
         }
         $provider->send($reference, $request->payload);
     }
-    // end decisive
+    // end excerpt
     $db->prepare("UPDATE external_requests SET status = 'done' WHERE reference = ?")
         ->execute([$reference]);
     return 'done';

@@ -8,7 +8,7 @@ SETTLE_SECONDS = 3600
 
 
 def record_request(db, reference, payload):
-    """Call this in the same transaction as your change. A repeat keeps the first payload."""
+    """Call this in the same transaction as your change. A retry keeps the first payload."""
     insert = (
         "INSERT INTO external_requests (reference, payload) VALUES (%s, %s)"
         # if mysql mariadb
@@ -41,7 +41,7 @@ def send_or_reconcile(db, reference, provider):
         payload, status, attempts, retry_at = row
         if status == "done":
             return "done"
-        # begin decisive
+        # begin excerpt
         settled = time.time() >= retry_at  # Read the clock before the lookup.
         if attempts == 0 or not provider.exists(reference):
             if not settled:
@@ -56,7 +56,7 @@ def send_or_reconcile(db, reference, provider):
             if in_transaction(db):
                 raise RuntimeError("Use a connection in autocommit mode.")
             provider.send(reference, payload)
-        # end decisive
+        # end excerpt
         cursor.execute(
             "UPDATE external_requests SET status = 'done' WHERE reference = %s", (reference,)
         )

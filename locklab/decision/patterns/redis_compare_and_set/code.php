@@ -3,7 +3,7 @@
 const MAX_ATTEMPTS = 5;
 const RETENTION_SECONDS = 604800; // Longer than the latest possible retry.
 
-// begin decisive
+// begin excerpt
 const COMPARE_AND_SET = <<<'LUA'
     if redis.call('EXISTS', KEYS[2]) == 1 then return 1 end -- Already applied.
     if (redis.call('HGET', KEYS[1], 'version') or '') ~= ARGV[1] then return 0 end -- Read again.
@@ -11,7 +11,7 @@ const COMPARE_AND_SET = <<<'LUA'
     redis.call('SET', KEYS[2], 1, 'EX', ARGV[4])
     return 1
     LUA;
-// end decisive
+// end excerpt
 
 /**
  * Returns true if the operation has been applied, and false if $change declined it.

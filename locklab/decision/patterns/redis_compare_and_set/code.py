@@ -5,7 +5,7 @@ import time
 MAX_ATTEMPTS = 5
 RETENTION_SECONDS = 604800  # Longer than the latest possible retry.
 
-# begin decisive
+# begin excerpt
 COMPARE_AND_SET = """
 if redis.call('EXISTS', KEYS[2]) == 1 then return 1 end -- Already applied.
 if (redis.call('HGET', KEYS[1], 'version') or '') ~= ARGV[1] then return 0 end -- Read again.
@@ -13,7 +13,7 @@ redis.call('HSET', KEYS[1], 'version', ARGV[2], 'value', ARGV[3])
 redis.call('SET', KEYS[2], 1, 'EX', ARGV[4])
 return 1
 """
-# end decisive
+# end excerpt
 
 
 def update_cart(redis, cart_id, operation_id, change):

@@ -24,7 +24,7 @@ function buildReport(
     object $job,
     // endif
 ): bool {
-    // begin decisive
+    // begin excerpt
     $key = "lock:report:$reportId";
     $token = bin2hex(random_bytes(16));
     // if wait
@@ -52,7 +52,7 @@ function buildReport(
     } finally {
         $redis->eval(RELEASE, [$key, $token], 1); // Deletes the key only if it has our token.
     }
-    // end decisive
+    // end excerpt
     // if requeue
     $job->acknowledge();
     // endif

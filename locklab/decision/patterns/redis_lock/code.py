@@ -31,7 +31,7 @@ def build_report(
     # endif
 ):
     """Return True once the report is up to date."""
-    # begin decisive
+    # begin excerpt
     key = f"lock:report:{report_id}"
     token = secrets.token_hex(16)
     # if wait
@@ -54,7 +54,7 @@ def build_report(
             reports.build(report_id)
     finally:
         redis.eval(RELEASE, 1, key, token)  # Deletes the key only if it has our token.
-    # end decisive
+    # end excerpt
     # if requeue
     job.acknowledge()
     # endif

@@ -17,7 +17,7 @@ function buildReport(
     object $job, // Pass $this from a job that uses InteractsWithQueue.
     // endif
 ): bool {
-    // begin decisive
+    // begin excerpt
     $lock = Cache::lock("lock:report:$reportId", TTL_SECONDS);
     // if wait
     $lock->block(WAIT_SECONDS); // Throws LockTimeoutException.
@@ -38,6 +38,6 @@ function buildReport(
     } finally {
         $lock->release();
     }
-    // end decisive
+    // end excerpt
     return true;
 }

@@ -2,7 +2,7 @@
 
 const RETENTION_SECONDS = 604800; // Longer than the latest possible retry.
 
-// begin decisive
+// begin excerpt
 const CHANGE_BALANCE = <<<'LUA'
     local previous = redis.call('GET', KEYS[2])
     if previous then return {previous} end -- This operation was already applied.
@@ -13,7 +13,7 @@ const CHANGE_BALANCE = <<<'LUA'
     redis.call('SET', KEYS[2], balance, 'EX', ARGV[3])
     return {balance}
     LUA;
-// end decisive
+// end excerpt
 
 /** Returns the new balance, or null if it would be too low. A null $minimum sets no limit. */
 function changeBalance(

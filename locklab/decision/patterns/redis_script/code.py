@@ -1,6 +1,6 @@
 RETENTION_SECONDS = 604800  # Longer than the latest possible retry.
 
-# begin decisive
+# begin excerpt
 CHANGE_BALANCE = """
 local previous = redis.call('GET', KEYS[2])
 if previous then return {previous} end -- This operation was already applied.
@@ -11,7 +11,7 @@ balance = redis.call('INCRBY', KEYS[1], ARGV[1])
 redis.call('SET', KEYS[2], balance, 'EX', ARGV[3])
 return {balance}
 """
-# end decisive
+# end excerpt
 
 
 def change_balance(redis, account_id, operation_id, amount, minimum=0):

@@ -10,7 +10,7 @@ function runOncePerSlot(
     int $periodSeconds, // The shortest interval between runs.
     callable $work,
 ): bool {
-    // begin decisive
+    // begin excerpt
     $slot = intdiv($scheduledAt, $periodSeconds);
     $ttl = $periodSeconds + MAX_DELAY_SECONDS;
     if (!$redis->set("slot:$name:$slot", '1', ['nx', 'ex' => $ttl])) {
@@ -18,5 +18,5 @@ function runOncePerSlot(
     }
     $work(); // Keep the key afterwards, so that a late server skips the slot too.
     return true;
-    // end decisive
+    // end excerpt
 }

@@ -34,7 +34,7 @@ function runTask(Redis $redis, string $name, object $task): bool
     // if wait
     $deadline = microtime(true) + WAIT_SECONDS;
     // endif
-    // begin decisive
+    // begin excerpt
     // if wait
     while (!$redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS])) {
         if (microtime(true) >= $deadline) {
@@ -65,7 +65,7 @@ function runTask(Redis $redis, string $name, object $task): bool
     } finally {
         $redis->eval(RELEASE, [$key, $token], 1);
     }
-    // end decisive
+    // end excerpt
     return true;
 }
 // if requeue

@@ -37,7 +37,7 @@ def run_task(redis, name, task):
     # if wait
     deadline = time.monotonic() + WAIT_SECONDS
     # endif
-    # begin decisive
+    # begin excerpt
     # if wait
     while not redis.set(key, token, nx=True, ex=TTL_SECONDS):
         if time.monotonic() >= deadline:
@@ -62,7 +62,7 @@ def run_task(redis, name, task):
             task.run_next_step()
     finally:
         redis.eval(RELEASE, 1, key, token)
-    # end decisive
+    # end excerpt
     return True
 
 

@@ -18,25 +18,25 @@ function submitOnce(PDO $db, int $userId, string $token, string $payload, callab
         throw new InvalidArgumentException('The request token must have 16 to 64 bytes.');
     }
     $hash = hash('sha256', $payload);
-    // begin decisive
+    // begin excerpt
     return transaction($db, function () use ($db, $userId, $token, $hash, $work) {
         $request = claimToken($db, $userId, $token, $hash); // Inserts it if it is new.
         if ($request->payload_hash !== $hash) {
             throw new InvalidArgumentException('This token was already used with different data.');
         }
-        if ($request->result === null) { // A repeat waits for the row, then finds the result.
+        if ($request->result === null) { // A retry waits for the row, then finds the result.
             $request->result = json_encode($work(), JSON_THROW_ON_ERROR);
             $db->prepare('UPDATE request_tokens SET result = ? WHERE user_id = ? AND token = ?')
                 ->execute([$request->result, $userId, $token]);
         }
         return json_decode($request->result, true, flags: JSON_THROW_ON_ERROR);
     });
-    // end decisive
+    // end excerpt
 }
 
 function claimToken(PDO $db, int $userId, string $token, string $hash): object
 {
-    // begin decisive
+    // begin excerpt
     $db->prepare(
         'INSERT INTO request_tokens (user_id, token, payload_hash) VALUES (?, ?, ?)'
         // if mysql mariadb
@@ -45,7 +45,7 @@ function claimToken(PDO $db, int $userId, string $token, string $hash): object
         . ' ON CONFLICT (user_id, token) DO NOTHING'
         // endif
     )->execute([$userId, $token, $hash]);
-    // end decisive
+    // end excerpt
     $select = $db->prepare(
         'SELECT payload_hash, result FROM request_tokens WHERE user_id = ? AND token = ?'
         // if mysql mariadb

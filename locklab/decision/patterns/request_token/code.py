@@ -18,26 +18,26 @@ def submit_once(db, user_id, token, payload, work):
     if not 16 <= len(token.encode()) <= 64:
         raise ValueError("The request token must have 16 to 64 bytes.")
     payload_hash = hashlib.sha256(payload.encode()).hexdigest()
-    # begin decisive
+    # begin excerpt
     with transaction(db) as cursor:
         stored_hash, result = claim_token(cursor, user_id, token, payload_hash)
         if stored_hash != payload_hash:
             raise ValueError("This token was already used with different data.")
-        if result is None:  # A repeat waits for the token's row, then finds the result.
+        if result is None:  # A retry waits for the token's row, then finds the result.
             result = json.dumps(work())
             cursor.execute(
                 "UPDATE request_tokens SET result = %s WHERE user_id = %s AND token = %s",
                 (result, user_id, token),
             )
         return json.loads(result)
-    # end decisive
+    # end excerpt
 
 
 def claim_token(cursor, user_id, token, payload_hash):
-    # begin decisive
+    # begin excerpt
     # Claiming inserts the token under a unique index, unless it is already there.
     insert = "INSERT INTO request_tokens (user_id, token, payload_hash) VALUES (%s, %s, %s)"
-    # end decisive
+    # end excerpt
     select = "SELECT payload_hash, result FROM request_tokens WHERE user_id = %s AND token = %s"
     values = (user_id, token, payload_hash)
     # if mysql mariadb

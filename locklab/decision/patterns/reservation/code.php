@@ -19,9 +19,9 @@ function reserve(PDO $db, string $reservationId, int $productId, int $quantity):
         throw new InvalidArgumentException('The quantity must be positive.');
     }
     return transaction($db, function () use ($db, $reservationId, $productId, $quantity) {
-        // begin decisive
+        // begin excerpt
         lockAndExpire($db, $productId);
-        // end decisive
+        // end excerpt
         $existing = findReservation($db, $reservationId, $productId);
         if ($existing) {
             [$status, $reserved] = $existing;
@@ -30,7 +30,7 @@ function reserve(PDO $db, string $reservationId, int $productId, int $quantity):
             }
             return $status;
         }
-        // begin decisive
+        // begin excerpt
         if (!takeAvailable($db, $productId, $quantity)) {
             return 'sold_out';
         }
@@ -39,7 +39,7 @@ function reserve(PDO $db, string $reservationId, int $productId, int $quantity):
             . " VALUES (?, ?, ?, 'held', " . HOLD_NOW . " + ?)"
         )->execute([$reservationId, $productId, $quantity, HOLD_SECONDS]);
         return 'held';
-        // end decisive
+        // end excerpt
     });
 }
 
@@ -106,12 +106,12 @@ function findReservation(PDO $db, string $reservationId, int $productId): array|
 /** Returns false if too little is left. */
 function takeAvailable(PDO $db, int $productId, int $quantity): bool
 {
-    // begin decisive
+    // begin excerpt
     // Taking the stock is a conditional update.
     $update = $db->prepare(
         'UPDATE inventory SET available = available - ? WHERE id = ? AND available >= ?'
     );
     $update->execute([$quantity, $productId, $quantity]);
     return $update->rowCount() === 1;
-    // end decisive
+    // end excerpt
 }

@@ -18,16 +18,16 @@ def reserve(db, reservation_id, product_id, quantity):
     if quantity <= 0:
         raise ValueError("The quantity must be positive.")
     with transaction(db) as cursor:
-        # begin decisive
+        # begin excerpt
         lock_and_expire(db, product_id)
-        # end decisive
+        # end excerpt
         existing = find_reservation(db, reservation_id, product_id)
         if existing:
             status, reserved = existing
             if reserved != quantity:
                 raise ValueError("A different quantity needs a new ID.")
             return status
-        # begin decisive
+        # begin excerpt
         if not take_available(db, product_id, quantity):
             return "sold_out"
         cursor.execute(
@@ -36,7 +36,7 @@ def reserve(db, reservation_id, product_id, quantity):
             (reservation_id, product_id, quantity, HOLD_SECONDS),
         )
         return "held"
-        # end decisive
+        # end excerpt
 
 
 def confirm_reservation(db, reservation_id, product_id, save):
@@ -98,11 +98,11 @@ def find_reservation(db, reservation_id, product_id):
 def take_available(db, product_id, quantity):
     """Return False if too little is left."""
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         # Taking the stock is a conditional update.
         cursor.execute(
             "UPDATE inventory SET available = available - %s WHERE id = %s AND available >= %s",
             (quantity, product_id, quantity),
         )
         return cursor.rowcount == 1
-        # end decisive
+        # end excerpt

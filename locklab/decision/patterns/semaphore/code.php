@@ -19,7 +19,7 @@ const TTL_SECONDS = 60; // Acquire again well within this time to renew the slot
 function acquireSlot(PDO $db, string $name, string $holder): bool
 {
     return transaction($db, function () use ($db, $name, $holder) {
-        // begin decisive
+        // begin excerpt
         // if sqlite
         // Writing first acquires SQLite's write lock.
         $db->prepare('UPDATE semaphore_slots SET slot = slot WHERE name = ?')->execute([$name]);
@@ -36,7 +36,7 @@ function acquireSlot(PDO $db, string $name, string $holder): bool
         $query->execute([$holder, $name]);
         // endif
         $slots = $query->fetchAll(PDO::FETCH_NUM);
-        // end decisive
+        // end excerpt
         if (!$slots) {
             throw new RuntimeException("Insert the slots for $name into semaphore_slots first.");
         }
@@ -46,7 +46,7 @@ function acquireSlot(PDO $db, string $name, string $holder): bool
                 $chosen = $slot;
             }
         }
-        // begin decisive
+        // begin excerpt
         // $chosen is our own slot, or else the first expired one.
         if ($chosen === null) {
             return false;
@@ -55,7 +55,7 @@ function acquireSlot(PDO $db, string $name, string $holder): bool
             'UPDATE semaphore_slots SET holder = ?, expires_at = ' . SLOT_NOW . ' + ?'
             . ' WHERE name = ? AND slot = ?'
         )->execute([$holder, TTL_SECONDS, $name, $chosen]);
-        // end decisive
+        // end excerpt
         return true;
     });
 }
@@ -70,7 +70,7 @@ function releaseSlot(PDO $db, string $name, string $holder): void
 // else
 const SLOTS = 5;
 
-// begin decisive
+// begin excerpt
 const ACQUIRE_SLOT = <<<'LUA'
 local now = tonumber(redis.call('TIME')[1])
 local holder, slots, ttl = ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3])
@@ -82,7 +82,7 @@ redis.call('ZADD', KEYS[1], now + ttl, holder)
 redis.call('EXPIRE', KEYS[1], ttl)
 return 1
 LUA;
-// end decisive
+// end excerpt
 
 /** Returns false if all slots are taken: do not start or continue, and retry later. */
 function acquireRedisSlot(Redis $redis, string $name, string $holder): bool

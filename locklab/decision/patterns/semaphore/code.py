@@ -20,7 +20,7 @@ TTL_SECONDS = 60  # Acquire again well within this time to renew the slot.
 def acquire_slot(db, name, holder):
     """Return False if all slots are taken: do not start or continue, and retry later."""
     with transaction(db) as cursor:
-        # begin decisive
+        # begin excerpt
         # if sqlite
         cursor.execute(
             f"SELECT slot, holder = %s, expires_at <= {SLOT_NOW} FROM semaphore_slots"
@@ -35,10 +35,10 @@ def acquire_slot(db, name, holder):
         )
         # endif
         slots = cursor.fetchall()
-        # end decisive
+        # end excerpt
         if not slots:
             raise LookupError(f"Insert the slots for {name} into semaphore_slots first.")
-        # begin decisive
+        # begin excerpt
         chosen = None
         for slot, is_ours, is_free in slots:
             if is_ours or (is_free and chosen is None):
@@ -50,7 +50,7 @@ def acquire_slot(db, name, holder):
             " WHERE name = %s AND slot = %s",
             (holder, TTL_SECONDS, name, chosen),
         )
-        # end decisive
+        # end excerpt
         return True
 
 
@@ -66,7 +66,7 @@ def release_slot(db, name, holder):
 # else
 SLOTS = 5
 
-# begin decisive
+# begin excerpt
 ACQUIRE_SLOT = """
 local now = tonumber(redis.call('TIME')[1])
 local holder, slots, ttl = ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3])
@@ -78,7 +78,7 @@ redis.call('ZADD', KEYS[1], now + ttl, holder)
 redis.call('EXPIRE', KEYS[1], ttl)
 return 1
 """
-# end decisive
+# end excerpt
 
 
 def acquire_redis_slot(redis, name, holder):

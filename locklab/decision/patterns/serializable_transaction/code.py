@@ -38,7 +38,7 @@ def run_serializable(db, work):
     """
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
-    # begin decisive
+    # begin excerpt
     for attempt in range(1, TRANSACTION_ATTEMPTS + 1):
         try:
             # if mysql mariadb
@@ -55,7 +55,7 @@ def run_serializable(db, work):
             if attempt == TRANSACTION_ATTEMPTS or not is_conflict(error):
                 raise
         time.sleep(random.uniform(0, 0.02 * 2**attempt))  # Backoff with jitter.
-    # end decisive
+    # end excerpt
 
 
 def is_conflict(error):

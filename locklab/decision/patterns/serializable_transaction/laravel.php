@@ -26,7 +26,7 @@ function runSerializable(callable $work): mixed
     if (DB::transactionLevel() > 0) {
         throw new LogicException('Do not call this inside a transaction.');
     }
-    // begin decisive
+    // begin excerpt
     for ($attempt = 1; ; $attempt++) {
         try {
             // if mysql mariadb
@@ -48,7 +48,7 @@ function runSerializable(callable $work): mixed
         }
         usleep(random_int(0, 20_000 * 2 ** $attempt)); // Backoff with jitter.
     }
-    // end decisive
+    // end excerpt
 }
 
 /** A lost connection is not retried, because the commit may have succeeded. */

@@ -11,13 +11,13 @@ function updateCart(PDO $db, int $cartId, callable $calculate, callable $save): 
         throw new RuntimeException('Do not call this inside a transaction.');
     }
     for ($attempt = 0; $attempt < CALCULATION_ATTEMPTS; $attempt++) {
-        // begin decisive
+        // begin excerpt
         $contents = readCart($db, $cartId);
         $result = $calculate($contents); // The slow part holds no lock.
         if (saveIfUnchanged($db, $cartId, $contents, $result, $save)) {
             return;
         }
-        // end decisive
+        // end excerpt
     }
     throw new RuntimeException("Cart $cartId keeps changing. Nothing was saved, so retry later.");
 }
@@ -42,7 +42,7 @@ function saveIfUnchanged(
     mixed $result,
     callable $save,
 ): bool {
-    // begin decisive
+    // begin excerpt
     return transaction($db, function () use ($db, $cartId, $contents, $result, $save) {
         // if sqlite
         // Writing first acquires SQLite's write lock.
@@ -60,5 +60,5 @@ function saveIfUnchanged(
         $save($result);
         return true;
     });
-    // end decisive
+    // end excerpt
 }

@@ -10,12 +10,12 @@ def update_cart(db, cart_id, calculate, save):
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     for _ in range(CALCULATION_ATTEMPTS):
-        # begin decisive
+        # begin excerpt
         contents = read_cart(db, cart_id)
         result = calculate(contents)  # The slow part holds no lock.
         if save_if_unchanged(db, cart_id, contents, result, save):
             return
-        # end decisive
+        # end excerpt
     raise RuntimeError(f"Cart {cart_id} keeps changing. Nothing was saved, so retry later.")
 
 
@@ -31,7 +31,7 @@ def read_cart(db, cart_id):
 
 def save_if_unchanged(db, cart_id, contents, result, save):
     """Return False if the cart changed during the calculation."""
-    # begin decisive
+    # begin excerpt
     with transaction(db) as cursor:
         # if sqlite
         cursor.execute("SELECT contents FROM carts WHERE id = %s", (cart_id,))
@@ -43,4 +43,4 @@ def save_if_unchanged(db, cart_id, contents, result, save):
             return False
         save(result)
         return True
-    # end decisive
+    # end excerpt

@@ -17,7 +17,7 @@ function getOrCompute(Redis $redis, string $key, callable $compute): string
 {
     $token = bin2hex(random_bytes(16));
     $deadline = microtime(true) + WAIT_SECONDS;
-    // begin decisive
+    // begin excerpt
     while (($value = $redis->get($key)) === false) {
         if ($redis->set("lock:$key", $token, ['nx', 'ex' => TTL_SECONDS])) {
             try {
@@ -36,7 +36,7 @@ function getOrCompute(Redis $redis, string $key, callable $compute): string
         }
         usleep(random_int(50_000, 150_000));
     }
-    // end decisive
+    // end excerpt
     return $value;
 }
 

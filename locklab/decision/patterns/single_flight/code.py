@@ -19,7 +19,7 @@ def get_or_compute(redis, key, compute):
     """`compute` returns a string. Create `redis` with `decode_responses=True`."""
     token = secrets.token_hex(16)
     deadline = time.monotonic() + WAIT_SECONDS
-    # begin decisive
+    # begin excerpt
     while (value := redis.get(key)) is None:
         if redis.set(f"lock:{key}", token, nx=True, ex=TTL_SECONDS):
             try:
@@ -34,4 +34,4 @@ def get_or_compute(redis, key, compute):
             raise TimeoutError(f"Timed out waiting for {key}.")
         time.sleep(random.uniform(0.05, 0.15))
     return value
-    # end decisive
+    # end excerpt

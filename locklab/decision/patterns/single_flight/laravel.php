@@ -11,7 +11,7 @@ const WAIT_SECONDS = 15; // Longer than the TTL, so that a waiting worker can ta
 function getOrCompute(string $key, Closure $compute): mixed
 {
     $deadline = microtime(true) + WAIT_SECONDS;
-    // begin decisive
+    // begin excerpt
     $lock = Cache::lock("lock:$key", TTL_SECONDS);
     while (($value = Cache::get($key)) === null) {
         if ($lock->get()) {
@@ -27,5 +27,5 @@ function getOrCompute(string $key, Closure $compute): mixed
         usleep(random_int(50_000, 150_000));
     }
     return $value;
-    // end decisive
+    // end excerpt
 }

@@ -5,7 +5,7 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 /** Throws an error if the server is read-only. $write must read and write through $db. */
 function writeOnPrimary(PDO $db, callable $write): mixed
 {
-    // begin decisive
+    // begin excerpt
     return transaction($db, function () use ($db, $write) {
         // if postgresql
         $query = $db->query("SELECT current_setting('transaction_read_only')");
@@ -20,5 +20,5 @@ function writeOnPrimary(PDO $db, callable $write): mixed
         }
         return $write();
     });
-    // end decisive
+    // end excerpt
 }

@@ -3,7 +3,7 @@ from locklab.decision.code.includes.transaction import transaction
 
 def write_on_primary(db, write):
     """Raise an error if the server is read-only. `write` must read and write through `db`."""
-    # begin decisive
+    # begin excerpt
     with transaction(db) as cursor:
         # if postgresql
         cursor.execute("SELECT current_setting('transaction_read_only')")
@@ -16,4 +16,4 @@ def write_on_primary(db, write):
         if not writable:
             raise RuntimeError("This server is read-only. Reconnect to the primary.")
         return write()
-    # end decisive
+    # end excerpt

@@ -14,7 +14,7 @@ function processNextTask(PDO $db, callable $process): bool
     // endif
     $taskId = null;
     try {
-        // begin decisive
+        // begin excerpt
         return transaction($db, function () use ($db, $process, &$taskId) {
             // if sqlite
             $query = $db->query(
@@ -38,7 +38,7 @@ function processNextTask(PDO $db, callable $process): bool
             // endif
             return true;
         });
-        // end decisive
+        // end excerpt
     } catch (Throwable $error) {
         if ($taskId !== null) { // Move the task back, so that it cannot block the queue.
             $db->prepare('UPDATE tasks SET failures = failures + 1 WHERE id = ?')

@@ -14,7 +14,7 @@ def process_next_task(db, process):
     # endif
     task_id = None
     try:
-        # begin decisive
+        # begin excerpt
         with transaction(db) as cursor:
             # if sqlite
             cursor.execute(
@@ -36,7 +36,7 @@ def process_next_task(db, process):
             cursor.execute("UPDATE tasks SET done = 1 WHERE id = %s", (task_id,))
             # endif
             return True
-        # end decisive
+        # end excerpt
     except Exception:
         if task_id is not None:  # Move the task back, so that it cannot block the queue.
             with closing(db.cursor()) as cursor:

@@ -25,7 +25,7 @@ function pushState(PDO $db, string $itemId, callable $send): string
     if ($db->inTransaction()) {
         throw new LogicException('Do not call this inside a transaction.');
     }
-    // begin decisive
+    // begin excerpt
     [$state, $version] = readDesiredState($db, $itemId);
     for ($push = 0; $push < MAX_PUSHES; $push++) {
         $send($itemId, $state, $version); // The whole state, never a difference.
@@ -37,7 +37,7 @@ function pushState(PDO $db, string $itemId, callable $send): string
         // We may have overwritten a newer state, so send again.
     }
     return 'requeue';
-    // end decisive
+    // end excerpt
 }
 
 function readDesiredState(PDO $db, string $itemId): array

@@ -26,7 +26,7 @@ def push_state(db, item_id, send):
     """
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
-    # begin decisive
+    # begin excerpt
     state, version = read_desired_state(db, item_id)
     for _ in range(MAX_PUSHES):
         send(item_id, state, version)  # The whole state, never a difference.
@@ -36,7 +36,7 @@ def push_state(db, item_id, send):
             return "done"
         # We may have overwritten a newer state, so send again.
     return "requeue"
-    # end decisive
+    # end excerpt
 
 
 def read_desired_state(db, item_id):

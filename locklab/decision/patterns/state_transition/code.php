@@ -6,13 +6,13 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 function confirmDeposit(PDO $db, int $depositId): array
 {
     return transaction($db, function () use ($db, $depositId) {
-        // begin decisive
+        // begin excerpt
         $update = $db->prepare(
             "UPDATE deposits SET status = 'paid' WHERE id = ? AND status = 'pending'"
         );
         $update->execute([$depositId]);
         $changed = $update->rowCount() === 1;
-        // end decisive
+        // end excerpt
         $select = $db->prepare('SELECT status, account_id, cents FROM deposits WHERE id = ?');
         $select->execute([$depositId]);
         $deposit = $select->fetchObject();
@@ -20,7 +20,7 @@ function confirmDeposit(PDO $db, int $depositId): array
         if (!$deposit || $deposit->status === 'pending') {
             throw new RuntimeException('The deposit was not found. Retry later.');
         }
-        // begin decisive
+        // begin excerpt
         if ($changed) { // Only the winner does this, in the same transaction.
             $credit = $db->prepare('UPDATE accounts SET balance = balance + ? WHERE id = ?');
             $credit->execute([$deposit->cents, $deposit->account_id]);
@@ -29,6 +29,6 @@ function confirmDeposit(PDO $db, int $depositId): array
             }
         }
         return ['changed' => $changed, 'status' => $deposit->status];
-        // end decisive
+        // end excerpt
     });
 }

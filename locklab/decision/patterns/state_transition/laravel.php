@@ -9,18 +9,18 @@ function confirmDeposit(int $depositId): array
         throw new LogicException('Do not call this inside a transaction.');
     }
     return DB::transaction(function () use ($depositId) {
-        // begin decisive
+        // begin excerpt
         $changed = DB::table('deposits')
             ->where('id', $depositId)
             ->where('status', 'pending')
             ->update(['status' => 'paid']) === 1;
-        // end decisive
+        // end excerpt
         $deposit = DB::table('deposits')->find($depositId);
         // A row that is still pending was inserted after the UPDATE ran.
         if (!$deposit || $deposit->status === 'pending') {
             throw new RuntimeException('The deposit was not found. Retry later.');
         }
-        // begin decisive
+        // begin excerpt
         if ($changed) { // Only the winner does this, in the same transaction.
             $account = DB::table('accounts')->where('id', $deposit->account_id);
             if ($account->increment('balance', $deposit->cents) === 0) {
@@ -28,6 +28,6 @@ function confirmDeposit(int $depositId): array
             }
         }
         return ['changed' => $changed, 'status' => $deposit->status];
-        // end decisive
+        // end excerpt
     });
 }

@@ -7,7 +7,7 @@ function recordPayment(PDO $db, string $paymentId, int $orderId, int $cents): st
 {
     return transaction($db, function () use ($db, $paymentId, $orderId, $cents) {
         lockOrder($db, $orderId);
-        // begin decisive
+        // begin excerpt
         // In one transaction, with the order locked:
         $known = $db->prepare('SELECT 1 FROM payments WHERE id = ?');
         $known->execute([$paymentId]);
@@ -21,7 +21,7 @@ function recordPayment(PDO $db, string $paymentId, int $orderId, int $cents): st
         $status = $update->rowCount() === 1 ? 'applied' : 'to_refund';
         $db->prepare('INSERT INTO payments (id, order_id, cents, status) VALUES (?, ?, ?, ?)')
             ->execute([$paymentId, $orderId, $cents, $status]);
-        // end decisive
+        // end excerpt
         // Make an applied payment's other database changes here.
         return $status;
     });

@@ -11,7 +11,7 @@ def record_payment(db, payment_id, order_id, cents):
         # endif
         if cursor.fetchone() is None:
             raise LookupError(f"Order {order_id} was not found. Retry this payment event later.")
-        # begin decisive
+        # begin excerpt
         # In one transaction, with the order locked:
         cursor.execute("SELECT 1 FROM payments WHERE id = %s", (payment_id,))
         if cursor.fetchone():
@@ -24,6 +24,6 @@ def record_payment(db, payment_id, order_id, cents):
             "INSERT INTO payments (id, order_id, cents, status) VALUES (%s, %s, %s, %s)",
             (payment_id, order_id, cents, status),
         )
-        # end decisive
+        # end excerpt
         # Make an applied payment's other database changes here.
         return status

@@ -9,10 +9,10 @@ function transfer(PDO $db, int $fromId, int $toId, int $cents): void
     if ($cents < 1 || $fromId === $toId) {
         throw new InvalidArgumentException('Use a positive amount and two different accounts.');
     }
-    // begin decisive
+    // begin excerpt
     $changes = [$fromId => -$cents, $toId => $cents];
     ksort($changes); // Every transfer locks the lower ID first.
-    // end decisive
+    // end excerpt
     retryTransaction($db, function () use ($db, $changes) {
         $update = $db->prepare('UPDATE accounts SET balance = balance + ? WHERE id = ?');
         foreach ($changes as $id => $delta) {
@@ -30,7 +30,7 @@ function transfer(PDO $db, int $fromId, int $toId, int $cents): void
  */
 function retryTransaction(PDO $db, callable $work): mixed
 {
-    // begin decisive
+    // begin excerpt
     for ($attempt = 1; ; $attempt++) {
         try {
             return transaction($db, $work); // Commits everything or nothing.
@@ -41,7 +41,7 @@ function retryTransaction(PDO $db, callable $work): mixed
         }
         usleep(random_int(0, 20_000 * 2 ** $attempt)); // Backoff with jitter.
     }
-    // end decisive
+    // end excerpt
 }
 
 /** A lost connection is not retried, because the commit may have succeeded. */

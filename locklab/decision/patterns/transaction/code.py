@@ -17,7 +17,7 @@ def transfer(db, from_id, to_id, cents):
 
     def work():
         with closing(db.cursor()) as cursor:
-            # begin decisive
+            # begin excerpt
             # Every transfer locks the lower ID first.
             for account_id, delta in sorted([(from_id, -cents), (to_id, cents)]):
                 cursor.execute(
@@ -25,7 +25,7 @@ def transfer(db, from_id, to_id, cents):
                 )
                 if cursor.rowcount == 0:
                     raise LookupError("No such account.")
-            # end decisive
+            # end excerpt
 
     retry_transaction(db, work)
 
@@ -35,7 +35,7 @@ def retry_transaction(db, work):
 
     Record any operation ID or outbox message inside `work`.
     """
-    # begin decisive
+    # begin excerpt
     for attempt in range(1, TRANSACTION_ATTEMPTS + 1):
         try:
             with transaction(db):  # Commits everything or nothing.
@@ -44,7 +44,7 @@ def retry_transaction(db, work):
             if attempt == TRANSACTION_ATTEMPTS or not is_conflict(error):
                 raise
         time.sleep(random.uniform(0, 0.02 * 2**attempt))  # Backoff with jitter.
-    # end decisive
+    # end excerpt
 
 
 def is_conflict(error):

@@ -9,10 +9,10 @@ function transfer(int $fromId, int $toId, int $cents): void
     if ($cents < 1 || $fromId === $toId) {
         throw new InvalidArgumentException('Use a positive amount and two different accounts.');
     }
-    // begin decisive
+    // begin excerpt
     $changes = [$fromId => -$cents, $toId => $cents];
     ksort($changes); // Every transfer locks the lower ID first.
-    // end decisive
+    // end excerpt
     retryTransaction(function () use ($changes) {
         foreach ($changes as $id => $delta) {
             if (DB::table('accounts')->where('id', $id)->increment('balance', $delta) === 0) {
@@ -28,11 +28,11 @@ function transfer(int $fromId, int $toId, int $cents): void
  */
 function retryTransaction(callable $work): mixed
 {
-    // begin decisive
+    // begin excerpt
     // Laravel retries only the outermost transaction after a deadlock.
     if (DB::transactionLevel() > 0) {
         throw new LogicException('Do not call this inside a transaction.');
     }
     return DB::transaction(fn () => $work(), TRANSACTION_ATTEMPTS);
-    // end decisive
+    // end excerpt
 }

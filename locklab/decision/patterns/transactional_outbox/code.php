@@ -7,11 +7,11 @@ function addToOutbox(PDO $db, string $payload): void
     if (!$db->inTransaction()) {
         throw new LogicException('Add the message in the same transaction as the change.');
     }
-    // begin decisive
+    // begin excerpt
     // In the same transaction as your change:
     $db->prepare('INSERT INTO outbox (id, payload, due_at) VALUES (?, ?, ?)')
         ->execute([bin2hex(random_bytes(16)), $payload, time()]);
-    // end decisive
+    // end excerpt
 }
 
 /** Call this in a loop. $send($key, $payload) must throw unless the receiver confirms. */
@@ -32,7 +32,7 @@ function relayOutbox(PDO $db, callable $send): void
         if ($claim->rowCount() === 0) {
             continue; // Another relay claimed it.
         }
-        // begin decisive
+        // begin excerpt
         // In the relay, for each committed message:
         try {
             $send($id, $payload); // The ID is the idempotency key.
@@ -41,6 +41,6 @@ function relayOutbox(PDO $db, callable $send): void
             continue;
         }
         $db->prepare('DELETE FROM outbox WHERE id = ?')->execute([$id]);
-        // end decisive
+        // end excerpt
     }
 }

@@ -12,13 +12,13 @@ def add_to_outbox(db, payload):
     if not in_transaction(db):
         raise RuntimeError("Add the message in the same transaction as the change.")
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         # In the same transaction as your change:
         cursor.execute(
             "INSERT INTO outbox (id, payload, due_at) VALUES (%s, %s, %s)",
             (secrets.token_hex(16), payload, int(time.time())),
         )
-        # end decisive
+        # end excerpt
 
 
 def relay_outbox(db, send):
@@ -40,7 +40,7 @@ def relay_outbox(db, send):
                 continue  # Another relay claimed it.
             if in_transaction(db):
                 raise RuntimeError("Use a connection in autocommit mode.")
-            # begin decisive
+            # begin excerpt
             # In the relay, for each committed message:
             try:
                 send(message_id, payload)  # The ID is the idempotency key.
@@ -48,4 +48,4 @@ def relay_outbox(db, send):
                 logging.exception("Outbox message %r will be retried.", message_id)
                 continue
             cursor.execute("DELETE FROM outbox WHERE id = %s", (message_id,))
-            # end decisive
+            # end excerpt

@@ -9,14 +9,14 @@ function addToOutbox(string $payload): void
     if (DB::transactionLevel() === 0) {
         throw new LogicException('Add the message in the same transaction as the change.');
     }
-    // begin decisive
+    // begin excerpt
     // In the same DB::transaction() as your change:
     DB::table('outbox')->insert([
         'id' => bin2hex(random_bytes(16)),
         'payload' => $payload,
         'due_at' => time(),
     ]);
-    // end decisive
+    // end excerpt
 }
 
 /** Call this in a loop. $send($key, $payload) must throw unless the receiver confirms. */
@@ -33,7 +33,7 @@ function relayOutbox(callable $send): void
         if ($claimed === 0) {
             continue; // Another relay claimed it.
         }
-        // begin decisive
+        // begin excerpt
         // In the relay, for each committed message:
         try {
             $send($message->id, $message->payload); // The ID is the idempotency key.
@@ -42,6 +42,6 @@ function relayOutbox(callable $send): void
             continue;
         }
         DB::table('outbox')->delete($message->id);
-        // end decisive
+        // end excerpt
     }
 }

@@ -3,7 +3,7 @@
 /** @return array{id: int, created: bool} */
 function getOrCreateUser(PDO $db, string $email): array
 {
-    // begin decisive
+    // begin excerpt
     // if mysql mariadb
     try {
         $db->prepare('INSERT INTO users (email) VALUES (?)')->execute([$email]);
@@ -25,7 +25,7 @@ function getOrCreateUser(PDO $db, string $email): array
     $select = $db->prepare('SELECT id FROM users WHERE email = ?');
     // endif
     $select->execute([$email]);
-    // end decisive
+    // end excerpt
     $id = $select->fetchColumn();
     if ($id === false) {
         throw new RuntimeException('The row was just deleted, or another unique key conflicts.');

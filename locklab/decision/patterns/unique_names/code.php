@@ -3,7 +3,7 @@
 /** Calls $work with the path of a new, empty file, and deletes the file afterwards. */
 function withExportFile(string $directory, callable $work): mixed
 {
-    // begin decisive
+    // begin excerpt
     $path = "$directory/export-" . bin2hex(random_bytes(16)) . '.csv';
     // Mode x fails if the file exists.
     $file = fopen($path, 'x') ?: throw new RuntimeException("Cannot create $path.");
@@ -15,5 +15,5 @@ function withExportFile(string $directory, callable $work): mixed
             unlink($path);
         }
     }
-    // end decisive
+    // end excerpt
 }

@@ -4,11 +4,11 @@ const CACHE_SECONDS = 3600;
 
 function renameArticle(PDO $db, int $articleId, string $title): void
 {
-    // begin decisive
+    // begin excerpt
     // Writer: unlike a counter, a random version is not reused after a rollback.
     $db->prepare('UPDATE articles SET title = ?, cache_version = ? WHERE id = ?')
         ->execute([$title, bin2hex(random_bytes(16)), $articleId]);
-    // end decisive
+    // end excerpt
 }
 
 /** $render loads the data and returns a string. Returns null if there is no such article. */
@@ -21,7 +21,7 @@ function articlePage(PDO $db, Redis $redis, int $articleId, callable $render): ?
     if ($version === false) {
         return null;
     }
-    // begin decisive
+    // begin excerpt
     // Reader: load the data only after reading the version.
     $key = "article:$articleId:$version";
     $page = $redis->get($key);
@@ -32,6 +32,6 @@ function articlePage(PDO $db, Redis $redis, int $articleId, callable $render): ?
         }
         $redis->set($key, $page, ['ex' => CACHE_SECONDS]);
     }
-    // end decisive
+    // end excerpt
     return $page;
 }

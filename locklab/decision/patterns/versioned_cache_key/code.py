@@ -7,13 +7,13 @@ CACHE_SECONDS = 3600
 def rename_article(db, article_id, title):
     """`db` must be in autocommit mode, or in a transaction that you commit."""
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         # Writer: unlike a counter, a random version is not reused after a rollback.
         cursor.execute(
             "UPDATE articles SET title = %s, cache_version = %s WHERE id = %s",
             (title, secrets.token_hex(16), article_id),
         )
-        # end decisive
+        # end excerpt
 
 
 def article_page(db, redis, article_id, render):
@@ -24,12 +24,12 @@ def article_page(db, redis, article_id, render):
     if row is None:
         return None
     (version,) = row
-    # begin decisive
+    # begin excerpt
     # Reader: load the data only after reading the version.
     key = f"article:{article_id}:{version}"
     page = redis.get(key)
     if page is None:
         page = render(article_id)
         redis.set(key, page, ex=CACHE_SECONDS)
-    # end decisive
+    # end excerpt
     return page

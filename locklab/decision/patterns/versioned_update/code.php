@@ -15,7 +15,7 @@ function applyIfNewer(PDO $db, string $shipmentId, string $state, int $version):
         return transaction($db, fn () => applyIfNewer($db, $shipmentId, $state, $version));
     }
     // endif
-    // begin decisive
+    // begin excerpt
     // if mysql mariadb
     $db->prepare( // Creates the row for the first event, or locks the existing row.
         'INSERT INTO shipments (id, state, version) VALUES (?, ?, -1)
@@ -34,5 +34,5 @@ function applyIfNewer(PDO $db, string $shipmentId, string $state, int $version):
     $update->execute([$shipmentId, $state, $version]);
     // endif
     return $update->rowCount() === 1;
-    // end decisive
+    // end excerpt
 }

@@ -16,7 +16,7 @@ def apply_if_newer(db, shipment_id, state, version):
             return apply_if_newer(db, shipment_id, state, version)
     # endif
     with closing(db.cursor()) as cursor:
-        # begin decisive
+        # begin excerpt
         # if mysql mariadb
         cursor.execute(  # Creates the row for the first event, or locks the existing row.
             "INSERT INTO shipments (id, state, version) VALUES (%s, %s, -1)"
@@ -36,4 +36,4 @@ def apply_if_newer(db, shipment_id, state, version):
         )
         # endif
         return cursor.rowcount == 1
-        # end decisive
+        # end excerpt

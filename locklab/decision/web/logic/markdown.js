@@ -17,7 +17,7 @@ function paragraph(label, sentences) {
 }
 
 function fenced({ language, code }) {
-  return ["```" + language.replace("laravel", "php"), code.decisive.trimEnd(), "```"].join("\n");
+  return ["```" + language.replace("laravel", "php"), code.excerpt.trimEnd(), "```"].join("\n");
 }
 
 export function pullRequest(view, typed, link, changed = "") {

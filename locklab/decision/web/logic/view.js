@@ -5,15 +5,17 @@ import { ttlMs } from "./numbers.js";
 import { recommend } from "./recommendation.js";
 import { UNKNOWN, nextQuestions, possible } from "./selection.js";
 
-function identity({ variant, refusal, pattern, companions, loser, unmetNeeds }) {
-  const [short, mode = ""] = variant.split(" ");
-  const design = data.strings.designs[short].id;
+const REDIS_LOCK_DESIGN = "D09";
+
+function recordFields({ variant, refusal, pattern, companions, loser, unmetNeeds }) {
+  const [designId, mode = ""] = variant.split(" ");
+  const design = data.strings.designs[designId].id;
   return { design, mode, rule: refusal?.id ?? pattern, pattern, companions, loser, blockers: unmetNeeds, to_build: [] };
 }
 
 export function resultView(answers) {
   const result = recommend(migrate(answers));
-  const ttl = result.variant === "D09" ? ttlMs(answers) : null;
+  const ttl = result.variant === REDIS_LOCK_DESIGN ? ttlMs(answers) : null;
   const parts = [];
   for (const pattern of [result.pattern, ...result.companions].filter(Boolean)) {
     parts.push(patternView(pattern, { ...result.facts, loser: result.loser }, parts, parts.length ? null : ttl));
@@ -21,7 +23,7 @@ export function resultView(answers) {
   const sharedSteps = data.strings.steps.filter((one) => possible(one.when, result.facts)).map((one) => one.text);
   const other = result.runnerUp;
   return {
-    result: identity(result),
+    result: recordFields(result),
     title: parts.map((part) => part.name).join(" + ") || data.strings.no_recommendation,
     problem: `${data.facts.problem.choices[result.facts.problem].label}.`,
     refusal: result.refusal?.reason ?? "",
@@ -47,7 +49,7 @@ function questionsToShow(result, answers) {
 function remainingLimits({ pattern, companions, unmetNeeds, facts }) {
   if (!pattern) return [];
   const text = data.content[pattern];
-  const unresolved = Object.entries(text.limits_without)
+  const unresolved = Object.entries(text.limits_if_unmet)
     .filter(([need]) => unmetNeeds.includes(need) || !possible(data.patterns[pattern].needs[need], facts))
     .map(([, limit]) => limit);
   return [...unresolved, ...text.limits, ...companions.map((key) => data.content[key].companion_limit).filter(Boolean)];
@@ -67,10 +69,10 @@ function equivalent(text, database) {
   return ignored ? data.strings.no_row_locks : text;
 }
 
-export function patternView(pattern, facts, after = [], ttl = null) {
+export function patternView(pattern, facts, earlierParts = [], ttl = null) {
   const text = data.content[pattern];
   const framework = facts.stack_framework;
-  const preferred = after[0]?.language ?? data.strings.languages[framework];
+  const preferred = earlierParts[0]?.language ?? data.strings.languages[framework];
   const language = text.languages.includes(preferred) ? preferred : "php";
   let database = text.databases.length ? facts.stack_database : "";
   if (database && !text.databases.includes(database)) [database] = text.databases;
@@ -81,18 +83,18 @@ export function patternView(pattern, facts, after = [], ttl = null) {
   return {
     pattern,
     name: data.patterns[pattern].name,
-    summary: after.length ? text.companion : text.summary,
+    summary: earlierParts.length ? text.companion : text.summary,
     steps: text.steps.filter(applies).map((step) => step.text),
     why: text.why,
     language,
     database,
     variant: loser.variant,
-    code: withTtl(codeAfter(rendering, after), ttl),
+    code: withTtl(codeAfter(rendering, earlierParts), ttl),
     caveat: stackCaveat(rendering.code, database, facts),
     transaction: data.transaction_contracts[text.transaction],
     loser: loser.text,
     guarantees: text.guarantees,
-    limits: [...Object.values(text.limits_without), ...text.limits],
+    limits: [...Object.values(text.limits_if_unmet), ...text.limits],
     notes: text.notes.filter(applies).map((note) => note.text).slice(0, data.max_notes),
     equivalent: equivalent(text.equivalents[framework] ?? "", database),
     test: text.test,
@@ -103,8 +105,8 @@ export function patternView(pattern, facts, after = [], ttl = null) {
   };
 }
 
-function codeAfter({ code, without }, after) {
-  const repeated = code.includes.filter((name) => after.some((part) => part.code.includes.includes(name)));
+function codeAfter({ code, without }, earlierParts) {
+  const repeated = code.includes.filter((name) => earlierParts.some((part) => part.code.includes.includes(name)));
   return repeated.length ? without[repeated.join()] : code;
 }
 
@@ -113,5 +115,5 @@ function withTtl(code, ttl) {
   const seconds = Math.ceil(ttl / 1000);
   const set = (source) => source.replace(/(?<=^(const )?TTL_SECONDS = )[\d_.]+/gm, seconds);
   const constants = { ...code.constants, TTL_SECONDS: seconds };
-  return { ...code, source: set(code.source), decisive: set(code.decisive), constants };
+  return { ...code, source: set(code.source), excerpt: set(code.excerpt), constants };
 }

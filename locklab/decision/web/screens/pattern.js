@@ -9,7 +9,7 @@ const REDIS_LOCKS = ["redis_lock", "renewed_redis_lock", "single_flight"];
 export function keyCode(app, part) {
   const switches = [stackSwitch(app, "stack_framework"), part.database && stackSwitch(app, "stack_database")];
   return [
-    codeBlock("Key lines", highlight(part.code.decisive), switches),
+    codeBlock("Key lines", highlight(part.code.excerpt), switches),
     h("p.soft", prose(`${part.caveat} ${part.transaction} `), linkButton("Full code", () => app.jumpTo(".full-code"))),
     topic("equivalent", [part.equivalent]),
   ];

@@ -1,6 +1,6 @@
 """The chapter that gives the background for each bug class, where there is one."""
 
-TAUGHT = {
+CHAPTERS = {
     "01-break-a-naive-lock": "F01 F02 F03",
     "02-acquire-and-release": "F04 F05 F40 F41 F47 F50",
     "03-outlive-your-lease": "F07 F08 F09 F11",
@@ -15,4 +15,4 @@ TAUGHT = {
 
 def notebook_for(fault: str) -> str:
     """Return the notebook's name, or "" if the course does not cover this bug class."""
-    return next((name for name, faults in TAUGHT.items() if fault in faults.split()), "")
+    return next((name for name, faults in CHAPTERS.items() if fault in faults.split()), "")

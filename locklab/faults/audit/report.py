@@ -9,12 +9,12 @@ import html
 from dataclasses import dataclass
 from pathlib import Path
 
-from locklab.compat.audit_questions import RELEASED_QUESTIONS
+from locklab.compat.audit_questions import LEGACY_QUESTIONS
 from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.model.formatting import fill, table, wrapped
 from locklab.faults.case import Case
 from locklab.faults.rules import lock_contended
-from locklab.faults.scorecard import Line, Scorecard, score
+from locklab.faults.scorecard import CaseResult, Scorecard, score
 from locklab.faults.workers import Worker, correct_worker
 
 #: Each question in the report, and the catalogue case that answers it.
@@ -41,7 +41,7 @@ PAUSE_CASE = Case(
     fixed=correct_worker,
     check=mutual_exclusion,
     danger=lock_contended,
-    shortest="A t B",
+    counterexample="A t B",
     violation_counts=(12, 44),
     coverage_counts=(0, 44),
     mutants={},
@@ -52,29 +52,30 @@ _RESULT_WIDTH = 44
 
 
 @dataclass(frozen=True)
-class Card:
+class AuditReport:
     """The result of auditing one lock.
 
     Attributes:
         worker: the worker that was checked. To step through a failure, call
-            `be_the_scheduler(line.case, instead=worker)`.
+            `be_the_scheduler(result.case, instead=worker)`, which opens the stepper with this
+            worker in place of the case's buggy one.
         scores: the result of each case, and of a baseline run without injected faults.
-        questions: the question that each entry of `scores.lines` answers.
+        questions: the question that each entry of `scores.results` answers.
     """
 
     worker: Worker
     scores: Scorecard
     questions: tuple[str, ...]
 
-    def __getitem__(self, question: str) -> Line:
+    def __getitem__(self, question: str) -> CaseResult:
         """Look up a result by any unambiguous part of its question, ignoring case."""
-        lines = self.scores.lines
+        results = self.scores.results
         # Try the wording of earlier versions first, so that existing lookups keep their result.
-        legacy_questions = [RELEASED_QUESTIONS.get(line.case.name, "") for line in lines]
+        legacy_questions = [LEGACY_QUESTIONS.get(result.case.name, "") for result in results]
         for wording in (legacy_questions, self.questions):
             matches = [
-                line
-                for text, line in zip(wording, lines, strict=False)
+                result
+                for text, result in zip(wording, results, strict=False)
                 if question.lower() in text.lower()
             ]
             if len(matches) == 1:
@@ -84,10 +85,10 @@ class Card:
     @property
     def summary(self) -> str:
         """The number of checks that passed, and the bounds of the search."""
-        if self.scores.unfit:
+        if self.scores.unscored_reason:
             return "not scored"
-        holding = self.scores.holding
-        return f"{holding} of {len(self.questions)} fault classes hold · 2 workers · 1 pause"
+        passed = self.scores.passed_count
+        return f"{passed} of {len(self.questions)} fault classes hold · 2 workers · 1 pause"
 
     def badge(self, path: str | Path) -> Path:
         """Save the summary as an SVG badge for a README or a pull request."""
@@ -104,22 +105,22 @@ class Card:
         return path
 
     def __str__(self) -> str:
-        if self.scores.unfit:
+        if self.scores.unscored_reason:
             return str(self.scores)
         rows: list[tuple[str, ...]] = []
-        for question, line in zip(self.questions, self.scores.lines, strict=True):
-            first, *others = wrapped(line.long, _RESULT_WIDTH)
+        for question, result in zip(self.questions, self.scores.results, strict=True):
+            first, *others = wrapped(result.details, _RESULT_WIDTH)
             rows += [
-                ("✓" if line.holds else "✗", question, first),
+                ("✓" if result.holds else "✗", question, first),
                 *(("", "", text) for text in others),
             ]
-        return "\n".join([*table(rows), fill(f"{self.summary}. {self.scores.remark}")])
+        return "\n".join([*table(rows), fill(f"{self.summary}. {self.scores.baseline_note}")])
 
     __repr__ = __str__
 
 
-def card_of(worker: Worker, *, renews: bool = False) -> Card:
+def audit_worker(worker: Worker, *, renews: bool = False) -> AuditReport:
     """Audit a worker. If `renews` is true, include the questions about renewal."""
     questions = QUESTIONS | (RENEWAL_QUESTIONS if renews else {})
     scores = score(worker, [*questions.values(), PAUSE_CASE])
-    return Card(worker, scores, (*questions, PAUSE_QUESTION))
+    return AuditReport(worker, scores, (*questions, PAUSE_QUESTION))

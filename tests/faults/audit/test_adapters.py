@@ -34,7 +34,7 @@ def renew(redis, token):
 
 
 def broken(card):
-    pairs = zip(card.questions, card.scores.lines, strict=True)
+    pairs = zip(card.questions, card.scores.results, strict=True)
     return {question for question, line in pairs if not line.holds} - ALWAYS
 
 
@@ -85,7 +85,7 @@ def test_each_fault_breaks_its_own_question(functions, breaks):
 @pytest.mark.parametrize("wording", ["stale holder", "late owner"])
 def test_a_result_is_found_by_its_current_or_released_question(wording):
     line = bring(take, lambda redis, _: redis.delete("lock"))[wording]
-    assert (line.short, line.case.name) == ("A A t B A", "late-delete")
+    assert (line.summary, line.case.name) == ("A A t B A", "late-delete")
     with pytest.raises(KeyError, match="must match exactly one of: Can two workers"):
         bring(take, free)["something else"]
 

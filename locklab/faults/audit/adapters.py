@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from locklab.engine.model.errors import LabkitError
-from locklab.faults.audit.card import Card, card_of
+from locklab.faults.audit.report import AuditReport, audit_worker
 from locklab.faults.workers import Worker
 
 USAGE = (
@@ -21,7 +21,7 @@ def bring(
     acquire: Callable[..., Any],
     release: Callable[..., Any] | None = None,
     renew: Callable[..., Any] | None = None,
-) -> Card:
+) -> AuditReport:
     """Check your lock against the applicable catalogue cases and return a report.
 
     The lock must use the client that it is given, the key "lock" and a TTL of about 100 ms.
@@ -46,8 +46,8 @@ def bring(
                 f"{name}={function!r} cannot be called with {count} arguments. {USAGE}"
             )
     if release is None:
-        return card_of(_worker_from_factory(acquire))
-    return card_of(_worker_from_functions(acquire, release, renew), renews=renew is not None)
+        return audit_worker(_worker_from_factory(acquire))
+    return audit_worker(_worker_from_functions(acquire, release, renew), renews=renew is not None)
 
 
 def _accepts_arguments(function: Any, count: int) -> bool:

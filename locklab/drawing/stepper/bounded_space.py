@@ -18,7 +18,7 @@ Node = tuple[State, tuple[int, ...]]
 Edges = list[tuple[Move, Node]]
 
 
-class Game:
+class BoundedSpace:
     """A graph of (state, remaining budgets) nodes, shared by the user and the search.
 
     Args:
@@ -50,7 +50,7 @@ class Game:
         remaining = self._spend(node[1], move, can_run)
         return dict(successors)[move], tuple(max(0, count) for count in remaining)
 
-    def is_broken(self, node: Node, complete: bool) -> bool:
+    def is_violated(self, node: Node, complete: bool) -> bool:
         """Whether an invariant is violated. Final-state checks run only if `complete`."""
         if node[0][MONITOR_STATE] == VIOLATED:
             return True
