@@ -44,6 +44,7 @@ from locklab.programs.child_process import ChildProcess
 from locklab.programs.markers import MarkerEvent, parse_events
 from locklab.programs.random_values import ValueMap
 from locklab.programs.redis_proxy import RedisProxy
+from locklab.programs.seeding import NameCollision
 from locklab.stores.sql_commands import extract_values, without_types
 
 #: Seconds that a program may take from a reply to its next command.
@@ -289,7 +290,10 @@ class Controller:
         )
 
     def _check_limits(self) -> None:
-        """Stop the search if a connection was blocked or the program has printed too much."""
+        """Raise an error after a name collision, a blocked connection or too much output."""
+        if self.run.files.collided and self.run.randomness is not None:
+            self.terminate()
+            raise NameCollision
         if reason := self.run.stop_reason:
             raise NotModelled(self.report(reason))
 

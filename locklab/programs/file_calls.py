@@ -19,6 +19,7 @@ class Operation(Enum):
     APPEND_AND_READ = auto()
     MAKE_DIRECTORY = auto()
     REMOVE = auto()
+    COLLIDE = auto()  # an exclusive creation that fails because the path exists
 
 
 class Change(NamedTuple):
@@ -42,7 +43,7 @@ def ipc_object(call: Notification) -> str:
 
 
 def changes(call: Notification) -> list[Change]:
-    """Return the changes to regular files and directories, unless they are bound to fail."""
+    """Return the changes to regular files and directories."""
     return [change for change in _decode(call) if _takes_effect(change)]
 
 
@@ -59,13 +60,19 @@ def _decode(call: Notification) -> list[Change]:
     if name == "unlinkat":
         return [Change(Operation.REMOVE, path)]
     if name == "mkdirat":
-        return [Change(Operation.MAKE_DIRECTORY, path, not args[2] & _GROUP_AND_OTHERS)]
-    flags = args[2] if name == "openat" else os.O_WRONLY
+        operation = Operation.COLLIDE if os.path.lexists(path) else Operation.MAKE_DIRECTORY
+        return [Change(operation, path, not args[2] & _GROUP_AND_OTHERS)]
+    return _open(path, *args[2:4]) if name == "openat" else _open(path, os.O_WRONLY, 0)
+
+
+def _open(path: str, flags: int, mode: int) -> list[Change]:
     if not (os.path.isfile(path) if os.path.exists(path) else flags & os.O_CREAT):
         return []
     if flags & os.O_APPEND and not flags & os.O_TRUNC:
         return [Change(Operation.APPEND_AND_READ if flags & os.O_RDWR else Operation.APPEND, path)]
-    like_mkstemp = bool(flags & os.O_EXCL) and not args[3] & _GROUP_AND_OTHERS
+    like_mkstemp = bool(flags & os.O_EXCL) and not mode & _GROUP_AND_OTHERS
+    if flags & os.O_EXCL and not like_mkstemp and os.path.exists(path):  # mkstemp would retry
+        return [Change(Operation.COLLIDE, path), Change(Operation.WRITE, path)]
     return [Change(Operation.WRITE, path, like_mkstemp)]
 
 
@@ -91,5 +98,5 @@ def _takes_effect(change: Change) -> bool:
     if path.startswith(("/dev/", "/proc/", "/sys/")) and not path.startswith("/dev/shm/"):
         return False
     if os.path.lexists(path):
-        return change.operation is not Operation.MAKE_DIRECTORY
+        return True
     return change.operation is not Operation.REMOVE and os.access(os.path.dirname(path), os.W_OK)

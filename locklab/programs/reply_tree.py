@@ -134,9 +134,9 @@ class ReplyTree:
             else:
                 node.action = self._compare_with_second_run(node, controller, action)
                 self._label_seeded_tokens(node, controller)
-            if isinstance(action.pending, Ended) and not self._determinism_checked:
-                self._determinism_checked = True
-                self._run_to(node)
+        if isinstance(node.action.pending, Ended) and not self._determinism_checked:
+            self._run_to(node)
+            self._determinism_checked = True
         return node.action
 
     def report(self, error: NotModelled) -> str:
@@ -258,12 +258,7 @@ def _nondeterminism_error(
         for value in difference
     )
     hint = ". It runs on the real clock, so its client may have timed out"
-    if controller.run.randomness and any(controller.run.policy.files.stateful().values()):
-        hint = (
-            ". All runs of a worker generate the same random file names. If those collide, turn "
-            "seeding off: --seed none, or seed=None"
-        )
-    elif isinstance(difference[0], bytes) and not random_values.looks_random(difference[0]):
+    if isinstance(difference[0], bytes) and not random_values.looks_random(difference[0]):
         hint = ". If this is random, make it longer: 8 letters and digits, or 6 digits"
     elif controller.run.clock is not None:
         hint = ""

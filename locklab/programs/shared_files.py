@@ -41,10 +41,14 @@ class Run:
     Attributes:
         holds: the paths that it has written and not removed.
         disturbed: those that another run has changed since.
+        attempted: those that it failed to create because they existed.
+        collided: whether one of those has a generated name.
     """
 
     worker: str
     pid: int = 0
+    collided: bool = False
+    attempted: set[str] = field(default_factory=set)
     holds: set[str] = field(default_factory=set)
     disturbed: set[str] = field(default_factory=set)
 
@@ -76,6 +80,9 @@ class FileLedger:
         if self._is_ignored(path):
             return
         with self._lock:
+            if change.operation is Operation.COLLIDE:
+                self._record_collision(run, path)
+                return
             history = self._files.setdefault(path, _History())
             if change.operation is Operation.REMOVE:
                 history.persistent |= not history.operations
@@ -96,7 +103,7 @@ class FileLedger:
         """Record the end of a run. One that was killed had no chance to remove its files."""
         with self._lock:
             for path in run.holds:
-                self._files[path].persistent |= exited
+                self._files[path].persistent |= exited and path not in run.attempted
                 self._observe(path)
 
     def close(self) -> None:
@@ -124,6 +131,14 @@ class FileLedger:
 
     def shared(self) -> set[str]:
         return {path for path, private in self.stateful().items() if not private}
+
+    def _record_collision(self, run: Run, path: str) -> None:
+        folder, name = os.path.split(path)
+        is_expected = folder in run.attempted  # `mkdir -p` tries every level of a path
+        run.attempted.add(path)
+        run.collided |= not is_expected and bool(_GENERATED_NAME.search(name))
+        if path in self._files:
+            self._files[path].workers.add(run.worker)
 
     def _observe(self, path: str) -> None:
         history = self._files[path]

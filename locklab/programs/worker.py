@@ -32,7 +32,7 @@ from locklab.programs.policy import Policy
 from locklab.programs.random_values import ValueMap
 from locklab.programs.reaper import run_folder
 from locklab.programs.reply_tree import Node, ReplyTree
-from locklab.programs.seeding import RandomSource
+from locklab.programs.seeding import NameCollision, RandomSource
 
 if TYPE_CHECKING:
     from locklab.stores.mysql.metadata import MetadataConnection as MySQL
@@ -185,6 +185,9 @@ class ExternalWorker:
         """Get the action in a new greenlet, so that process control runs outside virtual time."""
         try:
             action: Action = greenlet(tree.action_at).switch(node)
+        except NameCollision:  # the recorded actions stay valid, since their tokens are mapped
+            self._seed = None
+            return self._action_at(tree, node)
         except LabkitError:
             raise
         except Exception as error:  # a bug in the checker must not be blamed on the program

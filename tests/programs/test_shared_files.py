@@ -61,6 +61,11 @@ def test_logs_compiled_caches_and_private_files_are_harmless():
     assert result.verdict == "holds within bounds" and not result.raised
 
 
+def test_seeding_does_not_make_random_directory_names_collide():
+    result = two_workers("name = os.urandom(16).hex(); os.mkdir(name); incr(); os.rmdir(name)")
+    assert result.verdict == "holds within bounds" and not result.raised
+
+
 def test_a_file_can_be_ignored():
     assert search("open('a.pdf', 'w')", ignore_files=["*.pdf"]).verdict == "holds within bounds"
 

@@ -83,7 +83,7 @@ class Reply(ServerReply):
     __hash__ = bytes.__hash__
 
     def map_text(self, change: Callable[[bytes], bytes]) -> Reply:
-        """Return the reply with `change` applied to each string value in its rows."""
+        """Return the reply with `change` applied to each string and integer in its rows."""
         start = _first_row(self.packets)
         if not start:
             return self
@@ -323,16 +323,12 @@ def _display_value(value: Any, column: Column) -> Any:
 def _rewrite_row(
     row: bytes, columns: Sequence[Column], prepared: bool, change: Callable[[bytes], bytes]
 ) -> bytes:
-    """Re-encode a row with `change` applied to each string value."""
+    """Re-encode a row with `change` applied to each string and integer."""
     values = [*_values(row, columns, prepared)]
     text_flags = [
         isinstance(value, bytes) and not (prepared and column.kind in _TEMPORALS)
         for value, column in zip(values, columns, strict=True)
     ]
-    if all(
-        change(value) == value for value, is_text in zip(values, text_flags, strict=True) if is_text
-    ):
-        return row
     if not prepared:
         return b"".join(
             _NULL_VALUE if value is None else lenenc_string(change(value)) for value in values
@@ -347,8 +343,17 @@ def _rewrite_row(
             struct_format = _BINARY_FORMATS.get(column.kind)
             size = struct.calcsize(struct_format) if struct_format else 1 + packet.read_uint8()
             packet.advance(0 if struct_format else -1)  # include a temporal value's length byte
-            pieces.append(packet.read(size))
+            data = packet.read(size)
+            pieces.append(_rewrite_integer(data, change) if column.kind in _INTEGERS else data)
     return row[:header_size] + b"".join(pieces)
+
+
+def _rewrite_integer(data: bytes, change: Callable[[bytes], bytes]) -> bytes:
+    """Apply `change` to the digits of a binary integer, such as a process ID."""
+    try:
+        return int(change(b"%d" % int.from_bytes(data, "little"))).to_bytes(len(data), "little")
+    except (ValueError, OverflowError):
+        return data
 
 
 def lenenc_int(size: int) -> bytes:
