@@ -42,6 +42,7 @@ class Change(NamedTuple):
     Attributes:
         delta: the total amount added to an integer, or None for other values.
         old, new: for other values, the value before the first write and after the last.
+        tables: for the writes of a transaction, their tables. "" stands for an unknown one.
     """
 
     worker: str
@@ -49,6 +50,7 @@ class Change(NamedTuple):
     delta: int | None = None
     old: Any = None
     new: Any = None
+    tables: frozenset[str] = frozenset()
 
 
 #: A pseudo-location which records that a worker has done more than update counters.
@@ -158,11 +160,18 @@ def _track_transaction(
     if command.name == "ROLLBACK" or (command.name == "COMMIT" and failed):
         own.pop(current, None)
     elif command.name in ("BEGIN", "START") and current in own:
-        del own[current]
-        own[committed] = Change(worker, committed, None, _UNKNOWN)
+        _add_writes(own, worker, committed, own.pop(current).tables)
     elif command.name in _SQL_WRITES and not failed and has_written(reply):
-        own[current] = Change(worker, current, None, _UNKNOWN)
+        tables = command.statement.access.tables_written if command.statement else None
+        _add_writes(own, worker, current, tables or frozenset({""}))
     return own
+
+
+def _add_writes(
+    own: dict[Location, Change], worker: str, location: Location, tables: frozenset[str]
+) -> None:
+    earlier = own[location].tables if location in own else frozenset()
+    own[location] = Change(worker, location, None, _UNKNOWN, tables=earlier | tables)
 
 
 def has_written(reply: bytes) -> bool:

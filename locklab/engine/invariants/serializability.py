@@ -240,7 +240,7 @@ def matching_results(
     now_ms = serial.now_ms(store_state)
     complete_runs = serial.final_states(serial.worker_names, now_ms)
     compared = frozenset(
-        change for change in memory if not serial.comparison.ignores(store_state, change.location)
+        change for change in memory if not serial.comparison.ignores(store_state, change)
     )
     for omitted, counters in _omissible_workers(compared, serial):
         if not any(_values_match(serial, store_state, run, counters) for run in complete_runs):

@@ -125,6 +125,11 @@ def when_busy(action):
     return worker
 
 
+def log_in_transaction(me):
+    for sql in ("BEGIN", "INSERT INTO log VALUES (NULL, 'busy')", "COMMIT"):
+        me.shared.db.execute(sql)
+
+
 PAUSE = {"pauses": 1, "deadline": 10_000}
 
 
@@ -175,7 +180,7 @@ def test_a_lost_ttl_is_a_violation():
 @pytest.mark.parametrize(
     ("worker", "pattern"),
     [
-        (when_busy(lambda me: me.shared.db.execute("INSERT INTO log VALUES (NULL, 'x')")), "log"),
+        (when_busy(log_in_transaction), "log"),
         (when_busy(lambda me: me.redis.rpush("queue:retry", me.name)), "queue:retry"),
         (once(lambda me: me.redis.set(f"cache:{me.token()}", "tea")), "cache:*"),
     ],

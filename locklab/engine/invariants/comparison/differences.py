@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Hashable, Iterator
 from dataclasses import dataclass
 from os.path import commonprefix
 
@@ -89,21 +90,23 @@ def _excerpt(record: Record, other: Record | None, index: int) -> str:
 
 def explain(extra: list[Item], missing: list[Item], renaming: Renaming) -> Iterator[Difference]:
     """Turn unmatched items into differences, pairing those that can have the same name."""
-    missing = list(missing)
+    groups: defaultdict[Hashable, list[Item]] = defaultdict(list)
+    for item in missing:
+        groups[item.record.kind, item.record.table, item.name.shape].append(item)
     for item in extra:
+        group = groups[item.record.kind, item.record.table, item.name.shape]
         candidates = [
             (_differing_cells(item, other, renaming), index)
-            for index, other in enumerate(missing)
-            if (item.record.kind, item.record.table) == (other.record.kind, other.record.table)
-            and renaming.allows(item.name, other.name)
+            for index, other in enumerate(group)
+            if renaming.allows(item.name, other.name)
         ]
         if candidates:
             cells, index = min(candidates, key=lambda candidate: len(candidate[0]))
-            yield Difference(item.record, missing.pop(index).record, cells)
+            yield Difference(item.record, group.pop(index).record, cells)
         else:
             yield Difference(item.record, None, tuple(item.cells))
-    for item in missing:
-        yield Difference(None, item.record, tuple(item.cells))
+    for group in groups.values():
+        yield from (Difference(None, item.record, tuple(item.cells)) for item in group)
 
 
 def _differing_cells(actual: Item, expected: Item, renaming: Renaming) -> tuple[int, ...]:

@@ -20,6 +20,7 @@ from locklab.engine.invariants.comparison.ignored import Ignored
 from locklab.engine.invariants.comparison.matching import Item, Renaming, Symbol, Term, unmatched
 from locklab.engine.invariants.comparison.records import Kind, Record, delta, output, records_of
 from locklab.engine.invariants.comparison.references import Place, References
+from locklab.engine.invariants.net_changes import Change
 from locklab.engine.invariants.ownership import Location
 
 if TYPE_CHECKING:
@@ -81,9 +82,12 @@ class Comparison:
         found = (bookkeeping.patterns(self.differences(actual, state)) for state in results)
         return {tuple(sorted(each)): each[min(each)] for each in found if each}
 
-    def ignores(self, store_state: int, location: Location) -> bool:
-        """Whether a pattern excludes the whole row, key or member at a location."""
-        name = location[0]
+    def ignores(self, store_state: int, change: Change) -> bool:
+        """Whether the patterns exclude all of the row, key, member or tables that were written."""
+        location, name = change.location, change.location[0]
+        if change.tables:
+            rows = (Record(Kind.ROW, f"{name}.{table}", "", ()) for table in change.tables)
+            return all(map(self.ignored.covers, rows))
         key = self._serial.contents(store_state).get(name) or self._initial.get(name)
         records = records_of(name, key) if key and self.ignored.patterns else ()
         return any(self.ignored.covers(record) for record in records if record.location == location)
