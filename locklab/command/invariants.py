@@ -12,12 +12,14 @@ from collections.abc import Callable, Iterator
 from locklab.command.database import NAME
 from locklab.engine.invariants import builtin
 from locklab.engine.invariants.builtin import Invariant
+from locklab.engine.invariants.business_data import ChangedKey, QueriedTables
 from locklab.engine.invariants.checks import Property
 from locklab.engine.invariants.exclusions import SerialCheck
-from locklab.engine.invariants.vacuity import SET, key_operations
+from locklab.engine.invariants.vacuity import SET, key_operations, needing
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.runtime.connection import DATABASES
 from locklab.engine.runtime.handles import Lab
+from locklab.sql import MYSQL, POSTGRESQL, parse
 from locklab.stores.sql_commands import verb_of
 
 #: The built-in invariants by their command-line names, which use hyphens.
@@ -92,7 +94,10 @@ def _returns_no_rows(sql: str) -> Callable[[Lab], str | None]:
         return f"the query returns the row ({first_row}) at the end{more}" if rows else None
 
     invariant.__name__ = f"This query returns no rows at the end: {sql}"
-    return invariant
+    query = parse(sql, POSTGRESQL)  # the dialect is not known until the schema is loaded
+    if query.access.problem or not query.access.tables:
+        query = parse(sql, MYSQL)
+    return needing(QueriedTables(query))(invariant)
 
 
 def _final_value(key: str, value: str) -> Callable[[Lab], str | None]:
@@ -110,7 +115,7 @@ def _final_value(key: str, value: str) -> Callable[[Lab], str | None]:
 
     invariant = has_value if value else is_gone
     invariant.__name__ = f"At the end, {key} is {value or 'gone'}"
-    return invariant
+    return needing(ChangedKey(key))(invariant)
 
 
 def _all_keys_expire(keys: str) -> Callable[[Lab], str | None]:

@@ -102,6 +102,7 @@ def render_exploration(exploration: Exploration) -> Result:
         "tried": str(exploration.tried),
         "start": format_start(exploration.start_time_s),
         "real_clock": exploration.real_clock,
+        "compared": list(exploration.compared),
         "servers": list(exploration.servers),
         "schedules": exploration.schedules,
         "violating": exploration.violating,
@@ -123,6 +124,8 @@ def render_exploration(exploration: Exploration) -> Result:
 
 def _scope(exploration: Exploration) -> Iterator[str]:
     """Say what the verdict applies to."""
+    if exploration.compared:
+        yield f"Data compared: {', '.join(exploration.compared)}."
     if exploration.servers:
         yield f"Servers: {', '.join(exploration.servers)}."
 

@@ -157,6 +157,7 @@ class BoundedSearch:
             stop=stop,
             retry_loop=retry_loop,
             rejected=find_rejected_command(space.store_states, program.functions),
+            compared=self._probes().compared(),
             servers=space.store_states.server_versions,
             probe_doubt=self._assessment.doubt or self._probes().passive_doubt(),
         )
@@ -196,6 +197,7 @@ class BoundedSearch:
 
     def _probes(self) -> Probes:
         tally = self._tally
+        self._evidence.tables = self._space.store_states.table_names
         self._evidence.record_search(
             self._space.store_states.known_deadlines,
             tally.dangers,

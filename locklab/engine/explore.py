@@ -128,7 +128,7 @@ def _search(
 ) -> Exploration:
     """Run the search, and repeat it with long pauses if ordinary ones let no lease expire."""
     search = timeout = failure = None
-    evidence = Evidence(program.workers, bounds.pauses)
+    evidence = Evidence(program.workers, bounds.pauses, tracks_data=bool(program.checks.data_needs))
     try:
         with program.virtual():
             space = program.space(

@@ -146,6 +146,7 @@ class Exploration:
         rejected: a command that a server rejected as unknown or malformed.
         servers: the product and version of each server. The printed report omits them, so that
             it is the same on every machine.
+        compared: the tables and keys that the invariants about stored data covered.
         excused: the workers that, in some schedule, were refused and stopped without an effect.
         seed: the seed from which external programs drew random values, if any did.
         unobserved: why their files and connections could not be observed, or "".
@@ -180,6 +181,7 @@ class Exploration:
     real_clock: bool = False
     rejected: Doubt | None = None
     servers: tuple[str, ...] = ()
+    compared: tuple[str, ...] = ()
     excused: tuple[str, ...] = ()
     seed: int | None = None
     unobserved: str = ""

@@ -96,6 +96,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
+from locklab.engine.invariants.business_data import BusinessData
 from locklab.engine.invariants.capacity import slots_released_check
 from locklab.engine.invariants.effects import SideEffect
 from locklab.engine.invariants.exclusions import FinalCheck, SerialCheck
@@ -523,7 +524,7 @@ serializable = Invariant(
     "The final state matches running the workers one at a time",
     lambda invariant, memory, transition: (track_changes(memory, transition), None),
     make_final_check=SerialCheck(serializability_check),
-    needs=(data_change, lease_expiry),
+    needs=(BusinessData(), lease_expiry),
 )
 serializable_outcome = replace(
     serializable,

@@ -11,7 +11,9 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from locklab.engine.invariants.builtin import Danger, Invariant
+from locklab.engine.invariants.business_data import DataNeed
 from locklab.engine.invariants.exclusions import CheckWithExclusions, FinalCheck
+from locklab.engine.invariants.vacuity import needs_of
 from locklab.engine.model.commands import Command, Ended, final_outcome
 from locklab.engine.model.errors import CheckError, LabkitError
 from locklab.engine.model.formatting import ELLIPSIS, function_expression, name_in_caller
@@ -60,6 +62,12 @@ class Checks:
         self._cache: dict[Any, str | None] = {}
         self._outcomes: Mapping[int, tuple[str, Ended, str]] = {}
         self._space: StateSpace | None = None  # the caches are valid for this state space only
+
+    @property
+    def data_needs(self) -> list[tuple[Any, DataNeed]]:
+        """Each invariant about stored data, with the need that says which data."""
+        needs = ((check, need) for check in self.all for need in needs_of(check))
+        return [(check, need) for check, need in needs if isinstance(need, DataNeed)]
 
     @property
     def names(self) -> list[str]:

@@ -75,11 +75,6 @@ class SerialExecutions:
     """
 
     def __init__(self, space: StateSpace) -> None:
-        if len(space.worker_names) > _MAX_WORKERS:
-            raise LabkitError(
-                "The serializability check runs the workers one at a time in every sequence, so "
-                f"it supports at most {_MAX_WORKERS} workers, not {len(space.worker_names)}."
-            )
         self.space = space
         self._serial_space = StateSpace(space.reply_tree.workers, stores_of=space)
         self.worker_names = frozenset(space.worker_names)
@@ -115,6 +110,11 @@ class SerialExecutions:
         return [result for result in self._results(workers) if result.idle_ms <= max_idle_ms]
 
     def _run_all_orders(self, workers: frozenset[str]) -> frozenset[SerialResult]:
+        if len(workers) > _MAX_WORKERS:
+            raise LabkitError(
+                "The serializability check runs the workers one at a time in every sequence, so "
+                f"it supports at most {_MAX_WORKERS} workers, not {len(workers)}."
+            )
         if not workers:
             return frozenset({SerialResult(self.start, 0)})
         return frozenset(

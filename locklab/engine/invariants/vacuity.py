@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from typing import Any, Protocol, TypeVar
 
 from locklab.compat.evidence import ReleasedEvidence
+from locklab.engine.invariants.data_access import DataAccess
 from locklab.engine.invariants.ownership import COUNTER_COMMANDS, released
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
@@ -70,6 +71,8 @@ class Evidence(ReleasedEvidence):
         expired: keys or rows whose TTL or stored timestamp ran out.
         expired_in_section: those that ran out while the critical section was occupied.
         changed: whether a worker changed any data.
+        data: what the workers read and changed. Recorded only if `tracks_data` is true.
+        tables: the names of the SQL tables, in lower case and without views.
         interrupted: whether a worker crashed, or lost a request or a reply.
         time_passed: whether virtual time advanced.
         sent_timestamp, sent_process_id: whether a command contained such a value.
@@ -80,7 +83,11 @@ class Evidence(ReleasedEvidence):
 
     start: frozenset[str] = frozenset()
 
-    def __init__(self, workers: Mapping[str, Any], pauses: int) -> None:
+    def __init__(
+        self, workers: Mapping[str, Any], pauses: int, *, tracks_data: bool = False
+    ) -> None:
+        self.data, self.tracks_data = DataAccess(), tracks_data
+        self.tables: set[str] = set()
         self.workers, self.pauses = workers, pauses
         self.keys: defaultdict[str, set[str]] = defaultdict(set)
         self.events: set[str] = set()
@@ -102,6 +109,8 @@ class Evidence(ReleasedEvidence):
     ) -> tuple[frozenset[str], None]:
         """Record a transition, and return the new occupants of the critical section."""
         self.time_passed |= transition.at_ms > 0
+        if self.tracks_data:
+            self.data.observe(transition)
         self.interrupted |= transition.move.kind in _INTERRUPTS
         if transition.move.kind == moves.TIME:
             expired = {*(transition.before.keys() - transition.after), *transition.passed_deadlines}

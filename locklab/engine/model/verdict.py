@@ -95,6 +95,7 @@ class Reason(StrEnum):
 
     # An invariant holds vacuously.
     NO_DATA_CHANGED = auto()
+    DATA_NOT_REACHED = auto()
     EVERYTHING_IGNORED = auto()
     KEY_OPERATION_MISSING = auto()
     EVENT_MISSING = auto()
@@ -219,6 +220,7 @@ _MESSAGES = {
         "The data differs from a serial run only in what looks like a log, a queue or a cache "
         "({data}): {difference}.{advice}"
     ),
+    Reason.DATA_NOT_REACHED: _VACUOUS + "{cause}.",
     Reason.KEY_OPERATION_MISSING: _VACUOUS + "no worker {operation} {target}.",
     Reason.EVENT_MISSING: (
         _VACUOUS + 'no worker reported "{event}", either with me.event("{event}", ...) or by '

@@ -161,6 +161,12 @@ class StoreStates:
         versions = (getattr(store, "server_version", None) for store in self.stores.values())
         return tuple(dict.fromkeys(filter(None, versions)))
 
+    @property
+    def table_names(self) -> set[str]:
+        """The names of the SQL tables in the initial state, in lower case."""
+        databases = (getattr(snapshot, "committed", None) for snapshot in self._states[0].snapshots)
+        return {table.name.lower() for data in databases if data for table in data.tables}
+
     def close(self) -> None:
         for store in self.stores.values():
             store.close()

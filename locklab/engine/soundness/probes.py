@@ -14,6 +14,7 @@ from typing import NamedTuple, TypeGuard
 
 from locklab.engine.invariants import vacuity
 from locklab.engine.invariants.checks import Checks
+from locklab.engine.invariants.serializability import SerialExecutions
 from locklab.engine.invariants.vacuity import Contention, Evidence, KeyScope, Need
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.verdict import Doubt, Reason
@@ -68,6 +69,8 @@ class Probes:
 
     def assess(self) -> Assessment:
         """Probe actively, ending with the expensive searches beyond the bounds."""
+        if self.evidence.tracks_data:
+            self._record_solo_runs()
         if doubt := self._first_doubt(active=True) or find_ignored_failure(self.space):
             return Assessment(doubt)
         try:
@@ -81,6 +84,18 @@ class Probes:
             return Assessment(doubt, assessment.truncated)
         except OutOfTime:  # the result within the bounds is still valid
             return Assessment(truncated=True)
+
+    def compared(self) -> tuple[str, ...]:
+        """Return the tables and keys that the invariants about stored data covered."""
+        names = (need.compared(check, self.evidence) for check, need in self.checks.data_needs)
+        return tuple(sorted(set[str]().union(*names)))
+
+    def _record_solo_runs(self) -> None:
+        serial = SerialExecutions(self.space)
+        for worker in self.space.worker_names:
+            if run := serial.run_alone(worker, serial.start):
+                start, end = serial.contents(serial.start), serial.contents(run.store_state)
+                self.evidence.data.record_solo_run(run.steps, start, end)
 
     def _needs(self) -> list[tuple[KeyScope, Need]]:
         return [(check, need) for check in self.checks.all for need in vacuity.needs_of(check)]
@@ -107,9 +122,9 @@ class Probes:
             yield Doubt(Reason.PROCESS_ID_AS_VALUE)
         if not self.work_completed:
             yield Doubt(Reason.NO_WORK_COMPLETED)
+        yield self.checks.doubt
         for check, need in self._needs():
             yield from self._check_need(check, need, active=active)
-        yield self.checks.doubt
 
     def _check_need(
         self, invariant: KeyScope, need: Need, *, active: bool

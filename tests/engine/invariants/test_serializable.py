@@ -211,7 +211,7 @@ def watches(me):
 
 
 def writes_the_time(me):
-    me.redis.rpush("log", f"{time.time()} {me.token()}")
+    me.redis.rpush("visits", f"{time.time()} {me.token()}")
 
 
 def enters_a_row(me):

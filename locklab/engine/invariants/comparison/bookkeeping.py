@@ -22,6 +22,19 @@ from locklab.engine.invariants.comparison.records import Kind, Record
 _LOGS = {"log", "logs", "audit", "audits", "telescope", "watchdog"}
 _QUEUES = {"queue", "queues", "jobs", "messenger", "delayed"}
 _CACHES = {"cache", "caches"}
+_LOCKS = {"lock", "locks", "mutex", "semaphore"}
+_FAILURES = {"failed", "failure", "failures", "error", "errors", "exceptions"}
+
+
+def is_bookkeeping(record: Record) -> bool:
+    """Whether the name suggests that a job can write this record without doing its work."""
+    collections = set() if record.kind is Kind.VALUE else _LOGS | _QUEUES
+    return not (_LOCKS | _FAILURES | collections).isdisjoint(record.words)
+
+
+def is_failed_job(record: Record) -> bool:
+    """Whether the name is that of a framework's list of failed jobs."""
+    return "failed" in record.words and not {"job", *_QUEUES}.isdisjoint(record.words)
 
 
 class Bookkeeping:

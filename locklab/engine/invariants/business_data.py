@@ -1,0 +1,147 @@
+"""Needs that require the workers to have reached the data that an invariant is about.
+
+Without them, a job that finds an empty table or dies in an error handler would pass, because
+acquiring a lock and logging a failure change data too.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+
+from locklab.engine.invariants.comparison.bookkeeping import is_bookkeeping, is_failed_job
+from locklab.engine.invariants.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.comparison.records import Kind, Record
+from locklab.engine.invariants.data_access import Write
+from locklab.engine.invariants.exclusions import SerialCheck
+from locklab.engine.invariants.vacuity import Evidence, KeyScope
+from locklab.engine.model.transitions import matches
+from locklab.engine.model.verdict import Doubt, Reason
+from locklab.sql import Statement
+
+_REACH_HINT = (
+    "Add the initial rows or keys that the job needs, and check that it is due and does not fail "
+    "early."
+)
+_OTHER_INVARIANT_HINT = (
+    "To test a lock or queue itself, choose an invariant about it, such as mutual exclusion or a "
+    "check of the final state."
+)
+
+
+class DataNeed(ABC):
+    """A need of an invariant about stored data. It relies on `DataAccess.record_solo_run`."""
+
+    @abstractmethod
+    def compared(self, invariant: KeyScope, evidence: Evidence) -> set[str]:
+        """Return the tables and keys that the verdict is about."""
+
+    @abstractmethod
+    def _unreached(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]: ...
+
+    def __call__(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
+        failures = [
+            _names(write for write in writes if is_failed_job(write.record))
+            for writes in evidence.data.solo_writes
+        ]
+        if failures and all(failures):
+            cause = f"each worker records a failure in {min(failures[0])}, even when it runs alone"
+            yield _doubt(cause, "Run the job by itself, and fix the error that it records.")
+        if not evidence.changed and "effect" not in evidence.events:
+            yield Doubt(Reason.NO_DATA_CHANGED, hint=_REACH_HINT)
+        yield from self._unreached(invariant, evidence)
+
+
+@dataclass(frozen=True)
+class BusinessData(DataNeed):
+    """Require a side effect, or a change that is not locking, bookkeeping or ignored."""
+
+    def compared(self, invariant: KeyScope, evidence: Evidence) -> set[str]:
+        return _names(_not_ignored(invariant, evidence.data.writes()))
+
+    def _unreached(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
+        data = evidence.data
+        if "effect" in evidence.events:
+            return
+        changed = _business(invariant, data.writes_except_locking())
+        tables = (
+            Write(Record(Kind.ROW, f"{store}.{table}", "", ()), "")
+            for table, store in data.queried.items()
+            if table in evidence.tables
+        )
+        queried = set(map(_table, _business(invariant, tables))) - set(map(_table, data.writes()))
+        if queried and queried.isdisjoint(data.found) and not any(map(_table, changed)):
+            yield _doubt(f"no worker found or changed a row in {_listed(queried)}")
+        elif not changed:
+            names = _listed(_names(data.writes()) or data.changed_names)
+            cause = f"the workers changed only locks, bookkeeping or ignored data ({names})"
+            yield _doubt(cause, f"{_REACH_HINT} {_OTHER_INVARIANT_HINT}")
+
+
+@dataclass(frozen=True)
+class QueriedTables(DataNeed):
+    """Require a change that can affect the result of a query."""
+
+    query: Statement
+
+    def compared(self, invariant: KeyScope, evidence: Evidence) -> set[str]:
+        return set(self.query.access.tables)
+
+    def _unreached(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
+        tables = self.query.access.tables
+        writes = [write for write in evidence.data.writes() if _table(write) in tables]
+        if any(not write.column or write.column.lower() in self.query.names for write in writes):
+            return
+        # A view hides its tables, and correct code may never write to a log of failures.
+        if tables - evidence.tables or all(
+            is_bookkeeping(Record(Kind.ROW, f".{table}", "", ())) for table in tables
+        ):
+            yield from BusinessData()(invariant, evidence)
+        else:
+            part = "a column that the query names" if writes else "a row"
+            yield _doubt(f"no worker changed {part} in {_listed(tables)}")
+
+
+@dataclass(frozen=True)
+class ChangedKey(DataNeed):
+    """Require a change to a Redis key, which may be given as a pattern."""
+
+    key: str
+
+    def compared(self, invariant: KeyScope, evidence: Evidence) -> set[str]:
+        return {self.key}
+
+    def _unreached(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
+        names = evidence.data.changed_names
+        if self.key not in names and not any(matches(name, self.key) for name in names):
+            hint = f"Check its name, including any prefix that the client adds. {_REACH_HINT}"
+            yield _doubt(f"no worker changed the key {self.key}", hint)
+
+
+def _not_ignored(invariant: KeyScope, writes: Iterable[Write]) -> Iterator[Write]:
+    check = getattr(invariant, "make_final_check", None)
+    ignored = Ignored(check.ignored if isinstance(check, SerialCheck) else (), set())
+    for write in writes:
+        if not (ignored.covers(write.record) or ignored.covers_column(*write)):
+            yield write
+
+
+def _business(invariant: KeyScope, writes: Iterable[Write]) -> list[Write]:
+    return [write for write in _not_ignored(invariant, writes) if not is_bookkeeping(write.record)]
+
+
+def _table(write: Write) -> str:
+    return write.record.table.partition(".")[2].lower()
+
+
+def _names(writes: Iterable[Write]) -> set[str]:
+    return {pattern_for(write.record) for write in writes}
+
+
+def _listed(names: Iterable[str]) -> str:
+    return ", ".join(sorted(names))
+
+
+def _doubt(cause: str, hint: str = _REACH_HINT) -> Doubt:
+    return Doubt(Reason.DATA_NOT_REACHED, {"cause": cause}, hint=hint)

@@ -1,0 +1,115 @@
+"""Record which data the workers accessed anywhere in a search, and which changes are only locking.
+
+A change counts as locking if a worker that runs alone undoes it before it ends, or if it creates a
+key with a TTL on condition that the key does not exist.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import Any, NamedTuple
+
+from locklab.engine.invariants.comparison.records import Record, delta
+from locklab.engine.invariants.ownership import delivered_replies
+from locklab.engine.model.commands import Command
+from locklab.engine.model.store import Contents, frozen
+from locklab.engine.model.transitions import Transition
+
+#: Marks a conditional write, either as an argument or inside a Lua script.
+_IF_ABSENT = re.compile(rb"""(?i)(^|['"])(NX|[HM]?SETNX|EXISTS)(['"]|$)""")
+
+
+class Write(NamedTuple):
+    """A committed change. `column` is "" unless an existing row was updated."""
+
+    record: Record
+    column: str
+
+    @property
+    def target(self) -> tuple[str, str]:
+        """The table or key, and the column."""
+        return self.record.container, self.column
+
+
+class DataAccess:
+    """The accesses of one search. Table names are unqualified and in lower case.
+
+    Attributes:
+        queried: the tables that statements referred to, each with its store.
+        found: the tables in which a query found rows.
+        solo_writes: the net changes of each worker when it runs alone.
+    """
+
+    def __init__(self) -> None:
+        self.queried: dict[str, str] = {}
+        self.found: set[str] = set()
+        self.solo_writes: list[list[Write]] = []
+        self._changes: dict[tuple[str, bool, Any], tuple[Contents, Contents]] = {}
+        self._expiring: set[str] = set()
+        self._touched_alone: set[tuple[str, str]] = set()
+
+    def observe(self, transition: Transition) -> None:
+        for _, command, reply in delivered_replies(transition):
+            self._record_query(command, reply, transition.after)
+        before, after = transition.before, transition.after
+        if transition.command is None or before == after:
+            return
+        words = (word for argv in transition.command.argvs for word in argv)
+        is_conditional = any(map(_IF_ABSENT.search, words))
+        for name in before.keys() | after.keys():
+            old, new = before.get(name), after.get(name)
+            if old != new:
+                acquires = is_conditional and old is None
+                values = tuple(key and frozen(key.value) for key in (old, new))
+                sides = {name: old} if old else {}, {name: new} if new else {}
+                self._changes[name, acquires, values] = sides
+                if new and new.expires_at_ms is not None:
+                    self._expiring.add(name)
+
+    def _record_query(self, command: Command, reply: bytes, contents: Contents) -> None:
+        if command.statement is None:
+            return
+        has_rows = reply.startswith(b"*") and not reply.startswith(b"*0")
+        for table in command.statement.access.tables - self.found:
+            self.queried[table] = command.store
+            prefix = f"{command.store}.{table} ".lower()
+            # An aggregate returns a row even if the table is empty.
+            if has_rows and any(name.lower().startswith(prefix) for name in contents):
+                self.found.add(table)
+
+    def record_solo_run(self, steps: Iterable[Transition], start: Contents, end: Contents) -> None:
+        self.solo_writes.append(list(_writes(start, end)))
+        for step in steps:
+            self._touched_alone.update(write.target for write in _writes(step.before, step.after))
+
+    @property
+    def changed_names(self) -> set[str]:
+        """The names of all keys and rows that a worker changed in any way."""
+        return {name for name, _, _ in self._changes}
+
+    def writes(self) -> Iterator[Write]:
+        for before, after in self._changes.values():
+            yield from _writes(before, after)
+
+    def writes_except_locking(self) -> Iterator[Write]:
+        lasting = {write.target for writes in self.solo_writes for write in writes}
+        undone = self._touched_alone - lasting
+        leases = {name for name, acquires, _ in self._changes if acquires} & self._expiring
+        for (name, _, _), (before, after) in self._changes.items():
+            if name not in leases or (before and after):
+                yield from (write for write in _writes(before, after) if write.target not in undone)
+
+
+def _writes(before: Contents, after: Contents) -> Iterator[Write]:
+    """Yield the changes of values. A new TTL alone is not one."""
+    added, removed = ({record.location: record for record in side} for side in delta(before, after))
+    for location, record in (removed | added).items():
+        if location in added and location in removed:
+            old = removed[location].cells
+            if record.table:
+                yield from (Write(record, cell.column) for cell in record.cells if cell not in old)
+            elif record.cells != old:
+                yield Write(record, "")
+        else:
+            yield Write(record, "")
