@@ -3,6 +3,7 @@
     resource         the `mariadb(...)` declaration and the workers' connection
     store            the rules for isolation, lock waits and timeouts
     tables           workspaces: creating, reading and restoring tables
+    loading          running a schema script in a scratch database
     backend          one connection to the server
     dialect          which statements can be replayed
     statement_races  races within statements, which no schedule covers

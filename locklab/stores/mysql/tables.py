@@ -13,18 +13,19 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property, partial
 from typing import Any, NamedTuple
 
-from locklab.engine.model.errors import LabkitError, NotModelled, SchemaError
+from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.engine.model.store import Contents
 from locklab.engine.model.timestamps import start_s
-from locklab.sql import MYSQL, Statement, outline
+from locklab.sql import Statement
 from locklab.stores.atomicity import WRITE_VERBS
 from locklab.stores.mysql import lock_waits
 from locklab.stores.mysql.backend import Backend, QueryError
-from locklab.stores.mysql.dialect import for_mariadb, quoted, reject_nondeterministic
+from locklab.stores.mysql.dialect import quoted
+from locklab.stores.mysql.loading import load_schema
 from locklab.stores.mysql.metadata import MetadataConnection
 from locklab.stores.mysql.passthrough import PassthroughBackend
 from locklab.stores.mysql.scratch import Scratch
-from locklab.stores.mysql.server import URL, MariaServer, mariadb_server
+from locklab.stores.mysql.server import MariaServer, mariadb_server
 from locklab.stores.rows import Table, row_contents
 from locklab.stores.sessions import deadlock_victim, release_workspace, wait_readable
 
@@ -54,8 +55,6 @@ _GRANT_HINT = (
     "As an administrator, run this with your account name: "
     "GRANT ALL ON `labkit\\_%`.* TO 'me'@'localhost'; GRANT PROCESS ON *.* TO 'me'@'localhost'."
 )
-#: The error codes for access denied to a database, a file, a table, a column and an operation.
-_ACCESS_DENIED = {1044, 1045, 1142, 1143, 1227}
 
 
 class Isolation(NamedTuple):
@@ -205,34 +204,11 @@ class Workspace:
             raise LabkitError(
                 f"Cannot create a scratch database on {self.server.name} ({error}). {_GRANT_HINT}"
             ) from error
-        self.run_sql(f"SET foreign_key_checks = 1, timestamp = {start_s()}")
         if self._reference is not None:
             self._reference.close()
             self._reference = None
-        for number, sql in enumerate(statements, start=1):
-            statement, where = outline(sql, MYSQL), f"statement {number}"
-            try:
-                reject_nondeterministic(statement, has_clock=True, is_schema=True)
-                adapted = self._scratch.schema_statement(statement) if self._scratch else statement
-                self.run_sql(
-                    for_mariadb(adapted) if "MariaDB" in self.server.name else adapted.text
-                )
-            except NotModelled as error:
-                reason = str(error).removeprefix(f'"{statement}": ')
-                raise SchemaError(
-                    "mariadb()", f'{where}, "{statement}", cannot be used here: {reason}'
-                ) from error
-            except QueryError as error:
-                hint = ""
-                if self._scratch and error.code in _ACCESS_DENIED:
-                    hint = (
-                        f" With {URL}, SQL can only change Lock Lab's scratch database. "
-                        "Remove the database name from the statement, or remove the statement."
-                    )
-                raise SchemaError(
-                    "mariadb()", f'{where}, "{statement}", fails: {error}.{hint}'
-                ) from error
-        self.run_sql("COMMIT; SET foreign_key_checks = 0")
+        load_schema(statements, self._login, self.schema, self._scratch)
+        self.run_sql(f"SET foreign_key_checks = 0, timestamp = {start_s()}")
         self._read_schema()
         self.has_stop_triggers = False
         self.initial = self.current = self.read()
