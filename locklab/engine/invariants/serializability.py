@@ -230,7 +230,7 @@ def find_violation(memory: frozenset[Change], serial: SerialExecutions, state: S
         serial.refused |= omitted
         return None
     mismatches = [serial.comparison.differences(store_state, run) for run in complete_runs]
-    return min((len(differences), str(differences[0])) for differences in mismatches)[1]
+    return str(min(mismatches, key=lambda found: (len(found), found[0].sort_key))[0])
 
 
 def matching_results(

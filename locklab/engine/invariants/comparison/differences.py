@@ -43,6 +43,11 @@ class Difference:
             return name
         return f"row {name} of {table}" if name else f"a row of {table}"
 
+    @property
+    def sort_key(self) -> tuple[bool, str]:
+        """Puts rows first, because they are more likely than keys to be business data."""
+        return self.record.kind is not Kind.ROW, str(self)
+
     def __str__(self) -> str:
         actual, _ = self._predicate(self.actual, self.expected)
         _, expected = self._predicate(self.expected, self.actual)

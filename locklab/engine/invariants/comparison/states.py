@@ -70,7 +70,7 @@ class Comparison:
         extra, missing = unmatched(
             self._items(left, actual), self._items(right, expected), renaming
         )
-        return sorted(explain(extra, missing, renaming), key=str)
+        return sorted(explain(extra, missing, renaming), key=lambda each: each.sort_key)
 
     def bookkeeping(
         self, actual: int, results: Collection[int]
