@@ -14,7 +14,7 @@ a test enforces this table:
     ttl        ->  engine locks
     decision   ->  engine ttl locks stores faults
     site       ->  engine faults drawing
-    command    ->  engine stores servers programs drawing faults decision site
+    command    ->  sql engine stores servers programs drawing faults decision site
 
 `compat` provides backward compatibility. It may import any subpackage, and `decision` inherits
 from two of its classes. The public names are imported on first use, to keep `import locklab` fast.

@@ -71,4 +71,7 @@ def _transcript(script: Path, arguments: list[str]) -> str:
         text=True,
         check=False,
     )
-    return f"$ locklab {shlex.join(command)}\n{run.stdout.rstrip() or run.stderr.rstrip()}"
+    # Without the server versions, a notebook's output is the same on every machine.
+    lines = run.stdout.rstrip().split("\n")
+    report = "\n".join(line for line in lines if not line.startswith("Servers: "))
+    return f"$ locklab {shlex.join(command)}\n{report or run.stderr.rstrip()}"
