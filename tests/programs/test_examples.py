@@ -87,7 +87,7 @@ def php_packages(*names):
 JOBS = {
     "laravel": (
         php_packages("Illuminate/Cache", "Illuminate/Redis", "Illuminate/Database"),
-        "row 2 of db.tickets contains 1 at the end, but would be missing "
+        'the effect "ticket for event 1" happened twice, but would happen once '
         "if the workers ran one at a time",
     ),
     "symfony": (

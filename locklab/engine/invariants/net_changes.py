@@ -59,7 +59,8 @@ NON_COUNTER_WRITE = ("", "")
 
 def track_changes(memory: frozenset[Change], transition: Transition) -> frozenset[Change]:
     """Return the net changes after a transition, given those before it in `memory`."""
-    memory = _after_step(memory, transition)
+    if not _is_probe(transition):
+        memory = _after_step(memory, transition)
     for turn in transition.turns:
         if turn.unblocked and turn.unblocked[0].store != "redis":
             memory = _after_unblocked_statement(memory, turn.worker, *turn.unblocked)
@@ -135,6 +136,18 @@ def _after_step(memory: frozenset[Change], transition: Transition) -> frozenset[
             own[key, ""] = Change(worker, (key, ""), None, _UNKNOWN, None)
             own[NON_COUNTER_WRITE] = Change(worker, NON_COUNTER_WRITE)
     return frozenset(others | set(own.values()))
+
+
+def _is_probe(transition: Transition) -> bool:
+    """Whether a step only wrote keys that expire after 1 ms, too soon to hold any data.
+
+    Symfony Lock does this to detect server features, even in a worker that is then refused.
+    """
+    before, after = transition.before, transition.after
+    written = {key for key in before.keys() | after.keys() if before.get(key) != after.get(key)}
+    written |= transition.overwritten_keys
+    expiries = {after[key].expires_at_ms if key in after else None for key in written}
+    return expiries == {transition.at_ms + 1}
 
 
 def changed_locations(transition: Transition) -> set[Location]:

@@ -158,3 +158,22 @@ def test_a_refused_worker_may_abandon_its_transaction():
         db.execute("COMMIT")
 
     assert conclusion(check(sell, setup=tables)) == HOLDS
+
+
+def test_a_feature_probe_is_not_work():
+    def worker(me):
+        me.redis.set("probe", 1, px=1)
+        locked(me, fail)
+
+    assert conclusion(check(worker)) == HOLDS
+
+
+def test_generated_ids_in_results_and_effects_are_renamed():
+    def order(me):
+        number = me.redis.incr("next_id")
+        me.redis.set(f"order:{number}", me.name)
+        me.redis.rpush("arrivals", me.name)
+        me.event("effect", key=f"email {me.name} about order {number}")
+        return number
+
+    assert conclusion(check(order)) == HOLDS
