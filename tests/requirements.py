@@ -18,9 +18,6 @@ NODE_MODULES = ROOT / "examples/node/node_modules"
 AZURITE = ROOT / "tests/decision/azurite/node_modules/.bin/azurite-blob"
 #: Debian's `rabbitmq-server` on PATH is a wrapper that only root and the service account may run.
 RABBITMQ = Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
-#: Where `.ci/install` puts MySQL. All of a user's clones share it.
-CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
-MYSQL_PREFIX = CACHE / "locklab/mysql-8.4"
 #: The libraries on PHP's include path that the Laravel code runs against.
 LARAVEL = [f"Illuminate/{name}" for name in ("Database", "Cache", "Redis", "Console", "Events")]
 LARAVEL += ["Cron"]
@@ -67,10 +64,10 @@ def _postgresql() -> object:
     return databases()
 
 
-def _mariadb() -> object:
-    from locklab.stores.mysql.server import server_source
+def _installed(product: str) -> object:
+    from locklab.stores.mysql.installation import find
 
-    return server_source()
+    return find(product)
 
 
 def _chromium() -> object:
@@ -99,8 +96,8 @@ REQUIREMENTS = {
     "redis": Requirement("Redis or Valkey", Tier.DEFAULT, _redis),
     "postgresql": Requirement("PostgreSQL", Tier.DEFAULT, _postgresql),
     "php": Requirement("PHP with phpredis", Tier.FULL, _succeeds("php", "--ri", "redis")),
-    "mariadb": Requirement("MariaDB", Tier.FULL, _mariadb),
-    "mysql": Requirement("MySQL 8.4", Tier.FULL, (MYSQL_PREFIX / "bin/mysqld").exists),
+    "mariadb": Requirement("MariaDB", Tier.FULL, lambda: _installed("MariaDB")),
+    "mysql": Requirement("MySQL 8.4", Tier.FULL, lambda: _installed("MySQL")),
     "laravel": Requirement(
         "Laravel's components",
         Tier.FULL,

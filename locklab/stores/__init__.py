@@ -34,6 +34,7 @@ Database support:
 from typing import TYPE_CHECKING
 
 from locklab.engine.model.lazy import lazy
+from locklab.stores import mysql as mysql
 
 if TYPE_CHECKING:
     from locklab.stores.connection import ConnectionLost as ConnectionLost
@@ -63,5 +64,5 @@ _EXPORTS = {
     "redis_server": ".extra_redis",
 }
 
-__all__ = sorted(_EXPORTS)
+__all__ = sorted([*_EXPORTS, "mysql"])
 __getattr__ = lazy(__name__, _EXPORTS)

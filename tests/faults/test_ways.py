@@ -118,7 +118,7 @@ def test_on_mariadb_the_two_meet_in_each_way():
 
 @pytest.mark.slow
 def test_side_by_side_shows_the_other_databases_when_mariadb_is_missing(monkeypatch):
-    monkeypatch.setattr("locklab.stores.mysql.server.server_source", lambda: "")
+    monkeypatch.setattr("locklab.stores.mysql.installation.choose", lambda product: None)
     comparison = SideBySide()
     assert str(comparison).splitlines()[0].split() == ["SQLite", "PostgreSQL"]
     assert "The MariaDB column is missing." in str(comparison)

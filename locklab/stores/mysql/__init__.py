@@ -1,6 +1,6 @@
 """A store on a real MariaDB or MySQL server, restored by replaying statements.
 
-    resource         the `mariadb(...)` declaration and the workers' connection
+    resource         the `mysql(...)` and `mariadb(...)` declarations, and the workers' connection
     store            the rules for isolation, lock waits and timeouts
     tables           workspaces: creating, reading and restoring tables
     loading          running a schema script in a scratch database
@@ -11,6 +11,8 @@
     read_views       merging histories that are equivalent at REPEATABLE READ
     schema_pool      cached copies of the schema in different states
     server           starting a private server, or connecting to the user's
+    installation     finding the server programs
+    launcher         a private server's options and data directory
     scratch          a scratch database and a confined login on the user's server
     privileges       checking what an account could change on the user's server
 
@@ -22,3 +24,19 @@ For external programs, which connect through a proxy:
     client_settings  the session settings attached to each statement
     dump             copying the user's database
 """
+
+import sys
+from types import ModuleType
+from typing import Any
+
+
+class _CallablePackage(ModuleType):
+    """Lets `locklab.stores.mysql` be both this package and the `mysql(...)` declaration."""
+
+    def __call__(self, *statements: str, **options: Any) -> Any:
+        from locklab.stores.mysql.resource import mysql
+
+        return mysql(*statements, **options)
+
+
+sys.modules[__name__].__class__ = _CallablePackage

@@ -1,4 +1,4 @@
-"""The `mariadb(...)` declaration, and the connection that Python workers get from it.
+"""The `mysql(...)` and `mariadb(...)` declarations, and the connection that Python workers get.
 
 Most statements are one step. `INSERT ... SELECT` has separate read and write steps, as does, at
 READ COMMITTED, any write that depends on other rows. A statement that waits for a lock blocks its
@@ -19,8 +19,9 @@ from locklab.engine.model.commands import Command, SendCommand, SqlText
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.sql import MYSQL, parse
 from locklab.stores.connection import Connection, ConnectionLost, validate_schema
+from locklab.stores.mysql import installation
 from locklab.stores.mysql.dialect import begin_at, next_transaction_isolation
-from locklab.stores.mysql.server import mariadb_server
+from locklab.stores.mysql.server import server_for
 from locklab.stores.sql_commands import Result
 
 if TYPE_CHECKING:
@@ -37,7 +38,9 @@ LEVELS = ("READ UNCOMMITTED", "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE
 
 
 class mariadb:  # noqa: N801  (used like a function)
-    """Declare a MariaDB or MySQL database as `lab.shared.<name>`, created by the statements.
+    """Declare a MariaDB database as `lab.shared.<name>`, created by the statements.
+
+    If only MySQL is available, it is used instead, and the report says so.
 
     Args:
         isolation: the isolation level of every session. The default is the servers' default.
@@ -54,6 +57,8 @@ class mariadb:  # noqa: N801  (used like a function)
             assigns the resource.
     """
 
+    product = installation.MARIADB
+
     def __init__(
         self,
         *statements: str,
@@ -62,27 +67,30 @@ class mariadb:  # noqa: N801  (used like a function)
         lock_wait_timeout_ms: int = 0,
         driver: str = "pymysql",
     ) -> None:
-        self.statements = validate_schema(statements, caller="mariadb")
+        caller = self.product.lower()
+        self.statements = validate_schema(statements, caller=caller)
         if isolation not in LEVELS:
             choices = ", ".join(LEVELS)
-            raise LabkitError(f"mariadb(isolation={isolation!r}): expected one of {choices}.")
+            raise LabkitError(f"{caller}(isolation={isolation!r}): expected one of {choices}.")
         if not isinstance(lock_wait_timeout_ms, int) or lock_wait_timeout_ms < 0:
-            raise LabkitError(f"mariadb(): {lock_wait_timeout_ms!r} is not a non-negative integer.")
+            raise LabkitError(
+                f"{caller}(): {lock_wait_timeout_ms!r} is not a non-negative integer."
+            )
         if driver not in DRIVERS:
             choices = ", ".join(DRIVERS)
-            raise LabkitError(f"mariadb(driver={driver!r}): expected one of {choices}.")
+            raise LabkitError(f"{caller}(driver={driver!r}): expected one of {choices}.")
         self._driver = driver
         self._isolation = isolation
         self._snapshot_isolation = bool(innodb_snapshot_isolation)
         self._lock_wait_timeout_ms = lock_wait_timeout_ms
 
     def store(self) -> Database:
-        mariadb_server()  # report a missing server or driver before the imports can fail
+        server = server_for(self.product)  # reports a missing driver before the imports can fail
         from locklab.stores.mysql.store import Database
         from locklab.stores.mysql.tables import Isolation
 
         level = Isolation(self._isolation, self._snapshot_isolation)
-        self._store = Database(self.statements, level, self._lock_wait_timeout_ms)
+        self._store = Database(server, self.statements, level, self._lock_wait_timeout_ms)
         return self._store
 
     @property
@@ -96,12 +104,21 @@ class mariadb:  # noqa: N801  (used like a function)
         return connection
 
 
+class mysql(mariadb):  # noqa: N801  (used like a function)
+    """Declare a MySQL database. The arguments are those of `mariadb`.
+
+    If only MariaDB is available, it is used instead, and the report says so.
+    """
+
+    product = installation.MYSQL
+
+
 def _import_driver(driver: str) -> Any:
     try:
         return importlib.import_module(driver)
     except ImportError as error:
         package = DRIVERS[driver]
-        raise LabkitError(f"mariadb(driver={driver!r}) needs pip install {package}.") from error
+        raise LabkitError(f"driver={driver!r} needs pip install {package}.") from error
 
 
 def _driver_error(module: Any, kind: str, code: str, message: str) -> Exception:

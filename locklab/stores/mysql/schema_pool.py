@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 from locklab.engine.model.commands import Argv, statement_of
 from locklab.stores.mysql.client_settings import decode_client_settings
 from locklab.stores.mysql.dialect import count_get_lock_calls
+from locklab.stores.mysql.server import MariaServer
 from locklab.stores.mysql.tables import Isolation, Layout, Workspace, acquire_spare, release
 from locklab.stores.server_store import Snapshot
 from locklab.stores.sessions import Sessions
@@ -36,8 +37,8 @@ class SchemaCopy(NamedTuple):
 class SchemaPool:
     """The idle copies, least recently used first."""
 
-    def __init__(self, statements: Sequence[str], level: Isolation) -> None:
-        self._definition = statements, level
+    def __init__(self, server: MariaServer, statements: Sequence[str], level: Isolation) -> None:
+        self._definition = server, statements, level
         self._idle: list[SchemaCopy] = []
         self._misses = 0
 

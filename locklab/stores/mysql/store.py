@@ -25,6 +25,7 @@ from locklab.stores.mysql.lock_waits import LockWait
 from locklab.stores.mysql.metadata import MetadataConnection
 from locklab.stores.mysql.read_views import canonical_history
 from locklab.stores.mysql.schema_pool import SchemaCopy, SchemaPool, is_safe_to_pool
+from locklab.stores.mysql.server import MariaServer
 from locklab.stores.mysql.statement_races import RaceDetector, StatementsAtState
 from locklab.stores.mysql.tables import Isolation, Workspace, acquire, release
 from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
@@ -51,11 +52,15 @@ class Database(ServerDatabase):
     """
 
     def __init__(
-        self, statements: Sequence[str], level: Isolation, lock_wait_timeout_ms: int
+        self,
+        server: MariaServer,
+        statements: Sequence[str],
+        level: Isolation,
+        lock_wait_timeout_ms: int,
     ) -> None:
-        workspace = acquire(statements, level)
+        workspace = acquire(server, statements, level)
         self._level = level
-        self._pool: SchemaPool | None = SchemaPool(statements, level)
+        self._pool: SchemaPool | None = SchemaPool(server, statements, level)
         self._in_use = [workspace]
         self.close = weakref.finalize(self, _release_workspaces, self._in_use, self._pool)
         self._lock_wait_timeout_ms = lock_wait_timeout_ms

@@ -25,7 +25,7 @@ from locklab.stores.mysql.loading import load_schema
 from locklab.stores.mysql.metadata import MetadataConnection
 from locklab.stores.mysql.passthrough import PassthroughBackend
 from locklab.stores.mysql.scratch import Scratch
-from locklab.stores.mysql.server import MariaServer, mariadb_server
+from locklab.stores.mysql.server import MariaServer
 from locklab.stores.rows import Table, row_contents
 from locklab.stores.sessions import deadlock_victim, release_workspace, wait_readable
 
@@ -547,13 +547,14 @@ _free: list[Workspace] = []
 _MAX_WORKSPACES = 32
 
 
-def acquire_spare(statements: Sequence[str], level: Isolation, *, make: bool) -> Workspace | None:
+def acquire_spare(
+    server: MariaServer, statements: Sequence[str], level: Isolation, *, make: bool
+) -> Workspace | None:
     """Acquire a workspace for the schema pool, or return None. Requires a private server.
 
     Args:
         make: whether to create the tables if no free workspace already has them.
     """
-    server = mariadb_server()
     existing = any(
         candidate.has_loaded(statements) and candidate.level == level
         for candidate in _free
@@ -563,14 +564,13 @@ def acquire_spare(statements: Sequence[str], level: Isolation, *, make: bool) ->
         existing or (make and Workspace.created_count < _MAX_WORKSPACES)
     ):
         return None
-    return acquire(statements, level)
+    return acquire(server, statements, level)
 
 
-def acquire(statements: Sequence[str], level: Isolation) -> Workspace:
+def acquire(server: MariaServer, statements: Sequence[str], level: Isolation) -> Workspace:
     """Return an idle workspace with this schema, reusing a free one if possible."""
-    server = mariadb_server()
-    _free[:] = [candidate for candidate in _free if candidate.server is server]
-    compatible = [candidate for candidate in _free if candidate.level == level] or [
+    _free[:] = [candidate for candidate in _free if not candidate.server.stopped]
+    compatible = [free for free in _free if free.server is server and free.level == level] or [
         Workspace(server, level)
     ]
     same_schema = (candidate for candidate in compatible if candidate.has_loaded(statements))

@@ -8,6 +8,7 @@ import pytest
 
 from locklab import LabkitError, replay, stores
 from locklab.servers import NoServer, ServerGone
+from locklab.stores.mysql import installation
 from locklab.stores.mysql import server as mariadb
 from locklab.stores.mysql.server import URL, mariadb_server
 from tests.servers.test_launcher import wait_until
@@ -84,8 +85,8 @@ def test_the_program_is_found_where_debian_puts_it(monkeypatch):
 
 
 def test_a_missing_server_gives_an_install_hint(monkeypatch):
-    monkeypatch.setattr(mariadb, "_find_mariadbd", lambda: None)
-    with pytest.raises(NoServer, match="^There is no MariaDB here; install mariadb-server-core"):
+    monkeypatch.setattr(installation, "find", lambda product: None)
+    with pytest.raises(NoServer, match="without root: .* conda-forge mysql-server=8.4"):
         mariadb_server()
 
 
@@ -128,6 +129,7 @@ def test_a_server_that_does_not_enforce_privileges_is_rejected(monkeypatch):
 
 def test_a_server_that_is_too_old_is_rejected(monkeypatch):
     monkeypatch.setattr(mariadb, "_running", {})
-    monkeypatch.setattr(mariadb, "MIN_VERSION", {"MariaDB": (99, 0)})
+    monkeypatch.setenv(installation.PROGRAM, mariadb.server_source())
+    monkeypatch.setitem(installation.MIN_VERSION, "MariaDB", (99, 0))
     with pytest.raises(NoServer, match=r"is MariaDB \d+\.\d+\.\d+, and 99.0 or later is needed"):
         mariadb_server()

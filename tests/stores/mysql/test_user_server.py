@@ -12,8 +12,8 @@ import pytest
 
 from locklab import LabkitError, process
 from locklab.stores import mariadb
+from locklab.stores.mysql import installation, launcher, tables
 from locklab.stores.mysql import server as servers
-from locklab.stores.mysql import tables
 from locklab.stores.mysql.backend import Backend
 from locklab.stores.mysql.dump import dump_database
 from locklab.stores.server_process import reap_server, spawn_server, unprivileged_user
@@ -33,7 +33,8 @@ each_account = pytest.mark.parametrize("grants", [MINIMAL, SUPERUSER], ids=["min
 @pytest.fixture(scope="module")
 def server():
     """A server with accounts and a binary log."""
-    with tempfile.TemporaryDirectory(dir=servers._memory_directory()) as name:
+    program = installation.find("MariaDB")
+    with tempfile.TemporaryDirectory(dir=launcher.parent_directory(program)) as name:
         folder = Path(name)
         user = unprivileged_user(folder)
         options = [
@@ -45,7 +46,7 @@ def server():
         install = ["--skip-test-db", "--auth-root-authentication-method=normal"]
         subprocess.run(["mariadb-install-db", *options, *install], check=True, cwd=folder, **user)
         options += [f"--socket={folder}/s", "--skip-networking", "--log-bin=bin"]
-        daemon = spawn_server([servers._find_mariadbd(), *options], folder, **user)
+        daemon = spawn_server([program.path, *options], folder, **user)
         try:
             server = servers.parse_server_url(
                 f"mysql://root@localhost/?unix_socket={folder}/s", "test"

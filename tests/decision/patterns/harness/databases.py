@@ -9,9 +9,8 @@ import time
 import psycopg
 from psycopg.conninfo import conninfo_to_dict
 
-from locklab.stores.mysql.server import mariadb_server
+from locklab.stores.mysql.server import mariadb_server, mysql_server
 from locklab.stores.postgresql.server import database_server
-from tests.decision.patterns.harness.mysql import mysql_server
 
 INNODB_TRX_CACHE_SECONDS = 0.11
 
