@@ -1,60 +1,65 @@
 """Load the initial database for `locklab explore --sql`.
 
-The source is an SQL file, or the URL of a database to copy. Workers only ever use a copy.
+The sources are SQL files, folders of migrations, or the URL of a database to copy. Workers only
+ever use a copy.
 """
 
 from __future__ import annotations
 
-import codecs
+from collections.abc import Sequence
 from pathlib import Path
 
 from locklab.engine.model.errors import LabkitError
+from locklab.sql.detection import detect_dialect
 from locklab.stores import mariadb, postgres
-from locklab.stores.mysql import dump as mysql
-from locklab.stores.postgresql import dump as postgresql
-from locklab.stores.sql_script import extract_statements
+from locklab.stores.mysql import dump as mysql_dump
+from locklab.stores.mysql.resource import mysql
+from locklab.stores.postgresql import dump as postgresql_dump
+from locklab.stores.sql_files import FileReader, list_files
+from locklab.stores.sql_script import read_scripts
 
 #: The database's name in invariants and traces, as in "db.account 1".
 NAME = "db"
-#: Text in the header of pg_dump's output.
-_PG_DUMP = "PostgreSQL database dump"
+_DECLARATIONS: dict[str, type[mariadb | postgres]] = {
+    "mariadb": mariadb,
+    "mysql": mysql,
+    "postgresql": postgres,
+}
 
 
-def load_database(source: str, host: str | None, dialect: str | None) -> mariadb | postgres:
-    """Declare a database with the schema and rows of an SQL file or a database URL.
+def load_database(
+    sources: Sequence[str], host: str | None, dialect: str | None
+) -> mariadb | postgres:
+    """Declare a database with the schema and rows of all sources, in order.
 
     Args:
-        host: a remote host that the user allows copying from. Otherwise, the URL must be local.
-        dialect: the file's SQL dialect. Defaults to PostgreSQL for pg_dump output, and to MariaDB
-            for other files.
+        host: a remote host that the user allows copying from. Otherwise, a URL must be local.
+        dialect: the database server. By default, it is detected, or is MariaDB if that fails.
 
     Raises:
-        LabkitError: the source cannot be read.
+        LabkitError: a source cannot be read.
     """
-    scheme, separator, _ = source.partition("://")
-    if separator and scheme.startswith("postgres"):
-        return postgres(*postgresql.dump_database(source, host))
-    if separator:
-        return mariadb(*mysql.dump_database(source, host))
-    text = _read_sql_file(source)
-    dialect = dialect or ("postgresql" if _PG_DUMP in text[:200] else "mariadb")
-    statements = extract_statements(text, f"--sql {source}", dialect)
-    return (postgres if dialect == "postgresql" else mariadb)(*statements)
+    if any("://" in source for source in sources[1:]):
+        raise LabkitError("--sql: only the first source can be a URL. Pass files after it.")
+    if "" in sources:
+        raise LabkitError("--sql: the file name is empty. Specify a file such as schema.sql.")
+    statements: tuple[str, ...] = ()
+    if "://" in sources[0]:
+        dialect, statements = _copy_database(sources[0], host, dialect)
+        sources = sources[1:]
+    try:
+        reader = FileReader()
+        files = [file for source in sources for file in list_files(Path(source).expanduser())]
+        scripts = [(str(file), reader.read(file)) for file in files]
+        dialect = dialect or detect_dialect([text for _, text in scripts]) or "mariadb"
+        statements += read_scripts(scripts, dialect, reader) if scripts else ()
+    except LabkitError as error:
+        raise LabkitError(f"--sql {error}") from error
+    return _DECLARATIONS[dialect](*statements)
 
 
-def _read_sql_file(file: str) -> str:
-    path = Path(file).expanduser()
-    try:
-        data = path.read_bytes()
-    except OSError as error:
-        raise LabkitError(
-            f"--sql {file}: {error.strerror}. Specify a file with CREATE TABLE and INSERT "
-            "statements, such as schema.sql."
-        ) from error
-    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # PowerShell's output
-    try:
-        return data.decode("utf-16" if is_utf16 else "utf-8-sig")
-    except UnicodeDecodeError as error:
-        raise LabkitError(
-            f"--sql {file}: byte {error.start + 1} is not valid UTF-8. Save the file as UTF-8."
-        ) from None
+def _copy_database(url: str, host: str | None, dialect: str | None) -> tuple[str, tuple[str, ...]]:
+    """Return the dialect of the copy, and the statements that create it."""
+    if url.startswith("postgres"):
+        return "postgresql", postgresql_dump.dump_database(url, host)
+    return "mysql" if dialect == "mysql" else "mariadb", mysql_dump.dump_database(url, host)

@@ -153,15 +153,17 @@ def _add_data_options(parser: argparse.ArgumentParser) -> None:
     )
     group.add_argument(
         "--sql",
+        action="append",
         metavar="FILE",
         help="give the program a scratch database, loaded from a file such as schema.sql or "
+        "dump.sql.gz or a folder of migrations (repeatable; at most 50 MB of SQL), or "
         "copied from a URL such as mysql://me@localhost/test; the program finds it in "
         "DATABASE_URL, or in DB_HOST, DB_PORT, DB_DATABASE, DB_USERNAME and DB_PASSWORD",
     )
     group.add_argument(
         "--dialect",
         choices=list(DIALECTS),
-        help="the database server for the --sql file (default: postgresql for pg_dump output, "
+        help="the database server for the --sql file (default: detected from its contents, "
         "otherwise mariadb)",
     )
     group.add_argument(

@@ -6,6 +6,7 @@
     syntax       builds a syntax tree with sqlglot, including forms that sqlglot lacks
     analysis     derives an `Access` from the syntax tree
     script       splits a file into statements
+    detection    detects the server that a file was written for
 
 Parsing only classifies a statement. Text for the server is never generated from the syntax tree.
 sqlglot is imported on the first use of `Statement.access`, which loading a schema does not need.

@@ -64,13 +64,15 @@ _COMMENT_DELIMITER = re.compile(r"/\*|\*/")
 _LETTER = r"[^\x00-@\[-^`{-\x7f]"  # A-Z, a-z, the underscore and everything outside ASCII
 
 
-def tokenize(text: str, dialect: Dialect, *, fold_rows: bool = False) -> Iterator[Token]:
+def tokenize(
+    text: str, dialect: Dialect, *, fold_rows: bool = False, position: int = 0
+) -> Iterator[Token]:
     """Yield everything but whitespace. Never fails: an unmatched quote is a SYMBOL.
 
     With `fold_rows`, constant rows after VALUES or a comma are one token, which keeps dumps cheap.
     """
     pattern = _pattern(dialect, fold_rows)
-    position, in_version_comment = 0, False
+    in_version_comment = False
     while match := pattern.match(text, position):
         kind = _KINDS[match.lastgroup]
         start, position = match.span(kind)
@@ -126,7 +128,7 @@ def _pattern(dialect: Dialect, fold_rows: bool) -> re.Pattern[str]:
         Kind.NUMBERED_PLACEHOLDER: [],
         Kind.VARIABLE: [],
         Kind.WORD: [rf"(?:{_LETTER}+|[\d$])+"],
-        Kind.ROWS: [rf"(?:(?:(?<= VALUES )|,\s*){constant_row})+"] if fold_rows else [],
+        Kind.ROWS: [rf"(?:(?:(?<=\sVALUES\s)|,\s*){constant_row})+"] if fold_rows else [],
         Kind.META_COMMAND: [],
         Kind.SYMBOL: [r"\S"],
     }

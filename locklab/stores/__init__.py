@@ -19,8 +19,11 @@ Database support:
 
     connection        the connection that Python workers use
     sql_commands      the encoding of statements and replies
-    sql_script        reading a schema file
-    dump_limits       safety checks for copying the user's database
+    sql_files         finding and decoding schema files
+    sql_script        extracting their statements
+    single_database   redirecting those statements to the scratch database
+    load_progress     messages while they load
+    dump_limits       limits on the files and databases to load
     rows              row names and values for traces and invariants
     atomicity         which statements need separate read and write steps
     server_store      snapshot and restore on a real server

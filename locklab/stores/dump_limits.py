@@ -1,6 +1,6 @@
-"""Safety checks for copying the user's database with `--sql URL`.
+"""Limits on the files and databases that `--sql` accepts.
 
-The source is only read. It must be small, and local unless `--sql-host` names its host.
+A database is only read. It must be small, and local unless `--sql-host` names its host.
 """
 
 from __future__ import annotations
@@ -9,6 +9,8 @@ from locklab.engine.model.errors import LabkitError
 
 #: The limit exists because the checker rereads all rows after every commit.
 MAX_ROWS = 10_000
+#: The total size of the SQL files after decompression.
+MAX_BYTES = 50_000_000
 _LOCAL_HOSTS = {"localhost", "127.0.0.1", "::1"}
 
 
@@ -35,4 +37,14 @@ def check_row_count(rows: int) -> None:
         raise LabkitError(
             f"--sql: this database has {rows:,} rows, but at most {MAX_ROWS:,} can be restored "
             "for each schedule. Use a test database that contains only your seed data."
+        )
+
+
+def check_size(size: int, file: str) -> None:
+    """Reject files whose total size in bytes has exceeded the limit at `file`."""
+    if size > MAX_BYTES:
+        raise LabkitError(
+            f"{file}: the SQL exceeds the limit of {MAX_BYTES // 10**6} MB (all files together, "
+            "uncompressed). Dump only the schema (mysqldump --no-data or pg_dump --schema-only), "
+            "and pass the rows that your program needs with a second --sql."
         )

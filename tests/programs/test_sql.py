@@ -382,8 +382,7 @@ def test_a_script_is_read_as_the_server_reads_it(text, found):
     ("text", "why"),
     [
         ("-- nothing", "contains no SQL statements"),
-        ("DELIMITER ;;\nCREATE TRIGGER a ...", "triggers, functions, procedures and events"),
-        ("/*!50003 CREATE*/ /*!50017 DEFINER=`me`@`%`*/ /*!50003 TRIGGER a */;", "triggers, func"),
+        ("DO 0;\nINSERT INTO t VALUES ('a", "line 2: .* unclosed '"),
     ],
 )
 def test_a_script_that_cannot_be_used_says_why(text, why):
