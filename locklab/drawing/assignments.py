@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command
+from locklab.engine.model.contents import scan
 from locklab.engine.model.store import Contents
 from locklab.engine.model.transitions import Transition
 
@@ -56,7 +57,7 @@ def _assignments(command: Command, contents: Contents) -> Iterator[SqlEvent]:
         return
     table, assigned, condition = update.groups()
     selected = _constants(re.split("(?i) AND ", condition))
-    for key, row in contents.items():
+    for key, row in scan(contents, lambda page: page.prefix == f"{command.store}.{table} "):
         identity = " ".join(selected.get(column, "") for column in row.named_by)
         if key == f"{command.store}.{table} {identity}":
             for column, value in _constants(assigned.split(",")).items():

@@ -17,6 +17,7 @@ from locklab.drawing.vocabulary import DELETED_BY, ENDINGS, NO_TTL, NONE, PAUSE,
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command, Waiting
+from locklab.engine.model.contents import differences
 from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Step, Trace, describe_delay
 from locklab.engine.model.transitions import Turn
@@ -167,7 +168,7 @@ class StepEffects:
 
 def step_effects(step: Step) -> StepEffects:
     turns, before, after = step.transition.turns, step.transition.before, step.transition.after
-    changed = {key for key in {*before, *after} if before.get(key) != after.get(key)}
+    changed = {key for side in differences(before, after) for key in side}
     keys = tuple(sorted(changed | command_keys(step.transition.command)))
     return StepEffects(
         marks=tuple(_marks(step)),

@@ -25,6 +25,8 @@ Database support:
     load_progress     messages while they load
     dump_limits       limits on the files and databases to load
     rows              row names and values for traces and invariants
+    seed_rows         sharing the initial rows between states
+    write_scope       which tables a statement can change
     atomicity         which statements need separate read and write steps
     server_store      snapshot and restore on a real server
     sessions          blocked statements and deadlock detection

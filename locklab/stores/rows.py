@@ -7,6 +7,9 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model.store import Key, TableRow
 
+#: (row number, *values). The number identifies the row only if the table has no primary key.
+Row = tuple[Any, ...]
+
 
 class Table(NamedTuple):
     """A table's committed rows. `keys` holds the positions of the primary key columns."""
@@ -14,23 +17,28 @@ class Table(NamedTuple):
     name: str
     columns: tuple[str, ...]
     keys: tuple[int, ...]
-    rows: tuple[tuple[Any, ...], ...]  # (row number, *values); the number is the fallback key
+    rows: tuple[Row, ...]
 
 
 def row_contents(table: Table) -> Iterable[tuple[str, Key]]:
     """Yield each row's name (table and primary key) with an entry for its values."""
     named_by = tuple(table.columns[position] for position in table.keys)
-    for number, *values in table.rows:
-        key = [values[position] for position in table.keys] or [number]
+    for numbered in table.rows:
+        _, *values = numbered
         non_key = [position for position in range(len(values)) if position not in table.keys]
         text = ", ".join(
             f"{table.columns[position]} {_text(values[position])}" for position in non_key
         )
         if len(non_key) == 1:
             text = _text(values[non_key[0]])
-        row = TableRow(" ".join(map(_text, key)), table.columns, tuple(values))
+        row = TableRow(row_key(table, numbered), table.columns, tuple(values))
         name = f"{table.name} {row.key}"
         yield name, Key(text, repr(values), None, row=True, named_by=named_by, table_row=row)
+
+
+def row_key(table: Table, row: Row) -> str:
+    """Return a row's primary key, or else its number, as text."""
+    return " ".join([_text(row[position + 1]) for position in table.keys] or [str(row[0])])
 
 
 def _text(value: Any) -> str:

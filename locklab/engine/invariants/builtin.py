@@ -130,6 +130,7 @@ from locklab.engine.invariants.vacuity import (
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import CRASHED, STUCK
+from locklab.engine.model.contents import overlay
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.events import Event
 from locklab.engine.model.schedule import thread_name
@@ -395,7 +396,7 @@ def _new_expiries(transition: Transition) -> dict[str, bool]:
     """Map each key whose expiry was set to whether it now lives at least as long as before."""
     extended = {}
     refreshed = renewed_keys(transition)
-    for key in transition.before.keys() & transition.after.keys():
+    for key in overlay(transition.before).keys() & overlay(transition.after).keys():
         before, after = (side[key].expires_at_ms for side in (transition.before, transition.after))
         if before != after or key in refreshed:
             extended[key] = after is None or (before is not None and after >= before)

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 from locklab.engine.invariants.comparison.records import Record, delta
 from locklab.engine.invariants.ownership import delivered_replies
 from locklab.engine.model.commands import Command
+from locklab.engine.model.contents import differences, scan
 from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.transitions import Transition
 
@@ -52,20 +53,19 @@ class DataAccess:
     def observe(self, transition: Transition) -> None:
         for _, command, reply in delivered_replies(transition):
             self._record_query(command, reply, transition.after)
-        before, after = transition.before, transition.after
+        before, after = differences(transition.before, transition.after)
         if transition.command is None or before == after:
             return
         words = (word for argv in transition.command.argvs for word in argv)
         is_conditional = any(map(_IF_ABSENT.search, words))
         for name in before.keys() | after.keys():
             old, new = before.get(name), after.get(name)
-            if old != new:
-                acquires = is_conditional and old is None
-                values = tuple(key and frozen(key.value) for key in (old, new))
-                sides = {name: old} if old else {}, {name: new} if new else {}
-                self._changes[name, acquires, values] = sides
-                if new and new.expires_at_ms is not None:
-                    self._expiring.add(name)
+            acquires = is_conditional and old is None
+            values = tuple(key and frozen(key.value) for key in (old, new))
+            sides = {name: old} if old else {}, {name: new} if new else {}
+            self._changes[name, acquires, values] = sides
+            if new and new.expires_at_ms is not None:
+                self._expiring.add(name)
 
     def _record_query(self, command: Command, reply: bytes, contents: Contents) -> None:
         if command.statement is None:
@@ -75,7 +75,7 @@ class DataAccess:
             self.queried[table] = command.store
             prefix = f"{command.store}.{table} ".lower()
             # An aggregate returns a row even if the table is empty.
-            if has_rows and any(name.lower().startswith(prefix) for name in contents):
+            if has_rows and _has_row(contents, prefix):
                 self.found.add(table)
 
     def record_solo_run(self, steps: Iterable[Transition], start: Contents, end: Contents) -> None:
@@ -99,6 +99,11 @@ class DataAccess:
         for (name, _, _), (before, after) in self._changes.items():
             if name not in leases or (before and after):
                 yield from (write for write in _writes(before, after) if write.target not in undone)
+
+
+def _has_row(contents: Contents, prefix: str) -> bool:
+    entries = scan(contents, lambda page: page.prefix.lower() == prefix)
+    return any(name.lower().startswith(prefix) for name, _ in entries)
 
 
 def _writes(before: Contents, after: Contents) -> Iterator[Write]:

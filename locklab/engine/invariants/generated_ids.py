@@ -87,7 +87,7 @@ class IdTracker:
         after: Mapping[Location, Any],
         ignores_reply: Callable[[], bool],
     ) -> None:
-        """Process one step, given the contents of the stores before and after it.
+        """Process one step, given the changed keys and rows before and after it.
 
         Args:
             ignores_reply: tests whether the worker's later commands are independent of the reply.

@@ -19,6 +19,7 @@ from locklab.engine.invariants.ownership import (
 )
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command, Lost, ServerReply
+from locklab.engine.model.contents import differences, removed_names
 from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.transitions import Transition
 
@@ -111,7 +112,7 @@ def _after_unblocked_statement(
 def _after_step(memory: frozenset[Change], transition: Transition) -> frozenset[Change]:
     worker, command = transition.move.worker or "", transition.command
     if command is None or transition.reply is None:
-        removed = transition.before.keys() - transition.after.keys()
+        removed = removed_names(transition.before, transition.after)
         return (
             frozenset(entry for entry in memory if entry.location[0] not in removed)
             if removed
@@ -119,7 +120,7 @@ def _after_step(memory: frozenset[Change], transition: Transition) -> frozenset[
         )
     others = {entry for entry in memory if entry.worker != worker}
     own = {entry.location: entry for entry in memory if entry.worker == worker}
-    before, after = values_by_location(transition.before), values_by_location(transition.after)
+    before, after = changed_values(transition)
     changed = _differing(before, after)
     for location in changed:
         change = _combine(own.pop(location, None), before.get(location), after.get(location))
@@ -152,7 +153,13 @@ def _is_probe(transition: Transition) -> bool:
 
 def changed_locations(transition: Transition) -> set[Location]:
     """Return the locations whose values a transition changed."""
-    return _differing(values_by_location(transition.before), values_by_location(transition.after))
+    return _differing(*changed_values(transition))
+
+
+def changed_values(transition: Transition) -> tuple[dict[Location, Any], dict[Location, Any]]:
+    """Return the values before and after a transition, in the keys and rows that it changed."""
+    before, after = differences(transition.before, transition.after)
+    return values_by_location(before), values_by_location(after)
 
 
 def _differing(before: dict[Location, Any], after: dict[Location, Any]) -> set[Location]:

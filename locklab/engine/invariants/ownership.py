@@ -18,6 +18,7 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command
+from locklab.engine.model.contents import overlay
 from locklab.engine.model.formatting import format_value
 from locklab.engine.model.store import DATABASE_SEPARATOR, Contents
 from locklab.engine.model.transitions import Transition
@@ -73,7 +74,7 @@ def occupied(contents: Contents, covers: Callable[[str], bool]) -> dict[Location
     """Return the value of each Redis location that is not free, in the keys that are covered."""
     return {
         (key, member): value
-        for key, entry in contents.items()
+        for key, entry in overlay(contents).items()
         if not entry.row and covers(key)
         for member, value in members_of(entry.value)
         if value not in FREE_VALUES

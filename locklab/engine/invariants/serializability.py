@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import functools
 import math
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import combinations
 from typing import Any, NamedTuple
@@ -24,7 +24,12 @@ from locklab.engine.invariants.generated_ids import (
     GeneratedIds,
     IdTracker,
 )
-from locklab.engine.invariants.net_changes import NON_COUNTER_WRITE, Change, values_by_location
+from locklab.engine.invariants.net_changes import (
+    NON_COUNTER_WRITE,
+    Change,
+    changed_values,
+    values_by_location,
+)
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Ended
@@ -88,14 +93,16 @@ class SerialExecutions:
         self.run_alone: Callable[[str, int], SoloRun | None] = functools.cache(
             functools.partial(self._run_alone, self.ids)
         )
-        #: The data in a store state, by key (`contents`) and by location (`values`).
+        #: The data in a store state.
         self.contents: Callable[[int], Contents] = functools.cache(space.store_states.contents)
-        self.values: Callable[[int], Mapping[Location, Any]] = functools.cache(
-            lambda store_state: values_by_location(self.contents(store_state))
-        )
         #: The return value and effects of a run, for an invariant that compares them.
         self.outputs_of: Callable[[SoloRun], Outputs] = lambda run: {}
         self.comparison = Comparison(self)
+
+    def value(self, store_state: int, location: Location) -> Any:
+        """Return the value at a location, or None if it is absent or free."""
+        key = self.contents(store_state).get(location[0])
+        return values_by_location({location[0]: key}).get(location) if key else None
 
     def final_states(self, worker_names: frozenset[str], max_idle_ms: float = math.inf) -> set[int]:
         """Return the final store states of all serial orders of these workers.
@@ -166,7 +173,7 @@ class SerialExecutions:
                 state = next_state
                 continue
             steps.append(step)
-            before, after = self.values(state[STORE_STATE]), self.values(next_state[STORE_STATE])
+            before, after = changed_values(step)
             self.freed |= before.keys() - after
             is_ignored = functools.partial(ignores_reply, space, state, move)
             tracker.observe(step, before, after, is_ignored)
@@ -180,7 +187,7 @@ class SerialExecutions:
         return {
             location
             for location in self.freed
-            if all(location not in self.values(store_state) for store_state in store_states)
+            if all(self.value(store_state, location) is None for store_state in store_states)
         }
 
     def runs_with_skipped_ids(self) -> Iterator[tuple[int, Outputs]]:
@@ -258,11 +265,11 @@ def _values_match(
     actual, expected = (
         {
             location: (
-                serial.values(side)[location],
+                value,
                 serial.contents(side)[location[0]].expires_at_ms is None,
             )
             for location in locations
-            if location in serial.values(side)
+            if (value := serial.value(side, location)) is not None
         }
         for side in (store_state, serial_state)
     )

@@ -19,6 +19,7 @@ from locklab.engine.invariants.ownership import COUNTER_COMMANDS, released
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended
+from locklab.engine.model.contents import differences, removed_names
 from locklab.engine.model.schedule import thread_name
 from locklab.engine.model.store import frozen
 from locklab.engine.model.timestamps import DAY_S, StoredDeadlines, as_text, unix_times
@@ -113,7 +114,10 @@ class Evidence(ReleasedEvidence):
             self.data.observe(transition)
         self.interrupted |= transition.move.kind in _INTERRUPTS
         if transition.move.kind == moves.TIME:
-            expired = {*(transition.before.keys() - transition.after), *transition.passed_deadlines}
+            expired = {
+                *removed_names(transition.before, transition.after),
+                *transition.passed_deadlines,
+            }
             self.expired |= expired
             if inside:
                 self.expired_in_section |= expired
@@ -138,23 +142,19 @@ class Evidence(ReleasedEvidence):
         return inside, None
 
     def _record_changes(self, transition: Transition) -> None:
-        before, after = transition.before, transition.after
+        before, after = differences(transition.before, transition.after)
         self.changed = self.changed or before != after
         if self.pauses:
             self._writes |= {
-                (name, frozen(entry.value), transition.at_ms)
-                for name, entry in after.items()
-                if before.get(name) != entry
+                (name, frozen(entry.value), transition.at_ms) for name, entry in after.items()
             }
         removed = {key for key, _ in released(transition)}
         self.keys[REMOVED] |= removed
-        self.leases |= {key for key in removed if before[key].expires_at_ms is not None}
+        self.leases |= {key for key in removed if transition.before[key].expires_at_ms is not None}
         self.keys[SET].update(written_keys(transition))
         self.keys[RENEWED] |= renewed_keys(transition)
         self.keys[RENEWED] |= {
-            key
-            for key in before.keys() & after
-            if before[key] != after[key] and before[key].expires_at_ms is not None
+            key for key in before.keys() & after if before[key].expires_at_ms is not None
         }
 
     def _record_command(self, transition: Transition, command: Command, reply: bytes) -> None:

@@ -4,6 +4,7 @@ schedule      the steps of a schedule, and their text notation
 commands      a worker's pending operation: a command, a wait or its final outcome
 events        what a worker reports, such as entering a critical section
 store         the interface of a store, and the contents of its snapshots
+contents      comparing and searching contents without visiting every row
 transitions   the effects of one step on the workers and the stores
 trace         a complete execution, formatted for the user
 verdict       verdicts, and the reasons why a search is undecided or stops early

@@ -9,11 +9,13 @@ from __future__ import annotations
 
 import contextlib
 import datetime
+import functools
 import re
 from collections.abc import Iterator
 from enum import Enum
 from typing import NamedTuple
 
+from locklab.engine.model.contents import scan
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.option_names import option
 from locklab.engine.model.store import Contents, Key, frozen
@@ -23,6 +25,7 @@ from locklab.engine.model.timestamps import (
     YEAR_S,
     as_text,
     find_timestamps,
+    latest_ms,
     start_s,
 )
 
@@ -55,7 +58,7 @@ class SeedTimestamp(NamedTuple):
 
 def future_timestamps(contents: Contents) -> Iterator[SeedTimestamp]:
     """Yield the timestamps after the current start time whose role can be inferred."""
-    for name, key in contents.items():
+    for name, key in scan(contents, lambda page: latest_ms(page) > 0):
         for column, text in _columns(name, key):
             for match in find_timestamps(text):
                 if not 0 < match.ms < UNIX_TIME_RANGE_S * 1_000:
@@ -72,6 +75,7 @@ def _columns(name: str, key: Key) -> Iterator[tuple[str, str]]:
         yield from zip(key.table_row.columns, map(as_text, key.table_row.values), strict=True)
 
 
+@functools.lru_cache(maxsize=1024)
 def _role(name: str) -> Role | None:
     words = _WORD_BREAK.sub(" ", name).lower()
     return next((role for role in Role if re.search(role.value, words)), None)

@@ -16,11 +16,14 @@ from __future__ import annotations
 import contextlib
 import datetime
 import functools
+import math
 import re
+import weakref
 from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from locklab.engine.model.store import Contents, frozen
+from locklab.engine.model.contents import Page, layers
+from locklab.engine.model.store import Contents, Key, frozen
 
 #: The default start time as a Unix timestamp: 2026-01-01 00:00:00 UTC. See `start_s`.
 EPOCH_S = 1_767_225_600
@@ -36,6 +39,11 @@ _DATE = re.compile(
     r"(?<![0-9])([0-9]{4}-[01][0-9]-[0-3][0-9])[T ]([0-2][0-9]:[0-5][0-9])(:[0-5][0-9])?(\.[0-9]+)?"
     r"(?: ?(Z|[+-][0-9]{2}(?::?[0-9]{2})?))?"
 )
+#: Matches every timestamp, and is faster to search for than the exact patterns.
+_POSSIBLE_TIMESTAMP = re.compile(r"[0-9][0-9]{3}[0-9-]{5}[0-9:.TZ+ -]*")
+_SQL_DATETIME = re.compile(r"[0-9-]{10} [0-9:]{8}(?:\.[0-9]+)?(?:\+00)?")
+#: The results of `latest_ms`, by page and start time.
+_latest: weakref.WeakKeyDictionary[Page, dict[int, float]] = weakref.WeakKeyDictionary()
 UNITS = 1, 1_000, 1_000_000, 1_000_000_000  # ticks per second for s, ms, us and ns
 
 
@@ -99,19 +107,35 @@ class StoredDeadlines:
         self._grace = tuple(grace)
         self._ignored = ignored
         self._timestamps_in = functools.cache(self._find_timestamps)
+        self._page_deadlines = functools.cache(self._find_page_deadlines)
+        self._page_timestamps = functools.cache(lambda page: self._timestamps(page.entries()))
 
     def next(self, contents: Contents, now_ms: int) -> int | None:
         """Return the earliest future time at which a deadline has passed, if any."""
         deadlines = [ms for ms in self.explicit if ms > now_ms]
         if self.reads_clock:
-            deadlines += [deadline for _, deadline in self._deadlines(contents, now_ms)]
+            deadlines += [deadline for _, deadline in self._deadlines(contents, now_ms, now_ms)]
         return min(deadlines, default=None)
 
     def written(self, contents: Contents) -> set[tuple[Timestamp, str]]:
-        """Return all timestamps in `contents`, past and future, each with its key or row."""
+        """Return the timestamps in `contents`, past and future, each with its key or row.
+
+        Unchanged seed rows are searched only until their latest timestamp has been found.
+        """
+        layered = layers(contents)
+        found, latest = self._timestamps(layered.overlay.items()), -YEAR_S * 1_000
+        for page in sorted(layered.pages, key=latest_ms, reverse=True):
+            if latest_ms(page) <= latest:
+                break
+            stored = self._page_timestamps(page)
+            found.update(entry for entry in stored if entry[1] not in layered.stale)
+            latest = max([latest, *(timestamp.ms for timestamp, _ in stored)])
+        return found
+
+    def _timestamps(self, entries: Iterable[tuple[str, Key]]) -> set[tuple[Timestamp, str]]:
         return {
             (timestamp, name)
-            for name, key in contents.items()
+            for name, key in entries
             for timestamp in self._timestamps_in(name, frozen(key.value))
         }
 
@@ -120,7 +144,9 @@ class StoredDeadlines:
         if not self.reads_clock:
             return ()
         names = {
-            name for name, deadline in self._deadlines(contents, before_ms) if deadline <= now_ms
+            name
+            for name, deadline in self._deadlines(contents, before_ms, now_ms)
+            if deadline <= now_ms
         }
         return tuple(sorted(names))
 
@@ -134,7 +160,7 @@ class StoredDeadlines:
 
     def passes_at(self, contents: Contents, at_ms: int) -> bool:
         """Whether a stored deadline passes at exactly this time."""
-        return any(deadline == at_ms for _, deadline in self._deadlines(contents, 0))
+        return any(deadline == at_ms for _, deadline in self._deadlines(contents, 0, at_ms))
 
     def extended(self, ages: Iterable[int], grace: Iterable[tuple[str, int]]) -> StoredDeadlines:
         """Return a copy with additional ages and grace periods."""
@@ -152,13 +178,35 @@ class StoredDeadlines:
         grace = [ms for holder, ms in self._grace if holder == name]
         return [*grace, *filter(None, self._ages)] if grace else self._ages
 
-    def _deadlines(self, contents: Contents, now_ms: int) -> Iterator[tuple[str, int]]:
-        """Yield (name, time) for each future deadline, one tick late so that it has passed."""
-        for name, key in contents.items():
-            for timestamp in self._timestamps_in(name, frozen(key.value)):
-                for offset in self._deadline_offsets(name):
-                    if timestamp.ms + offset > now_ms:
-                        yield name, timestamp.ms + offset + timestamp.resolution_ms
+    def _deadlines(
+        self, contents: Contents, now_ms: int, until_ms: int
+    ) -> Iterator[tuple[str, int]]:
+        """Yield (name, time) for the future deadlines up to `until_ms`, and at least the next."""
+        layered = layers(contents)
+        pages = map(self._page_deadlines, layered.pages)
+        groups = [(deadlines, layered.stale) for deadlines in pages if deadlines]
+        groups.append((self._sorted_deadlines(layered.overlay.items()), frozenset()))
+        for deadlines, stale in groups:
+            for passed_ms, due_ms, name in deadlines:
+                if due_ms > now_ms and name not in stale:
+                    yield name, passed_ms
+                    if passed_ms > until_ms:
+                        break
+
+    def _sorted_deadlines(self, entries: Iterable[tuple[str, Key]]) -> list[tuple[int, int, str]]:
+        """Return (time passed, time due, name). A deadline has passed one tick after it is due."""
+        return sorted(
+            (due_ms + timestamp.resolution_ms, due_ms, name)
+            for timestamp, name in self._timestamps(entries)
+            for offset in self._deadline_offsets(name)
+            if (due_ms := timestamp.ms + offset) > 0
+        )
+
+    def _find_page_deadlines(self, page: Page) -> list[tuple[int, int, str]]:
+        offset = max([*self._ages, *(ms for _, ms in self._grace)])
+        has_positions = any(name.startswith(page.prefix) for name, _ in self._positions)
+        may_match = has_positions or latest_ms(page) + offset > 0
+        return self._sorted_deadlines(page.entries()) if may_match else []
 
     def _find_timestamps(self, name: str, data: Any) -> tuple[Timestamp, ...]:
         text = as_text(data)
@@ -190,6 +238,21 @@ def find_timestamps(text: str) -> list[TimestampMatch]:
     TimestampMatch(start=31, end=44, ms=250, resolution_ms=1)
     """
     return sorted([*unix_times(text), *_iso_dates(text)])
+
+
+def latest_ms(page: Page) -> float:
+    """Return an upper bound for the timestamps in a page, ignoring dates that mean "never"."""
+    known = _latest.setdefault(page, {})
+    if start_s() not in known:
+        texts = set(_POSSIBLE_TIMESTAMP.findall(page.text))
+        sortable = set(filter(_SQL_DATETIME.fullmatch, texts))
+        descending = (
+            date.ms for text in sorted(sortable, reverse=True) for date in _iso_dates(text)
+        )
+        latest = next((ms for ms in descending if ms < UNIX_TIME_RANGE_S * 1_000), -math.inf)
+        others = find_timestamps("\n".join(texts - sortable))
+        known[start_s()] = max([latest, *(match.ms for match in others)])
+    return known[start_s()]
 
 
 def unix_times(text: str) -> Iterator[TimestampMatch]:

@@ -15,6 +15,7 @@ from pathlib import Path
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import CRASHED, DOWN, Command, Ended, Pending
+from locklab.engine.model.contents import differences, removed_names
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import fill, shortened, table, wrapped
 from locklab.engine.model.schedule import Move, Schedule, thread_name
@@ -273,7 +274,7 @@ def _format_reply(transition: Transition) -> str:
 def _step_notes(transition: Transition) -> list[str]:
     notes = []
     if transition.move.kind == moves.TIME:
-        expired = sorted(set(transition.before) - set(transition.after))
+        expired = sorted(removed_names(transition.before, transition.after))
         notes += [f"{key} expires" for key in expired]
         notes += [
             f"the timestamp in {name} has passed"
@@ -291,11 +292,12 @@ def _step_notes(transition: Transition) -> list[str]:
 def _key_changes(transition: Transition) -> list[str]:
     """Describe the keys that a failover or an eviction removed or reverted."""
     notes = []
-    for key in sorted({*transition.before, *transition.after}):
-        before, after = transition.before.get(key), transition.after.get(key)
+    old, new = differences(transition.before, transition.after)
+    for key in sorted({*old, *new}):
+        before, after = old.get(key), new.get(key)
         if after is None:
             notes.append(f"{key} is gone")
-        elif before != after:
+        else:
             same_value = before is not None and before.value == after.value
             notes.append(
                 f"{key} reverts to its previous expiry"

@@ -13,6 +13,7 @@ from typing import Any
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command, Ended, Lost
+from locklab.engine.model.contents import overlay
 from locklab.engine.model.events import Event
 from locklab.engine.model.schedule import Move, thread_name
 from locklab.engine.model.store import DATABASE_SEPARATOR, Contents, in_database
@@ -93,7 +94,7 @@ def matches(key: str, pattern: str) -> bool:
 def written_keys(transition: Transition) -> Iterator[str]:
     """Yield the Redis keys whose value the command created or changed."""
     if transition.reply is not None:
-        for key, after in transition.after.items():
+        for key, after in overlay(transition.after).items():
             before = transition.before.get(key)
             if not after.row and (before is None or before.value != after.value):
                 yield key
@@ -120,7 +121,7 @@ def renewed_keys(transition: Transition) -> set[str]:
         for argv, result in zip(requests, results, strict=False)
         if argv[0].upper() in _EXPIRE_COMMANDS and result == 1
     }
-    before, after = transition.before, transition.after
+    before, after = overlay(transition.before), overlay(transition.after)
     by_script = {
         key
         for key in transition.overwritten_keys & before.keys() & after.keys()

@@ -22,6 +22,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Command
+from locklab.engine.model.contents import differences, overlay
 from locklab.engine.model.errors import LabkitError, NondeterminismError
 from locklab.engine.model.start_time import Role, future_timestamps
 from locklab.engine.model.store import Contents, frozen
@@ -130,7 +131,8 @@ def discover_deadlines(space: StateSpace, explicit_deadlines: Iterable[int]) -> 
                     for number, _, unit in _shifted_numbers(early.command, shifted.command)
                     if float(number) <= 0
                 )
-            for name in early.contents.keys() & shifted.contents.keys():
+            old, new = differences(early.contents, shifted.contents)
+            for name in old.keys() & new.keys():
                 texts = (as_text(frozen(step.contents[name].value)) for step in (early, shifted))
                 timestamp_units |= {
                     (name, position): unit for _, position, unit in _shifted_numbers(*texts)
@@ -158,8 +160,9 @@ def _time_slot_end(space: StateSpace, worker: str, solo_run: list[_SoloStep]) ->
     start = space.start[STORE_STATE]
 
     def numbered_names(steps: Iterable[_SoloStep]) -> set[str]:
-        names = {name for step in steps for name in step.contents}
-        return set(filter(_TWO_DIGITS.search, names - space.store_states.contents(start).keys()))
+        names = {name for step in steps for name in overlay(step.contents)}
+        initial = space.store_states.contents(start)
+        return {name for name in names if _TWO_DIGITS.search(name) and name not in initial}
 
     def is_renamed_at(start_ms: int) -> bool:
         later = numbered_names(_run_alone(space, worker, start, start_ms))

@@ -26,10 +26,11 @@ from locklab.engine.model.commands import (
     is_sql,
     statement_of,
 )
+from locklab.engine.model.contents import combine
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
 from locklab.engine.model.lazy import MemoTable
 from locklab.engine.model.rejections import Rejection, sql_rejection
-from locklab.engine.model.store import Contents, Key, Store, StoreSnapshot
+from locklab.engine.model.store import Contents, Store, StoreSnapshot
 from locklab.engine.model.timestamps import StoredDeadlines
 from locklab.engine.redis.store import FakeRedis
 from locklab.engine.runtime import time_limit
@@ -429,8 +430,6 @@ def _rejection(store: Store, command: Command, reply: bytes | Waiting) -> Reject
 
 def merge_contents(snapshots: Iterable[tuple[str, StoreSnapshot]]) -> Contents:
     """Combine the contents of several stores, prefixing non-Redis keys with the store's name."""
-    contents: dict[str, Key] = {}
-    for name, snapshot in snapshots:
-        prefix = "" if name == "redis" else f"{name}."
-        contents |= {prefix + key: value for key, value in snapshot.contents().items()}
-    return contents
+    return combine(
+        ("" if name == "redis" else f"{name}.", snapshot.contents()) for name, snapshot in snapshots
+    )

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from locklab.engine.invariants.net_changes import values_by_location
 from locklab.engine.invariants.ownership import Location
+from locklab.engine.model.contents import differences
 from locklab.engine.model.formatting import apply_display_names, format_value
 from locklab.engine.model.store import Contents, Key
 
@@ -69,14 +70,9 @@ class Delta(NamedTuple):
 
 def delta(initial: Contents, final: Contents) -> Delta:
     """Return the changes. Unchanged rows and keys are not converted to records."""
-    added, removed = (
-        Counter(
-            record
-            for name, key in side.items()
-            if other.get(name) != key
-            for record in records_of(name, key)
-        )
-        for side, other in ((final, initial), (initial, final))
+    removed, added = (
+        Counter(record for name, key in side.items() for record in records_of(name, key))
+        for side in differences(initial, final)
     )
     return Delta(added - removed, removed - added)
 

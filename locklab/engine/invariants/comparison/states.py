@@ -22,6 +22,7 @@ from locklab.engine.invariants.comparison.records import Kind, Record, delta, ou
 from locklab.engine.invariants.comparison.references import Place, References
 from locklab.engine.invariants.net_changes import Change
 from locklab.engine.invariants.ownership import Location
+from locklab.engine.model.contents import scan
 
 if TYPE_CHECKING:
     from locklab.engine.invariants.serializability import SerialExecutions
@@ -44,6 +45,7 @@ class Comparison:
         self._initial = serial.contents(serial.start)
         self.ignored = Ignored((), set())
         self._delta = functools.cache(lambda state: delta(self._initial, serial.contents(state)))
+        self._is_initial_token = functools.cache(self._find_initial_token)
         self._new_ids = functools.cache(self._find_new_ids)
 
     def differences(
@@ -152,7 +154,7 @@ class Comparison:
         shape: list[Hashable] = []
         symbols, times = [], []
         for index, atom in enumerate(atoms):
-            is_new_token = atom.kind == TOKEN and atom.text not in self._initial_tokens
+            is_new_token = atom.kind == TOKEN and not self._is_initial_token(atom.text)
             if symbol := (TOKEN, atom.text) if is_new_token else ids.get((cell, index)):
                 symbols.append(symbol)
                 shape.append((atom.prefix, symbol[0]))
@@ -165,11 +167,10 @@ class Comparison:
 
     def _find_new_ids(self, store_state: int) -> set[Symbol]:
         """Return the IDs of the new rows and keys. A dangling reference is not renamed."""
-        initial = self._serial.values(self._serial.start)
         return {
             symbol
             for record in self._delta(store_state).added
-            if record.location not in initial
+            if self._serial.value(self._serial.start, record.location) is None
             for symbol in self._references.defined_by(record)
         }
 
@@ -181,16 +182,15 @@ class Comparison:
             marked += (output(*pair) for pair in outputs.items())
         return References(self._serial.ids, self._initial, marked)
 
-    @functools.cached_property
-    def _initial_tokens(self) -> set[str]:
-        return {
-            atom.text
-            for name, key in self._initial.items()
+    def _find_initial_token(self, token: str) -> bool:
+        return any(
+            atom.text == token
+            for name, key in scan(self._initial, lambda page: token in page.text)
             for record in records_of(name, key)
             for text in (record.name, *(cell.text or "" for cell in record.cells))
             for atom in split(text).atoms
             if atom.kind == TOKEN
-        }
+        )
 
 
 def _will_expire(lock: Record) -> bool:

@@ -1,0 +1,121 @@
+"""Store contents whose cost depends on what has changed, not on the size of the initial data.
+
+The initial rows of a large database form a `Seed`, which all states share. A state adds an overlay
+with everything else: Redis keys, the rows of small tables, and the seed rows that have changed.
+`LayeredContents` is a complete mapping, but iterating over it visits every row. Code that runs for
+each step or state therefore uses the functions below, which also accept a plain dict.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import chain
+from typing import Protocol
+
+from locklab.engine.model.store import Contents, Key
+
+
+@dataclass(frozen=True, eq=False)
+class Page:
+    """Some rows of one table in a seed.
+
+    Attributes:
+        prefix: the start of each row's name, such as "db.account ".
+        text: all values, so that a search can skip the page without decoding its rows.
+    """
+
+    prefix: str
+    text: str = field(repr=False)
+    entries: Callable[[], Iterable[tuple[str, Key]]] = field(repr=False)
+
+
+class Seed(Protocol):
+    """Immutable rows that are decoded on demand. Seeds are compared by identity."""
+
+    @property
+    def pages(self) -> Sequence[Page]: ...
+    def get(self, name: str) -> Key | None: ...
+    def __len__(self) -> int: ...
+    def prefixed(self, prefix: str) -> Seed:
+        """Return the rows under longer names. The same prefix gives the same object."""
+
+
+@dataclass(frozen=True, eq=False)
+class LayeredContents(Mapping[str, Key]):
+    """An overlay on top of seeds. `stale` names the seed rows that were updated or deleted."""
+
+    overlay: Contents
+    seeds: tuple[Seed, ...] = ()
+    stale: frozenset[str] = frozenset()
+
+    def __getitem__(self, name: str) -> Key:
+        if name not in self.overlay and name not in self.stale:
+            for seed in self.seeds:
+                if key := seed.get(name):
+                    return key
+        return self.overlay[name]
+
+    def __iter__(self) -> Iterator[str]:
+        return (name for name, _ in scan(self, lambda page: True))
+
+    def __len__(self) -> int:
+        return len(self.overlay) + sum(map(len, self.seeds)) - len(self.stale)
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Mapping) and not any(differences(self, other))
+
+    @property
+    def pages(self) -> Iterator[Page]:
+        return chain.from_iterable(seed.pages for seed in self.seeds)
+
+
+def layers(contents: Contents) -> LayeredContents:
+    return contents if type(contents) is LayeredContents else LayeredContents(contents)
+
+
+def overlay(contents: Contents) -> Contents:
+    """Leave out the unchanged seed rows. The result includes every Redis key and every new row."""
+    return contents.overlay if type(contents) is LayeredContents else contents
+
+
+def scan(contents: Contents, may_match: Callable[[Page], bool]) -> Iterator[tuple[str, Key]]:
+    """Yield all entries except those in the pages that `may_match` rules out."""
+    layered = layers(contents)
+    yield from layered.overlay.items()
+    for page in filter(may_match, layered.pages):
+        yield from (entry for entry in page.entries() if entry[0] not in layered.stale)
+
+
+def differences(before: Contents, after: Contents) -> tuple[Contents, Contents]:
+    """Return both sides without the entries that they have in common."""
+    names: Iterable[str] = chain(before, after)
+    if type(before) is LayeredContents and before.seeds == (other := layers(after)).seeds:
+        names = chain(before.overlay, other.overlay, sorted(before.stale ^ other.stale))
+    removed, added = {}, {}
+    for name in dict.fromkeys(names):
+        old, new = before.get(name), after.get(name)
+        if old is not new and old != new:
+            if old:
+                removed[name] = old
+            if new:
+                added[name] = new
+    return removed, added
+
+
+def removed_names(before: Contents, after: Contents) -> set[str]:
+    old, new = differences(before, after)
+    return old.keys() - new.keys()
+
+
+def combine(parts: Iterable[tuple[str, Contents]]) -> Contents:
+    """Merge (prefix, contents) pairs, adding each prefix to the names in its contents."""
+    entries: dict[str, Key] = {}
+    seeds: list[Seed] = []
+    stale: list[str] = []
+    for prefix, part in parts:
+        entries |= {prefix + name: key for name, key in overlay(part).items()}
+        if type(part) is LayeredContents:
+            seeds += (seed.prefixed(prefix) for seed in part.seeds)
+            stale += (prefix + name for name in part.stale)
+    return LayeredContents(entries, tuple(seeds), frozenset(stale)) if seeds else entries
