@@ -11,6 +11,7 @@ import pymysql
 from pymysql.constants import COMMAND
 
 from locklab.stores.mysql.server import mariadb_server
+from tests.stores.plain_mariadb import waiting_connections
 
 TABLES = (
     "CREATE TABLE account (id INTEGER PRIMARY KEY, balance INTEGER NOT NULL)",
@@ -87,8 +88,7 @@ class FromScratch:
             return cursor.fetchall()
 
     def _waits(self, pid):
-        transactions = self._ask("SHOW ENGINE INNODB STATUS")[0][2].split("---TRANSACTION")[1:]
-        if any(f"thread id {pid}," in one and "LOCK WAIT" in one for one in transactions):
+        if pid in waiting_connections(self._ask):
             return True
         state = self._ask(f"SELECT state FROM information_schema.processlist WHERE id = {pid}")
         return state == (("User lock",),) and self._ask("SELECT IS_USED_LOCK('k')") != ((None,),)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from concurrent.futures import Future, ThreadPoolExecutor
 from types import SimpleNamespace
@@ -12,6 +13,25 @@ from locklab.stores.mysql.server import mariadb_server
 
 SOON_S = 60.0
 DEADLOCK = 1213
+
+
+def waiting_connections(query) -> set[int]:
+    """The connections that wait for a row lock. `query` runs SQL and returns its rows."""
+    if "MariaDB" in query("SELECT VERSION()")[0][0]:
+        transactions = query("SHOW ENGINE INNODB STATUS")[0][2].split("---TRANSACTION")[1:]
+        return {
+            int(re.search(r"thread id (\d+),", text)[1])
+            for text in transactions
+            if "LOCK WAIT" in text
+        }
+    waits = query(
+        "SELECT processlist_id, requesting_engine_transaction_id, blocking_engine_transaction_id "
+        "FROM performance_schema.data_lock_waits "
+        "JOIN performance_schema.threads ON thread_id = requesting_thread_id"
+    )
+    # MySQL resolves deadlocks in the background, so a mutual wait is about to end.
+    edges = {(waiter, holder) for _, waiter, holder in waits}
+    return {pid for pid, waiter, holder in waits if (holder, waiter) not in edges}
 
 
 class Session:
@@ -86,18 +106,11 @@ class PlainMariaDB:
         deadline = time.monotonic() + SOON_S
         while True:
             busy = {
-                str(self._sessions[who][0].pid)
+                self._sessions[who][0].pid
                 for who, said in self._said.items()
                 if not said[-1].done()
             }
-            status = self._admin.execute("SHOW ENGINE INNODB STATUS").rows[0][2]
-            waits = {
-                pid
-                for pid in busy
-                for one in status.split("---TRANSACTION")[1:]
-                if f"thread id {pid}," in one and "LOCK WAIT" in one
-            }
-            if waits == busy:
+            if busy <= waiting_connections(lambda sql: self._admin.execute(sql).rows):
                 return
             assert time.monotonic() < deadline, "it takes too long"
 

@@ -8,6 +8,7 @@
     dialect          which statements can be replayed
     statement_races  races within statements, which no schedule covers
     lock_waits       parsing InnoDB's status output
+    data_locks       reading MySQL's lock waits from the Performance Schema
     read_views       merging histories that are equivalent at REPEATABLE READ
     schema_pool      cached copies of the schema in different states
     server           starting a private server, or connecting to the user's

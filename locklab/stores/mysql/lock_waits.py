@@ -2,7 +2,7 @@
 
 This source is always current. The lock tables in information_schema are cached for 100 ms, and the
 process list shows "Updating" for both running and blocked statements. Lock holders are listed only
-if innodb_status_output_locks is on.
+if innodb_status_output_locks is on. On MySQL, this is only the fallback for `data_locks`.
 """
 
 from __future__ import annotations
@@ -27,14 +27,15 @@ class Lock(NamedTuple):
         location: identifies the record by tablespace, page, index and heap number, or the table.
         key: the index name, or "" for a table lock.
         mode: InnoDB's description, such as "X locks gap before rec".
-        fields: the raw fields of the index record. Empty for the supremum, after the last record.
+        fields: the fields of the index record, raw or formatted by the server. Empty for the
+            supremum, after the last record.
     """
 
     location: tuple[str, ...]
     table: str
     key: str
     mode: str
-    fields: tuple[bytes, ...]
+    fields: tuple[bytes | str, ...]
 
     @property
     def gap(self) -> bool:

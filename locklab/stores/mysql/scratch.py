@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.sql import Statement, outline
+from locklab.stores.mysql import data_locks
 from locklab.stores.mysql.backend import Backend, QueryError
 from locklab.stores.mysql.dialect import ONE_YEAR_S, reject_account_change
 from locklab.stores.mysql.privileges import affects_everyone, excess_privileges
@@ -130,6 +131,7 @@ class Scratch:
                 "create this account as an administrator and put it in the URL:\n"
                 f"  CREATE USER 'locklab'@{host} IDENTIFIED BY 'choose a password';\n"
                 f"  GRANT ALL ON `labkit\\_%`.* TO 'locklab'@{host};\n"
+                f"  GRANT SELECT ON performance_schema.* TO 'locklab'@{host};\n"
                 f"  GRANT PROCESS ON *.* TO 'locklab'@{host};"
             ) from error
         if inherited:
@@ -148,6 +150,9 @@ class Scratch:
             "CREATE VIEW, SHOW VIEW, CREATE TEMPORARY TABLES, LOCK TABLES, TRIGGER "
             f"ON `{database}`.* TO {account}; GRANT PROCESS ON *.* TO {account}"
         )
+        with contextlib.suppress(QueryError):  # MySQL only, and the owner may lack the privilege
+            for table in data_locks.TABLES:
+                self.owner.run_sql(f"GRANT SELECT ON performance_schema.{table} TO {account}")
         credentials = {"user": self.name, "password": password, "database": None}
         self.login = replace(self._server, address=self._server.address | credentials)
 

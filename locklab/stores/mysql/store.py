@@ -257,8 +257,10 @@ class Database(ServerDatabase):
         return f"the gap before {row}" if lock.gap else row
 
 
-def _decode_key_field(raw: bytes, column_type: str) -> str:
+def _decode_key_field(raw: bytes | str, column_type: str) -> str:
     """Format a field of an index record. InnoDB inverts the sign bit of signed integers."""
+    if isinstance(raw, str):
+        return raw
     if "int" in column_type:
         number = int.from_bytes(raw, "big")
         return str(number if "unsigned" in column_type else number - (1 << 8 * len(raw) - 1))

@@ -18,7 +18,7 @@ from locklab.engine.model.store import Contents
 from locklab.engine.model.timestamps import start_s
 from locklab.sql import Statement
 from locklab.stores.atomicity import WRITE_VERBS
-from locklab.stores.mysql import lock_waits
+from locklab.stores.mysql import data_locks, lock_waits
 from locklab.stores.mysql.backend import Backend, QueryError
 from locklab.stores.mysql.dialect import quoted
 from locklab.stores.mysql.loading import load_schema
@@ -34,7 +34,8 @@ SELECT c.table_name, c.column_name, c.extra LIKE '% GENERATED%', c.column_type
 FROM information_schema.columns c JOIN information_schema.tables t USING (table_schema, table_name)
 WHERE table_schema = DATABASE() AND t.table_type = 'BASE TABLE'
 ORDER BY c.table_name, c.ordinal_position;
-SELECT table_name, index_name, column_name, non_unique FROM information_schema.statistics
+SELECT table_name, index_name, COALESCE(column_name /*!80013 , expression */), non_unique
+FROM information_schema.statistics
 WHERE table_schema = DATABASE() ORDER BY table_name, index_name, seq_in_index
 """
 _AUTO_INCREMENTS = """
@@ -153,6 +154,7 @@ class Workspace:
         self.has_stop_triggers = False
         self._stopped: set[int] = set()
         self._admin = Backend(self._login, raw=True)
+        self._has_data_locks = data_locks.is_readable(self._admin)
         if server.process is not None:  # list lock holders, but never reconfigure a user's server
             self.run_sql("SET GLOBAL innodb_status_output_locks = ON")
         with contextlib.suppress(QueryError):  # MySQL only: do not cache AUTO_INCREMENT values
@@ -271,6 +273,8 @@ class Workspace:
 
     def waits(self) -> dict[int, lock_waits.LockWait]:
         """Return InnoDB's lock waits by connection ID."""
+        if self._has_data_locks:
+            return data_locks.waits(self._admin)
         status = str(self.run_sql("SHOW ENGINE INNODB STATUS")[0][0][2])
         own = {backend.pid for backend in self.backends}
         return lock_waits.waits(status, own if self.server.process is not None else None)
@@ -338,7 +342,10 @@ class Workspace:
     def activity(self, pid: int) -> tuple[Any, ...]:
         """Return a connection's state and current statement from the process list."""
         sql = f"SELECT state, info FROM information_schema.processlist WHERE id = {pid}"
-        return self.run_sql(sql)[0][0]
+        state, statement = self.run_sql(sql)[0][0]
+        if self.server.product == "MySQL" and not self._has_data_locks:
+            state = f"{state}. {data_locks.UNREADABLE_HINT}"
+        return state, statement
 
     # -- contents -----------------------------------------------------------------------------
 
@@ -517,7 +524,9 @@ class Workspace:
             column.lower()
             for index, members in indexes.items()
             if index != "PRIMARY"
-            for column in members
+            for member in members
+            for column in columns
+            if column == member or quoted(column) in member  # a functional index's expression
         )
         return Layout(
             name,
