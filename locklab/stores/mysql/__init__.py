@@ -4,6 +4,7 @@
     store            the rules for isolation, lock waits and timeouts
     tables           workspaces: creating, reading and restoring tables
     loading          running a schema script in a scratch database
+    stored_code      detecting the use of triggers, routines, events and views
     backend          one connection to the server
     dialect          which statements can be replayed
     statement_races  races within statements, which no schedule covers

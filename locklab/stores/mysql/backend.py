@@ -199,7 +199,7 @@ class Backend:
         self._pending.clear()
         return str(read_result(self._connection).rows[0][0])
 
-    def run_sql(self, sql: str) -> list[Sequence[tuple[Any, ...]]]:
+    def run_sql(self, sql: str | bytes) -> list[Sequence[tuple[Any, ...]]]:
         """Run administrative SQL synchronously and return the rows of each statement.
 
         Raises:

@@ -111,6 +111,7 @@ def launch(program: Installation, socket: Path, *options: str) -> subprocess.Pop
         _create_system_tables(program, command, data)
     else:
         data.mkdir()
+        command.append(f"--secure-file-priv={directory}")
     for path in (data, *data.rglob("*")):
         unprivileged_user(path)
     # The server drops its privileges itself, because "nobody" cannot run a program in root's home.

@@ -1,47 +1,195 @@
-"""Run a schema script in a scratch database."""
+"""Run a schema script in a scratch database.
+
+On a private server, triggers and routines run while the script loads, because they can affect the
+seed data. They are never created on the user's server, and events are not created anywhere.
+"""
 
 from __future__ import annotations
 
 import contextlib
 from collections.abc import Sequence
+from itertools import groupby
+from pathlib import Path
 
 from locklab.engine.model.errors import NotModelled, SchemaError
 from locklab.engine.model.timestamps import start_s
-from locklab.sql import MYSQL, outline
+from locklab.sql import MYSQL, Statement, outline, parse
+from locklab.sql.script import Scanner, ScriptError, ScriptStatement, describe, split
+from locklab.stores.load_progress import with_progress
 from locklab.stores.mysql.backend import Backend, QueryError
-from locklab.stores.mysql.dialect import for_mariadb, reject_nondeterministic
+from locklab.stores.mysql.dialect import for_mariadb, quoted, reject_nondeterministic
 from locklab.stores.mysql.scratch import Scratch
 from locklab.stores.mysql.server import URL, MariaServer
+from locklab.stores.mysql.stored_code import StoredCode, StoredObject, subject_of, without_definer
 
 #: The error codes for access denied to a database, a file, a table, a column and an operation.
 _ACCESS_DENIED = {1044, 1045, 1142, 1143, 1227}
+#: A syntax error, and an unknown variable, collation or data type.
+_WRONG_DIALECT = {1064, 1193, 1273, 4161}
+_ER_BAD_DB_ERROR, _ER_PARSE_ERROR, _ER_TRUNCATED_WRONG_VALUE_FOR_FIELD = 1049, 1064, 1366
+_ENCODING_HINT = "Save the file as UTF-8, or declare its encoding, as in SET NAMES latin1."
+#: In these encodings, the second byte of a character can look like a backslash.
+_AMBIGUOUS_ENCODINGS = {"big5", "cp932", "gb18030", "gbk", "sjis"}
+_TRIGGERS_AND_VIEWS = """
+SELECT trigger_name, LOWER(event_object_table), LOWER(event_manipulation)
+FROM information_schema.triggers WHERE trigger_schema = DATABASE() ORDER BY trigger_name;
+SELECT LOWER(table_name), view_definition FROM information_schema.views
+WHERE table_schema = DATABASE()
+"""
 
 
 def load_schema(
     statements: Sequence[str], server: MariaServer, schema: str, scratch: Scratch | None
-) -> None:
-    """Run the statements on a connection of their own, so that their settings end with them."""
-    with contextlib.closing(Backend(server, raw=True)) as session:
-        session.run_sql(f"USE {schema}; SET timestamp = {start_s()}")
-        for number, sql in enumerate(statements, start=1):
-            statement, where = outline(sql, MYSQL), f"statement {number}"
-            try:
+) -> StoredCode:
+    """Run the statements, and return the stored code that workers must not use.
+
+    Each file has a connection of its own, so that its settings end with it.
+    """
+    loader = _Loader(server, scratch)
+    settings = [f"USE {schema}; SET timestamp = {start_s()}"]
+    numbered = enumerate(with_progress(statements), start=1)
+    for _, script in groupby(numbered, lambda item: getattr(item[1], "script", "")):
+        with contextlib.closing(Backend(server, settings, raw=True)) as session:
+            for number, sql in script:
+                loader.run(session, sql, number)
+            session.run_sql("COMMIT")
+    with contextlib.closing(Backend(server, settings, raw=True)) as session:
+        return loader.finish(session)
+
+
+class _Loader:
+    def __init__(self, server: MariaServer, scratch: Scratch | None) -> None:
+        self._server, self._scratch = server, scratch
+        self._is_mariadb = "MariaDB" in server.name
+        self._routines_and_events = StoredCode()
+        #: Objects that were not created, which is an error only if a later statement uses them.
+        self._missing = StoredCode()
+        self._reasons: dict[str, str] = {}
+
+    def run(self, session: Backend, sql: str, number: int) -> None:
+        statement = without_definer(outline(sql, getattr(sql, "dialect", MYSQL)))
+        source = "mariadb()" if self._is_mariadb else "mysql()"
+        try:
+            if statement.contains("into outfile", "into dumpfile", "soname ?", "infile ?"):
+                raise NotModelled("a schema cannot access files. Use INSERT statements for data.")
+            if subject := subject_of(statement):
+                self._define(session, statement, subject)
+            elif used := self._missing.used_by(statement):
+                raise NotModelled(f"it uses {used}, {self._reasons[str(used)]}")
+            else:
                 reject_nondeterministic(statement, has_clock=True, is_schema=True)
-                adapted = scratch.schema_statement(statement) if scratch else statement
-                session.run_sql(for_mariadb(adapted) if "MariaDB" in server.name else adapted.text)
-            except NotModelled as error:
-                reason = str(error).removeprefix(f'"{statement}": ')
-                raise SchemaError(
-                    "mariadb()", f'{where}, "{statement}", cannot be used here: {reason}'
-                ) from error
-            except QueryError as error:
-                hint = ""
-                if scratch and error.code in _ACCESS_DENIED:
-                    hint = (
-                        f" With {URL}, SQL can only change Lock Lab's scratch database. "
-                        "Remove the database name from the statement, or remove the statement."
-                    )
-                raise SchemaError(
-                    "mariadb()", f'{where}, "{statement}", fails: {error}.{hint}'
-                ) from error
-        session.run_sql("COMMIT")
+                self._execute(session, statement)
+        except (NotModelled, ScriptError) as error:
+            reason = str(error).removeprefix(f'"{statement}": ')
+            problem = f"{describe(sql, number)}, cannot be used here: {reason}"
+            raise SchemaError(source, problem) from error
+        except QueryError as error:
+            problem = f"{describe(sql, number)}, fails: {error}. {self._hint(error, sql)}"
+            raise SchemaError(source, problem.strip()) from error
+
+    def finish(self, session: Backend) -> StoredCode:
+        """Drop the triggers, which must not fire when rows are restored."""
+        triggers, views = session.run_sql(_TRIGGERS_AND_VIEWS)
+        objects = self._routines_and_events.objects + self._missing.objects
+        for name, table, operation in triggers:
+            session.run_sql(f"DROP TRIGGER {quoted(name)}")
+            objects.append(StoredObject("trigger", name, frozenset([table]), operation))
+        code = StoredCode(objects, {name: parse(sql, MYSQL) for name, sql in views})
+        code.resolve_events({name.lower() for (name,) in session.run_sql("SHOW TABLES")[0]})
+        return code
+
+    def _define(self, session: Backend, statement: Statement, subject: StoredObject) -> None:
+        if subject.kind in ("function", "procedure", "event"):
+            if statement.verb == "DROP":
+                self._routines_and_events.forget(subject)
+            else:
+                self._routines_and_events.objects.append(subject)
+        if subject.kind == "event":
+            _require_single(statement)
+            return
+        self._missing.forget(subject)
+        if subject.kind == "view":
+            reason = self._define_view(session, statement, subject.name)
+        else:
+            reason = self._define_program(session, statement, subject.kind)
+        if reason:
+            _require_single(statement)
+        if reason and statement.verb != "DROP":
+            self._missing.objects.append(subject)
+            self._reasons[str(subject)] = reason
+
+    def _define_view(self, session: Backend, statement: Statement, name: str) -> str | None:
+        """Run the statement, or return why that is impossible."""
+        if used := self._missing.used_by(statement):
+            return f"which uses {used}, {self._reasons[str(used)]}"
+        self._execute(session, statement)
+        self._missing.views[name] = statement
+        return None
+
+    def _define_program(self, session: Backend, statement: Statement, kind: str) -> str | None:
+        """Run the statement, or return why that is impossible."""
+        if self._scratch:
+            return f"but stored programs only run on a private server. Unset {URL} to use one."
+        try:
+            if self._is_mariadb and kind != "trigger":
+                _create_routine_table(self._server)
+            self._execute(session, statement)
+        except QueryError as error:
+            if error.code == _ER_PARSE_ERROR:  # Where the definition ends is then uncertain.
+                raise
+            return f"which {self._server.name} could not create: {error}."
+        return None
+
+    def _execute(self, session: Backend, statement: Statement) -> None:
+        if self._scratch:
+            self._scratch.reject_account_access(statement)
+        text = for_mariadb(statement) if self._is_mariadb else statement.text
+        data = text.encode("utf8", "surrogateescape")
+        session.run_sql(data)
+        if statement.verb == "SET":
+            _, ((encoding,),) = session.run_sql(
+                "SET character_set_results = utf8mb4; SELECT @@character_set_client"
+            )
+            if encoding in _AMBIGUOUS_ENCODINGS:
+                raise NotModelled(f"{encoding} is not supported. Export the database as utf8mb4.")
+        elif not _is_utf8(text):  # Outside strict mode, the server only warns about lost text.
+            for _, code, message in session.run_sql("SHOW WARNINGS")[0]:
+                if int(code) == _ER_TRUNCATED_WRONG_VALUE_FOR_FIELD:
+                    raise QueryError(message, int(code))
+
+    def _hint(self, error: QueryError, sql: str) -> str:
+        if self._scratch and error.code in _ACCESS_DENIED:
+            return (
+                f"With {URL}, SQL can only change Lock Lab's scratch database. "
+                "Remove the database name from the statement, or remove the statement."
+            )
+        if not isinstance(sql, ScriptStatement):
+            return ""
+        if error.code == _ER_BAD_DB_ERROR:
+            return "If that is your program's database, name it in a USE statement first."
+        if error.code in _WRONG_DIALECT:
+            return f"If the file is not for {self._server.name}, choose its server with --dialect."
+        is_text_error = error.code == _ER_TRUNCATED_WRONG_VALUE_FOR_FIELD and not _is_utf8(sql)
+        return _ENCODING_HINT if is_text_error else ""
+
+
+def _require_single(statement: Statement) -> None:
+    """Reject a stored program that is followed by other SQL, which would be skipped with it."""
+    is_bare_block = statement.words[-2:-1] == ("end",)  # such as IF ... END IF without BEGIN
+    if not is_bare_block and len([*Scanner(statement.text, statement.dialect)]) > 1:
+        raise NotModelled("it contains several statements. Separate them, or check DELIMITER.")
+
+
+def _is_utf8(text: str) -> bool:
+    return text.isascii() or text.encode("utf8", "ignore").decode() == str(text)
+
+
+def _create_routine_table(server: MariaServer) -> None:
+    """Create mysql.proc from MariaDB's own script. A private server has no system tables."""
+    settings = ["CREATE DATABASE IF NOT EXISTS mysql; USE mysql; SET sql_mode = ''"]
+    with contextlib.closing(Backend(server, settings, raw=True)) as session:
+        exists, rows = session.run_sql("SHOW TABLES LIKE 'proc'; SELECT @@character_sets_dir")
+        for file in () if exists else Path(rows[0][0]).parent.glob("m*_system_tables.sql"):
+            for sql in split(file.read_text("utf8"), MYSQL):
+                if outline(sql, MYSQL).starts_with("create table if not exists proc"):
+                    session.run_sql(sql)

@@ -9,7 +9,7 @@ import sys
 from dataclasses import replace
 
 from locklab.engine.model.errors import LabkitError, NotModelled
-from locklab.sql import Statement, outline
+from locklab.sql import Statement
 from locklab.stores.mysql import data_locks
 from locklab.stores.mysql.backend import Backend, QueryError
 from locklab.stores.mysql.dialect import ONE_YEAR_S, reject_account_change
@@ -29,20 +29,6 @@ _INDIRECT_SQL = (
     "repeat",
     "for",
 )
-
-
-def _without_definer(statement: Statement) -> Statement:
-    """Remove the DEFINER clause of CREATE VIEW."""
-    words = statement.words
-    if statement.verb != "CREATE" or "view" not in words:
-        return statement
-    stop = words.index("view")
-    if words[stop - 3 : stop - 1] == ("sql", "security"):
-        stop -= 3
-    for index in range(stop):
-        if statement.starts_with("definer =", at=index):
-            return outline(statement.rewrite([(index, stop, "")]), statement.dialect)
-    return statement
 
 
 class Scratch:
@@ -71,12 +57,8 @@ class Scratch:
             self.remove()
             raise
 
-    def schema_statement(self, statement: Statement) -> Statement:
-        """Adapt a schema statement to the login, which cannot define views as another account.
-
-        Raises:
-            NotModelled: for SQL that could change the user's own password.
-        """
+    def reject_account_access(self, statement: Statement) -> None:
+        """Raise `NotModelled` for a schema statement that could change the user's own password."""
         reject_account_change(statement)
         starts = [0, *(index + 1 for index, word in enumerate(statement.words) if word == ";")]
         indirect = any(statement.starts_with(*_INDIRECT_SQL, at=start) for start in starts)
@@ -85,7 +67,6 @@ class Scratch:
                 f"dynamic SQL and compound statements could change the account in {URL}. "
                 f"Write plain statements, or unset {URL}."
             )
-        return _without_definer(statement)
 
     def remove(self) -> None:
         """Drop the database and the temporary account."""

@@ -122,6 +122,7 @@ class Database(ServerDatabase):
 
     def _reject_unsupported(self, session: str, argv: Argv) -> None:
         statement, has_clock = statement_of(argv), decode_client_settings(argv) is not None
+        self._workspace.stored_code.reject_use(statement)
         reject_unsupported(statement, has_clock=has_clock)
         if in_transaction_after(argv) and self._current.in_transaction(session):
             raise NotModelled(

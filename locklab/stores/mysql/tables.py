@@ -189,6 +189,7 @@ class Workspace:
         if self._reference is None:
             settings = [f"USE {self.schema}", *self._settings]
             self._reference = MetadataConnection(self._login, settings, self.schema)
+            self._reference.tables += self.stored_code.functions  # A call may access rows.
         return self._reference
 
     def has_loaded(self, statements: Sequence[str]) -> bool:
@@ -209,7 +210,7 @@ class Workspace:
         if self._reference is not None:
             self._reference.close()
             self._reference = None
-        load_schema(statements, self._login, self.schema, self._scratch)
+        self.stored_code = load_schema(statements, self._login, self.schema, self._scratch)
         self.run_sql(f"SET foreign_key_checks = 0, timestamp = {start_s()}")
         self._read_schema()
         self.has_stop_triggers = False

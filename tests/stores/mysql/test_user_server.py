@@ -239,3 +239,16 @@ def test_copying_a_database_only_reads_it(server, admin):
     assert "(`id`, `a``b`) VALUES ('1', '7')" in statements[-1]
     queries = "".join(f"{sql}\n" for (sql,) in log)
     assert re.fullmatch(r"(SET .*\n)+START .* READ ONLY\n((SHOW|SELECT) .*\n)+", queries)
+
+
+def test_stored_code_loads_but_never_runs(log_in):
+    log_in(*MINIMAL)
+    code = (
+        "CREATE TRIGGER audit AFTER DELETE ON account FOR EACH ROW DELETE FROM shop.item",
+        "CREATE FUNCTION one() RETURNS INT RETURN 1",
+        "CREATE VIEW v AS SELECT one()",
+    )
+    assert search(mariadb(*TABLES, *code), withdraw).violating == 4
+    assert "the trigger audit" in outcome(mariadb(*TABLES, *code), "DELETE FROM account")
+    with pytest.raises(LabkitError, match="the trigger audit, but .* private server"):
+        mariadb(*TABLES, *code, "DELETE FROM account").store()
