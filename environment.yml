@@ -33,3 +33,4 @@ dependencies:
   # real servers
   - redis-server>=7.0  # Linux and macOS only: on Windows delete this line
   - postgresql>=16
+  - mysql-server>=8.4,<8.5

@@ -19,6 +19,7 @@ install_packages() {
 
 # MariaDB's packages conflict with the MySQL on GitHub's runners, so installing them would remove
 # it. Unpack the server into a private directory, and install only the libraries that it needs.
+# A MySQL schema runs on a private instance of the runner's own mysqld.
 unpack_mariadb() {
     local root messages
     root=$(mktemp -d "$RUNNER_TEMP/mariadb.XXXXXX")

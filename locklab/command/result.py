@@ -104,6 +104,7 @@ def render_exploration(exploration: Exploration) -> Result:
         "real_clock": exploration.real_clock,
         "compared": list(exploration.compared),
         "servers": list(exploration.servers),
+        "server_notices": list(exploration.server_notices),
         "schedules": exploration.schedules,
         "violating": exploration.violating,
         "exact": exploration.exact,

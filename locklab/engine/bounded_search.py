@@ -159,6 +159,7 @@ class BoundedSearch:
             rejected=find_rejected_command(space.store_states, program.functions),
             compared=self._probes().compared(),
             servers=space.store_states.server_versions,
+            server_notices=space.store_states.descriptions("server_notice"),
             probe_doubt=self._assessment.doubt or self._probes().passive_doubt(),
         )
 

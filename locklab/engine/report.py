@@ -146,6 +146,7 @@ class Exploration:
         rejected: a command that a server rejected as unknown or malformed.
         servers: the product and version of each server. The printed report omits them, so that
             it is the same on every machine.
+        server_notices: a caveat for each server that stood in for another product.
         compared: the tables and keys that the invariants about stored data covered.
         excused: the workers that, in some schedule, were refused and stopped without an effect.
         seed: the seed from which external programs drew random values, if any did.
@@ -187,6 +188,7 @@ class Exploration:
     unobserved: str = ""
     ignored: tuple[str, ...] = ()
     unmatched_patterns: tuple[str, ...] = ()
+    server_notices: tuple[str, ...] = ()
 
     @property
     def worked(self) -> int:
@@ -357,6 +359,7 @@ class Exploration:
             yield f"The search is not complete: {self.stop}{cut}."
             if self.retry_loop:
                 yield str(self.retry_loop)
+        yield from self.server_notices
         yield from self._sandbox_caveats()
         yield from (
             f'The ignore pattern "{pattern}" matches no table, column (TABLE.COLUMN) or key '

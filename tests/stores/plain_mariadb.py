@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import pymysql
 
-from locklab.stores.mysql.server import mariadb_server
+from locklab.stores.mysql.server import server_for
 
 SOON_S = 60.0
 DEADLOCK = 1213
@@ -37,21 +37,22 @@ def waiting_connections(query) -> set[int]:
 class Session:
     """A connection that is used as those of psycopg and sqlite3 are."""
 
-    def __init__(self, level: str) -> None:
-        self._connection = mariadb_server().connect()
+    def __init__(self, level: str, product: str, retry: bool) -> None:
+        self._retry = retry
+        self._connection = server_for(product).connect()
         self.pid = self._connection.thread_id()
         self.execute(f"SET SESSION TRANSACTION ISOLATION LEVEL {level}")
         self.execute("CREATE DATABASE IF NOT EXISTS plain")
         self.execute("USE plain")
 
     def execute(self, sql: str) -> SimpleNamespace:
-        """One statement; again if the server has given it up because of a deadlock."""
+        """Run a statement, and optionally retry it after a deadlock."""
         with self._connection.cursor() as cursor:
             while True:
                 try:
                     cursor.execute(sql)
                 except pymysql.OperationalError as error:
-                    if error.args[0] != DEADLOCK:
+                    if error.args[0] != DEADLOCK or not self._retry:
                         raise
                 else:
                     break
@@ -70,14 +71,16 @@ class Session:
 class PlainMariaDB:
     """Sessions by name, on tables of their own."""
 
-    def __init__(self, tables: tuple[str, ...], level: str) -> None:
-        self._tables, self._level = tables, level
+    def __init__(
+        self, tables: tuple[str, ...], level: str, product: str = "MariaDB", retry: bool = True
+    ) -> None:
+        self._tables, self._options = tables, (level, product, retry)
         self._admin = self.connect()
         self._sessions: dict[str, tuple[Session, ThreadPoolExecutor]] = {}
         self._said: dict[str, list[Future]] = {}
 
     def connect(self) -> Session:
-        return Session(self._level)
+        return Session(*self._options)
 
     def __enter__(self) -> PlainMariaDB:
         self._admin.execute("DROP DATABASE plain")

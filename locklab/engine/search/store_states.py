@@ -159,8 +159,12 @@ class StoreStates:
     @property
     def server_versions(self) -> tuple[str, ...]:
         """The product and version of each server. Models of external services have none."""
-        versions = (getattr(store, "server_version", None) for store in self.stores.values())
-        return tuple(dict.fromkeys(filter(None, versions)))
+        return self.descriptions("server_version")
+
+    def descriptions(self, attribute: str) -> tuple[str, ...]:
+        """The distinct values of an optional text attribute of the stores."""
+        texts = (getattr(store, attribute, None) for store in self.stores.values())
+        return tuple(dict.fromkeys(filter(None, texts)))
 
     @property
     def table_names(self) -> set[str]:

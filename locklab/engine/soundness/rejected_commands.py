@@ -27,11 +27,12 @@ def find_rejected_command(stores: StoreStates, functions: Iterable[Any]) -> Doub
     rejection = next(iter(outside_steps), stores.first_rejection)
     if rejection is None:
         return None
+    sql_hint = " ".join([_SQL_HINT, *stores.descriptions("rejection_hint")])
     details = {
         "server": "The database" if rejection.is_sql else "Redis",
         "command": rejection.command,
         "error": rejection.error.rstrip(". "),
     }
     return Doubt(
-        Reason.COMMAND_REJECTED, details, hint=_SQL_HINT if rejection.is_sql else _REDIS_HINT
+        Reason.COMMAND_REJECTED, details, hint=sql_hint if rejection.is_sql else _REDIS_HINT
     )

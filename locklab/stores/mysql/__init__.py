@@ -15,6 +15,7 @@
     server           starting a private server, or connecting to the user's
     installation     finding the server programs
     launcher         a private server's options and data directory
+    stand_in         the messages for when one product runs in place of the other
     scratch          a scratch database and a confined login on the user's server
     privileges       checking what an account could change on the user's server
 

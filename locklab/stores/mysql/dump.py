@@ -28,18 +28,26 @@ def dump_database(url: str, host: str | None) -> tuple[str, ...]:
     Raises:
         LabkitError: if the database is unreadable, too large or on a host that is not allowed.
     """
-    server = parse_server_url(url, "--sql", {"charset", "serverVersion", "unix_socket"})
-    require_database_name(server.address["database"], "mysql://me@localhost/shop_test")
-    source_host = server.address["host"]
-    if "unix_socket" not in server.address:
-        require_allowed_host(source_host, host)
-    if not server.address["password"]:
-        server.address["password"] = os.environ.get("MYSQL_PWD", "")
     try:
-        with contextlib.closing(_open_snapshot(server)) as connection:
+        with contextlib.closing(_open_snapshot(_source(url, host))) as connection:
             return tuple(_dump_statements(connection))
     except pymysql.Error as error:
         raise LabkitError(f"--sql: the database cannot be copied ({error.args[-1]}).") from error
+
+
+def source_dialect(url: str, host: str | None) -> str:
+    """Ask the server whether it is "mysql" or "mariadb", because both use mysql:// URLs."""
+    return _source(url, host).identify()[0].lower()
+
+
+def _source(url: str, host: str | None) -> MariaServer:
+    server = parse_server_url(url, "--sql", {"charset", "serverVersion", "unix_socket"})
+    require_database_name(server.address["database"], "mysql://me@localhost/shop_test")
+    if "unix_socket" not in server.address:
+        require_allowed_host(server.address["host"], host)
+    if not server.address["password"]:
+        server.address["password"] = os.environ.get("MYSQL_PWD", "")
+    return server
 
 
 def _open_snapshot(server: MariaServer) -> Any:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import os
 import re
-import shlex
 import shutil
 import subprocess
 import sys
@@ -20,6 +19,8 @@ MARIADB, MYSQL = "MariaDB", "MySQL"
 PROGRAM = "LABKIT_MYSQLD"
 #: The checker needs features such as SKIP LOCKED: MariaDB has it from 10.6, MySQL from 8.
 MIN_VERSION = {MARIADB: (10, 6), MYSQL: (8, 0)}
+#: Installs MySQL without root and without touching an existing server.
+INSTALL_COMMAND = "micromamba create -p ~/.cache/locklab/mysql-8.4 -c conda-forge mysql-server=8.4"
 #: Where Linux distributions, Homebrew and Oracle's installer put servers, often outside PATH.
 _INSTALL_DIRS = (
     "/usr/sbin",
@@ -59,21 +60,12 @@ def cache_directory() -> Path:
     return Path(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "locklab")
 
 
-def _conda_prefix() -> Path:
-    return cache_directory() / "mysql-8.4"
-
-
-def install_command() -> str:
-    """The command that installs MySQL without root, and without touching an existing server."""
-    prefix = shlex.quote(str(_conda_prefix()))
-    return f"micromamba create -p {prefix} -c conda-forge mysql-server=8.4"
-
-
 def find(product: str) -> Installation | None:
     """Return the first supported installation of a product."""
     if os.name != "posix":
         return None
-    private = (Path(sys.prefix, "bin"), _conda_prefix() / "bin")
+    caches = (cache_directory(), os.path.expanduser("~/.cache/locklab"))
+    private = (Path(sys.prefix, "bin"), *(Path(cache, "mysql-8.4/bin") for cache in caches))
     for directory in (*os.get_exec_path(), *private, *_INSTALL_DIRS):
         path = shutil.which("mariadbd" if product == MARIADB else "mysqld", path=directory)
         found = _identify(os.path.abspath(path)) if path else None

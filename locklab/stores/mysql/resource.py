@@ -19,7 +19,7 @@ from locklab.engine.model.commands import Command, SendCommand, SqlText
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.sql import MYSQL, parse
 from locklab.stores.connection import Connection, ConnectionLost, validate_schema
-from locklab.stores.mysql import installation
+from locklab.stores.mysql import installation, stand_in
 from locklab.stores.mysql.dialect import begin_at, next_transaction_isolation
 from locklab.stores.mysql.server import server_for
 from locklab.stores.sql_commands import Result
@@ -91,6 +91,8 @@ class mariadb:  # noqa: N801  (used like a function)
 
         level = Isolation(self._isolation, self._snapshot_isolation)
         self._store = Database(server, self.statements, level, self._lock_wait_timeout_ms)
+        self._store.server_notice = stand_in.notice(server, self.product)
+        self._store.rejection_hint = stand_in.rejection_hint(server, self.product)
         return self._store
 
     @property

@@ -48,6 +48,12 @@ class MariaServer(RunningServer):
     def product(self) -> str:
         return MARIADB if MARIADB in self.name else MYSQL
 
+    def identify(self) -> tuple[str, str]:
+        """Ask the server for its product and version."""
+        with contextlib.closing(self.connect()) as connection, connection.cursor() as cursor:
+            cursor.execute("SELECT version()")
+            return installation.product_and_version(str((cursor.fetchone() or [""])[0]))
+
     def connect(self, **options: Any) -> Connection[Any]:
         """Open a PyMySQL connection, by default in autocommit mode.
 
@@ -107,12 +113,20 @@ def server_for(product: str) -> MariaServer:
     if program is None:
         raise NoServer(
             "No MySQL (8.0 or later) or MariaDB (10.6 or later) server was found. Put mysqld on "
-            f"PATH, or install a separate copy without root: `{installation.install_command()}`. "
+            f"PATH, or install a separate copy without root: `{installation.INSTALL_COMMAND}`. "
             f"To use a running server, set {URL}, for example to {EXAMPLE}."
         )
     if program.path not in _running or _running[program.path].stopped:
         _running[program.path] = start_private_server(program, "--skip-grant-tables")
     return _running[program.path]
+
+
+def default_product() -> str:
+    """The product for SQL that could be for either: MariaDB, unless only MySQL is available."""
+    if os.environ.get(URL):
+        return server_for(MARIADB).product
+    program = installation.choose(MARIADB)
+    return program.product if program else MARIADB
 
 
 def mariadb_server() -> MariaServer:
@@ -158,10 +172,7 @@ def parse_server_url(
 
 def _check_version(server: MariaServer) -> MariaServer:
     """Reject a server that is too old. Otherwise return it with its name and version set."""
-    with contextlib.closing(server.connect()) as connection, connection.cursor() as cursor:
-        cursor.execute("SELECT version()")
-        version_string = str((cursor.fetchone() or [""])[0])
-    product, version = installation.product_and_version(version_string)
+    product, version = server.identify()
     if not installation.is_supported(product, version):
         oldest = ".".join(map(str, MIN_VERSION[product]))
         raise NoServer(f"{server.name} is {product} {version}, and {oldest} or later is needed.")

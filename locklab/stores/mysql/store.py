@@ -51,6 +51,9 @@ class Database(ServerDatabase):
         lock_wait_timeout_ms: the row lock timeout of Python workers, or 0 for none.
     """
 
+    #: Sentences for the report, which the declaration sets; see `stand_in`.
+    server_notice = rejection_hint = ""
+
     def __init__(
         self,
         server: MariaServer,

@@ -15,6 +15,7 @@ from tests.servers.test_launcher import wait_until
 
 pytestmark = [
     pytest.mark.server,
+    pytest.mark.mariadb_only,
     pytest.mark.needs("mariadb"),
     pytest.mark.skipif(sys.platform == "win32", reason="signals as on Unix"),
 ]

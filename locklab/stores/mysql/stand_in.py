@@ -1,0 +1,46 @@
+"""Tell the user when MySQL or MariaDB runs SQL that may have been written for the other."""
+
+from __future__ import annotations
+
+import os
+
+from locklab.stores.mysql import installation
+from locklab.stores.mysql.installation import MARIADB, MYSQL, PROGRAM
+from locklab.stores.mysql.server import URL, MariaServer
+
+
+def notice(server: MariaServer, declared: str) -> str:
+    """The caveat for a verdict from another product than the declared one, or ""."""
+    if server.product == declared:
+        return ""
+    return (
+        f"{server.product} was used in place of {declared}. They differ in syntax, error codes "
+        f"and locking, so the result may differ too. To use {declared}, {_obstacle(declared)}."
+    )
+
+
+def rejection_hint(server: MariaServer, declared: str) -> str:
+    """Advice for SQL that the server rejected, or "" if another server is unlikely to help."""
+    if server.product == declared == MYSQL:
+        return ""
+    other = MYSQL if server.product == MARIADB else MARIADB
+    steps = [_obstacle(other)]
+    if declared != other:
+        steps.append("use --dialect mysql (in Python, the mysql() declaration)")
+    return (
+        f"The server was {server.product}. If this SQL is written for {other}, "
+        f"{' and '.join(filter(None, steps))}."
+    )
+
+
+def _obstacle(product: str) -> str:
+    """What the user must do before a declaration gets this product, or "" if nothing."""
+    for variable in (URL, PROGRAM):
+        if os.environ.get(variable):
+            return f"point {variable} at a {product} server"
+    if installation.find(product):
+        return ""
+    if product == MYSQL:
+        return f"install it with `{installation.INSTALL_COMMAND}`"
+    # MariaDB's packages would remove the MySQL that the user has.
+    return f"set {URL} to a MariaDB server, for example one in a container"
