@@ -14,9 +14,10 @@ import pytest
 
 from labkit.exercises.marking import Mark
 from labkit.predicting import PREDICTIONS
-from labkit.recorded import MODE_VARIABLE
+from labkit.recorded import MODE_VARIABLE, LabelledOutput
 from locklab.servers import running
 from locklab.servers.live_replay import replay_trace
+from locklab.stores.mysql import installation
 from tests.notebooks.contents import NOTEBOOKS, cells, fenced
 from tests.servers.recording import recorded
 
@@ -68,3 +69,27 @@ def test_notebook_runs_live(path, servers, monkeypatch):
     for server in servers:
         for replay in replays:
             assert str(replay_trace(server, replay.program, replay.trace)) == str(replay.trace)
+
+
+@pytest.mark.weekly
+@pytest.mark.needs("postgresql", "php", "mysql", "virtual-time")
+@pytest.mark.parametrize(
+    "path", [path for path in NOTEBOOKS if path.stem.startswith("05")], ids=lambda path: path.stem
+)
+def test_mysql_gives_the_results_recorded_on_mariadb(path, monkeypatch):
+    module = ModuleType("chapter")
+    monkeypatch.setitem(sys.modules, "chapter", module)
+    monkeypatch.setenv(installation.PROGRAM, installation.find("MySQL").path)
+    monkeypatch.setattr(PREDICTIONS, "_asked", {})
+    monkeypatch.chdir(path.parent)
+    recordings, results = [], []
+    for number, (kind, source) in enumerate(cells(path), start=1):
+        name = f"<{path.name}, cell {number}>"
+        monkeypatch.setenv(MODE_VARIABLE, "show")
+        recording = kind == "code" and run_cell(source, name, vars(module))
+        if isinstance(recording, LabelledOutput):
+            monkeypatch.delenv(MODE_VARIABLE)
+            live = run_cell(source, name, vars(module)).text.splitlines()
+            results += [line for line in live if "used in place of MariaDB" not in line]
+            recordings += recording.text.splitlines()
+    assert results and results == recordings

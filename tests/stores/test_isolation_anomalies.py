@@ -137,7 +137,24 @@ class Scenario:
             bare.say("final", FINAL)
             replies = {who: [*map(self._rows_or_code, told)] for who, told in bare.told().items()}
         (final,) = replies.pop("final")
-        return " ".join(schedule), replies, final
+        return schedule, replies, final
+
+    def replay(self, steps, **options):
+        return replay(
+            self.worker, " ".join(steps), workers=self.workers, setup=self.setup, **options
+        )
+
+    def with_write_steps(self, schedule):
+        """PostgreSQL's statements can take two steps. Run the second right after the first."""
+        if not self.is_postgresql:
+            return schedule
+        steps = []
+        for worker in schedule:
+            steps.append(worker)
+            pending = str(self.replay(steps, partial=True).pending[worker])
+            if pending.endswith("writes)"):
+                steps.append(worker)
+        return steps
 
     def _rows_or_code(self, reply):
         if isinstance(reply, tuple):
@@ -152,9 +169,9 @@ def test_a_replay_matches_the_bare_server(name, product, level):
     assert scenario.is_anomalous(replies) == scenario.is_allowed
 
     def record(lab):
-        seen.append((dict(lab.results), list(lab.shared.db.execute(FINAL).rows)))
+        seen.append((dict(lab.returned), list(lab.shared.db.execute(FINAL).rows)))
 
-    replay(scenario.worker, schedule, workers=scenario.workers, setup=scenario.setup, check=record)
+    scenario.replay(scenario.with_write_steps(schedule), check=record)
     assert seen[-1] == (replies, final)
 
 
@@ -164,7 +181,7 @@ def test_the_search_finds_an_anomaly_only_where_the_level_allows_it(name, produc
     scenario = Scenario(name, product, level)
 
     def no_anomaly(lab):
-        return name if scenario.is_anomalous(lab.results) else None
+        return name if scenario.is_anomalous(lab.returned) else None
 
     result = explore(scenario.worker, setup=scenario.setup, check=no_anomaly, pauses=0)
     assert result.exact

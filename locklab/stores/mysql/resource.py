@@ -10,18 +10,19 @@ docs/databases.md lists the server versions that have been tested.
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from locklab.engine.model.commands import Command, SendCommand, SqlText
-from locklab.engine.model.errors import LabkitError, NotModelled
+from locklab.engine.model.errors import LabkitError, NoServer, NotModelled, SchemaError
 from locklab.sql import MYSQL, parse
 from locklab.stores.connection import Connection, ConnectionLost, validate_schema
 from locklab.stores.mysql import installation, stand_in
 from locklab.stores.mysql.dialect import begin_at, next_transaction_isolation
-from locklab.stores.mysql.server import server_for
+from locklab.stores.mysql.server import available_product, server_for
 from locklab.stores.sql_commands import Result
 
 if TYPE_CHECKING:
@@ -90,9 +91,15 @@ class mariadb:  # noqa: N801  (used like a function)
         from locklab.stores.mysql.tables import Isolation
 
         level = Isolation(self._isolation, self._snapshot_isolation)
-        self._store = Database(server, self.statements, level, self._lock_wait_timeout_ms)
+        hint = stand_in.rejection_hint(server, self.product)
+        try:
+            self._store = Database(server, self.statements, level, self._lock_wait_timeout_ms)
+        except SchemaError as error:
+            advice = f" {hint}" if hint and stand_in.may_be_other_dialect(error) else ""
+            source = f"{self.product.lower()}()"
+            raise SchemaError(source, error.problem + advice) from error.__cause__
         self._store.server_notice = stand_in.notice(server, self.product)
-        self._store.rejection_hint = stand_in.rejection_hint(server, self.product)
+        self._store.rejection_hint = hint
         return self._store
 
     @property
@@ -113,6 +120,25 @@ class mysql(mariadb):  # noqa: N801  (used like a function)
     """
 
     product = installation.MYSQL
+
+
+class mariadb_or_mysql(mariadb):  # noqa: N801  (used like a function)
+    """Declare a database on MariaDB, unless only MySQL is available or accepts the statements."""
+
+    def store(self) -> Database:
+        if "product" in vars(self):  # chosen by an earlier call
+            return super().store()
+        self.product = available_product(installation.MARIADB)
+        try:
+            return super().store()
+        except SchemaError as error:
+            other = available_product(installation.MYSQL)
+            if other != self.product and stand_in.may_be_other_dialect(error):
+                self.product = other
+                with contextlib.suppress(SchemaError, NoServer):
+                    return super().store()
+            del self.product
+            raise
 
 
 def _import_driver(driver: str) -> Any:

@@ -121,12 +121,12 @@ def server_for(product: str) -> MariaServer:
     return _running[program.path]
 
 
-def default_product() -> str:
-    """The product for SQL that could be for either: MariaDB, unless only MySQL is available."""
+def available_product(preferred: str) -> str:
+    """Return the product that `server_for` would provide, without starting a server."""
     if os.environ.get(URL):
-        return server_for(MARIADB).product
-    program = installation.choose(MARIADB)
-    return program.product if program else MARIADB
+        return server_for(preferred).product
+    program = installation.choose(preferred)
+    return program.product if program else preferred
 
 
 def mariadb_server() -> MariaServer:

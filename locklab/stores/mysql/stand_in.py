@@ -4,9 +4,26 @@ from __future__ import annotations
 
 import os
 
+from locklab.engine.model.errors import SchemaError
 from locklab.stores.mysql import installation
 from locklab.stores.mysql.installation import MARIADB, MYSQL, PROGRAM
 from locklab.stores.mysql.server import URL, MariaServer
+
+_DIALECT_ERRORS = {
+    1064,  # ER_PARSE_ERROR
+    1128,  # ER_FUNCTION_NOT_DEFINED, for a full-text parser such as ngram
+    1193,  # ER_UNKNOWN_SYSTEM_VARIABLE
+    1273,  # ER_UNKNOWN_COLLATION
+    1305,  # ER_SP_DOES_NOT_EXIST
+    1901,  # ER_GENERATED_COLUMN_FUNCTION_IS_NOT_ALLOWED (MariaDB)
+    1911,  # ER_UNKNOWN_OPTION (MariaDB)
+    4161,  # ER_UNKNOWN_DATA_TYPE (MariaDB)
+}
+
+
+def may_be_other_dialect(error: SchemaError) -> bool:
+    """Whether the server rejected syntax or a name that the other product may know."""
+    return getattr(error.__cause__, "code", None) in _DIALECT_ERRORS
 
 
 def notice(server: MariaServer, declared: str) -> str:

@@ -176,14 +176,14 @@ REFUSES = {"innodb_snapshot_isolation": True}
     [
         (PLAIN, REPEATABLE, (40, 50)),
         (PLAIN, NEWEST, (40, 50)),
-        (PLAIN, REFUSES, (0, 50)),
+        pytest.param(PLAIN, REFUSES, (0, 50), marks=pytest.mark.mariadb_only),
         (LOCKED, REPEATABLE, (0, 24)),
         # A lock that is taken after the first SELECT does not refresh what the transaction sees.
         (OTHER_ROW_FIRST, REPEATABLE, (134, 148)),
         (OTHER_ROW_FIRST, NEWEST, (0, 148)),
-        (OTHER_ROW_FIRST, REFUSES, (0, 148)),
+        pytest.param(OTHER_ROW_FIRST, REFUSES, (0, 148), marks=pytest.mark.mariadb_only),
         (NAMED, REPEATABLE, (72, 122)),
-        (NAMED, REFUSES, (0, 122)),
+        pytest.param(NAMED, REFUSES, (0, 122), marks=pytest.mark.mariadb_only),
     ],
 )
 def test_what_is_lost_depends_on_the_level(worker, level, counts):
@@ -310,16 +310,17 @@ def test_a_deadlock_victim_can_begin_again_without_a_rollback():
     assert trace.broken == "[(40,), (40,)]"
 
 
-def test_timeouts_pass_on_the_virtual_clock():
+@pytest.mark.parametrize("seconds", [2, pytest.param(2.5, marks=pytest.mark.mariadb_only)])
+def test_timeouts_pass_on_the_virtual_clock(seconds):
     holds = says("BEGIN", TAKE, "SELECT GET_LOCK('k', 0)", "COMMIT")
-    waits = outcome("BEGIN", "SELECT GET_LOCK('k', 2.5)", TAKE, "SELECT 7", "COMMIT")
+    waits = outcome("BEGIN", f"SELECT GET_LOCK('k', {seconds})", TAKE, "SELECT 7", "COMMIT")
     trace = replay(
         {"A": holds, "B": waits},
         "A A A B B t B t B B",
         partial=True,
         setup=partial(bank, lock_wait_timeout_ms=50_000),
     )
-    assert [trace.steps[number].at_ms for number in (5, 7)] == [2_500, 52_500]
+    assert [trace.steps[number].at_ms / 1000 for number in (5, 7)] == [seconds, seconds + 50]
     assert returned(trace)["B"] == [-1, 0, 1205, 7, -1]
 
 
@@ -331,6 +332,7 @@ def test_a_deadlock_of_a_row_and_a_named_lock_needs_a_timeout():
     assert all("is blocked on" in str(pending) for pending in trace.pending.values())
 
 
+@pytest.mark.mariadb_only
 def test_mariadb_does_not_acquire_a_named_lock_with_a_negative_timeout():
     worker = outcome("SELECT GET_LOCK('k', -1)", "SELECT IS_FREE_LOCK('k')")
     assert returned(replay({"A": worker}, "A A", setup=bank)) == {"A": [None, 1]}
@@ -363,6 +365,7 @@ def test_tables_are_restored_as_they_were():
     assert ends == {"[2, 2]", "[2, 0]", "[0, 0]"}
 
 
+@pytest.mark.mariadb_only
 def test_auto_increment_counts_on_after_a_rollback_and_is_restored():
     log = "CREATE TABLE log (id INTEGER PRIMARY KEY AUTO_INCREMENT, who TEXT)"
     setup = partial(bank, more=[log])

@@ -20,7 +20,12 @@ from locklab.stores.server_process import reap_server, spawn_server, unprivilege
 from tests.servers.test_launcher import wait_until
 from tests.stores.user_server import TABLES, exit_handlers, outcome, run_process, search, withdraw
 
-pytestmark = [pytest.mark.server, pytest.mark.slow, pytest.mark.needs("mariadb")]
+pytestmark = [
+    pytest.mark.server,
+    pytest.mark.slow,
+    pytest.mark.needs("mariadb"),
+    pytest.mark.mariadb_only,
+]
 
 MINIMAL = ("GRANT ALL ON `labkit\\_%`.* TO me@localhost", "GRANT PROCESS ON *.* TO me@localhost")
 SUPERUSER = ("GRANT ALL ON *.* TO me@localhost WITH GRANT OPTION",)
