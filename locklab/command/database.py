@@ -13,14 +13,15 @@ from locklab.engine.model.errors import LabkitError
 from locklab.sql.detection import detect_dialect
 from locklab.stores import mariadb, postgres
 from locklab.stores.mysql import dump as mysql_dump
-from locklab.stores.mysql.resource import mysql
+from locklab.stores.mysql.resource import mariadb_or_mysql, mysql
 from locklab.stores.postgresql import dump as postgresql_dump
 from locklab.stores.sql_files import FileReader, list_files
 from locklab.stores.sql_script import read_scripts
 
 #: The database's name in invariants and traces, as in "db.account 1".
 NAME = "db"
-_DECLARATIONS: dict[str, type[mariadb | postgres]] = {
+_DECLARATIONS: dict[str | None, type[mariadb | postgres]] = {
+    None: mariadb_or_mysql,
     "mariadb": mariadb,
     "mysql": mysql,
     "postgresql": postgres,
@@ -34,7 +35,7 @@ def load_database(
 
     Args:
         host: a remote host that the user allows copying from. Otherwise, a URL must be local.
-        dialect: the database server. By default, it is detected, or is MariaDB if that fails.
+        dialect: the database server. By default, it is detected from the sources.
 
     Raises:
         LabkitError: a source cannot be read.
@@ -51,8 +52,8 @@ def load_database(
         reader = FileReader()
         files = [file for source in sources for file in list_files(Path(source).expanduser())]
         scripts = [(str(file), reader.read(file)) for file in files]
-        dialect = dialect or detect_dialect([text for _, text in scripts]) or "mariadb"
-        statements += read_scripts(scripts, dialect, reader) if scripts else ()
+        dialect = dialect or detect_dialect([text for _, text in scripts])
+        statements += read_scripts(scripts, dialect or "mariadb", reader) if scripts else ()
     except LabkitError as error:
         raise LabkitError(f"--sql {error}") from error
     return _DECLARATIONS[dialect](*statements)
@@ -62,4 +63,6 @@ def _copy_database(url: str, host: str | None, dialect: str | None) -> tuple[str
     """Return the dialect of the copy, and the statements that create it."""
     if url.startswith("postgres"):
         return "postgresql", postgresql_dump.dump_database(url, host)
-    return "mysql" if dialect == "mysql" else "mariadb", mysql_dump.dump_database(url, host)
+    if dialect is None or dialect == "postgresql":
+        dialect = mysql_dump.source_dialect(url, host)
+    return dialect, mysql_dump.dump_database(url, host)
