@@ -8,10 +8,10 @@ answered immediately. This assumes that the schema does not change during a sear
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, ClassVar
 
-from pymysql.constants import CLIENT, COMMAND, FIELD_TYPE
+from pymysql.constants import CLIENT, COMMAND, FIELD_TYPE, SERVER_STATUS
 from pymysql.protocol import MysqlPacket
 
 from locklab.engine.model import resp
@@ -22,14 +22,12 @@ from locklab.programs.sql_proxy import SqlProxy
 from locklab.sql import Statement, parse
 from locklab.stores.mysql import protocol
 from locklab.stores.mysql.client_settings import ClientSettings
-from locklab.stores.mysql.dialect import (
-    DDL_VERBS,
-    begin_at,
-    next_transaction_isolation,
-    with_last_id,
-)
+from locklab.stores.mysql.dialect import DDL_VERBS, begin_with, transaction_characteristics
 from locklab.stores.mysql.metadata import MetadataConnection, touches_no_rows
 from locklab.stores.mysql.protocol import AUTOCOMMIT, IN_TRANSACTION, Packets, Reply
+from locklab.stores.mysql.session_state import SessionState
+from locklab.stores.mysql.store import SERVER_GONE
+from locklab.stores.mysql.uuids import may_use_default
 
 #: TLS, compression and LOAD DATA LOCAL are not offered.
 _SERVER_CAPABILITIES = (
@@ -48,6 +46,10 @@ _AUTH_PLUGIN_DATA = b"any password is right"[:20]
 _PARAMETER_UNSIGNED = 0x80
 _TRANSACTION_VERBS = {"COMMIT", "ROLLBACK", "BEGIN", "START"}
 _CR_SSL_CONNECTION_ERROR = 2026
+_TRANSACTION_IN_PROGRESS = protocol.err_packet(
+    1568, "25001", "Transaction characteristics can't be changed while a transaction is in progress"
+)
+_MYSQL_OPTION_MULTI_STATEMENTS_ON = b"\0\0"
 COM_RESET_CONNECTION = 0x1F
 #: SSLRequest, GSSENCRequest and protocol 3.0: how a PostgreSQL client opens a connection.
 _POSTGRESQL_STARTUP_CODES = {b"\x04\xd2\x16\x2f", b"\x04\xd2\x16\x30", b"\x00\x03\x00\x00"}
@@ -96,8 +98,10 @@ class Proxy(SqlProxy):
         self._client: ClientSettings | None = None  # the session settings; None until the login
         self._initial_client = ClientSettings()  # restored by COM_RESET_CONNECTION
         self._status = AUTOCOMMIT
-        self._next_isolation_level = ""  # from SET TRANSACTION
-        self._last_insert_id = 0
+        self._next_transaction: dict[str, str] = {}  # from SET TRANSACTION
+        self._state = SessionState()
+        self._uuid_statements = 0
+        self._multi_statements = False
         self._prepared: dict[int, PreparedStatement] = {}
 
     # -- packet framing ---------------------------------------------------------------------------
@@ -184,6 +188,7 @@ class Proxy(SqlProxy):
                     f"Lock Lab does not support {feature}. Connect without it.",
                 ),
             )
+        self._multi_statements = bool(flags & CLIENT.MULTI_STATEMENTS)
         setting = self._metadata.collation(collation_id)
         _, self._client = self._metadata.set(
             ClientSettings(flags & _RESULT_AFFECTING_FLAGS), setting
@@ -205,23 +210,28 @@ class Proxy(SqlProxy):
         """Return an OK packet. This also serves USE, since every name means the same database."""
         return (protocol.ok_packet(self._status),)
 
+    def _set_option(self, payload: bytes) -> Packets:
+        self._multi_statements = payload == _MYSQL_OPTION_MULTI_STATEMENTS_ON
+        return (protocol.eof_packet(self._status),)
+
     def _quit(self, payload: bytes) -> Packets:
-        self._rollback_on_close()
+        self._end_session()
         self.closed = True
         return ()
 
     def _reset(self, payload: bytes) -> Packets:
-        self._rollback_on_close()
-        self._client, self._prepared, self._next_isolation_level = self._initial_client, {}, ""
+        self._end_session()
+        self._client, self._status, self._state = self._initial_client, AUTOCOMMIT, SessionState()
+        self._prepared, self._next_transaction = {}, {}
         return self._ok(payload)
 
-    def _rollback_on_close(self) -> None:
-        """Roll back an open transaction, as the server does when a session ends."""
-        if self._status & IN_TRANSACTION:
-            self._execute_as_step(
-                "ROLLBACK", (), ClientSettings(*self._settings), "ROLLBACK (its connection ends)"
-            )
-            self._status = AUTOCOMMIT
+    def _end_session(self) -> None:
+        """Roll back and release named locks, as the server does when a session ends."""
+        statements = ["ROLLBACK"] if self._status & IN_TRANSACTION else []
+        if self._state.holds_named_locks:
+            statements.append("DO RELEASE_ALL_LOCKS()")
+        for sql in statements:
+            self._execute_as_step(sql, (), self._settings, f"{sql} (its connection ends)")
 
     @property
     def _settings(self) -> ClientSettings:
@@ -235,12 +245,29 @@ class Proxy(SqlProxy):
             sql = text.decode()
         except UnicodeDecodeError:
             sql, client = text.decode("latin-1"), client._replace(raw=True)
+        statement = parse(sql, client.dialect)
+        is_batch = self._multi_statements and statement.contains(";")
+        if is_batch and all(part.verb == "SET" for part in statement.parts):
+            return self._run_settings(statement.parts)
         return self._run(sql, (), client)
+
+    def _run_settings(self, statements: Sequence[Statement]) -> Packets:
+        """Return one result for each SET of a multi-statement query, up to the first error."""
+        results: Packets = ()
+        for statement in statements[:-1]:
+            response = self._run(statement.text, (), self._settings)
+            if response[0][0] == protocol.ERROR:
+                return results + response
+            status = self._status | SERVER_STATUS.SERVER_MORE_RESULTS_EXISTS
+            results += protocol.with_status(response, status)
+        return results + self._run(statements[-1].text, (), self._settings)
 
     def _set(self, sql: str) -> Packets:
         """Apply a SET statement. It takes a step only if enabling autocommit causes a COMMIT."""
-        if level := next_transaction_isolation(parse(sql, self._settings.dialect)):
-            self._next_isolation_level = level
+        if characteristics := transaction_characteristics(parse(sql, self._settings.dialect)):
+            if self._status & IN_TRANSACTION:
+                return (_TRANSACTION_IN_PROGRESS,)
+            self._next_transaction |= characteristics
             return (protocol.ok_packet(self._status),)
         response, updated_client = self._metadata.set(self._settings, sql)
         self._check_metadata_reply(sql, response)
@@ -257,27 +284,50 @@ class Proxy(SqlProxy):
 
     def _run(self, sql: str, values: tuple[Any, ...], client: ClientSettings) -> Packets:
         """Execute a statement, as a step unless it accesses no rows."""
-        statement = parse(sql, client.dialect)
-        verb, ends_transaction = statement.verb, statement.is_exactly("commit", "rollback")
-        self._reject_unsupported(statement)
-        if verb == "SET" and not values:
-            return self._set(sql)
-        if verb == "USE" or (ends_transaction and not self._status & IN_TRANSACTION):
-            return self._ok(b"")  # the statement has no effect
-        original_sql, sql = sql, with_last_id(statement, self._last_insert_id)
-        if touches_no_rows(parse(sql, client.dialect), self._metadata.tables):
-            response = self._metadata.reply_to(client, sql, values)
-            self._check_metadata_reply(original_sql, response)
-            return protocol.restore_column_names(
-                protocol.with_status(response, self._status), sql, original_sql
-            )
-        if self._next_isolation_level:
-            sql, self._next_isolation_level = begin_at(self._next_isolation_level), ""
+        original = parse(sql, client.dialect)
+        self._reject_unsupported(original)
+        statement = parse(self._state.substitute(original), client.dialect)
+        response = self._run_immediately(statement, values, client)
+        if response is None:
+            response = self._schedule(statement, values, client)
+        else:
+            self._state.record_response(statement, response)
+        return protocol.restore_column_names(response, statement.text, original)
+
+    def _run_immediately(
+        self, statement: Statement, values: tuple[Any, ...], client: ClientSettings
+    ) -> Packets | None:
+        """Answer a statement that other workers cannot observe. Return None for any other."""
+        if statement.verb == "SET" and not values:
+            return self._set(statement.text)
+        if statement.verb == "USE":
+            return self._ok(b"")
+        if statement.is_exactly("commit", "rollback") and not self._status & IN_TRANSACTION:
+            self._next_transaction = {}
+            return self._ok(b"")
+        if not touches_no_rows(statement, self._metadata.tables):
+            return None
+        response = self._metadata.reply_to(client, statement.text, values)
+        self._check_metadata_reply(statement.text, response)
+        return protocol.with_status(response, self._status)
+
+    def _schedule(
+        self, statement: Statement, values: tuple[Any, ...], client: ClientSettings
+    ) -> Packets:
+        """Execute a statement as a step, starting a transaction first if it implies one."""
+        sql, verb = statement.text, statement.verb
+        characteristics, self._next_transaction = self._next_transaction, {}
+        if characteristics and verb in ("BEGIN", "START"):
+            sql = begin_with(characteristics, sql)
+        elif characteristics:
+            self._execute_as_step(begin_with(characteristics, "BEGIN"), (), self._settings)
         elif not self._status & (AUTOCOMMIT | IN_TRANSACTION) and verb not in _TRANSACTION_VERBS:
             client = client._replace(starts_transaction=True)
-        return protocol.restore_column_names(
-            self._execute_as_step(sql, values, client), sql, original_sql
-        )
+            self._status |= IN_TRANSACTION  # even if the statement times out
+        if "uuid" in statement.functions or may_use_default(statement, self._metadata.uuid_tables):
+            self._uuid_statements += 1
+            client = client._replace(uuid_seed=f"{self._session}/{self._uuid_statements}")
+        return self._execute_as_step(sql, values, client)
 
     def _check_metadata_reply(self, sql: str, response: Packets) -> None:
         if response[0][0] == protocol.ERROR:
@@ -291,8 +341,10 @@ class Proxy(SqlProxy):
             reason = "multi-statement queries are not modelled. Send each statement separately"
         elif statement.verb in DDL_VERBS - {"TRUNCATE"}:
             reason = "schema changes are not modelled. Create the final tables in the --sql file"
-        elif self._next_isolation_level and not statement.is_exactly(
-            "begin", "begin work", "start transaction"
+        elif self._next_transaction and not (
+            statement.verb in _TRANSACTION_VERBS
+            or transaction_characteristics(statement)
+            or (statement.access.tables and not self._status & AUTOCOMMIT)  # implies BEGIN
         ):
             reason = "after SET TRANSACTION, only BEGIN is modelled"
         if reason:
@@ -302,14 +354,16 @@ class Proxy(SqlProxy):
         self, sql: str, values: tuple[Any, ...], client: ClientSettings, display_text: str = ""
     ) -> Packets:
         """Suspend until the search executes the statement, then update the session status."""
-        reply = self._request_reply(
-            parse(sql, client.dialect), values, client.encoded, display_text
-        )
-        if not isinstance(reply, Reply):
-            return _error_packets(reply)
-        self._status = reply.state
-        self._last_insert_id = protocol.last_id(reply.packets) or self._last_insert_id
-        return reply.packets
+        statement = parse(sql, client.dialect)
+        reply = self._request_reply(statement, values, client.encoded, display_text)
+        if reply == SERVER_GONE:
+            raise ConnectionError
+        packets = reply.packets if isinstance(reply, Reply) else _error_packets(reply)
+        self._state.record_response(statement, packets)
+        if isinstance(reply, Reply):
+            self._status = reply.state & ~AUTOCOMMIT | self._status & AUTOCOMMIT
+            self._state.apply(reply.changes)
+        return packets
 
     # -- prepared statements ---------------------------------------------------------------------
 
@@ -359,6 +413,7 @@ class Proxy(SqlProxy):
         COMMAND.COM_QUERY: _query,
         COMMAND.COM_PING: _ok,
         COMMAND.COM_INIT_DB: _ok,
+        COMMAND.COM_SET_OPTION: _set_option,
         COMMAND.COM_QUIT: _quit,
         COM_RESET_CONNECTION: _reset,
         COMMAND.COM_STMT_PREPARE: _stmt_prepare,

@@ -6,7 +6,7 @@ such as SET and SAVEPOINT, have no useful tree in sqlglot and are recognised by 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 from itertools import dropwhile
@@ -24,7 +24,11 @@ _CLOCKS_WITHOUT_PARENTHESES = {
 }
 _MYSQL_UTC_CLOCKS = {"utc_date", "utc_time", "utc_timestamp"}
 _CLOCKS = {
-    "mysql": {"now", "curdate", "curtime", *_MYSQL_UTC_CLOCKS, *_CLOCKS_WITHOUT_PARENTHESES},
+    "mysql": {
+        *("now", "sysdate", "curdate", "curtime"),
+        *_MYSQL_UTC_CLOCKS,
+        *_CLOCKS_WITHOUT_PARENTHESES,
+    },
     "postgres": {
         "now",
         "statement_timestamp",
@@ -33,6 +37,7 @@ _CLOCKS = {
     },
     "sqlite": _CLOCKS_WITHOUT_PARENTHESES,
 }
+_SEQUENCE_CALLS = {"next": "nextval", "previous": "lastval"}  # as in NEXT VALUE FOR
 #: After these words, `name (...)` is a name with a column list and not a function call.
 _BEFORE_NAME = {"key", "index", "into", "table", "references"}
 _STORED_PROGRAMS = {"function", "procedure", "trigger", "event", "rule"}
@@ -66,9 +71,41 @@ class Statement:
 
     @cached_property
     def verb(self) -> str:
-        """The first keyword in upper case, or an empty string if there is none."""
+        """The first keyword in upper case, or an empty string if there is none.
+
+        MySQL's `SET TRANSACTION ...; BEGIN` is a single step, and counts as BEGIN.
+        """
+        if self.dialect.name == "mysql" and self.starts_with("set transaction"):
+            *settings, last = self.parts
+            if len(settings) == 1 and last.starts_with("begin", "start transaction"):
+                return "BEGIN"
         first = next((token for token in self.tokens if token.text != "("), None)
         return first.text.upper() if first and first.kind is Kind.WORD else ""
+
+    @cached_property
+    def parts(self) -> tuple[Statement, ...]:
+        """The individual statements of a multi-statement query."""
+        return tuple(parse(text, self.dialect) for text in self._split(";", 0, ()))
+
+    @cached_property
+    def select_list(self) -> tuple[str, ...]:
+        """The text of each output expression of a statement that starts with SELECT."""
+        if not self.starts_with("select"):
+            return ()
+        start = 2 if self.starts_with("distinct", "sql_calc_found_rows", at=1) else 1
+        return tuple(self._split(",", start, ("from", "where", "order", "limit", "union")))
+
+    def _split(self, separator: str, start: int, terminators: Sequence[str]) -> Iterator[str]:
+        """Split the text from a token onwards at the separators outside parentheses."""
+        depth = 0
+        for index, word in enumerate((*self.words[start:], ""), start):
+            depth += (word == "(") - (word == ")")
+            if not word or (not depth and (word == separator or word in terminators)):
+                if start < index:
+                    yield self.text[self.tokens[start].start : self.tokens[index - 1].end]
+                if word != separator:
+                    return
+                start = index + 1
 
     @cached_property
     def names(self) -> frozenset[str]:
@@ -98,7 +135,19 @@ class Statement:
             for index, token in enumerate(self.tokens)
             if words[index + 1] in clocks
             or (words[index + 2] == "(" and token.name and words[index] not in _BEFORE_NAME)
+        } | {
+            index: _SEQUENCE_CALLS[word]
+            for index, word in enumerate(self.words)
+            if word in _SEQUENCE_CALLS and self.starts_with("value for", at=index + 1)
         }
+
+    def calls_without_arguments(self, *names: str) -> list[int]:
+        """The index of the first of the three tokens of each `name()`."""
+        return [
+            index
+            for index, name in self.calls.items()
+            if name in names and self.starts_with("( )", at=index + 1)
+        ]
 
     @cached_property
     def functions(self) -> frozenset[str]:

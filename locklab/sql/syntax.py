@@ -29,6 +29,7 @@ _EQUIVALENTS = {
         "delete quick": "delete",
         "delete ignore": "delete",
         "from dual": "",
+        "next value for": "",  # leaves the sequence's name, an operand of unknown value
     },
     "postgres": {"overriding system value": "", "overriding user value": ""},
     "sqlite": {

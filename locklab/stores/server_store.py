@@ -17,7 +17,14 @@ from functools import cached_property
 from operator import itemgetter
 from typing import Any, Protocol
 
-from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Argv, Command, Waiting
+from locklab.engine.model.commands import (
+    READ_STEP_DONE,
+    WRITE_STEP,
+    Argv,
+    Command,
+    Waiting,
+    statement_of,
+)
 from locklab.engine.model.store import Contents
 from locklab.stores.atomicity import READ_STEP
 from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
@@ -43,7 +50,7 @@ def canonical_order(
     """Reorder a history so that equivalent histories compare equal.
 
     Consecutive plain reads commute, so they are sorted by session. BEGIN has no effect by itself,
-    so it moves to just before its session's next statement.
+    so it moves to just before its session's next statement, unless it is WITH CONSISTENT SNAPSHOT.
 
     Returns:
         The reordered history, and the BEGIN of each session that has run nothing since.
@@ -52,7 +59,7 @@ def canonical_order(
     reads: list[HistoryEntry] = []
     pending_begins: dict[str, HistoryEntry] = {}
     for entry in history:
-        if in_transaction_after(entry.argv):
+        if in_transaction_after(entry.argv) and not statement_of(entry.argv).contains("snapshot"):
             pending_begins[entry.session] = entry
             continue
         entries = [pending_begins.pop(entry.session)] if entry.session in pending_begins else []
@@ -163,8 +170,9 @@ class ServerDatabase:
         """Cancel lock waits and terminate idle transactions whose timeouts have expired."""
         unblocked_replies: dict[str, bytes] = {}
         while due := [session for session, ms in self._current.deadlines if ms <= now_ms]:
-            session = due[0]
             self._sync_server()
+            # Cancel waits first: their workers have timed out and can no longer receive a lock.
+            session = next((name for name in due if name in self._sessions.waiting), due[0])
             if session in self._sessions.waiting:
                 unblocked_replies |= self._apply(HistoryEntry(session, CANCEL), now_ms)
             else:

@@ -120,10 +120,17 @@ def _may_satisfy(stored: Any, comparison: str, value: Any) -> bool:
     if isinstance(left, str) and not all(map(_WHOLE_SECONDS.fullmatch, texts)):
         if any(map(_DATE.match, texts)):
             return True  # depends on the column's precision and time zone
-        if left != right and comparison != "=":
-            return True  # the order depends on the collation
-    equal_ignoring_case = str(left).casefold() == str(right).casefold()  # collation may ignore case
-    return (equal_ignoring_case and left != right) or _OPERATORS[comparison](left, right)
+        if left != right:  # the order depends on the collation
+            return comparison != "=" or _may_collate_equal(*texts)
+    return _OPERATORS[comparison](left, right)
+
+
+def _may_collate_equal(left: str, right: str) -> bool:
+    """A collation may ignore case, trailing spaces, accents and control characters."""
+    both = left + right
+    if not (both.isascii() and both.isprintable()):
+        return True
+    return left.rstrip().lower() == right.rstrip().lower()
 
 
 def _comparable(value: Any) -> float | str:

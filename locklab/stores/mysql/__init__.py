@@ -8,6 +8,8 @@
     backend          one connection to the server
     dialect          which statements can be replayed
     statement_races  races within statements, which no schedule covers
+    sequences        reading and restoring MariaDB's sequences
+    uuids            reproducible values for UUID()
     lock_waits       parsing InnoDB's status output
     data_locks       reading MySQL's lock waits from the Performance Schema
     read_views       merging histories that are equivalent at REPEATABLE READ
@@ -24,6 +26,7 @@ For external programs, which connect through a proxy:
     protocol         the wire format
     passthrough      forwarding statements and keeping the original replies
     metadata         answering requests that touch no table data
+    session_state    LAST_INSERT_ID(), FOUND_ROWS() and ROW_COUNT()
     client_settings  the session settings attached to each statement
     dump             copying the user's database
 """

@@ -22,16 +22,15 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import Argv, statement_of
 from locklab.engine.redis.private_apis import read_packet, read_result, send_statements, socket_of
 from locklab.sql import MYSQL, Statement, parse
-from locklab.sql.script import split
 from locklab.stores.atomicity import WRITE_VERBS
 from locklab.stores.mysql import protocol
 from locklab.stores.mysql.dialect import (
     DDL_VERBS,
     NO_ROW_COUNT_VERBS,
     ONE_YEAR_S,
-    explicit_isolation,
     has_written,
     named_locks,
+    server_statements,
     with_lock_timeout,
 )
 from locklab.stores.mysql.protocol import Packets
@@ -136,11 +135,9 @@ class Backend:
 
     def _bind(self, argv: Argv) -> list[str]:
         """Substitute the parameters. A BEGIN with an isolation level becomes two statements."""
-        statement = statement_of(argv)
-        if explicit_isolation(statement):
-            return list(filter(None, split(statement.text, MYSQL)))
+        statements = server_statements(statement_of(argv))
         values = chain(decode_parameters(argv), repeat(None))
-        return [statement.fill(map(self.literal, values))]
+        return [statement.fill(map(self.literal, values)) for statement in statements]
 
     def _send(self, statements: Sequence[str]) -> None:
         outgoing = [_Outgoing.of(sql) for sql in statements]

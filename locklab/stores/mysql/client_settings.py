@@ -25,6 +25,10 @@ class ClientSettings(NamedTuple):
         raw: whether its text is invalid UTF-8 and was decoded as Latin-1.
         now_ms: the virtual time if the statement reads the clock, otherwise -1.
         ansi_quotes, backslash_escapes: the quoting rules of the session's sql_mode.
+        statement_timeout_ms: MariaDB's max_statement_time, or 0 for no limit.
+        select_timeout_ms: MySQL's max_execution_time, or 0 for no limit.
+        idle_timeout_ms: MariaDB's idle_transaction_timeout, or 0 for no limit.
+        uuid_seed: unique to this statement if it may generate UUIDs, otherwise "".
     """
 
     flags: int = 0
@@ -37,6 +41,10 @@ class ClientSettings(NamedTuple):
     now_ms: int = -1
     ansi_quotes: bool = False
     backslash_escapes: bool = True
+    statement_timeout_ms: int = 0
+    select_timeout_ms: int = 0
+    idle_timeout_ms: int = 0
+    uuid_seed: str = ""
 
     @property
     def dialect(self) -> Dialect:

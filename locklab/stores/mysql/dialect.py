@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from typing import Any, NamedTuple
 
 from locklab.engine.model.errors import NotModelled
-from locklab.sql import Statement
+from locklab.sql import Statement, parse
 from locklab.sql.statement import literal
 from locklab.sql.tokens import Kind
+from locklab.stores.mysql.uuids import with_seeded_uuids
 
 #: DDL verbs. These statements commit implicitly.
 DDL_VERBS = {"CREATE", "ALTER", "DROP", "TRUNCATE", "RENAME"}
@@ -45,17 +46,16 @@ _VERBS = {
     "EXPLAIN",
     *DDL_VERBS,
 }
-#: Functions that depend on the real clock or return unpredictable values.
-_NONDETERMINISTIC = {"sysdate", "rand", "sys_guid", "connection_id"}
+#: Functions that return unpredictable values.
+_NONDETERMINISTIC = {"rand", "sys_guid", "connection_id", "uuid_short", "uuid_v4", "uuid_v7"}
 #: Functions that depend on real time or on the session's history.
-_STATEFUL = {
-    "sleep",
-    "benchmark",
-    "last_insert_id",
-    "found_rows",
-    "row_count",
-    "nextval",
-    "lastval",
+_STATEFUL = {"sleep", "benchmark", "found_rows", "row_count", "lastval"}
+_ISOLATION_LEVELS = ("read uncommitted", "read committed", "repeatable read", "serializable")
+#: The clauses of SET TRANSACTION, and the characteristic that each one sets.
+_CHARACTERISTICS = {
+    **{f"isolation level {level}": "isolation" for level in _ISOLATION_LEVELS},
+    "read only": "access mode",
+    "read write": "access mode",
 }
 NAMED_LOCK_FUNCTIONS = {
     "get_lock",
@@ -98,12 +98,15 @@ def nondeterministic_calls(
     statement: Statement, *, has_clock: bool = False, is_schema: bool = False
 ) -> list[str]:
     """List the calls that may differ on replay. Arguments as in `reject_nondeterministic`."""
+    seeded = has_clock and with_seeded_uuids(statement) is not statement
     return [
         name
         for index, name in statement.calls.items()
         if (
             name in _NONDETERMINISTIC
-            or name.startswith("uuid")
+            or (name == "uuid" and not seeded)
+            or (name == "sysdate" and is_schema)
+            or (not is_schema and statement.starts_with("last_insert_id ( )", at=index))
             or (not has_clock and index in statement.clock_calls)
             or (not is_schema and name in _STATEFUL)
         )
@@ -152,15 +155,15 @@ def reject_unsupported(statement: Statement, *, has_clock: bool = False) -> None
     reject_account_change(statement)
     reject_nondeterministic(statement, has_clock=has_clock)
     verb = statement.verb
-    if explicit_isolation(statement):
-        return
     if verb == "SET":
         reason = (
             "a session setting is not modelled: declare it, as in mariadb(..., isolation='READ "
             "COMMITTED', lock_wait_timeout_ms=5000)"
         )
-    elif statement.contains("with consistent snapshot"):
-        reason = "write BEGIN followed by a SELECT, because the first read creates the snapshot"
+    elif verb in ("LOCK", "UNLOCK"):
+        reason = f"{verb} is not modelled: use SELECT ... FOR UPDATE or GET_LOCK()"
+    elif verb in DDL_VERBS and statement.starts_with("sequence", "or replace sequence", at=1):
+        reason = "a sequence must be defined in the schema"
     elif verb in DDL_VERBS and statement.starts_with("temporary", "or replace temporary", at=1):
         reason = "a temporary table belongs to one connection"
     elif verb in ("COMMIT", "ROLLBACK") and statement.contains("and chain"):
@@ -248,19 +251,16 @@ def has_written(statement: Statement, message: str) -> bool:
     return bool(_ROWS_MATCHED.search(message) or statement.contains("on duplicate key update"))
 
 
-def with_last_id(statement: Statement, number: int) -> str:
-    """Return the SQL with each call of LAST_INSERT_ID() replaced by `number`.
-
-    >>> from locklab.sql import MYSQL, parse
-    >>> sql = "INSERT INTO sale VALUES (LAST_INSERT_ID(), 'last_insert_id()')"
-    >>> with_last_id(parse(sql, MYSQL), 5)
-    "INSERT INTO sale VALUES (5, 'last_insert_id()')"
-    """
-    return statement.rewrite(
-        (index, index + 3, str(number))
-        for index in statement.calls
-        if statement.starts_with("last_insert_id ( )", at=index)
+def for_replay(
+    statement: Statement, values: Sequence[Any], lock_timeout_s: int
+) -> tuple[str, tuple[Any, ...]]:
+    """Rewrite a program's statement so that it depends on neither real time nor chance."""
+    # Unlike NOW(), SYSDATE() ignores SET timestamp.
+    text = statement.rewrite(
+        (index, index + 1, "NOW") for index, name in statement.calls.items() if name == "sysdate"
     )
+    seeded = with_seeded_uuids(parse(text, statement.dialect))
+    return with_lock_timeout(seeded, values, lock_timeout_s)
 
 
 def count_get_lock_calls(statement: Statement) -> int:
@@ -268,23 +268,26 @@ def count_get_lock_calls(statement: Statement) -> int:
     return list(statement.calls.values()).count("get_lock")
 
 
-def next_transaction_isolation(statement: Statement) -> str:
-    """Return the level of a SET TRANSACTION ISOLATION LEVEL statement, otherwise ""."""
-    return _isolation_level(statement.words)
+def transaction_characteristics(statement: Statement) -> dict[str, str]:
+    """Return the clauses of a valid SET TRANSACTION by characteristic, otherwise nothing."""
+    if not statement.starts_with("set transaction"):
+        return {}
+    clauses = " ".join(statement.words[2:]).split(" , ")
+    known = {_CHARACTERISTICS[text]: text.upper() for text in clauses if text in _CHARACTERISTICS}
+    return known if len(known) == len(clauses) else {}
 
 
-def _isolation_level(argv: tuple[str, ...]) -> str:
-    if argv[:4] == ("set", "transaction", "isolation", "level") and len(argv) <= 6:
-        return " ".join(argv[4:]).upper()
-    return ""
+def begin_with(characteristics: Mapping[str, str], begin: str) -> str:
+    """Combine SET TRANSACTION with the BEGIN or START TRANSACTION that it applies to."""
+    return f"SET TRANSACTION {', '.join(characteristics.values())}; {begin}"
 
 
-def begin_at(level: str) -> str:
-    """Return the SQL that starts a transaction at the given isolation level."""
-    return f"SET TRANSACTION ISOLATION LEVEL {level}; BEGIN"
+def explicit_isolation(begin: Statement) -> str:
+    """Return the isolation level of SQL built by `begin_with`, otherwise ""."""
+    return next((level.upper() for level in _ISOLATION_LEVELS if begin.contains(level)), "")
 
 
-def explicit_isolation(statement: Statement) -> str:
-    """Return the isolation level of SQL built by `begin_at`, otherwise ""."""
-    words = statement.words
-    return _isolation_level(words[:-2]) if words[-2:] == (";", "begin") else ""
+def server_statements(statement: Statement) -> Sequence[Statement]:
+    """Separate what `begin_with` has combined."""
+    is_combined = statement.verb == "BEGIN" and statement.starts_with("set")
+    return statement.parts if is_combined else [statement]

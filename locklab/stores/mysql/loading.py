@@ -21,6 +21,7 @@ from locklab.stores.mysql.dialect import for_mariadb, quoted, reject_nondetermin
 from locklab.stores.mysql.scratch import Scratch
 from locklab.stores.mysql.server import URL, MariaServer
 from locklab.stores.mysql.stored_code import StoredCode, StoredObject, subject_of, without_definer
+from locklab.stores.mysql.uuids import seed_statement, with_seeded_uuids
 
 #: The error codes for access denied to a database, a file, a table, a column and an operation.
 _ACCESS_DENIED = {1044, 1045, 1142, 1143, 1227}
@@ -48,8 +49,11 @@ def load_schema(
     loader = _Loader(server, scratch)
     settings = [f"USE {schema}; SET timestamp = {start_s()}"]
     numbered = enumerate(with_progress(statements), start=1)
-    for _, script in groupby(numbered, lambda item: getattr(item[1], "script", "")):
+    scripts = groupby(numbered, lambda item: getattr(item[1], "script", ""))
+    for position, (_, script) in enumerate(scripts):
         with contextlib.closing(Backend(server, settings, raw=True)) as session:
+            with contextlib.suppress(QueryError):  # MySQL requires SESSION_VARIABLES_ADMIN
+                session.run_sql(seed_statement(f"script {position}"))
             for number, sql in script:
                 loader.run(session, sql, number)
             session.run_sql("COMMIT")
@@ -78,7 +82,7 @@ class _Loader:
                 raise NotModelled(f"it uses {used}, {self._reasons[str(used)]}")
             else:
                 reject_nondeterministic(statement, has_clock=True, is_schema=True)
-                self._execute(session, statement)
+                self._execute(session, with_seeded_uuids(statement))
         except (NotModelled, ScriptError) as error:
             reason = str(error).removeprefix(f'"{statement}": ')
             problem = f"{describe(sql, number)}, cannot be used here: {reason}"

@@ -7,7 +7,9 @@ and the replies are memoized.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Collection, Sequence
+from decimal import Decimal
 from itertools import pairwise
 from typing import Any
 
@@ -20,13 +22,14 @@ from locklab.stores.mysql.client_settings import ClientSettings
 from locklab.stores.mysql.dialect import (
     NAMED_LOCK_FUNCTIONS,
     for_mariadb,
+    for_replay,
     nondeterministic_calls,
     reject_account_change,
-    with_lock_timeout,
 )
-from locklab.stores.mysql.passthrough import PassthroughBackend, query
+from locklab.stores.mysql.passthrough import PassthroughBackend, clock_and_seed, query
 from locklab.stores.mysql.protocol import Packets, Reply
 from locklab.stores.mysql.server import MariaServer
+from locklab.stores.mysql.uuids import TABLES_WITH_UUID_DEFAULT
 from locklab.stores.sql_commands import Value
 
 _METADATA_SHOW_TARGETS = (
@@ -37,10 +40,15 @@ _EXPLAINABLE = ("select", "insert", "replace", "update", "delete", "table", "for
 _GLOBAL_SCOPES = ("global", "persist", "persist_only")
 _NOT_SESSION_SETTINGS = (*_GLOBAL_SCOPES, "password", "role", "default role", "statement")
 _UNSUPPORTED_SETTINGS = {
-    *("max_statement_time", "max_execution_time", "timestamp", "insert_id", "last_insert_id"),
-    "idle_transaction_timeout",
+    *("timestamp", "insert_id", "last_insert_id", "identity"),
     "idle_readonly_transaction_timeout",
     "idle_write_transaction_timeout",
+}
+#: Server variable -> the field of `ClientSettings`, and the variable's unit in milliseconds.
+_TIMEOUTS = {
+    "max_statement_time": ("statement_timeout_ms", 1000),
+    "max_execution_time": ("select_timeout_ms", 1),
+    "idle_transaction_timeout": ("idle_timeout_ms", 1000),
 }
 _UNLIMITED_S = 100_000_000  # the innodb_lock_wait_timeout that stands for no limit
 
@@ -61,7 +69,7 @@ def touches_no_rows(statement: Statement, tables: Collection[str]) -> bool:
     return not (
         nondeterministic_calls(statement)
         or _uses_user_variable(statement)
-        or statement.functions & NAMED_LOCK_FUNCTIONS
+        or statement.functions & {"last_insert_id", *NAMED_LOCK_FUNCTIONS}
         or statement.contains("into")
         or statement.names.intersection(tables)
         or any(source.name not in ("information_schema", "dual") for source in statement.sources)
@@ -70,6 +78,11 @@ def touches_no_rows(statement: Statement, tables: Collection[str]) -> bool:
 
 def _uses_user_variable(statement: Statement) -> bool:
     return any(not variable.startswith("@@") for variable in statement.variables)
+
+
+def _variable_names(statement: Statement) -> frozenset[str]:
+    """Return a superset of the system variables that a SET statement assigns."""
+    return statement.names | {name.lstrip("@").rpartition(".")[2] for name in statement.variables}
 
 
 def _reject_unsupported_setting(statement: Statement) -> None:
@@ -86,8 +99,7 @@ def _reject_unsupported_setting(statement: Statement) -> None:
     reject_account_change(statement)
     if _uses_user_variable(statement):
         raise NotModelled(f'"{statement}": user-defined variables are not modelled.')
-    variables = {variable.lstrip("@").rpartition(".")[2] for variable in statement.variables}
-    if unsupported := (statement.names | variables) & _UNSUPPORTED_SETTINGS:
+    if unsupported := _variable_names(statement) & _UNSUPPORTED_SETTINGS:
         raise NotModelled(f'"{statement}": {min(unsupported)} is not modelled.')
 
 
@@ -98,6 +110,7 @@ class MetadataConnection(PassthroughBackend):
         version: the version string from the server's handshake.
         schema: the database name.
         tables: the table names, in lower case.
+        uuid_tables: those with a column that defaults to UUID().
     """
 
     protocol_name = "mysql"
@@ -107,6 +120,7 @@ class MetadataConnection(PassthroughBackend):
         self.version = str(self._connection.get_server_info())
         self.schema = schema
         self.tables = [str(name).lower() for (name,) in self.run_sql("SHOW TABLES")[0]]
+        self.uuid_tables = {name for (name,) in self._text_rows(TABLES_WITH_UUID_DEFAULT)}
         self._cache: dict[tuple[Any, ...], Packets] = {}
         self._set_cache: dict[tuple[ClientSettings, str], tuple[Packets, ClientSettings]] = {}
 
@@ -125,15 +139,17 @@ class MetadataConnection(PassthroughBackend):
         self, client: ClientSettings, statement: Statement, values: tuple[Value, ...], state: int
     ) -> Reply:
         """Get the reply of a timed-out GET_LOCK by requesting the held lock with timeout 0."""
-        nonblocking_sql, values = with_lock_timeout(statement, values, 0)
+        nonblocking_sql, values = for_replay(statement, values, 0)
         self.use_settings(client)
+        for setting in clock_and_seed(client):
+            self.run_sql(setting)
         packets = self.exchange(
             self.execute_packet(nonblocking_sql, values)
             if client.prepared
             else query(nonblocking_sql)
         )
         packets = protocol.with_status(
-            protocol.restore_column_names(packets, nonblocking_sql, statement.text), state
+            protocol.restore_column_names(packets, nonblocking_sql, statement), state
         )
         return Reply.of(packets, state, prepared=client.prepared)
 
@@ -174,24 +190,33 @@ class MetadataConnection(PassthroughBackend):
         packets = self.exchange(query(sql))
         if packets[0][0] == protocol.ERROR:
             return packets, client
-        ((isolation, wait_s, sql_mode),) = self.run_sql(
-            f"SELECT @@{self._isolation_variable}, @@innodb_lock_wait_timeout, @@sql_mode"
-        )[0]
-        lock_wait_timeout_ms = (
-            client.lock_wait_timeout_ms if int(wait_s) == _UNLIMITED_S else int(wait_s) * 1000
+        timeouts = sorted(_variable_names(statement) & _TIMEOUTS.keys())
+        variables = [self._isolation_variable, "innodb_lock_wait_timeout", "sql_mode", *timeouts]
+        ((isolation, wait_s, sql_mode, *durations),) = self._text_rows(
+            f"SELECT @@{', @@'.join(variables)}"
         )
-        updated = client._replace(
+        self._disable_timeouts()
+        timeouts_ms: dict[str, Any] = {}
+        for name, duration in zip(timeouts, durations, strict=True):
+            field, unit_ms = _TIMEOUTS[name]
+            timeouts_ms[field] = math.ceil(Decimal(duration) * unit_ms)
+        if int(wait_s) != _UNLIMITED_S:  # in MariaDB, 0 means "do not wait"
+            timeouts_ms["lock_wait_timeout_ms"] = max(int(wait_s) * 1000, 1)
+        self._client = client._replace(
             settings=(*client.settings, sql),
-            lock_wait_timeout_ms=lock_wait_timeout_ms,
-            isolation=str(isolation).replace("-", " "),
+            isolation=isolation.replace("-", " "),
+            ansi_quotes="ANSI_QUOTES" in sql_mode,
+            backslash_escapes="NO_BACKSLASH_ESCAPES" not in sql_mode,
+            **timeouts_ms,
         )
-        updated = updated._replace(
-            ansi_quotes="ANSI_QUOTES" in str(sql_mode),
-            backslash_escapes="NO_BACKSLASH_ESCAPES" not in str(sql_mode),
-        )
-        self._client = client._replace(settings=updated.settings)
-        self.run_sql(f"SET SESSION innodb_lock_wait_timeout = {_UNLIMITED_S}")
-        return packets, updated
+        return packets, self._client
+
+    def _text_rows(self, sql: str) -> list[list[str]]:
+        """Run a query and return strings, although SET NAMES binary makes the server send bytes."""
+        return [
+            [value.decode() if isinstance(value, bytes) else str(value) for value in row]
+            for row in self.run_sql(sql)[0]
+        ]
 
     @property
     def _isolation_variable(self) -> str:
@@ -201,8 +226,8 @@ class MetadataConnection(PassthroughBackend):
 
     def collation(self, number: int) -> str:
         """Return the SET NAMES statement for the collation ID in a client's handshake."""
-        rows = self.run_sql(
+        rows = self._text_rows(
             "SELECT character_set_name, collation_name FROM "
             f"information_schema.collations WHERE id = {number}"
-        )[0]
+        )
         return f"SET NAMES {rows[0][0]} COLLATE {rows[0][1]}" if rows else "SET NAMES utf8mb4"

@@ -7,7 +7,7 @@ statement.
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 
 import pymysql
@@ -18,19 +18,20 @@ from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.timestamps import start_s
 from locklab.engine.redis.private_apis import send_bytes, socket_of
 from locklab.sql import MYSQL, Statement, parse
-from locklab.sql.script import split
 from locklab.stores.mysql import protocol
-from locklab.stores.mysql.backend import Backend
+from locklab.stores.mysql.backend import Backend, QueryError
 from locklab.stores.mysql.client_settings import ClientSettings, decode_client_settings
 from locklab.stores.mysql.dialect import (
+    NAMED_LOCK_FUNCTIONS,
     ONE_YEAR_S,
-    count_get_lock_calls,
-    explicit_isolation,
+    for_replay,
     named_locks,
-    with_lock_timeout,
+    server_statements,
 )
-from locklab.stores.mysql.protocol import Packets, Reply
+from locklab.stores.mysql.protocol import Packets, Reply, SessionChanges
 from locklab.stores.mysql.server import MariaServer
+from locklab.stores.mysql.session_state import may_omit_found_rows
+from locklab.stores.mysql.uuids import seed_statement
 from locklab.stores.sql_commands import Value, decode_parameters
 
 #: Overrides the program's timeouts on the server. Lock waits time out in virtual time instead.
@@ -38,6 +39,8 @@ _DISABLE_TIMEOUTS = (
     "SET SESSION innodb_lock_wait_timeout = 100000000, lock_wait_timeout = 31536000, "
     "wait_timeout = 31536000"
 )
+#: Stored as LAST_INSERT_ID() before a statement, to detect whether the statement changes it.
+_UNCHANGED_ID = (1 << 63) - 2
 _MAX_PAYLOAD_LENGTH = (1 << 24) - 1
 _UNSIGNED_PARAMETER = 0x80
 
@@ -64,15 +67,14 @@ class PassthroughBackend(Backend):
             return
         *preamble, (command, sql) = self._commands(argv, client)
         original = statement_of(argv)
-        names = {sql: original.text} if count_get_lock_calls(original) else {}
+        if _may_change_session(original):
+            self.exchange(query(f"SELECT LAST_INSERT_ID({_UNCHANGED_ID})"))
         for setting, _ in preamble:  # these cannot block, unlike the statement itself
             packets = self.exchange(setting)
             if packets[0][0] == protocol.ERROR:
                 reason = packets[0][9:].decode()
                 raise NotModelled(f"{self._server.name} rejected a setting: {reason}.")
-        self._pending.append(
-            partial(self._read_reply, parse(sql, client.dialect), client.prepared, names)
-        )
+        self._pending.append(partial(self._read_reply, original, sql, client.prepared))
         self.send_raw([command])
 
     def _commands(self, argv: Argv, client: ClientSettings) -> list[tuple[bytes, str]]:
@@ -80,13 +82,9 @@ class PassthroughBackend(Backend):
         statement, values = statement_of(argv), decode_parameters(argv[:-1])
         self._track_writes(statement)
         self.locks += [lock.name for lock in named_locks(statement, values)]
-        sql, values = with_lock_timeout(statement, values, ONE_YEAR_S)
-        preamble = [f"SET timestamp = {start_s() + client.now_ms / 1000:.3f}"] * (
-            client.now_ms >= 0
-        )
-        if explicit_isolation(statement):
-            setting, sql = split(sql, client.dialect)
-            preamble.append(setting)
+        *settings, statement = server_statements(statement)
+        sql, values = for_replay(statement, values, ONE_YEAR_S)
+        preamble = [*clock_and_seed(client), *(setting.text for setting in settings)]
         if client.prepared:
             packet = self.execute_packet(sql, values)
         else:
@@ -124,17 +122,29 @@ class PassthroughBackend(Backend):
         except pymysql.Error as error:
             raise self._server.unavailable_error(error.args[-1]) from error
 
-    def _read_reply(self, statement: Statement, prepared: bool, names: Mapping[str, str]) -> bytes:
-        """Read the reply to an external program's statement.
-
-        Args:
-            names: rewritten SQL -> original SQL, for restoring column names.
-        """
-        packets = self._response()
-        for sent, original in names.items():
-            packets = protocol.restore_column_names(packets, sent, original)
+    def _read_reply(self, statement: Statement, sent: str, prepared: bool) -> bytes:
+        """Read the reply to an external program's statement, which was rewritten as `sent`."""
+        packets = protocol.restore_column_names(self._response(), sent, statement)
         state = self._update_status(packets)
-        return Reply.of(packets, state, prepared=prepared, statement=statement)
+        reply = Reply.of(packets, state, prepared=prepared, statement=statement)
+        if _may_change_session(statement) and packets[-1][0] != protocol.ERROR:
+            reply.changes = self._session_changes(statement)
+        return reply
+
+    def _session_changes(self, statement: Statement) -> SessionChanges:
+        """Query the session. The insert ID in an OK packet is not always LAST_INSERT_ID()."""
+        uses_locks = bool(statement.functions & NAMED_LOCK_FUNCTIONS)
+        owners = "".join(f", IS_USED_LOCK({name})" for name in self.locks if uses_locks)
+        try:
+            rows = self.run_sql(f"SELECT LAST_INSERT_ID(), FOUND_ROWS(){owners} LIMIT 1")[0]
+        except QueryError as error:
+            raise NotModelled(f'Cannot read the session after "{statement}": {error}.') from error
+        last_id, found_rows, *holders = rows[0]
+        return SessionChanges(
+            None if last_id == _UNCHANGED_ID else last_id,
+            found_rows if may_omit_found_rows(statement) else None,
+            self.pid in holders if uses_locks else None,
+        )
 
     def _update_status(self, packets: Packets) -> int:
         """Record and return the status flags. Error packets have none, so ping after an error."""
@@ -168,7 +178,15 @@ class PassthroughBackend(Backend):
         if new_settings := client.settings[len(applied.settings) :]:
             for setting in new_settings:
                 self.exchange(query(setting))  # the program has already received any error
-            self.run_sql(_DISABLE_TIMEOUTS)
+            self._disable_timeouts()
+
+    def _disable_timeouts(self) -> None:
+        if "MariaDB" in self._server.name:
+            self.run_sql(
+                f"{_DISABLE_TIMEOUTS}, max_statement_time = 0, idle_transaction_timeout = 0"
+            )
+        else:
+            self.run_sql(f"{_DISABLE_TIMEOUTS}, max_execution_time = 0")
 
     def _reconnect(self, flags: int) -> None:
         self._connection.close()
@@ -204,6 +222,22 @@ class PassthroughBackend(Backend):
             + b"".join(types)
             + b"".join(packed)
         )
+
+
+def _may_change_session(statement: Statement) -> bool:
+    return (
+        statement.verb in ("INSERT", "REPLACE")
+        or may_omit_found_rows(statement)
+        or bool(statement.functions & {"last_insert_id", *NAMED_LOCK_FUNCTIONS})
+    )
+
+
+def clock_and_seed(client: ClientSettings) -> Iterator[str]:
+    """Yield the SET statements that make the next statement's time and UUIDs reproducible."""
+    if client.now_ms >= 0:
+        yield f"SET timestamp = {start_s() + client.now_ms / 1000:.3f}"
+    if client.uuid_seed:
+        yield seed_statement(client.uuid_seed)
 
 
 def query(sql: str | bytes) -> bytes:

@@ -10,7 +10,6 @@ from __future__ import annotations
 import struct
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import count
-from os.path import commonprefix
 from typing import Any, NamedTuple
 
 import pymysql
@@ -49,6 +48,14 @@ Packets = tuple[bytes, ...]
 _NO_STATEMENT = parse("", MYSQL)
 
 
+class SessionChanges(NamedTuple):
+    """A statement's effects on its session that the packets do not show. None means no change."""
+
+    last_insert_id: int | None = None
+    found_rows: int | None = None
+    holds_named_locks: bool | None = None
+
+
 class Reply(ServerReply):
     """A RESP reply that also carries the server's original packets.
 
@@ -61,6 +68,7 @@ class Reply(ServerReply):
     packets: Packets
     state: int
     prepared: bool
+    changes = SessionChanges()
 
     @classmethod
     def of(
@@ -75,7 +83,11 @@ class Reply(ServerReply):
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, Reply):
             return False
-        return (self.packets, self.state) == (other.packets, other.state)
+        return (self.packets, self.state, self.changes) == (
+            other.packets,
+            other.state,
+            other.changes,
+        )
 
     def __ne__(self, other: object) -> bool:
         return not self == other
@@ -92,7 +104,9 @@ class Reply(ServerReply):
         packets = (*self.packets[:start], *rows, self.packets[-1])
         if packets == self.packets:
             return self
-        return Reply.of(packets, self.state, prepared=self.prepared)
+        reply = Reply.of(packets, self.state, prepared=self.prepared)
+        reply.changes = self.changes
+        return reply
 
 
 def response(read: Callable[[], bytes]) -> Packets:
@@ -147,34 +161,36 @@ def with_status(packets: Packets, state: int) -> Packets:
     return tuple(replace_status(packet, 3) if _is_eof(packet) else packet for packet in packets)
 
 
-def last_id(packets: Packets) -> int:
-    """Return the last insert ID of a response, or 0 if it has none."""
+def affected_rows(packets: Packets) -> int:
+    """Return the affected-row count, or -1 for a result set or an error, like ROW_COUNT()."""
     if packets[0][0] != OK:
-        return 0
-    packet = MysqlPacket(packets[0][1:], "utf-8")
-    packet.read_length_encoded_integer()  # affected_rows
-    return int(packet.read_length_encoded_integer())
+        return -1
+    return int(MysqlPacket(packets[0][1:], "utf-8").read_length_encoded_integer())
 
 
-def restore_column_names(packets: Packets, sent: str, original: str) -> Packets:
+def count_rows(packets: Packets) -> int | None:
+    """Return the size of a result set, or None for any other response."""
+    start = _first_row(packets)
+    return len(packets) - start - 1 if start else None
+
+
+def restore_column_names(packets: Packets, sent: str, original: Statement) -> Packets:
     """Restore the column names that the `original` SQL would have produced.
 
     MySQL names a column without an alias after its expression, so rewriting SQL can rename it.
     """
-
-    if sent == original:
+    if sent == original.text:
         return packets
-    prefix_length = len(commonprefix([sent, original]))
-    suffix_length = len(commonprefix([sent[:prefix_length:-1], original[:prefix_length:-1]]))
+    sent_list = parse(sent, original.dialect).select_list
+    expressions = list(zip(sent_list, original.select_list, strict=False))
 
     def restore_name(packet: bytes) -> bytes:
         name: str = FieldDescriptorPacket(packet, "utf-8").name
-        position = sent.find(name)
-        trailing_length = len(sent) - position - len(name)
-        if not 0 <= position <= prefix_length or trailing_length > suffix_length:  # not rewritten
+        pair = next((pair for pair in expressions if pair[0] == name), None)
+        if pair is None:
             return packet
-        original_name = original[position : len(original) - trailing_length].encode()
-        return packet.replace(lenenc_string(name.encode()), lenenc_string(original_name), 1)
+        expressions.remove(pair)
+        return packet.replace(lenenc_string(name.encode()), lenenc_string(pair[1].encode()), 1)
 
     end = max(_first_row(packets) - 1, 1)
     return (packets[0], *map(restore_name, packets[1:end]), *packets[end:])
@@ -191,6 +207,11 @@ def _status_offset(ok: bytes) -> int:
 def err_packet(code: int, state: str, message: str) -> bytes:
     """Build an ERR packet. Here `state` is the SQLSTATE."""
     return struct.pack("<BH", ERROR, code) + f"#{state}{message}".encode()
+
+
+def eof_packet(state: int) -> bytes:
+    """Build an EOF packet."""
+    return struct.pack("<BHH", EOF, 0, state)
 
 
 def ok_packet(state: int) -> bytes:

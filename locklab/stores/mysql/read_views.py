@@ -11,7 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from locklab.engine.model.commands import statement_of
 from locklab.stores.mysql.client_settings import decode_client_settings
-from locklab.stores.mysql.dialect import NAMED_LOCK_FUNCTIONS, explicit_isolation
+from locklab.stores.mysql.dialect import NAMED_LOCK_FUNCTIONS
 from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
 from locklab.stores.sessions import HistoryEntry
 
@@ -109,6 +109,5 @@ def _is_reorderable(entry: HistoryEntry) -> bool:
     statement = statement_of(entry.argv)
     # Releasing a named lock or a savepoint's rows lets other sessions continue and commit.
     to_savepoint = statement.verb == "ROLLBACK" and statement.contains("to")
-    return not (
-        explicit_isolation(statement) or to_savepoint or statement.functions & NAMED_LOCK_FUNCTIONS
-    )
+    has_options = statement.starts_with("set") or statement.contains("with consistent snapshot")
+    return not (has_options or to_savepoint or statement.functions & NAMED_LOCK_FUNCTIONS)

@@ -12,16 +12,15 @@ from __future__ import annotations
 
 import contextlib
 import importlib
-from collections.abc import Callable, Sequence
-from dataclasses import replace
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from locklab.engine.model.commands import Command, SendCommand, SqlText
+from locklab.engine.model.commands import Command, SendCommand
 from locklab.engine.model.errors import LabkitError, NoServer, NotModelled, SchemaError
 from locklab.sql import MYSQL, parse
 from locklab.stores.connection import Connection, ConnectionLost, validate_schema
 from locklab.stores.mysql import installation, stand_in
-from locklab.stores.mysql.dialect import begin_at, next_transaction_isolation
+from locklab.stores.mysql.dialect import begin_with, transaction_characteristics
 from locklab.stores.mysql.server import available_product, server_for
 from locklab.stores.sql_commands import Result
 
@@ -178,29 +177,25 @@ def _connection_class(driver: str) -> Any:
         _driver = module
         _dialect = MYSQL
         _lost_error = Lost
-        _next_isolation = ""  # set by SET TRANSACTION ISOLATION LEVEL
+        _next_transaction: Mapping[str, str] = {}  # from SET TRANSACTION
 
         def execute(self, sql: str, *parameters: Any) -> Result:
-            if isinstance(sql, str) and (level := next_transaction_isolation(parse(sql, MYSQL))):
-                self._next_isolation = level
+            if isinstance(sql, str) and (clauses := transaction_characteristics(parse(sql, MYSQL))):
+                self._next_transaction = {**self._next_transaction, **clauses}
                 return Result()  # not a step, because other sessions cannot observe it
             return super().execute(sql, *parameters)
 
         def _command(self, sql: Any, parameters: Sequence[Any]) -> Command:
-            """Build the command, attaching any pending isolation level to a BEGIN."""
-            command, level, self._next_isolation = (
-                super()._command(sql, parameters),
-                self._next_isolation,
-                "",
-            )
-            if not level:
+            """Build the command, attaching any pending SET TRANSACTION to a BEGIN."""
+            command = super()._command(sql, parameters)
+            characteristics, self._next_transaction = self._next_transaction, {}
+            if not characteristics:
                 return command
             if command.name not in ("BEGIN", "START"):
                 raise NotModelled(
                     f'"{sql}": after SET TRANSACTION, only BEGIN is modelled. Write BEGIN first.'
                 )
-            text = begin_at(level)
-            return replace(command, argvs=((b"BEGIN", SqlText.of(parse(text, MYSQL))),), text=text)
+            return super()._command(begin_with(characteristics, sql), ())
 
         def _error(self, kind: str, code: str, message: str) -> Exception:
             return _driver_error(module, kind, code, message)

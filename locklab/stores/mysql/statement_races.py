@@ -75,6 +75,9 @@ class LockFootprint(NamedTuple):
         orders = {self.order, other.order}
         if SINGLE_ROW in orders or not (self.waits and other.waits and self.tables & other.tables):
             return False
+        access = self.source.statement.access
+        if self.text == other.text and not (access.tables_written or access.compound):
+            return False  # identical locking reads scan the same index in the same direction
         return ANY_ORDER in orders or (
             len(orders) > 1 and bool(orders - {TABLE_ORDER, READ_THEN_WRITE})
         )

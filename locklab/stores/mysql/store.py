@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from locklab.engine.model.commands import WRITE_STEP, Argv, Command, SqlText, Waiting, statement_of
 from locklab.engine.model.errors import NotModelled
-from locklab.sql import MYSQL, parse
+from locklab.sql import MYSQL, Statement, parse
 from locklab.stores.atomicity import needs_read_step
 from locklab.stores.mysql import protocol
 from locklab.stores.mysql.client_settings import ClientSettings, decode_client_settings
@@ -28,6 +28,7 @@ from locklab.stores.mysql.schema_pool import SchemaCopy, SchemaPool, is_safe_to_
 from locklab.stores.mysql.server import MariaServer
 from locklab.stores.mysql.statement_races import RaceDetector, StatementsAtState
 from locklab.stores.mysql.tables import Isolation, Workspace, acquire, release
+from locklab.stores.mysql.uuids import TABLES_WITH_UUID_DEFAULT, may_use_default
 from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
 from locklab.stores.server_store import ServerDatabase, Snapshot, canonical_order
 from locklab.stores.sessions import HistoryEntry
@@ -36,6 +37,18 @@ from locklab.stores.sql_commands import decode_parameters, encode_error
 _LOCK_WAIT_TIMEOUT = encode_error(
     "OperationalError", "1205/HY000", "Lock wait timeout exceeded; try restarting transaction"
 )
+_STATEMENT_TIMEOUT = encode_error(
+    "OperationalError",
+    "1969/70100",
+    "Query execution was interrupted (max_statement_time exceeded)",
+)
+_SELECT_TIMEOUT = encode_error(
+    "OperationalError",
+    "3024/HY000",
+    "Query execution was interrupted, maximum statement execution time exceeded",
+)
+#: The reply to a session that the server has closed.
+SERVER_GONE = encode_error("OperationalError", "2006/HY000", "MySQL server has gone away")
 #: One row with the value 0, in RESP.
 _GET_LOCK_TIMEOUT = b"*1\r\n*1\r\n:0\r\n"
 _ROLLBACK = SqlText.of(parse("ROLLBACK", MYSQL))
@@ -53,6 +66,7 @@ class Database(ServerDatabase):
 
     #: Sentences for the report, which the declaration sets; see `stand_in`.
     server_notice = rejection_hint = ""
+    _termination_reply = SERVER_GONE
 
     def __init__(
         self,
@@ -69,6 +83,7 @@ class Database(ServerDatabase):
         self._lock_wait_timeout_ms = lock_wait_timeout_ms
         self._failed_reads: set[Argv] = set()  # these may not have created a read view
         self._levels: dict[str, str] = {}  # the latest isolation level of each program session
+        self._uuid_tables = {name for (name,) in workspace.run_sql(TABLES_WITH_UUID_DEFAULT)[0]}
         super().__init__(workspace)
 
     @property
@@ -133,6 +148,11 @@ class Database(ServerDatabase):
                 "commit it. Write COMMIT first."
             )
         reject_unsupported_locks(statement, decode_parameters(argv), self.server_version)
+        if not has_clock and may_use_default(statement, self._uuid_tables):
+            raise NotModelled(
+                f'"{statement}" writes to a table with a UUID() default, which is supported only '
+                "for external programs."
+            )
         if not has_clock and self._workspace.writes_automatic_timestamp(statement):
             raise NotModelled(
                 f'"{statement}" writes to a table with an automatic timestamp, which is '
@@ -200,29 +220,44 @@ class Database(ServerDatabase):
     def _isolation_level_for(self, state: Snapshot, session: str) -> str:
         statements = [entry.argv for entry in state.history if entry.session == session]
         begin = next((argv for argv in reversed(statements) if in_transaction_after(argv)), None)
-        level = (
-            explicit_isolation(statement_of(begin))
-            if begin and state.in_transaction(session)
-            else ""
-        )
-        return level or self._levels.get(session) or self._level.isolation
+        if not begin or not state.in_transaction(session):
+            return self._levels.get(session) or self._level.isolation
+        client = decode_client_settings(begin) or ClientSettings()
+        return explicit_isolation(statement_of(begin)) or client.isolation or self._level.isolation
+
+    def _last_statement(self, session: str) -> Argv:
+        """Return the session's latest entry in the history that is not a pseudo-statement."""
+        history = reversed(self._current.history)
+        return next(entry.argv for entry in history if entry.session == session and entry.argv[1:])
+
+    def _idle_timeout_ms(self, session: str) -> int:
+        client = decode_client_settings(self._last_statement(session))
+        return client.idle_timeout_ms if client else 0
 
     def _wait_timeout(self, session: str) -> tuple[int | None, bytes]:
-        argv = next(
-            entry.argv for entry in reversed(self._current.history) if entry.session == session
-        )
-        client = decode_client_settings(argv)
-        requested = named_locks(statement_of(argv), decode_parameters(argv)) if argv[1:] else []
-        if requested:
-            seconds = requested[-1].seconds
-            if seconds < 0:
+        argv = self._last_statement(session)
+        statement, client = statement_of(argv), decode_client_settings(argv)
+        if "sysdate" in statement.functions and statement.access.tables:
+            raise NotModelled(
+                f'"{statement}" waits for a lock, and SYSDATE() advancing during a statement is '
+                "not modelled. Use NOW()."
+            )
+        limits = _statement_limits(statement, client) if client else []
+        if requested := named_locks(statement, decode_parameters(argv)):
+            wait_ms = round(requested[-1].seconds * 1000)
+            if any(not 0 <= wait_ms < limit_ms for limit_ms, _ in limits):
+                raise NotModelled(
+                    f'"{statement}": a statement timeout that interrupts GET_LOCK is not modelled. '
+                    "Give GET_LOCK the shorter timeout."
+                )
+            if wait_ms < 0:
                 return None, _GET_LOCK_TIMEOUT
-            reply = (
+            return wait_ms, (
                 self._get_lock_timeout_reply(session, argv, client) if client else _GET_LOCK_TIMEOUT
             )
-            return round(seconds * 1000), reply
-        timeout_ms = client.lock_wait_timeout_ms if client else self._lock_wait_timeout_ms
-        return timeout_ms or None, _LOCK_WAIT_TIMEOUT
+        if timeout_ms := client.lock_wait_timeout_ms if client else self._lock_wait_timeout_ms:
+            limits.append((timeout_ms, _LOCK_WAIT_TIMEOUT))
+        return min(limits, key=lambda limit: limit[0]) if limits else (None, _LOCK_WAIT_TIMEOUT)
 
     def _get_lock_timeout_reply(self, session: str, argv: Argv, client: ClientSettings) -> bytes:
         """Return the reply that an external program receives when GET_LOCK times out."""
@@ -269,6 +304,14 @@ def _decode_key_field(raw: bytes | str, column_type: str) -> str:
         number = int.from_bytes(raw, "big")
         return str(number if "unsigned" in column_type else number - (1 << 8 * len(raw) - 1))
     return raw.decode("utf-8", "backslashreplace")
+
+
+def _statement_limits(statement: Statement, client: ClientSettings) -> list[tuple[int, bytes]]:
+    """Return each limit on a statement's duration in milliseconds, with its error reply."""
+    limits = [(client.statement_timeout_ms, _STATEMENT_TIMEOUT)]
+    if statement.verb != "DO" and statement.access.operation == "SELECT":
+        limits.append((client.select_timeout_ms, _SELECT_TIMEOUT))
+    return [(ms, reply) for ms, reply in limits if ms]
 
 
 def _release_workspaces(in_use: list[Workspace], pool: SchemaPool) -> None:

@@ -25,6 +25,7 @@ from locklab.stores.mysql.loading import load_schema
 from locklab.stores.mysql.metadata import MetadataConnection
 from locklab.stores.mysql.passthrough import PassthroughBackend
 from locklab.stores.mysql.scratch import Scratch
+from locklab.stores.mysql.sequences import Sequences
 from locklab.stores.mysql.server import MariaServer
 from locklab.stores.rows import Table, row_contents
 from locklab.stores.sessions import deadlock_victim, release_workspace, wait_readable
@@ -212,6 +213,7 @@ class Workspace:
             self._reference = None
         self.stored_code = load_schema(statements, self._login, self.schema, self._scratch)
         self.run_sql(f"SET foreign_key_checks = 0, timestamp = {start_s()}")
+        self._sequences = Sequences(self._admin)
         self._read_schema()
         self.has_stop_triggers = False
         self.initial = self.current = self.read()
@@ -371,7 +373,9 @@ class Workspace:
             )
             for layout, rows in zip(self.layouts, results, strict=False)
         )
-        return Committed(self.layouts, tuple(tables), tuple(map(tuple, counters)))
+        return Committed(
+            self.layouts, tuple(tables), (*map(tuple, counters), *self._sequences.read())
+        )
 
     def restore(self, committed: Committed) -> None:
         """Restore the committed data. No transaction may be open."""
@@ -384,6 +388,7 @@ class Workspace:
             self._recreate_tables(committed.layouts)
             existing = None
         sql, counters = [], dict(committed.counters)
+        self._sequences.restore(counters)
         for position, (table, layout) in enumerate(
             zip(committed.tables, committed.layouts, strict=True)
         ):

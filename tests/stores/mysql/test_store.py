@@ -395,7 +395,6 @@ def test_auto_increment_counts_on_after_a_rollback_and_is_restored():
         ("SELECT LAST_INSERT_ID()", "last_insert_id is nondeterministic"),
         ("SELECT @a", "a session variable is nondeterministic"),
         ("SET autocommit = 0", "declare it, as in mariadb"),
-        ("START TRANSACTION WITH CONSISTENT SNAPSHOT", "write BEGIN followed by a SELECT"),
         ("LOCK TABLES account WRITE", "LOCK is not modelled"),
         ("CREATE TEMPORARY TABLE t (id INTEGER)", "a temporary table belongs to one connection"),
     ],
@@ -408,6 +407,14 @@ def test_unreplayable_statements_are_rejected(sql, why):
 def test_a_transaction_is_not_committed_by_the_next_one():
     with pytest.raises(NotModelled, match="A is already in a transaction, and this would commit"):
         told(says("BEGIN", "BEGIN"), "A A")
+
+
+def test_set_transaction_keeps_the_options_of_start_transaction():
+    worker = says(
+        "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE", "START TRANSACTION READ ONLY", TAKE
+    )
+    trace = replay(worker, "A A", workers="A", setup=bank, partial=True)
+    assert "READ ONLY transaction" in str(trace.pending["A"])
 
 
 def test_automatic_timestamps_require_an_external_program():
@@ -426,9 +433,9 @@ def test_automatic_timestamps_require_an_external_program():
         ((TABLES[0],), {"driver": "PyMySQL"}, "expected one of pymysql, MySQLdb"),
         ((TABLES[0],), {"lock_wait_timeout_ms": "50s"}, "'50s' is not a non-negative integer"),
         (
-            ("CREATE TABLE t (a CHAR(36) DEFAULT uuid())",),
+            ("CREATE TABLE t (a CHAR(36) DEFAULT rand())",),
             {},
-            "statement 1, .* uuid is nondeterministic",
+            "statement 1, .* rand is nondeterministic",
         ),
     ],
 )
