@@ -85,7 +85,7 @@ class Statement:
     @cached_property
     def parts(self) -> tuple[Statement, ...]:
         """The individual statements of a multi-statement query."""
-        return tuple(parse(text, self.dialect) for text in self._split(";", 0, ()))
+        return tuple(parse(self._text_of(span), self.dialect) for span in self._split(";", 0, ()))
 
     @cached_property
     def select_list(self) -> tuple[str, ...]:
@@ -93,19 +93,27 @@ class Statement:
         if not self.starts_with("select"):
             return ()
         start = 2 if self.starts_with("distinct", "sql_calc_found_rows", at=1) else 1
-        return tuple(self._split(",", start, ("from", "where", "order", "limit", "union")))
+        spans = self._split(",", start, ("from", "where", "order", "limit", "union"))
+        return tuple(map(self._text_of, spans))
 
-    def _split(self, separator: str, start: int, terminators: Sequence[str]) -> Iterator[str]:
-        """Split the text from a token onwards at the separators outside parentheses."""
+    def arguments(self, call: int) -> list[range]:
+        """The token indexes of each argument of one of the `calls`."""
+        return list(self._split(",", call + 2, (")",)))
+
+    def _text_of(self, span: range) -> str:
+        return self.text[self.tokens[span[0]].start : self.tokens[span[-1]].end]
+
+    def _split(self, separator: str, start: int, terminators: Sequence[str]) -> Iterator[range]:
+        """Split the tokens from `start` onwards at the separators outside parentheses."""
         depth = 0
         for index, word in enumerate((*self.words[start:], ""), start):
-            depth += (word == "(") - (word == ")")
             if not word or (not depth and (word == separator or word in terminators)):
                 if start < index:
-                    yield self.text[self.tokens[start].start : self.tokens[index - 1].end]
+                    yield range(start, index)
                 if word != separator:
                     return
                 start = index + 1
+            depth += (word == "(") - (word == ")")
 
     @cached_property
     def names(self) -> frozenset[str]:

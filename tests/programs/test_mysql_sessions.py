@@ -147,6 +147,16 @@ def test_reset_restores_autocommit_and_releases_named_locks(a, b):
     assert b(READ) == [[9]]
 
 
+def test_computed_lock_name_survives_restores(a, b):
+    name = "SHA2(CONCAT(DATABASE(), ':', ?), 256)"
+    a.send(b"\x16" + f"SELECT GET_LOCK({name}, 0)".encode())  # COM_STMT_PREPARE
+    a.send(struct.pack("<BIBIBBH", 0x17, 1, 0, 1, 0, 1, 253) + b"\7App\\Job")  # COM_STMT_EXECUTE
+    acquire = f"SELECT GET_LOCK({name}, 5)".replace("?", r"'App\\Job'")
+    assert b(acquire) == [[0]] and b.waited_ms == 5000
+    with pytest.raises(NotModelled, match="literals or parameters"):
+        b("SELECT GET_LOCK(CONCAT('item', id), 0) FROM item")
+
+
 def test_several_settings_in_one_query(a):
     a("SET time_zone = '+02:00'; SET NAMES binary")
     more = SERVER_STATUS.SERVER_MORE_RESULTS_EXISTS

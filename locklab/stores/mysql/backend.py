@@ -87,7 +87,7 @@ class Backend:
 
     Attributes:
         pid: the server's connection ID.
-        locks: the named locks requested, as SQL literals. Some may have been released.
+        locks: the named locks requested, as SQL expressions. Some may have been released.
         changes_tables: whether it has sent DDL since the schema was last read.
         written: all identifiers in the writing statements since the last restore.
     """

@@ -50,6 +50,8 @@ _VERBS = {
 _NONDETERMINISTIC = {"rand", "sys_guid", "connection_id", "uuid_short", "uuid_v4", "uuid_v7"}
 #: Functions that depend on real time or on the session's history.
 _STATEFUL = {"sleep", "benchmark", "found_rows", "row_count", "lastval"}
+#: Functions that may compute a lock name, because every connection gets the same result.
+_NAME_FUNCTIONS = {"concat", "concat_ws", "database", "md5", "sha1", "sha2", "left", "lower"}
 _ISOLATION_LEVELS = ("read uncommitted", "read committed", "repeatable read", "serializable")
 #: The clauses of SET TRANSACTION, and the characteristic that each one sets.
 _CHARACTERISTICS = {
@@ -179,7 +181,7 @@ class NamedLock(NamedTuple):
     """A call of GET_LOCK.
 
     Attributes:
-        name: as an SQL literal.
+        name: as a constant SQL expression.
         timeout_tokens: the indexes of the tokens that give `seconds`.
     """
 
@@ -189,21 +191,32 @@ class NamedLock(NamedTuple):
 
 
 def named_locks(statement: Statement, values: Sequence[Any] = ()) -> list[NamedLock]:
-    """The GET_LOCK calls whose arguments are literals or parameters."""
+    """The GET_LOCK calls whose arguments are known without reading a table."""
     if "get_lock" not in statement.functions:
         return []
     texts = [token.text for token in statement.tokens]
     for index, value in zip(statement.placeholders, values, strict=False):
-        texts[index] = literal(value)
+        texts[index] = literal(value).replace("\\", "\\\\")
     locks = []
-    for index, name in statement.calls.items():
-        if name == "get_lock" and statement.starts_with("( ? ,", at=index + 1):
-            with contextlib.suppress(ValueError):  # the timeout is not a number
-                first, stop = index + 4, statement.words.index(")", index)
-                seconds = float("".join(texts[first:stop]).strip("'\""))
-                if texts[index + 2][0] in "'\"":
-                    locks.append(NamedLock(texts[index + 2], seconds, range(first, stop)))
+    for call in (index for index, name in statement.calls.items() if name == "get_lock"):
+        with contextlib.suppress(ValueError):  # the timeout is missing or not a number
+            name, timeout = statement.arguments(call)
+            seconds = float("".join(texts[index] for index in timeout).strip("'\""))
+            if all(texts[index] != "?" and _is_constant(statement, index) for index in name):
+                text = "".join(texts[index] for index in name)
+                locks.append(NamedLock(text, seconds, timeout))
     return locks
+
+
+def _is_constant(statement: Statement, index: int) -> bool:
+    """Whether a token may be part of a lock name."""
+    if statement.words[index] == "?":  # adjacent strings would merge into one with a quote in it
+        return statement.words[index - 1] != "?"
+    return (
+        statement.words[index] in ("(", ")", ",")
+        or statement.tokens[index].kind is Kind.NUMBER
+        or statement.calls.get(index) in _NAME_FUNCTIONS
+    )
 
 
 def reject_unsupported_locks(statement: Statement, values: Sequence[Any], server: str) -> None:

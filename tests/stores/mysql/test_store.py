@@ -219,7 +219,7 @@ def test_one_transaction_may_have_a_level_of_its_own():
         me.shared.bank.execute("COMMIT")
 
     steps = replay(writes_by_others, "A A A A", workers="A", setup=bank).steps
-    assert steps[0].command == f"{SET}READ COMMITTED; BEGIN"
+    assert steps[0].command == f"{SET}READ COMMITTED; START TRANSACTION"
     assert steps[1].reply == "(has read, and not yet written)"
 
 
