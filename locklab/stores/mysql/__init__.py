@@ -2,7 +2,12 @@
 
     resource         the `mysql(...)` and `mariadb(...)` declarations, and the workers' connection
     store            the rules for isolation, lock waits and timeouts
-    tables           workspaces: creating, reading and restoring tables
+    tables           workspaces: a scratch database with its connections and their lock waits
+    catalog          table definitions, and the tables that a statement can change
+    committed        reading and restoring only the tables that may have changed
+    table_reader     reading a table's rows, or only the changed part of a large table
+    table_writer     writing rows back exactly
+    load_time        whether a schema must be reloaded for another start time
     loading          running a schema script in a scratch database
     stored_code      detecting the use of triggers, routines, events and views
     backend          one connection to the server

@@ -22,7 +22,6 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import Argv, statement_of
 from locklab.engine.redis.private_apis import read_packet, read_result, send_statements, socket_of
 from locklab.sql import MYSQL, Statement, parse
-from locklab.stores.atomicity import WRITE_VERBS
 from locklab.stores.mysql import protocol
 from locklab.stores.mysql.dialect import (
     DDL_VERBS,
@@ -89,7 +88,7 @@ class Backend:
         pid: the server's connection ID.
         locks: the named locks requested, as SQL expressions. Some may have been released.
         changes_tables: whether it has sent DDL since the schema was last read.
-        written: all identifiers in the writing statements since the last restore.
+        sent: the statements that `DataTracker` has yet to examine, by their text.
     """
 
     def __init__(
@@ -106,7 +105,7 @@ class Backend:
         self._in_transaction = False
         self.locks: list[str] = []
         self.changes_tables = False
-        self.written: set[str] = set()
+        self.sent: dict[str, Statement] = {}
         for setting in settings:
             self.run_sql(setting)
 
@@ -154,8 +153,7 @@ class Backend:
 
     def _track_writes(self, statement: Statement) -> None:
         self.changes_tables = self.changes_tables or statement.verb in DDL_VERBS
-        if statement.verb in WRITE_VERBS or statement.verb in DDL_VERBS:
-            self.written |= statement.names
+        self.sent[statement.text] = statement
 
     def reply(self) -> bytes | None:
         """Wait for the reply to the oldest outstanding statement."""

@@ -29,5 +29,5 @@ class Sequences:
     def restore(self, counters: Mapping[str, Any]) -> None:
         """Set the next values. No transaction may be open."""
         for name, value in self.read():
-            if value != counters[name]:
+            if int(value) != counters[name]:
                 self._admin.run_sql(f"ALTER SEQUENCE {quoted(name)} RESTART WITH {counters[name]}")

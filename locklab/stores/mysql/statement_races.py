@@ -25,8 +25,8 @@ from locklab.engine.model.commands import WRITE_STEP, Argv
 from locklab.sql.access import Access, Unknown, Wait, bind
 from locklab.sql.statement import literal
 from locklab.stores.atomicity import READ_STEP, selects_by_unique_key
+from locklab.stores.mysql.catalog import Layout
 from locklab.stores.mysql.dialect import DDL_VERBS
-from locklab.stores.mysql.tables import Layout
 from locklab.stores.server_store import Snapshot
 from locklab.stores.sql_commands import BoundStatement
 from locklab.stores.transient_locks import (

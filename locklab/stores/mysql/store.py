@@ -85,6 +85,8 @@ class Database(ServerDatabase):
         self._levels: dict[str, str] = {}  # the latest isolation level of each program session
         self._uuid_tables = {name for (name,) in workspace.run_sql(TABLES_WITH_UUID_DEFAULT)[0]}
         super().__init__(workspace)
+        if workspace.initial.baseline.seed:  # loading copies would cost more than it saves
+            self._disable_pool()
 
     @property
     def reference(self) -> MetadataConnection:
@@ -147,6 +149,7 @@ class Database(ServerDatabase):
                 f'"{statement}": {session[0]} is already in a transaction, and this would '
                 "commit it. Write COMMIT first."
             )
+        self._workspace.data.reject_unrestorable(statement)
         reject_unsupported_locks(statement, decode_parameters(argv), self.server_version)
         if not has_clock and may_use_default(statement, self._uuid_tables):
             raise NotModelled(

@@ -9,40 +9,27 @@ from __future__ import annotations
 
 import atexit
 import contextlib
-from collections.abc import Iterator, Sequence
-from functools import cached_property, partial
+from collections.abc import Sequence
+from functools import cache, partial
 from typing import Any, NamedTuple
 
 from locklab.engine.model.errors import LabkitError, NotModelled
-from locklab.engine.model.store import Contents
 from locklab.engine.model.timestamps import start_s
 from locklab.sql import Statement
 from locklab.stores.atomicity import WRITE_VERBS
 from locklab.stores.mysql import data_locks, lock_waits
 from locklab.stores.mysql.backend import Backend, QueryError
+from locklab.stores.mysql.catalog import Layout
+from locklab.stores.mysql.committed import Committed, DataTracker
 from locklab.stores.mysql.dialect import quoted
+from locklab.stores.mysql.load_time import depends_on_load_time
 from locklab.stores.mysql.loading import load_schema
 from locklab.stores.mysql.metadata import MetadataConnection
 from locklab.stores.mysql.passthrough import PassthroughBackend
 from locklab.stores.mysql.scratch import Scratch
-from locklab.stores.mysql.sequences import Sequences
 from locklab.stores.mysql.server import MariaServer
-from locklab.stores.rows import Table, row_contents
 from locklab.stores.sessions import deadlock_victim, release_workspace, wait_readable
 
-_COLUMNS = """
-SELECT c.table_name, c.column_name, c.extra LIKE '% GENERATED%', c.column_type
-FROM information_schema.columns c JOIN information_schema.tables t USING (table_schema, table_name)
-WHERE table_schema = DATABASE() AND t.table_type = 'BASE TABLE'
-ORDER BY c.table_name, c.ordinal_position;
-SELECT table_name, index_name, COALESCE(column_name /*!80013 , expression */), non_unique
-FROM information_schema.statistics
-WHERE table_schema = DATABASE() ORDER BY table_name, index_name, seq_in_index
-"""
-_AUTO_INCREMENTS = """
-SELECT table_name, auto_increment FROM information_schema.tables
-WHERE table_schema = DATABASE() AND auto_increment IS NOT NULL ORDER BY table_name
-"""
 #: Blocks while `Workspace.stop` holds the connection's named lock. When the trigger fires, the
 #: statement has done its reading and has locked its first row, if that row exists.
 _STOP_TRIGGER = """
@@ -64,57 +51,6 @@ class Isolation(NamedTuple):
 
     isolation: str
     snapshot_isolation: bool
-
-
-class Layout(NamedTuple):
-    """A table definition.
-
-    Attributes:
-        create_sql: the output of SHOW CREATE TABLE.
-        writable: the positions of the columns that are not generated.
-        types: the column types, such as "int(11) unsigned".
-        keys: the positions of the primary key columns.
-        unique: the columns of each unique index, in lower case.
-        indexed: the columns of all secondary indexes, in lower case.
-    """
-
-    name: str
-    create_sql: str
-    columns: tuple[str, ...]
-    writable: tuple[int, ...]
-    types: tuple[str, ...]
-    keys: tuple[int, ...]
-    unique: tuple[frozenset[str], ...]
-    indexed: frozenset[str]
-
-    @property
-    def has_auto_increment(self) -> bool:
-        """Whether the table may have an AUTO_INCREMENT column."""
-        return "auto_increment" in self.create_sql.lower()
-
-
-class Committed:
-    """The committed data: table definitions, rows and AUTO_INCREMENT counters."""
-
-    def __init__(
-        self, layouts: tuple[Layout, ...], tables: tuple[Table, ...], counters: tuple[Any, ...]
-    ) -> None:
-        self.layouts = layouts
-        self.tables = tables
-        self.counters = counters
-
-    @cached_property
-    def fingerprint(self) -> Any:
-        create_sql = tuple(layout.create_sql for layout in self.layouts)
-        return create_sql, tuple(table.rows for table in self.tables), self.counters
-
-    @cached_property
-    def contents(self) -> Contents:
-        return {name: key for table in self.tables for name, key in row_contents(table)}
-
-    def with_skipped_ids(self, offsets: Iterator[int]) -> Committed:
-        counters = tuple((name, int(value) + next(offsets)) for name, value in self.counters)
-        return Committed(self.layouts, self.tables, counters)
 
 
 class Workspace:
@@ -194,8 +130,10 @@ class Workspace:
         return self._reference
 
     def has_loaded(self, statements: Sequence[str]) -> bool:
-        """Whether it ran these statements at the current start time, which seed rows may use."""
-        return (self.statements, self._loaded_at_s) == (tuple(statements), start_s())
+        """Whether it ran these statements and got the data that it would at this start time."""
+        if self._loaded_at_s is None or self.statements != tuple(statements):
+            return False
+        return self._loaded_at_s == start_s() or not self._depends_on_load_time()
 
     def create_tables(self, statements: Sequence[str]) -> None:
         """Drop all tables and run the schema statements."""
@@ -212,12 +150,13 @@ class Workspace:
             self._reference.close()
             self._reference = None
         self.stored_code = load_schema(statements, self._login, self.schema, self._scratch)
-        self.run_sql(f"SET foreign_key_checks = 0, timestamp = {start_s()}")
-        self._sequences = Sequences(self._admin)
-        self._read_schema()
+        self.data = DataTracker(self._admin, self.backends)
         self.has_stop_triggers = False
-        self.initial = self.current = self.read()
+        self.initial = self.current = self.data.initial
         self.statements, self._loaded_at_s = tuple(statements), start_s()
+        self._depends_on_load_time = cache(
+            partial(depends_on_load_time, self.statements, self.initial, start_s())
+        )
 
     def _require_process_privilege(self) -> None:
         try:
@@ -352,120 +291,25 @@ class Workspace:
 
     # -- contents -----------------------------------------------------------------------------
 
+    @property
+    def layouts(self) -> tuple[Layout, ...]:
+        return self.data.catalog.layouts
+
+    @property
+    def keys(self) -> dict[str, list[frozenset[str]]]:
+        return self.data.catalog.keys
+
     def read(self) -> Committed:
         """Read the committed data."""
-        if any(backend.changes_tables for backend in self.backends):
-            self._read_schema()
-            for backend in self.backends:
-                backend.changes_tables = False
-        selects = [f"SELECT * FROM {quoted(layout.name)}" for layout in self.layouts]
-        has_auto_increment = any(layout.has_auto_increment for layout in self.layouts)
-        results = self.run_sql(
-            "; ".join(selects + [_AUTO_INCREMENTS] * has_auto_increment) or "DO 0"
-        )
-        counters = results.pop() if has_auto_increment else ()
-        tables = (
-            Table(
-                layout.name,
-                layout.columns,
-                layout.keys,
-                tuple((number, *row) for number, row in enumerate(rows, start=1)),
-            )
-            for layout, rows in zip(self.layouts, results, strict=False)
-        )
-        return Committed(
-            self.layouts, tuple(tables), (*map(tuple, counters), *self._sequences.read())
-        )
+        return self.data.read()
 
     def restore(self, committed: Committed) -> None:
         """Restore the committed data. No transaction may be open."""
-        unchanged = self.current is not None and self.current.fingerprint == committed.fingerprint
-        if unchanged and not committed.counters:
-            return
-        existing: Committed | None = self.current or self.read()
-        self.current = None
-        if committed.layouts != self.layouts:
-            self._recreate_tables(committed.layouts)
-            existing = None
-        sql, counters = [], dict(committed.counters)
-        self._sequences.restore(counters)
-        for position, (table, layout) in enumerate(
-            zip(committed.tables, committed.layouts, strict=True)
-        ):
-            before = existing.tables[position] if existing else None
-            if layout.name not in counters:
-                sql += self._restore_statements(table, layout, before)
-                continue
-            counter = layout.name, counters[layout.name]
-            # An INSERT advances the counter even if it is rolled back.
-            if (
-                not existing
-                or before != table
-                or counter not in existing.counters
-                or self._may_have_written(layout)
-            ):
-                sql += [
-                    *self._restore_statements(table, layout, None),
-                    f"ALTER TABLE {quoted(layout.name)} AUTO_INCREMENT = {counter[1]}",
-                ]
-        if sql:
-            self.run_sql("; ".join(sql))
-        for backend in self.backends:
-            backend.written = set()
+        current, self.current = self.current, None
+        created = self.data.restore(committed, current)
+        if created and self.has_stop_triggers:
+            self._create_stop_triggers(created)
         self.current = committed
-
-    def _may_have_written(self, layout: Layout) -> bool:
-        """Return whether any statement since the last restore may have written to the table."""
-        return any(layout.name.lower() in backend.written for backend in self.backends)
-
-    def _restore_statements(
-        self, table: Table, layout: Layout, existing: Table | None
-    ) -> list[str]:
-        """Return the statements that turn the `existing` rows into those of `table`.
-
-        A deleted row affects gap locks until it is purged. So if any row must be removed, the table
-        is truncated and refilled. Otherwise, only the differences are written where possible.
-        """
-        key = lambda row: tuple(row[position + 1] for position in layout.keys)  # noqa: E731
-        name, sql = quoted(layout.name), []
-        wanted = {key(row) if layout.keys else row[0]: row[1:] for row in table.rows}
-        present: dict[Any, Any] | None = None
-        if existing is not None and layout.keys and not layout.indexed:
-            present = {key(row): row[1:] for row in existing.rows}
-        if existing is not None and existing.rows == table.rows:
-            return []
-        if present is None or present.keys() - wanted.keys():
-            sql, present = [f"TRUNCATE {name}"], {}
-        rows = [
-            "("
-            + ", ".join(self._admin.literal(row[position]) for position in layout.writable)
-            + ")"
-            for row_key, row in wanted.items()
-            if present.get(row_key) != row
-        ]
-        if rows:
-            columns = [quoted(layout.columns[position]) for position in layout.writable]
-            assignments = ", ".join(f"{column} = VALUES({column})" for column in columns)
-            sql.append(
-                f"INSERT INTO {name} ({', '.join(columns)}) VALUES {', '.join(rows)}"
-                + (f" ON DUPLICATE KEY UPDATE {assignments}" if present else "")
-            )
-        return sql
-
-    def _recreate_tables(self, layouts: tuple[Layout, ...]) -> None:
-        """Recreate all tables after a worker has changed the schema."""
-        names = self.run_sql("SHOW FULL TABLES WHERE Table_type = 'BASE TABLE'")[0]
-        self.run_sql(
-            "; ".join(
-                [
-                    *(f"DROP TABLE {quoted(name)}" for name, _ in names),
-                    *(layout.create_sql for layout in layouts),
-                ]
-            )
-        )
-        self.layouts = layouts
-        if self.has_stop_triggers:
-            self._create_stop_triggers()
 
     def enable_stop_triggers(self) -> None:
         """Install the triggers that `stop` needs. This is DDL, so no transaction may be open.
@@ -476,7 +320,7 @@ class Workspace:
         if self.has_stop_triggers:
             return
         try:
-            self._create_stop_triggers()
+            self._create_stop_triggers(self.layouts)
         except QueryError as error:
             raise NotModelled(
                 "Lock Lab needs a trigger to stop a statement between reading and writing, "
@@ -485,65 +329,17 @@ class Workspace:
             ) from error
         self.has_stop_triggers = True
 
-    def _create_stop_triggers(self) -> None:
+    def _create_stop_triggers(self, layouts: Sequence[Layout]) -> None:
         triggers = [
             _STOP_TRIGGER.format(
                 quoted(f"labkit {verb} {layout.name}"[:64]), verb, quoted(layout.name)
             )
-            for layout in self.layouts
+            for layout in layouts
             for verb in ("INSERT", "UPDATE", "DELETE")
         ]
         # With a binary log, triggers need SUPER, which only the account in the URL can have.
         session = self._scratch.owner if self._scratch else self._admin
         session.run_sql("; ".join([f"USE {self.schema}", *triggers]))
-
-    def _read_schema(self) -> None:
-        columns, index_rows = self.run_sql(_COLUMNS)
-        tables: dict[str, list[tuple[Any, ...]]] = {}
-        for name, *column in columns:
-            tables.setdefault(str(name), []).append(tuple(column))
-        indexes: dict[str, dict[str, list[str]]] = {name: {} for name in tables}
-        self.keys: dict[str, list[frozenset[str]]] = {}
-        unique = {(name, index) for name, index, _, non_unique in index_rows if not int(non_unique)}
-        for name, index, column, _ in index_rows:
-            indexes[name].setdefault(index, []).append(column)
-        for name in tables:
-            self.keys[name.lower()] = [
-                frozenset(map(str.lower, members))
-                for index, members in indexes[name].items()
-                if (name, index) in unique
-            ]
-        self.layouts = tuple(
-            self._layout(name, members, indexes[name]) for name, members in tables.items()
-        )
-
-    def _layout(
-        self, name: str, column_info: list[tuple[Any, ...]], indexes: dict[str, list[str]]
-    ) -> Layout:
-        columns = tuple(str(column) for column, *_ in column_info)
-        create_sql = str(self.run_sql(f"SHOW CREATE TABLE {quoted(name)}")[0][0][1])
-        writable = tuple(
-            position for position, (_, generated, _) in enumerate(column_info) if not int(generated)
-        )
-        keys = tuple(columns.index(column) for column in indexes.get("PRIMARY", ()))
-        indexed = frozenset(
-            column.lower()
-            for index, members in indexes.items()
-            if index != "PRIMARY"
-            for member in members
-            for column in columns
-            if column == member or quoted(column) in member  # a functional index's expression
-        )
-        return Layout(
-            name,
-            create_sql,
-            columns,
-            writable,
-            tuple(str(kind) for *_, kind in column_info),
-            keys,
-            tuple(self.keys[name.lower()]),
-            indexed,
-        )
 
     def writes_automatic_timestamp(self, statement: Statement) -> bool:
         """Return whether a statement may write to a table with an automatic timestamp."""

@@ -1,0 +1,121 @@
+"""Tables are restored exactly, and only those that a statement can reach are visited."""
+
+from contextlib import closing
+
+import pytest
+
+from locklab import NotModelled, replay
+from locklab.engine.model.timestamps import EPOCH_S, starting_at
+from locklab.stores.mysql.backend import Backend
+from locklab.stores.mysql.committed import DataTracker
+from locklab.stores.mysql.resource import mariadb, mysql
+from locklab.stores.mysql.table_reader import LARGE_TABLE_ROWS
+from locklab.stores.sql_commands import command
+
+MANY = ", ".join(f"({n}, {n}, 0)" for n in range(1, LARGE_TABLE_ROWS + 10))
+SCHEMA = (
+    "SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'",
+    "CREATE TABLE item (id INT AUTO_INCREMENT PRIMARY KEY, legacy INT INVISIBLE, stock INT, "
+    "size ENUM('s') NOT NULL, weight FLOAT, added DATE)",
+    "INSERT INTO item (id, legacy, stock, size, weight, added) "
+    "VALUES (0, 7, 5, '', 1.2345678, '0000-00-00')",
+    "CREATE TABLE part (item_id INT, "
+    "FOREIGN KEY (item_id) REFERENCES item (id) ON DELETE CASCADE ON UPDATE CASCADE)",
+    "INSERT INTO part VALUES (0)",
+    "CREATE VIEW shelf AS SELECT stock FROM item",
+    "CREATE TABLE large (id INT AUTO_INCREMENT PRIMARY KEY, code INT UNIQUE, hits INT)",
+    f"INSERT INTO large VALUES {MANY}",
+)
+EVERYTHING = (
+    "SELECT *, legacy, weight + 0e0 FROM item; SELECT * FROM part; SELECT * FROM large; "
+    "SELECT auto_increment FROM information_schema.tables "
+    "WHERE table_schema = DATABASE() AND table_name = 'large'"
+)
+
+
+@pytest.fixture(
+    scope="module",
+    params=[
+        pytest.param(each, marks=pytest.mark.needs(each.__name__)) for each in (mariadb, mysql)
+    ],
+)
+def database(request):
+    return request.param
+
+
+@pytest.fixture
+def workspace(database):
+    with closing(database(*SCHEMA).store()) as store:
+        workspace = store._workspace
+        workspace.restore(workspace.initial)
+        workspace.current = None
+        yield workspace
+
+
+def run(workspace, sql):
+    backend = workspace.backends[0] if workspace.backends else workspace.add_backend()
+    backend.send(command(sql, (), "A1", "db").argvs[0])
+    assert not backend.reply().startswith(b"-")
+
+
+@pytest.mark.parametrize(
+    "sql",
+    [
+        "DELETE FROM item",
+        "UPDATE item SET id = 9",
+        "UPDATE shelf SET stock = 4",
+        "UPDATE large SET hits = NULL WHERE id = 5",
+        "UPDATE large SET code = 0 WHERE id = 5",
+        "REPLACE INTO large (code) VALUES (5)",
+        "ALTER TABLE large DROP hits",
+    ],
+)
+def test_a_write_is_seen_and_undone(workspace, sql):
+    original = workspace.run_sql(EVERYTHING)
+    run(workspace, "BEGIN")
+    run(workspace, sql)
+    workspace.read()
+    run(workspace, "COMMIT")
+    reread = DataTracker(workspace._admin, []).initial
+    assert dict(workspace.read().contents) == dict(reread.contents)
+    assert reread.contents != workspace.initial.contents
+    workspace.restore(workspace.initial)
+    assert workspace.run_sql(EVERYTHING) == original
+
+
+def test_untouched_tables_are_neither_read_nor_written(workspace, monkeypatch):
+    sent, run_sql = [], Backend.run_sql
+    run(workspace, "UPDATE item SET stock = 4")
+    monkeypatch.setattr(
+        Backend, "run_sql", lambda self, sql: sent.append(sql) or run_sql(self, sql)
+    )
+    assert "large 5" in workspace.read().contents
+    workspace.restore(workspace.initial)
+    assert sent
+    assert not [sql for sql in sent if "large" in sql or "part" in sql]
+
+
+@pytest.mark.parametrize(
+    ("value", "reusable"),
+    [("'2026-03-01 10:00:00'", True), ("DEFAULT", False), ("NOW() + INTERVAL 1 WEEK", False)],
+)
+def test_data_is_reloaded_only_if_it_depends_on_the_start_time(database, value, reusable):
+    schema = "CREATE TABLE t (at DATETIME DEFAULT NOW())", f"INSERT INTO t VALUES ({value})"
+    with closing(database(*schema).store()) as store, starting_at(EPOCH_S + 1_000):
+        assert store._workspace.has_loaded(schema) == reusable
+
+
+@pytest.mark.needs("mariadb")
+def test_a_system_versioned_table_is_read_only():
+    def setup(lab):
+        lab.shared.db = mariadb(
+            "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY) WITH SYSTEM VERSIONING",
+            "INSERT INTO t VALUES (1)",
+        )
+
+    def trace(sql):
+        return replay(lambda me: me.shared.db.execute(sql), "A", workers="A", setup=setup)
+
+    assert "db.t 1" in trace("SELECT id FROM t").start
+    with pytest.raises(NotModelled, match="DROP SYSTEM VERSIONING"):
+        trace("DELETE FROM t")
