@@ -15,11 +15,10 @@ from locklab.engine.model.commands import SendCommand
 from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.rejections import Rejection
 from locklab.programs.sql_proxy import SqlProxy
-from locklab.sql import POSTGRESQL, parse
+from locklab.sql import POSTGRESQL, Statement, parse
 from locklab.sql.tokens import Kind
 from locklab.stores.postgresql.metadata import (
     MetadataConnection,
-    changes_session_setting,
     touches_no_rows,
 )
 from locklab.stores.postgresql.passthrough import ClientSettings
@@ -34,6 +33,8 @@ from locklab.stores.postgresql.protocol import (
     parameter,
     row_description,
 )
+from locklab.stores.postgresql.settings import changes_session_setting, startup_settings
+from locklab.stores.timeouts import TERMINATED
 
 _ENCRYPTION_REQUEST_CODES = {80877103, 80877104}  # SSLRequest and GSSENCRequest
 CANCEL_REQUEST_CODE = 80877102
@@ -90,6 +91,8 @@ class Proxy(SqlProxy):
         self._startup_done = False
         self._ignore_till_sync = False  # set by an error in the extended query protocol
         self._client = ClientSettings()
+        #: The session settings that take effect if the open transaction commits.
+        self._uncommitted: ClientSettings | None = None
         self._transaction_status = IDLE
         self._prepared: dict[bytes, PreparedStatement] = {}
         self._portals: dict[bytes, Portal] = {}
@@ -138,12 +141,9 @@ class Proxy(SqlProxy):
             self.closed = True
             return b""
         self._startup_done = True
-        options = startup_packet[4:].rstrip(b"\0").split(b"\0")
-        # Some clients, such as lib/pq, send the parameters in a different order each time.
-        for name, value in sorted(dict(zip(options[::2], options[1::2], strict=False)).items()):
-            if name not in (b"user", b"database", b"replication", b"options"):
-                sql = f"SET {name.decode()} = '{value.decode()}'"
-                self._client = self._metadata.set(self._client, sql, ())[1]
+        fields = startup_packet[4:].rstrip(b"\0").decode().split("\0")
+        for sql in startup_settings(dict(zip(fields[::2], fields[1::2], strict=False))):
+            self._client = self._metadata.set(self._client, sql, ())[1]
         reported = self._metadata.parameter_statuses(self._client)
         return b"".join(
             [
@@ -185,15 +185,48 @@ class Proxy(SqlProxy):
 
     def _query(self, body: bytes) -> bytes:
         """Handle a simple Query message, and return everything up to ReadyForQuery."""
-        sql = body.rstrip(b"\0").decode()
-        if not parse(sql, POSTGRESQL).tokens:
+        query = parse(body.rstrip(b"\0").decode(), POSTGRESQL)
+        if not query.tokens:
             return message(b"I") + self._ready_for_query()  # EmptyQueryResponse
+        if query.contains(";"):
+            return self._run_batch(query.parts) + self._ready_for_query()
+        return self._run_simple(query.text) + self._ready_for_query()
+
+    def _run_simple(self, sql: str) -> bytes:
         prepared = PreparedStatement(*_to_qmark_style(sql), (), ())
         parameter_status, result = self._run(Portal(prepared, (), (), 0))
         if isinstance(result, Reply):
             header = row_description(result.columns, 0) if result.columns else b""
             result = header + result.messages
-        return result + parameter_status + self._ready_for_query()
+        return result + parameter_status
+
+    def _run_batch(self, statements: tuple[Statement, ...]) -> bytes:
+        """Run statements up to the first error, in an implicit transaction if none is open."""
+        needs_steps = not all(
+            changes_session_setting(statement) or touches_no_rows(statement, self._metadata.tables)
+            for statement in statements
+        )
+        responses, before, implicit, failed = [], self._client, False, False
+        for statement in statements:
+            begins = statement.verb in ("BEGIN", "START")
+            if needs_steps and self._transaction_status == IDLE and not begins:
+                self._execute_as_step("BEGIN", (), self._client, "BEGIN (implicit)")
+                implicit = True
+            if implicit and statement.is_exactly("begin", "start transaction"):
+                responses.append(command_complete("BEGIN"))
+            else:
+                responses.append(self._run_simple(statement.text))
+            implicit = implicit and not begins and self._transaction_status != IDLE
+            if failed := responses[-1][:1] == b"E":  # ErrorResponse
+                break
+        if implicit:
+            # The client must see a failed commit, but no CommandComplete for it.
+            end = PreparedStatement("ROLLBACK" if failed else "COMMIT", (), (), ())
+            parameter_status, result = self._run(Portal(end, (), (), 0))
+            responses += [result.error if isinstance(result, Reply) else result, parameter_status]
+        elif failed and not needs_steps:
+            responses.append(self._use_settings(before))
+        return b"".join(responses)
 
     def _parse(self, body: bytes) -> bytes:
         name, sql, rest = body.split(b"\0", 2)
@@ -203,7 +236,7 @@ class Proxy(SqlProxy):
             declared_types[index] if index < len(declared_types) else 0
             for index in parameter_indexes
         )
-        response = self._metadata.prepare(self._client, qmark_sql, types)
+        response = self._metadata.prepare(self._uncommitted or self._client, qmark_sql, types)
         if isinstance(response, bytes):
             self._record_rejection(parse(qmark_sql, POSTGRESQL), error_to_resp(response))
             return response
@@ -305,11 +338,6 @@ class Proxy(SqlProxy):
             parameter_formats=portal.parameter_formats,
             binary=portal.result_format,
         )
-        if statement.contains(";"):
-            raise NotModelled(
-                f'"{sql}": multi-statement queries are not modelled. '
-                "Send each statement separately."
-            )
         if (
             statement.is_exactly("commit", "rollback", "end", "abort")
             and self._transaction_status == IDLE
@@ -320,32 +348,52 @@ class Proxy(SqlProxy):
         if statement.verb == "DEALLOCATE":
             self._prepared.pop(statement.tokens[-1].text.strip('"').encode(), None)
             return b"", command_complete("DEALLOCATE")
-        if changes_session_setting(statement):
-            if self._transaction_status != IDLE:
-                raise NotModelled(
-                    f'"{sql}" in a transaction is not modelled: write SET LOCAL, or set it before.'
-                )
-            return self._set(sql, portal.values, client)
-        if touches_no_rows(statement, self._metadata.tables) and self._transaction_status != FAILED:
+        if changes_session_setting(statement, portal.values):
+            return self._set(statement, portal.values, client)
+        if self._is_metadata_query(statement):
             reply = self._metadata.reply_to(client, sql, portal.values)
             self._record_rejection(statement, reply)
             return b"", reply
-        return b"", self._execute_as_step(sql, portal.values, client)
+        if self._uncommitted and statement.verb == "ROLLBACK" and statement.contains("to"):
+            raise NotModelled(
+                f'"{sql}" after a session-level SET in the same transaction is not modelled. '
+                "Write SET LOCAL, or set it before the transaction."
+            )
+        result = self._execute_as_step(sql, portal.values, client)
+        if self._uncommitted and self._transaction_status == IDLE:
+            settings, self._uncommitted = self._uncommitted, None
+            if isinstance(result, Reply) and result.tag == b"COMMIT":
+                return self._use_settings(settings), result
+        return b"", result
+
+    def _is_metadata_query(self, statement: Statement) -> bool:
+        reads_setting = statement.verb == "SHOW" or "current_setting" in statement.functions
+        if self._transaction_status == FAILED or (
+            reads_setting and self._transaction_status != IDLE
+        ):
+            return False
+        return touches_no_rows(statement, self._metadata.tables)
 
     def _set(
-        self, sql: str, values: tuple[Any, ...], client: ClientSettings
-    ) -> tuple[bytes, Reply]:
-        before = self._metadata.parameter_statuses(self._client)
-        result, updated_client = self._metadata.set(client, sql, values)
-        self._record_rejection(parse(sql, POSTGRESQL), result)
-        if not result.error:
-            self._client = updated_client
-        current = self._metadata.parameter_statuses(self._client)
+        self, statement: Statement, values: tuple[Any, ...], client: ClientSettings
+    ) -> tuple[bytes, Reply | bytes]:
+        """Change a session setting. In a transaction, this is a step that can be rolled back."""
+        latest = client._replace(settings=(self._uncommitted or client).settings)
+        result, updated = self._metadata.set(latest, statement.text, values)
+        if self._transaction_status != IDLE:
+            self._uncommitted = updated
+            return b"", self._execute_as_step(statement.text, values, client)
+        self._record_rejection(statement, result)
+        return b"" if result.error else self._use_settings(updated), result
+
+    def _use_settings(self, client: ClientSettings) -> bytes:
+        """Adopt session settings, and return a ParameterStatus message for each change."""
+        before, self._client = self._metadata.parameter_statuses(self._client), client
         return b"".join(
             message(b"S", cstring(name), cstring(value))
-            for name, value in current.items()
+            for name, value in self._metadata.parameter_statuses(client).items()
             if before.get(name) != value
-        ), result
+        )
 
     def _execute_as_step(
         self, sql: str, values: tuple[Any, ...], client: ClientSettings, display_text: str = ""
@@ -355,8 +403,10 @@ class Proxy(SqlProxy):
         if isinstance(reply, Reply):
             self._transaction_status = reply.state
             return reply
+        self.closed = self.closed or reply == TERMINATED
         # The error comes from the checker, for example a lock timeout, and aborts the transaction.
-        self._transaction_status = FAILED if self._transaction_status != IDLE else IDLE
+        ended = self._transaction_status == IDLE or parse(sql, POSTGRESQL).verb in ("COMMIT", "END")
+        self._transaction_status = IDLE if ended else FAILED
         return error_from_resp(reply)
 
 

@@ -31,6 +31,7 @@ _CLOCKS = {
     },
     "postgres": {
         "now",
+        "clock_timestamp",
         "statement_timestamp",
         "transaction_timestamp",
         *_CLOCKS_WITHOUT_PARENTHESES,
@@ -47,7 +48,7 @@ _OTHER_OBJECTS = {
 }
 _UTILITY_VERBS = {
     *("BEGIN", "START", "COMMIT", "END", "ROLLBACK", "ABORT", "SAVEPOINT", "RELEASE"),
-    *("SET", "SHOW", "USE", "DEALLOCATE", "LOCK", "UNLOCK"),
+    *("SET", "RESET", "SHOW", "USE", "DEALLOCATE", "LOCK", "UNLOCK"),
     *("CREATE", "ALTER", "DROP", "TRUNCATE", "RENAME"),
 }
 

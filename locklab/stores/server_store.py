@@ -84,6 +84,7 @@ class Snapshot:
         sessions: the sessions that are blocked, in a transaction or holding a session-level lock.
         deadlines: (session, virtual ms) at which a lock wait or an idle transaction times out.
         terminated: the sessions that were terminated and have not yet received the error.
+        session_values: what a subclass records per session, because the history omits it.
     """
 
     base: Committed
@@ -92,10 +93,17 @@ class Snapshot:
     sessions: tuple[str, ...] = ()
     deadlines: tuple[tuple[str, int], ...] = ()
     terminated: frozenset[str] = frozenset()
+    session_values: tuple[tuple[str, Any], ...] = ()
 
     @cached_property
     def fingerprint(self) -> Any:
-        return self.base.fingerprint, self.history, self.deadlines, self.terminated
+        return (
+            self.base.fingerprint,
+            self.history,
+            self.deadlines,
+            self.terminated,
+            self.session_values,
+        )
 
     def in_transaction(self, session: str) -> bool:
         """Return whether the session has an open transaction."""
@@ -220,7 +228,7 @@ class ServerDatabase:
             history = (*history, entry._replace(immediate=immediate))
             self._workspace.count_row_versions(1)
             if not all(map(self._sessions.in_transaction, {entry.session, *replies})):
-                committed = self._workspace.read()
+                committed = self._read_committed(history)
         self._workspace.current = committed
         history, pending_begins = self._canonical_order(history)
         active = {*open_sessions, *self._sessions.waiting}
@@ -260,6 +268,11 @@ class ServerDatabase:
     ) -> tuple[tuple[HistoryEntry, ...], dict[str, HistoryEntry]]:
         """Apply `canonical_order`. A subclass may merge further equivalent histories."""
         return canonical_order(history)
+
+    def _read_committed(self, history: tuple[HistoryEntry, ...]) -> Committed:
+        """Read the data that is committed after this history, which the server has just run."""
+        committed: Committed = self._workspace.read()
+        return committed
 
     #: The error reply for a terminated session.
     _termination_reply = b""

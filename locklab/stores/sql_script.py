@@ -13,21 +13,19 @@ from locklab.sql import MYSQL, POSTGRESQL, Statement
 from locklab.sql.script import Scanner, ScriptError, ScriptStatement
 from locklab.sql.tokens import Dialect
 from locklab.stores.load_progress import with_progress
+from locklab.stores.postgresql.script import relevant_statements
 from locklab.stores.single_database import for_scratch_database
 from locklab.stores.sql_files import FileReader
 
 DIALECTS = {"mariadb": MYSQL, "mysql": MYSQL, "postgresql": POSTGRESQL}
 #: Statements about accounts and replication, which do not affect a scratch database.
-_SKIPPED = {
-    "mysql": (
-        *("flush", "lock tables", "lock table", "unlock tables", "grant", "revoke"),
-        *("set @@global.gtid_purged", "set @@session.sql_log_bin", "set global gtid_slave_pos"),
-        *("change master", "change replication", "set password", "set default role"),
-        *("create user", "create or replace user", "alter user", "drop user", "rename user"),
-        *("create role", "drop role"),
-    ),
-    "postgres": ("set", "select pg_catalog . set_config", "comment on", "grant", "revoke"),
-}
+_SKIPPED_IN_MYSQL = (
+    *("flush", "lock tables", "lock table", "unlock tables", "grant", "revoke"),
+    *("set @@global.gtid_purged", "set @@session.sql_log_bin", "set global gtid_slave_pos"),
+    *("change master", "change replication", "set password", "set default role"),
+    *("create user", "create or replace user", "alter user", "drop user", "rename user"),
+    *("create role", "drop role"),
+)
 _RELATIVE_INCLUDES = {r"\ir", r"\include_relative"}
 _INCLUDES = {"mysql": {"source", r"\."}, "postgres": {r"\i", r"\include", *_RELATIVE_INCLUDES}}
 #: Client commands that send nothing to the server. SQL that uses a psql variable fails there.
@@ -68,7 +66,10 @@ def read_scripts(
         script = _expand(text, (name,), DIALECTS[dialect], reader)
         script = _transcode(script) if dialect == "postgresql" else script
         statements += (sql for sql in with_progress(script, "Reading") if not _is_skipped(sql.head))
-    if result := for_scratch_database(statements):
+    result = for_scratch_database(statements)
+    if dialect == "postgresql":
+        result = tuple(relevant_statements(result))
+    if result:
         return result
     raise LabkitError(
         f"{scripts[0][0]} contains no SQL statements. Add your CREATE TABLE statements."
@@ -150,6 +151,5 @@ def _transcode(statements: Iterable[ScriptStatement]) -> Iterator[ScriptStatemen
 
 
 def _is_skipped(statement: Statement) -> bool:
-    if statement.dialect == POSTGRESQL and statement.verb == "ALTER":
-        return statement.contains("owner to") and not statement.contains("rename")
-    return not statement.tokens or statement.starts_with(*_SKIPPED[statement.dialect.name])
+    in_mysql = statement.dialect.name == "mysql"
+    return not statement.tokens or (in_mysql and statement.starts_with(*_SKIPPED_IN_MYSQL))

@@ -10,10 +10,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from locklab.engine.model.commands import Argv, SqlText, statement_of
-from locklab.engine.model.errors import LabkitError
 from locklab.sql import POSTGRESQL, parse
-from locklab.stores.postgresql.dialect import in_transaction_after
-from locklab.stores.sql_commands import encode_error
+from locklab.stores.postgresql.settings import TIMEOUTS, Setting, without_timeout
+from locklab.stores.sql_commands import BoundStatement, encode_error
 
 DEADLOCK = encode_error("DeadlockDetected", "40P01", "deadlock detected")
 TERMINATED = encode_error(
@@ -26,9 +25,6 @@ _STATEMENT_TIMEOUT = encode_error(
     "QueryCanceled", "57014", "canceling statement due to statement timeout"
 )
 
-_TIMEOUTS = {"lock_timeout", "statement_timeout", "idle_in_transaction_session_timeout"}
-_UNIT_MS = {"": 1, "ms": 1, "s": 1_000, "min": 60_000}
-
 
 @dataclass(frozen=True, slots=True)
 class Timeouts:
@@ -38,15 +34,13 @@ class Timeouts:
     statement: int = 0
     idle_in_transaction_session: int = 0
 
-    def after(self, statements: Iterable[Argv]) -> Timeouts:
-        """Return the timeouts in effect after these statements. SET LOCAL lasts one transaction."""
+    def after(self, settings: Iterable[Setting]) -> Timeouts:
+        """Return the timeouts in effect after these assignments."""
         timeouts = self
-        for argv in statements:
-            if in_transaction_after(argv) is not None:
-                timeouts = self
-            elif timeout := _timeout_set_by(argv):
-                name, ms = timeout
-                timeouts = replace(timeouts, **{name.removesuffix("_timeout"): ms})
+        for setting in settings:
+            if setting.name in TIMEOUTS:
+                name, ms = setting.name.removesuffix("_timeout"), setting.milliseconds
+                timeouts = replace(timeouts, **{name: getattr(self, name) if ms is None else ms})
         return timeouts
 
     @property
@@ -62,23 +56,7 @@ class Timeouts:
 
 def neutralize_timeout(argv: Argv) -> Argv:
     """Rewrite a statement that sets a timeout so that the server does not enforce it."""
-    timeout = _timeout_set_by(argv)
-    if timeout is None:
+    if argv[0] not in (b"SET", b"RESET", b"SELECT") or statement_of(argv).dialect != POSTGRESQL:
         return argv
-    name, ms = timeout
-    return argv[0], SqlText.of(parse(f"SET LOCAL labkit.{name} = '{ms}ms'", POSTGRESQL))
-
-
-def _timeout_set_by(words: Argv) -> tuple[str, int] | None:
-    """The name and milliseconds of the timeout that a statement sets, if it sets one."""
-    statement = statement_of(words) if words[0] == b"SET" else None
-    if not statement or not any(name.endswith("_timeout") for name in statement.names):
-        return None
-    match statement.words:
-        case ("set", "local", _, "=" | "to", _):
-            name, token = statement.tokens[2].name, statement.tokens[4]
-            value = token.text.strip("'").lower()
-            unit = value.lstrip("0123456789")
-            if name in _TIMEOUTS and unit != value and unit.strip() in _UNIT_MS:
-                return name, int(value.removesuffix(unit)) * _UNIT_MS[unit.strip()]
-    raise LabkitError(f"\"{statement}\": write a timeout as in SET LOCAL lock_timeout = '200ms'.")
+    sql = without_timeout(*BoundStatement.of(argv))
+    return argv[0], SqlText.of(parse(sql, POSTGRESQL)), *argv[2:]

@@ -113,10 +113,8 @@ def test_a_commit_without_a_reply_has_an_unknown_outcome(php, move, left):
 @pytest.mark.parametrize(
     ("code", "why"),
     [
-        ('$db->exec("SELECT 1; SELECT 2");', "multi-statement queries are not modelled"),
-        ('$db->exec("SELECT clock_timestamp()");', "clock_timestamp is nondeterministic"),
-        ('$db->exec("SET lock_timeout = 5");', "lock_timeout is not modelled for a session"),
-        ('$db->exec("BEGIN"); $db->exec("SET TimeZone = 1");', "in a transaction is not modelled"),
+        ('$db->exec("SELECT timeofday()");', "timeofday is nondeterministic"),
+        ('$db->exec("SET idle_session_timeout = 5");', "idle_session_timeout is not modelled"),
         ('$db->pgsqlCopyFromArray("account", ["2\\t5"]);', "COPY is not modelled"),
     ],
 )
@@ -154,3 +152,42 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, monkeypatch):
     own.finish()
     ask("DROP DATABASE shop_test")
     connection.finish()
+
+
+@pytest.mark.slow
+def test_settings_and_batches_follow_their_transaction():
+    code = """
+db.execute("SET application_name = kept"); db.commit()
+db.execute("SET application_name = undone"); db.rollback()
+db.autocommit = True
+try:
+    db.execute("UPDATE account SET balance = 0; SELECT 1 / balance FROM account")
+except psycopg.errors.DivisionByZero:
+    said = db.execute('''SELECT current_setting('application_name'), balance,
+        clock_timestamp() = current_timestamp(0) FROM account WHERE id = 1''').fetchone()
+"""
+    assert told(code, "A " * 11) == ["kept", 100, True]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("options", "setting", "steps"),
+    [
+        ("-c lock_timeout=2s", "SELECT 1", ""),
+        ("", "SET statement_timeout = '2s'; SET TIME ZONE 'UTC'", ""),
+        ("", "BEGIN; SET LOCAL lock_timeout = 2000", "A A"),
+        ("", "BEGIN; SELECT set_config('lock_timeout', '2s', true)", "A A"),
+    ],
+)
+def test_a_timeout_ends_the_wait_for_a_table_lock(options, setting, steps):
+    code = f"""
+db.execute("LOCK TABLE account")
+other = psycopg.connect(os.environ["DATABASE_URL"], autocommit=True, options={options!r})
+other.execute({setting!r})
+try:
+    other.execute("SELECT * FROM account WHERE id = %s", [1])
+except psycopg.OperationalError as error:
+    said = str(error)
+db.commit()
+"""
+    assert "canceling statement due to" in told(code, f"A A {steps} A t A")

@@ -11,8 +11,8 @@ from locklab.stores.atomicity import needs_read_step
 from locklab.stores.postgresql.dialect import (
     in_transaction_after,
     is_plain_read,
-    requests_snapshot_isolation,
 )
+from locklab.stores.postgresql.settings import uses_one_snapshot
 from locklab.stores.sql_commands import command
 
 # Tokens are separated by spaces. Lower-case words are names, and % is a string.
@@ -97,7 +97,7 @@ def classify(sql, dialect):
             fixed_columns=set(access.fixed_columns),
         ),
         (statement.verb, statement.calls, statement.placeholders, statement.variables),
-        (in_transaction_after(words), requests_snapshot_isolation(words), is_plain_read(words)),
+        (in_transaction_after(words), uses_one_snapshot((), [statement]), is_plain_read(words)),
         needs_read_step(statement, {"item": [frozenset({"id"})]}, ()),
         len(list(split(sql, dialect))),
     )

@@ -2,7 +2,15 @@
 
     resource         the `postgres(...)` declaration and the workers' connection
     store            the rules for isolation, lock waits and timeouts
-    tables           workspaces: creating, reading and restoring tables
+    tables           workspaces: a scratch database and its connections
+    script           which statements of a dump are needed
+    loader           running the schema statements
+    catalog          the loaded tables, and what a statement can reach
+    stored_code      rejecting triggers and functions when a worker uses them
+    committed        reading and restoring rows and sequences
+    generated_ids    reproducible UUIDs, lastval() and currval()
+    settings         timeouts and isolation levels in SET statements
+    table_locks      the locks of plain reads, for LOCK TABLE
     backend          one connection to the server
     dialect          which statements can be replayed
     statement_races  races within statements, which no schedule covers

@@ -20,6 +20,7 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import Argv, statement_of
 from locklab.sql import POSTGRESQL, Statement, parse
 from locklab.stores.postgresql.clock import set_clock
+from locklab.stores.postgresql.generated_ids import with_uuids
 from locklab.stores.postgresql.protocol import (
     BOOL,
     BYTEA,
@@ -61,7 +62,7 @@ class Backend:
     """
 
     def __init__(self, server: PostgresServer, database: str, schema: str) -> None:
-        self._server = server
+        self._server, self._schema = server, schema
         self._libpq = server.connect(**({"dbname": database} if database else {}))
         self.pid, self.socket = self._libpq.backend_pid, self._libpq.socket
         self.may_hold_session_locks = False
@@ -81,6 +82,11 @@ class Backend:
         """Whether a statement has been sent whose reply has not been fetched."""
         return self._libpq.transaction_status == TransactionStatus.ACTIVE
 
+    @property
+    def failed(self) -> bool:
+        """Whether an error has aborted the open transaction."""
+        return self._libpq.transaction_status == TransactionStatus.INERROR
+
     def send(self, argv: Argv) -> None:
         """Send a worker's statement."""
         statement = statement_of(argv)
@@ -88,11 +94,14 @@ class Backend:
         parameters = [_encode_parameter(value) for value in decode_parameters(argv)]
         with self._translate_errors():
             self._libpq.send_query_params(
-                number_placeholders(statement.text),
+                self._server_text(statement.text),
                 [text for text, _, _ in parameters],
                 [type_oid for _, type_oid, _ in parameters],
                 [binary for _, _, binary in parameters],
             )
+
+    def _server_text(self, sql: str) -> bytes:
+        return number_placeholders(with_uuids(parse(sql, POSTGRESQL), self._schema))
 
     def reply(self) -> bytes | None:
         """Return the reply to the outstanding statement, or None if it is not ready."""
@@ -118,6 +127,19 @@ class Backend:
             ]
             for result in results
         ]
+
+    def copy_in(self, sql: str, data: str) -> None:
+        """Run COPY ... FROM stdin with these lines. Raise `QueryError` if it fails."""
+        with self._translate_errors():
+            result = self._libpq.exec_params(sql.encode(), [])  # accepts only a single statement
+            if result.status == ExecStatus.COPY_IN:
+                self._libpq.put_copy_data(data.encode())
+                self._libpq.put_copy_end()
+                result = self.results()[-1]
+        if result.status != ExecStatus.COMMAND_OK:
+            context = (result.error_field(DiagnosticField.CONTEXT) or b"").decode()
+            error = resp.decode(encode_result(result))
+            raise QueryError(f"{error} ({context})" if context else error)
 
     def replay(self, statements: Sequence[Argv]) -> None:
         """Replay statements that are known not to block, pipelined, and discard the replies."""
@@ -228,7 +250,11 @@ def encode_result(result: PGresult, binary: int = 0) -> bytes:
         (result.error_field(field) or b"").decode()
         for field in (DiagnosticField.SQLSTATE, DiagnosticField.MESSAGE_PRIMARY)
     )
-    return encode_error(errors.lookup(sqlstate).__name__, sqlstate, message)
+    try:
+        kind = errors.lookup(sqlstate).__name__
+    except KeyError:  # RAISE accepts any code
+        kind = "DatabaseError"
+    return encode_error(kind, sqlstate, message)
 
 
 def _rows(result: PGresult) -> list[list[bytes | None]]:

@@ -17,6 +17,7 @@ _FUNCTIONS = {
     "localtimestamp": ("timestamp", "begun"),
     "current_date": ("date", "begun"),
     "statement_timestamp": ("timestamptz", "now"),
+    "clock_timestamp": ("timestamptz", "now"),  # a statement takes no virtual time
 }
 #: Creates the replacement functions in the current schema.
 CREATE_CLOCK_FUNCTIONS = "; ".join(
@@ -54,6 +55,10 @@ def with_clock(statement: Statement, schema: str) -> str:
         ):
             continue
         stop = index + 3 if statement.starts_with("( )", at=index + 1) else index + 1
+        call = f'{schema}."{name}"()'
+        if statement.starts_with("(", at=stop) and statement.starts_with(")", at=stop + 2):
+            call = f"CAST({call} AS {_FUNCTIONS[name][0]}({statement.words[stop + 1]}))"
+            stop += 3
         if not statement.starts_with("(", at=stop):
-            edits.append((index - 2 if qualified else index, stop, f'{schema}."{name}"()'))
+            edits.append((index - 2 if qualified else index, stop, call))
     return statement.rewrite(edits)

@@ -10,7 +10,8 @@ from itertools import pairwise
 from locklab.engine.model.commands import Argv, statement_of
 from locklab.engine.model.errors import NotModelled
 from locklab.sql import Statement
-from locklab.sql.tokens import string_value
+from locklab.stores.postgresql.generated_ids import UUID_FUNCTIONS
+from locklab.stores.postgresql.settings import setting_of
 
 _VERBS = {
     "SELECT",
@@ -29,14 +30,13 @@ _VERBS = {
     "SAVEPOINT",
     "RELEASE",
     "SET",
+    "RESET",
+    "LOCK",
     "SHOW",
     "EXPLAIN",
 }
-#: Functions that depend on the real clock, random values or the session's history.
-_NONDETERMINISTIC = {
-    *("clock_timestamp", "timeofday", "age", "current_time", "localtime"),
-    *("gen_random_uuid", "uuidv4", "uuidv7", "pg_backend_pid", "currval", "lastval"),
-}
+#: Functions that depend on the real clock, random values or the connection.
+_NONDETERMINISTIC = {"timeofday", "age", "current_time", "localtime", "pg_backend_pid"}
 _NONDETERMINISTIC_PREFIXES = ("random", "pg_sleep", "txid_", "pg_current_xact_id")
 _SYSTEM_COLUMNS = {"xmin", "xmax", "ctid"}
 #: Functions that change something other than tables and need no special privilege.
@@ -47,6 +47,7 @@ _SIDE_EFFECTS = {
 }
 #: A SELECT that calls one of these changes something or takes a lock.
 _CHANGES_STATE = {
+    *UUID_FUNCTIONS,
     "nextval",
     "setval",
     "set_config",
@@ -69,8 +70,8 @@ _ENDS_TRANSACTION = {
 }
 
 
-def reject_nondeterministic(statement: Statement, *, has_clock: bool = False) -> None:
-    """Raise `NotModelled` if the statement could differ on replay or cannot be undone.
+def nondeterministic_names(statement: Statement, *, has_clock: bool = False) -> list[str]:
+    """Return the functions and system columns whose values could differ on replay.
 
     Args:
         has_clock: whether the session's clock follows virtual time.
@@ -80,7 +81,7 @@ def reject_nondeterministic(statement: Statement, *, has_clock: bool = False) ->
         for index, name in statement.calls.items()
         if name in _NONDETERMINISTIC
         or name.startswith(_NONDETERMINISTIC_PREFIXES)
-        or statement.starts_with("current_timestamp (", "localtimestamp (", at=index)
+        or (name == "uuidv7" and not statement.starts_with("( )", "( true )", at=index + 1))
         or (not has_clock and index in statement.clock_calls)
     ]
     system_columns = [
@@ -88,35 +89,42 @@ def reject_nondeterministic(statement: Statement, *, has_clock: bool = False) ->
         for previous, token in zip(statement.words, statement.tokens[1:], strict=False)
         if token.name in _SYSTEM_COLUMNS and previous != "as"
     ]
-    if names := nondeterministic or system_columns:
+    return nondeterministic + system_columns
+
+
+def reject_nondeterministic(statement: Statement, *, has_clock: bool = False) -> None:
+    """Raise `NotModelled` if the statement could differ on replay or cannot be undone."""
+    if names := nondeterministic_names(statement, has_clock=has_clock):
         raise NotModelled(
             f'"{statement}": {names[0]} is nondeterministic: pass a value as a parameter.'
         )
+    reject_side_effects(statement)
+
+
+def reject_side_effects(statement: Statement) -> None:
     if names := sorted(statement.functions & _SIDE_EFFECTS):
         raise NotModelled(
             f'"{statement}": {names[0]} has effects outside the tables, which Lock Lab '
             "cannot undo. Remove the call."
         )
-    if statement.defines_stored_program:
-        raise NotModelled(f'"{statement}": code that runs inside the server is not modelled.')
 
 
-def reject_unsupported(statement: Statement, *, begun: bool, has_clock: bool = False) -> None:
+def reject_unsupported(statement: Statement, *, begun: bool, external: bool = False) -> None:
     """Raise `NotModelled` if a worker's statement cannot be replayed.
 
     Args:
         begun: whether the session is in a transaction.
-        has_clock: whether the session's clock follows virtual time.
+        external: whether it comes from a proxy, which supplies virtual time and session settings.
     """
-    reject_nondeterministic(statement, has_clock=has_clock)
-    verb = statement.verb
+    reject_nondeterministic(statement, has_clock=external)
+    verb, setting = statement.verb, setting_of(statement)
     if verb in ("BEGIN", "START") and begun:
         reason = "this session is already in a transaction"
-    elif statement.starts_with("set transaction"):
-        reason = "set the isolation level when the transaction starts: BEGIN ISOLATION LEVEL ..."
+    elif statement.defines_stored_program:
+        reason = "code that runs inside the server is not modelled"
     elif verb in {"CREATE", "ALTER", "DROP", "TRUNCATE"} or _creates_table(statement):
         reason = "create tables where the resource is declared: postgres(...)"
-    elif verb == "SET" and not statement.starts_with("set local"):
+    elif setting and not setting.local and not external:
         reason = (
             "a setting that outlives the transaction is not modelled: write SET LOCAL, or declare "
             "a timeout, as in postgres(..., lock_timeout_ms=200)"
@@ -158,15 +166,3 @@ def in_transaction_after(argv: Argv) -> bool | None:
     if argv[0] == b"ROLLBACK" and statement_of(argv).contains("to"):
         return None
     return False if argv[0] in _ENDS_TRANSACTION else None
-
-
-def requests_snapshot_isolation(argv: Argv) -> bool:
-    """Return whether a statement selects REPEATABLE READ or SERIALIZABLE."""
-    if argv[0] not in (b"BEGIN", b"START", b"SET"):
-        return False
-    statement = statement_of(argv)
-    if "transaction_isolation" in statement.names:
-        value = statement.tokens[-1]
-        level = value.name or string_value(value, statement.dialect) or ""
-        return level.lower() in ("repeatable read", "serializable")
-    return statement.contains("level repeatable read", "level serializable")

@@ -14,11 +14,13 @@ from psycopg.pq import ExecStatus
 
 from locklab.engine.model.errors import NotModelled
 from locklab.sql import POSTGRESQL, Statement, parse
-from locklab.stores.postgresql.backend import number_placeholders
+from locklab.stores.postgresql.catalog import query_catalog
 from locklab.stores.postgresql.dialect import reject_nondeterministic
+from locklab.stores.postgresql.generated_ids import SESSION_FUNCTIONS, UUID_FUNCTIONS
 from locklab.stores.postgresql.passthrough import ClientSettings, PassthroughBackend
 from locklab.stores.postgresql.protocol import Column, Reply, error_from_result, result_columns
 from locklab.stores.postgresql.server import PostgresServer
+from locklab.stores.postgresql.settings import setting_of, without_timeout
 from locklab.stores.sql_commands import Value
 
 #: The settings that the server sends in ParameterStatus messages, at startup and on change.
@@ -38,6 +40,8 @@ REPORTED_PARAMETERS = (
     "in_hot_standby",
 )
 _STATEFUL_PREFIXES = (
+    *SESSION_FUNCTIONS,
+    *UUID_FUNCTIONS,
     "nextval",
     "setval",
     "set_config",
@@ -45,7 +49,12 @@ _STATEFUL_PREFIXES = (
     "pg_try_advisory",
     "pg_notify",
 )
-_UNSUPPORTED_SETTINGS = {"authorization", "session_authorization", "role", "characteristics"}
+_UNSUPPORTED_SETTINGS = {"authorization", "session_authorization", "role", "all"}
+_USER_OBJECTS = """
+SELECT relname FROM pg_class WHERE relkind IN ('r', 'v', 'm', 'p', 'f')
+AND relnamespace IN ({schemas})
+UNION SELECT proname FROM pg_proc WHERE provolatile = 'v' AND pronamespace IN ({schemas})
+"""
 T = TypeVar("T")
 
 
@@ -53,7 +62,7 @@ def touches_no_rows(statement: Statement, tables: Collection[str]) -> bool:
     """Return whether a statement reads only server, session or catalog metadata.
 
     Args:
-        tables: the database's table names, in lower case.
+        tables: the names of the database's tables and volatile functions, in lower case.
     """
     if statement.verb != "SELECT":
         return statement.verb == "SHOW"
@@ -68,7 +77,7 @@ def touches_no_rows(statement: Statement, tables: Collection[str]) -> bool:
     # An alias in an ORM's catalog query may have the name of a table.
     referenced = statement.names.intersection(tables)
     if referenced and not statement.access.problem:
-        referenced &= statement.access.tables
+        referenced &= statement.access.tables | statement.functions
     return only_catalogs and not (
         referenced
         or statement.contains("into")
@@ -76,30 +85,26 @@ def touches_no_rows(statement: Statement, tables: Collection[str]) -> bool:
     )
 
 
-def changes_session_setting(statement: Statement) -> bool:
-    """Whether a statement sets a variable for the rest of the session."""
-    if statement.verb == "SET":
-        return not statement.starts_with("set local", "set transaction")
-    return statement.starts_with("select set_config (", "select pg_catalog . set_config (")
-
-
 class MetadataConnection(PassthroughBackend):
     """The metadata connection, shared by all programs. It never keeps a transaction open.
 
+    Args:
+        unlock_tables: releases any table locks, which would block a request.
+
     Attributes:
         schema: the database name.
-        tables: the table names, in lower case.
+        tables: the names of the tables and volatile functions, in lower case.
     """
 
     protocol_name = "postgresql"
 
-    def __init__(self, server: PostgresServer, database: str, schema: str) -> None:
+    def __init__(
+        self, server: PostgresServer, database: str, schema: str, unlock_tables: Callable[[], None]
+    ) -> None:
         super().__init__(server, database, schema)
         self.schema = database
-        rows = self.run_sql(
-            "SELECT relname FROM pg_class WHERE relkind IN ('r', 'v', 'm', 'p') "
-            f"AND relnamespace = '{schema}'::regnamespace"
-        )[0]
+        self._unlock_tables = unlock_tables
+        rows = query_catalog(self, _USER_OBJECTS, schema)
         self.tables = [str(name).lower() for (name,) in rows]
         self._cache: dict[tuple[Any, ...], Any] = {}
 
@@ -129,7 +134,7 @@ class MetadataConnection(PassthroughBackend):
         """Return a statement's parameter type OIDs and columns, or an ErrorResponse message."""
 
         def fetch() -> Any:
-            result = self._libpq.prepare(b"", number_placeholders(sql), types or None)
+            result = self._libpq.prepare(b"", self._server_text(sql), types or None)
             if result.status != ExecStatus.COMMAND_OK:
                 return error_from_result(result)
             result = self._libpq.describe_prepared(b"")
@@ -148,17 +153,10 @@ class MetadataConnection(PassthroughBackend):
         """
         statement = parse(sql, POSTGRESQL)
         text = statement.display(values)
-        for name in sorted(statement.names):
-            if (
-                name in _UNSUPPORTED_SETTINGS
-                or name.endswith("_timeout")
-                or name.startswith("default_transaction_")
-            ):
-                raise NotModelled(
-                    f'"{text}": {name} is not modelled for a session. '
-                    "Set it for a transaction: SET LOCAL, or BEGIN ISOLATION LEVEL ..."
-                )
-        reply = self.reply_to(client, sql, values)
+        setting = setting_of(statement, values)
+        if setting and setting.name in _UNSUPPORTED_SETTINGS:
+            raise NotModelled(f'"{text}" is not modelled. Remove the statement for this check.')
+        reply = self.reply_to(client, without_timeout(statement, values), values)
         updated = client._replace(
             settings=(*client.settings, text), types=(), parameter_formats=(), binary=0
         )
@@ -168,6 +166,7 @@ class MetadataConnection(PassthroughBackend):
 
     def _memoized(self, client: ClientSettings, key: tuple[Any, ...], fetch: Callable[[], T]) -> T:
         if (client, *key) not in self._cache:
+            self._unlock_tables()
             self.reset_session(self._schema)  # the previous query may have changed a setting
             self._settings = ()
             self.use_settings(client)

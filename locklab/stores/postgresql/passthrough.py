@@ -6,23 +6,23 @@ statement.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from psycopg.pq import TransactionStatus
 from psycopg.pq.abc import PGresult
 
 from locklab.engine.model.commands import Argv, statement_of
-from locklab.sql import POSTGRESQL, parse
+from locklab.sql import POSTGRESQL, Statement, parse
 from locklab.stores.postgresql.backend import (
     Backend,
     encode_result,
-    number_placeholders,
     takes_session_lock,
 )
 from locklab.stores.postgresql.clock import set_clock, with_clock
 from locklab.stores.postgresql.protocol import Reply
 from locklab.stores.postgresql.server import PostgresServer
+from locklab.stores.postgresql.settings import changes_session_setting, without_timeout
 from locklab.stores.sql_commands import (
     Value,
     decode_parameters,
@@ -69,26 +69,42 @@ def decode_client_settings(argv: Argv) -> ClientSettings | None:
 
 
 class PassthroughBackend(Backend):
-    """A connection that serves both Python workers and external programs."""
+    """A connection that serves both Python workers and external programs.
 
-    def __init__(self, server: PostgresServer, database: str, schema: str) -> None:
+    Args:
+        track: is called before each statement, and returns whether it may advance a sequence.
+    """
+
+    def __init__(
+        self,
+        server: PostgresServer,
+        database: str,
+        schema: str,
+        track: Callable[[Statement], bool] = lambda statement: False,
+    ) -> None:
         super().__init__(server, database, schema)
-        self._schema = schema
-        self._settings: tuple[str, ...] = ()
+        self._track = track
+        #: The session's settings, or None if a transaction may have changed them.
+        self._settings: tuple[str, ...] | None = ()
         #: The sender of the outstanding statement.
         self._pending_client: ClientSettings | None = None
 
     def send(self, argv: Argv) -> None:
         """Send a statement, using its sender's session settings and protocol options."""
         self._pending_client = client = decode_client_settings(argv)
+        statement = statement_of(argv)
+        uses_sequence = self._track(statement)
         if not self._libpq.pipeline_status:  # `replay` applies the settings before a pipeline
             self.use_settings(client or ClientSettings())
+            if uses_sequence and not self.failed:  # lastval() may stem from another session
+                self.run_sql("DISCARD SEQUENCES")
         if client is None:
             super().send(argv)
             return
-        if client.begun_ms >= 0 and self._libpq.transaction_status != TransactionStatus.INERROR:
+        if client.begun_ms >= 0 and not self.failed:
             self.run_sql(set_clock(client.begun_ms, client.now_ms))
-        statement = statement_of(argv)
+        if changes_session_setting(statement, decode_parameters(argv)):
+            self._settings = None
         self.may_hold_session_locks = self.may_hold_session_locks or takes_session_lock(statement)
         self.send_raw(statement.text, decode_parameters(argv[:-1]), client)
 
@@ -98,7 +114,7 @@ class PassthroughBackend(Backend):
             sql = with_clock(parse(sql, POSTGRESQL), self._schema)
         with self._translate_errors():
             self._libpq.send_query_params(
-                number_placeholders(sql),
+                self._server_text(sql),
                 list(map(_encode_parameter, values)),
                 client.types or None,
                 client.parameter_formats or None,
@@ -122,25 +138,24 @@ class PassthroughBackend(Backend):
 
     def replay(self, statements: Sequence[Argv]) -> None:
         """Replay statements that are known not to block, pipelined, and discard the replies."""
-        if any(
-            client.begun_ms >= 0 for client in filter(None, map(decode_client_settings, statements))
-        ):
-            for argv in statements:  # no pipeline: the clock must be set before each statement
+        clients = [decode_client_settings(argv) or ClientSettings() for argv in statements]
+        if any(each.begun_ms >= 0 or each.settings != clients[0].settings for each in clients):
+            for argv in statements:  # no pipeline: each needs its own clock or settings
                 self.send(argv)
                 self.results()
             return
-        self.use_settings(decode_client_settings(statements[0]) or ClientSettings())
+        self.use_settings(clients[0])
         super().replay(statements)
 
     def use_settings(self, client: ClientSettings) -> None:
-        """Apply a client's session settings. No statement may be in progress."""
-        if self._settings == client.settings:
+        """Apply a client's session settings, which change only between transactions."""
+        if self._settings == client.settings or not self.idle:
             return
-        if client.settings[: len(self._settings)] != self._settings:
+        if self._settings is None or client.settings[: len(self._settings)] != self._settings:
             self.reset_session(self._schema)
             self._settings = ()
         for setting in client.settings[len(self._settings) :]:
-            self.run_sql(setting)
+            self.run_sql(without_timeout(parse(setting, POSTGRESQL)))
         self._settings = client.settings
 
 

@@ -64,10 +64,14 @@ class Scratch:
             self.remove()
             raise
 
+    @property
+    def is_isolated(self) -> bool:
+        """Whether the login is a temporary role that owns the scratch database and nothing else."""
+        return self.login is not self._server and self.schema == "public"
+
     def schema_statement(self, sql: str) -> str:
         """A schema statement in the form in which the login can run it safely."""
-        has_temporary_role = self.login is not self._server
-        return sql if has_temporary_role and self.schema == "public" else guarded(sql, self.schema)
+        return sql if self.is_isolated else guarded(sql, self.schema)
 
     def remove(self) -> None:
         """Drop the schema, the database and the temporary role."""

@@ -14,6 +14,7 @@ from itertools import permutations
 from locklab.engine.model.commands import WRITE_STEP, Argv, statement_of
 from locklab.sql.access import Wait
 from locklab.stores.atomicity import Keys, written_table
+from locklab.stores.postgresql.catalog import Catalog
 from locklab.stores.server_store import Snapshot
 from locklab.stores.sql_commands import BoundStatement
 from locklab.stores.transient_locks import (
@@ -27,12 +28,11 @@ from locklab.stores.transient_locks import (
 StatementsAtState = tuple[Snapshot, Sequence[tuple[str, Argv]]]
 
 
-def unchecked_race(states: Iterable[StatementsAtState], keys: Keys) -> str | None:
+def unchecked_race(states: Iterable[StatementsAtState], catalog: Catalog) -> str | None:
     """Describe the first race that the search did not cover, or return None."""
+    keys = catalog.keys
     for state, statements in states:
-        single_row_tables = frozenset(
-            table.name for table in state.committed.tables if len(table.rows) < 2
-        )
+        single_row_tables = catalog.single_row_tables(state.committed.tables)
         for request, other_request in permutations(statements, 2):
             # A session name starts with its worker's name. A one-word command has no SQL text.
             if request[0][0] != other_request[0][0] and len(request[1]) > 1:
@@ -110,7 +110,7 @@ def _locking_race(
         tables = (
             candidate
             for candidate in state.committed.tables
-            if candidate.name.lower() in locked & lock.tables
+            if candidate.name.lower().rpartition(".")[2] in locked & lock.tables
         )
         if any(conflicts(first, second, candidate) for candidate in tables):
             consequence = SKIPS_ROW if skips else "then fails (55P03)"

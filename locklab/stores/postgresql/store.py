@@ -5,9 +5,11 @@ Snapshot and restore are inherited from `ServerDatabase`, which also documents t
 
 from __future__ import annotations
 
+import json
 import weakref
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import (
@@ -27,13 +29,26 @@ from locklab.stores.postgresql.dialect import (
     in_transaction_after,
     is_plain_read,
     reject_unsupported,
-    requests_snapshot_isolation,
+)
+from locklab.stores.postgresql.generated_ids import (
+    SESSION_FUNCTIONS,
+    sequence_values_query,
+    with_sequence_values,
 )
 from locklab.stores.postgresql.metadata import MetadataConnection
 from locklab.stores.postgresql.passthrough import decode_client_settings
+from locklab.stores.postgresql.settings import (
+    Setting,
+    session_settings,
+    setting_of,
+    uses_one_snapshot,
+)
+from locklab.stores.postgresql.stored_code import reject_guard_error
+from locklab.stores.postgresql.table_locks import blocks_reads, with_read_locks
 from locklab.stores.postgresql.tables import Workspace, acquire, release
-from locklab.stores.server_store import ServerDatabase
-from locklab.stores.sessions import HistoryEntry, Sessions
+from locklab.stores.server_store import Committed, ServerDatabase, Snapshot
+from locklab.stores.sessions import CANCEL, HistoryEntry, Sessions
+from locklab.stores.sql_commands import BoundStatement
 from locklab.stores.timeouts import TERMINATED, Timeouts
 
 #: Pseudo-verbs for the two steps of a locking SELECT that runs as a cursor.
@@ -44,6 +59,18 @@ SELECT pg_blocking_pids({pid});
 SELECT locktype, relation::regclass, page, tuple, classid, objid, objsubid FROM pg_locks
 WHERE pid = {pid} AND (NOT granted OR locktype = 'tuple') ORDER BY locktype DESC, granted
 """
+
+
+class SessionValues(NamedTuple):
+    """The state of a session that replaying the history does not restore.
+
+    Attributes:
+        sequences: currval() by sequence, and lastval() under "". None stands for an unknown value.
+        read_locks: the tables that the open transaction has read; see `table_locks`.
+    """
+
+    sequences: tuple[tuple[str, int | None], ...] = ()
+    read_locks: tuple[str, ...] = ()
 
 
 class Database(ServerDatabase):
@@ -62,7 +89,14 @@ class Database(ServerDatabase):
 
         The split uses a cursor, which takes its snapshot on DECLARE and locks rows on FETCH.
         """
-        session = command.session
+        session, state = command.session, self._current
+        if session == "lab" and blocks_reads(state.history) and is_plain_read(command.argvs[0]):
+            self.restore(Snapshot(state.committed, (), state.committed))  # a check must not wait
+            try:
+                return super().execute(command, now_ms)
+            finally:
+                self.restore(state)
+        command = self._with_sequence_values(command)
         session_history = [
             entry.argv for entry in self._current.history if entry.session == session
         ]
@@ -80,12 +114,96 @@ class Database(ServerDatabase):
             return super().execute(_with_words(command, *fetch), now_ms)
         if session == "lab" or not self._reads_then_locks(session, argv):
             return super().execute(command, now_ms)
+        self._reject_unsupported(session, argv)
         declare = parse(f"DECLARE {cursor} CURSOR FOR {statement_of(argv).text}", POSTGRESQL)
-        reply = super().execute(
+        return super().execute(
             _with_words(command, _OPEN_CURSOR, SqlText.of(declare), *argv[2:]), now_ms
         )
-        opened = isinstance(reply, bytes) and reply.startswith(resp.OK)
-        return READ_STEP_DONE if opened else reply
+
+    def _with_sequence_values(self, command: Command) -> Command:
+        argv = command.argvs[0]
+        if (
+            argv == WRITE_STEP
+            or not (statement := statement_of(argv)).functions & SESSION_FUNCTIONS
+        ):
+            return command
+        values = dict(self._values(command.session).sequences)
+        needed = values.values() if "currval" in statement.functions else [values.get("", 0)]
+        if None in needed or self._pooled or self._workspace.user_sequences(statement):
+            raise NotModelled(
+                f'"{statement}": lastval() and currval() are not modelled in a statement that '
+                "advances a sequence, after one that failed in a transaction, or with a pool. "
+                "Use INSERT ... RETURNING."
+            )
+        sql = with_sequence_values(statement, self._workspace.schema, values)
+        return _with_words(command, argv[0], SqlText.of(parse(sql, POSTGRESQL)), *argv[2:])
+
+    def _values(self, session: str) -> SessionValues:
+        values: SessionValues = dict(self._current.session_values).get(session, SessionValues())
+        return values
+
+    def _apply(self, entry: HistoryEntry, now_ms: int) -> dict[str, bytes]:
+        """Apply an entry, and record the `SessionValues` of the statements that complete."""
+        state = self._current
+        values: dict[str, SessionValues] = dict(state.session_values)
+        if blocks_reads([entry]) and not blocks_reads(state.history):
+            locks = {name: each.read_locks for name, each in values.items() if each.read_locks}
+            self._current = replace(state, history=with_read_locks(state.history, locks))
+        latest = {each.session: each.argv for each in (*state.history, entry) if len(each.argv) > 1}
+        replies = super()._apply(entry, now_ms)
+        for session, reply in replies.items():
+            reject_guard_error(BoundStatement.of(latest[session]), reply)
+            if latest[session][0] == _OPEN_CURSOR and reply.startswith(resp.OK):
+                replies[session] = READ_STEP_DONE
+        for session in {entry.session, *replies} - self._sessions.waiting.keys():
+            previous = values.pop(session, SessionValues())
+            if session in self._sessions.names.values():
+                values[session] = self._values_after(session, latest[session], previous)
+        recorded = tuple(sorted(item for item in values.items() if any(item[1])))
+        self._current = self._server_state = replace(self._current, session_values=recorded)
+        return replies
+
+    def _values_after(self, session: str, argv: Argv, previous: SessionValues) -> SessionValues:
+        backend, statement = self._sessions.backend_of(session), statement_of(argv)
+        sequences, locks = dict(previous.sequences), set(previous.read_locks)
+        if advanced := self._workspace.user_sequences(statement):
+            if backend.failed or argv[0] == _OPEN_CURSOR:
+                sequences |= dict.fromkeys(["", *advanced])
+            else:
+                query = sequence_values_query(self._workspace.schema, advanced)
+                sequences |= json.loads(backend.run_sql(query)[0][0][0])
+        if backend.idle:
+            locks.clear()
+        elif is_plain_read(argv) and not self._has_savepoint(session):
+            locks.update(self._workspace.catalog.read_locks(statement) or ())
+        return SessionValues(tuple(sorted(sequences.items())), tuple(sorted(locks)))
+
+    def _sync_server(self) -> None:
+        if self._workspace.current is None:  # a metadata request has ended the sessions
+            self._server_state = None
+        super()._sync_server()
+
+    def _read_committed(self, history: tuple[HistoryEntry, ...]) -> Committed:
+        """If a table lock could block the read, roll all sessions back and replay them after it."""
+        sessions = self._sessions
+        if not blocks_reads(history) or not (sessions.waiting or sessions.open_sessions()):
+            return super()._read_committed(history)
+        # Cancelling releases locks, so start with the statements that could go on to commit.
+        state = replace(self._current, history=history)
+        for name in sorted(reversed(sessions.waiting), key=state.in_transaction):
+            resumed = sessions.apply(HistoryEntry(name, CANCEL)) if name in sessions.waiting else {}
+            if not all(map(state.in_transaction, resumed)):
+                raise NotModelled(
+                    "LOCK TABLE is not modelled while statements outside transactions wait for "
+                    "each other. Run those statements in transactions."
+                )
+        sessions.clear()
+        committed = super()._read_committed(history)
+        self._workspace.restore(self._current.base)
+        self._workspace.current = None
+        sessions.replay(history[:-1])
+        sessions.apply(history[-1])
+        return committed
 
     def _with_virtual_time(
         self, command: Command, session_history: list[Argv], now_ms: int
@@ -112,11 +230,11 @@ class Database(ServerDatabase):
 
     def _reads_clock(self, argv: Argv) -> bool:
         statement = statement_of(argv)
-        return bool(statement.clock_calls) or self._workspace.writes_automatic_timestamp(statement)
+        return bool(statement.clock_calls) or self._workspace.stored_code.reads_clock(statement)
 
     def unchecked_race(self, states: Iterable[statement_races.StatementsAtState]) -> str | None:
         """Describe a race within statements that the search did not cover, or return None."""
-        return statement_races.unchecked_race(states, self._workspace.keys)
+        return statement_races.unchecked_race(states, self._workspace.catalog)
 
     @property
     def reference(self) -> MetadataConnection:
@@ -131,7 +249,7 @@ class Database(ServerDatabase):
         if access.tables_written:  # a cursor cannot write
             return False
         transaction = self._current_transaction(session)
-        if any(map(requests_snapshot_isolation, transaction)):
+        if _uses_one_snapshot([*transaction, argv]):
             return access.locks_result and _has_no_snapshot_yet(transaction)
         return access.locks_result and access.reads_other_rows
 
@@ -146,7 +264,7 @@ class Database(ServerDatabase):
     def __init__(self, statements: Sequence[str], timeouts: Timeouts, pooled: int = 0) -> None:
         workspace = acquire(statements)
         self.close = weakref.finalize(self, release, workspace)
-        self._timeouts = timeouts
+        self._timeouts, self._pooled = timeouts, pooled
         super().__init__(workspace, pooled)
 
     def _reject_unsupported(self, session: str, argv: Argv) -> None:
@@ -154,11 +272,12 @@ class Database(ServerDatabase):
             return
         statement, has_clock = statement_of(argv), decode_client_settings(argv) is not None
         reject_unsupported(
-            statement, begun=self._current.in_transaction(session), has_clock=has_clock
+            statement, begun=self._current.in_transaction(session), external=has_clock
         )
-        if not has_clock and self._workspace.writes_automatic_timestamp(statement):
+        self._workspace.stored_code.reject_use(statement)
+        if not has_clock and self._workspace.stored_code.reads_clock(statement):
             raise NotModelled(
-                f'"{statement}" writes to a table with an automatic timestamp, which is '
+                f'"{statement}" uses a table or view with an automatic timestamp, which is '
                 "supported only for external programs."
             )
 
@@ -166,23 +285,25 @@ class Database(ServerDatabase):
         if statement_of(argv).verb not in WRITE_VERBS:
             return False
         transaction = self._current_transaction(session)
-        if any(map(requests_snapshot_isolation, transaction)):  # snapshot is taken once
+        if _uses_one_snapshot([*transaction, argv]):  # snapshot is taken once
             return _has_no_snapshot_yet(transaction)
-        single_row_tables = {
-            table.name for table in self._current.committed.tables if len(table.rows) < 2
-        }
-        return needs_read_step(statement_of(argv), self._workspace.keys, single_row_tables)
+        catalog = self._workspace.catalog
+        single_row_tables = catalog.single_row_tables(self._current.committed.tables)
+        return needs_read_step(statement_of(argv), catalog.keys, single_row_tables)
 
     def _can_omit(self, entry: HistoryEntry, replies: dict[str, bytes]) -> bool:
-        reply = replies.get(entry.session, b"-")
-        session_history = (
-            earlier.argv for earlier in self._current.history if earlier.session == entry.session
+        if replies.get(entry.session, b"-")[:1] == b"-" or not is_plain_read(entry.argv):
+            return False
+        transaction = self._current_transaction(entry.session)
+        keeps_lock = transaction and (
+            blocks_reads(self._current.history)
+            or self._has_savepoint(entry.session)
+            or self._workspace.catalog.read_locks(statement_of(entry.argv)) is None
         )
-        return (
-            reply[:1] != b"-"
-            and is_plain_read(entry.argv)
-            and not any(map(requests_snapshot_isolation, session_history))
-        )
+        return not keeps_lock and not _uses_one_snapshot([*transaction, entry.argv])
+
+    def _has_savepoint(self, session: str) -> bool:
+        return any(argv[0] == b"SAVEPOINT" for argv in self._current_transaction(session))
 
     def _wait_timeout(self, session: str) -> tuple[int | None, bytes]:
         return self._session_timeouts(session).wait_timeout
@@ -191,12 +312,38 @@ class Database(ServerDatabase):
         return self._session_timeouts(session).idle_in_transaction_session
 
     def _wait_reason(self, session: str) -> str:
-        return _wait_reason(self._workspace, self._sessions, session)
+        can_read = not blocks_reads(self._current.history)
+        return _wait_reason(self._workspace, self._sessions, session, can_read=can_read)
 
     def _session_timeouts(self, session: str) -> Timeouts:
-        return self._timeouts.after(
-            earlier.argv for earlier in self._current.history if earlier.session == session
-        )
+        history = [entry.argv for entry in self._current.history if entry.session == session]
+        defaults = session_settings(_client_settings(history)).values()
+        return self._timeouts.after([*defaults, *_assignments(self._current_transaction(session))])
+
+
+def _client_settings(statements: list[Argv]) -> tuple[str, ...]:
+    """Return the session's SET statements as of the last of these statements."""
+    clients = map(decode_client_settings, reversed(statements))
+    return next((client.settings for client in clients if client), ())
+
+
+def _uses_one_snapshot(transaction: list[Argv]) -> bool:
+    statements = (statement_of(argv) for argv in transaction if len(argv) > 1)
+    return uses_one_snapshot(_client_settings(transaction), statements)
+
+
+def _assignments(transaction: list[Argv]) -> list[Setting]:
+    """Return the settings of a transaction, except those that ROLLBACK TO has undone."""
+    settings: list[Setting] = []
+    savepoints: dict[str, int] = {}
+    for statement, values in (BoundStatement.of(argv) for argv in transaction if len(argv) > 1):
+        if statement.verb == "SAVEPOINT":
+            savepoints[statement.tokens[-1].name] = len(settings)
+        elif statement.verb == "ROLLBACK":
+            del settings[savepoints.get(statement.tokens[-1].name, 0) :]
+        elif setting := setting_of(statement, values):
+            settings.append(setting)
+    return settings
 
 
 def _with_words(command: Command, *argv: bytes) -> Command:
@@ -205,11 +352,14 @@ def _with_words(command: Command, *argv: bytes) -> Command:
 
 
 def _has_no_snapshot_yet(transaction: list[Argv]) -> bool:
-    """Return whether the transaction has run only BEGIN and SET, which take no snapshot."""
-    return all(in_transaction_after(argv) or argv[0] == b"SET" for argv in transaction)
+    """Return whether the transaction has run only statements that take no snapshot."""
+    verbs = b"BEGIN", b"START", b"SET", b"RESET", b"SHOW", b"LOCK", b"SAVEPOINT", b"RELEASE"
+    return all(argv[0] in verbs for argv in transaction)
 
 
-def _wait_reason(workspace: Workspace, sessions: Sessions, session: str) -> str:
+def _wait_reason(
+    workspace: Workspace, sessions: Sessions, session: str, *, can_read: bool = True
+) -> str:
     """Describe the event that would unblock the session, such as "A unlocks account 1"."""
     (blocking,), locks = workspace.run_sql(_LOCK_WAIT_QUERY.format(pid=sessions.pid(session)))
     blocker_pid = int(str(blocking[0]).strip("{}").split(",")[0])
@@ -217,6 +367,8 @@ def _wait_reason(workspace: Workspace, sessions: Sessions, session: str) -> str:
     holder = "another program" if name is None else name[:1] or "the pooled connection"
     # To wait for a row, a session takes a tuple lock and then waits on the holder's transaction.
     kind, table, page, position, high, low, key_count = locks[0]
+    if kind == "tuple" and not can_read:
+        return f"{holder} unlocks a row of {table}"
     if kind == "tuple":
         return f"{holder} unlocks {workspace.row_at(str(table), f'({page},{position})')}"
     if kind == "advisory":

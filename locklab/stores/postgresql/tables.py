@@ -11,43 +11,26 @@ import atexit
 import contextlib
 import itertools
 import signal
-from collections.abc import Iterator, Sequence
-from functools import cached_property, partial
-from typing import Any, NamedTuple
+from collections.abc import Sequence
+from functools import partial
 
-from locklab.engine.model.errors import LabkitError, NotModelled, SchemaError
-from locklab.engine.model.store import Contents
+from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.engine.model.timestamps import start_s
-from locklab.sql import POSTGRESQL, Statement, outline
-from locklab.stores.atomicity import WRITE_VERBS
-from locklab.stores.postgresql.backend import Backend, QueryError
-from locklab.stores.postgresql.clock import CREATE_CLOCK_FUNCTIONS, set_clock, with_clock
-from locklab.stores.postgresql.dialect import reject_nondeterministic
+from locklab.sql import Statement
+from locklab.sql.statement import literal
+from locklab.stores.postgresql.backend import Backend
+from locklab.stores.postgresql.catalog import Catalog, query_catalog, quoted
+from locklab.stores.postgresql.clock import set_clock
+from locklab.stores.postgresql.committed import Committed, CommittedData
+from locklab.stores.postgresql.generated_ids import UUID_COUNTER
+from locklab.stores.postgresql.loader import Loader
 from locklab.stores.postgresql.metadata import MetadataConnection
 from locklab.stores.postgresql.passthrough import PassthroughBackend
 from locklab.stores.postgresql.scratch import Scratch
 from locklab.stores.postgresql.server import URL, PostgresServer, database_server
-from locklab.stores.rows import Table, row_contents
+from locklab.stores.postgresql.stored_code import StoredCode
 from locklab.stores.sessions import release_workspace, wait_readable
 
-#: Truncate after this many row versions. While they fit on one page, scans return rows in the order
-#: in which they were written.
-_MAX_ROW_VERSIONS = 80
-#: Lists the columns, the sequences, the unique keys and the tables with an automatic timestamp.
-_SCHEMA_QUERIES = """
-SELECT c.relname, a.attname, a.attgenerated <> '', array_position(i.indkey::int2[], a.attnum)
-FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
-LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indisprimary
-WHERE c.relkind = 'r' AND c.relnamespace = current_schema::regnamespace ORDER BY c.oid, a.attnum;
-SELECT relname FROM pg_class WHERE relkind = 'S' AND relnamespace = current_schema::regnamespace;
-SELECT c.relname, string_agg(a.attname, ' ') FROM pg_index i JOIN pg_class c ON c.oid = i.indrelid
-JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = ANY (i.indkey)
-WHERE i.indisunique AND i.indpred IS NULL AND 0 <> ALL (i.indkey::int2[])
-AND c.relnamespace = current_schema::regnamespace GROUP BY c.relname, i.indexrelid;
-SELECT DISTINCT c.relname FROM pg_attrdef d JOIN pg_class c ON c.oid = d.adrelid
-JOIN pg_depend p ON p.classid = 'pg_attrdef'::regclass AND p.objid = d.oid
-AND p.refclassid = 'pg_proc'::regclass WHERE c.relnamespace = current_schema::regnamespace
-"""
 #: Blocks while `Workspace.stop` holds the backend's advisory lock (7216 is an arbitrary class ID).
 #: When the trigger fires, the statement has its snapshot but has not yet searched for its rows.
 _STOP_FUNCTION = """
@@ -55,41 +38,11 @@ CREATE FUNCTION labkit_stop() RETURNS trigger LANGUAGE plpgsql AS
 'BEGIN PERFORM pg_advisory_lock(7216, pg_backend_pid()),
 pg_advisory_unlock(7216, pg_backend_pid()); RETURN NULL; END'
 """
-_STOP_TRIGGER = (
-    "CREATE TRIGGER labkit_stop BEFORE INSERT OR UPDATE OR DELETE ON {} "
-    "FOR EACH STATEMENT EXECUTE FUNCTION labkit_stop()"
-)
-
-
-class Committed:
-    """The committed data: the rows of all tables, and the state of each sequence."""
-
-    def __init__(self, tables: tuple[Table, ...], counters: tuple[Any, ...]) -> None:
-        self.tables = tables
-        self.counters = counters
-
-    @cached_property
-    def fingerprint(self) -> Any:
-        return tuple(table.rows for table in self.tables), self.counters
-
-    @cached_property
-    def contents(self) -> Contents:
-        return {name: key for table in self.tables for name, key in row_contents(table)}
-
-    def with_skipped_ids(self, offsets: Iterator[int]) -> Committed:
-        counters = tuple((str(int(last) + next(offsets)), called) for last, called in self.counters)
-        return Committed(self.tables, counters)
-
-
-class _Layout(NamedTuple):
-    """A table's columns, with the positions of the non-generated and primary key columns."""
-
-    name: str
-    columns: tuple[str, ...]
-    writable: tuple[int, ...]
-    keys: tuple[int, ...]
-
-
+_STOP_TRIGGERS = """
+SELECT format('CREATE TRIGGER labkit_stop BEFORE INSERT OR UPDATE OR DELETE ON %s '
+    'FOR EACH STATEMENT EXECUTE FUNCTION labkit_stop()', oid::regclass)
+FROM pg_class WHERE relkind IN ('r', 'p') AND relnamespace IN ({schemas})
+"""
 _DATABASE_NUMBERS = itertools.count(1)  # gives reproducible names on a private server
 
 
@@ -99,7 +52,7 @@ class Workspace:
     Attributes:
         initial: the data just after the tables were created.
         backends: the connections for workers' sessions.
-        keys: each table's unique keys.
+        catalog, stored_code: what is known about the loaded schema.
         current: the data that is committed now, or None if unknown.
     """
 
@@ -124,7 +77,7 @@ class Workspace:
             with contextlib.closing(Backend(server, "", "public")) as connection:
                 connection.run_sql(f"CREATE DATABASE {self._database}")
         self._admin = Backend(self._login, self._database, self.schema)
-        self._row_versions = 0
+        self._may_hold_table_locks = False
         self._stopped: set[int] = set()
         if self._scratch:
             atexit.register(self._disconnect)  # runs first, and releases the locks on the tables
@@ -135,8 +88,25 @@ class Workspace:
 
     def add_backend(self) -> PassthroughBackend:
         """Open another connection for workers."""
-        self.backends.append(PassthroughBackend(self._login, self._database, self.schema))
+        self.backends.append(
+            PassthroughBackend(self._login, self._database, self.schema, self._track)
+        )
         return self.backends[-1]
+
+    def _track(self, statement: Statement) -> bool:
+        self._data.track(statement)
+        self._may_hold_table_locks |= statement.verb == "LOCK"
+        return bool(self.user_sequences(statement))
+
+    def user_sequences(self, statement: Statement) -> list[str]:
+        """The sequences of the user's schema that a statement may advance."""
+        return [name for name in self.catalog.advanced_by(statement) if UUID_COUNTER not in name]
+
+    def _unlock_tables(self) -> None:
+        """End all sessions if one has run LOCK TABLE. The store replays them when it continues."""
+        if self._may_hold_table_locks:
+            self.current = None
+            self.end_sessions()
 
     @property
     def reference(self) -> MetadataConnection:
@@ -151,7 +121,9 @@ class Workspace:
                 f"that can create databases (ALTER ROLE ... CREATEDB). Grant that, or unset {URL}."
             )
         if self._reference is None:
-            self._reference = MetadataConnection(self._login, self._database, self.schema)
+            self._reference = MetadataConnection(
+                self._login, self._database, self.schema, self._unlock_tables
+            )
         return self._reference
 
     @property
@@ -219,54 +191,15 @@ class Workspace:
         if self._reference is not None:
             self._reference.close()
             self._reference = None
-        self.run_sql(f"DROP SCHEMA IF EXISTS {self.schema} CASCADE; {set_clock(0, 0)}")
-        try:
-            self.run_sql(f"CREATE SCHEMA {self.schema}; {CREATE_CLOCK_FUNCTIONS}")
-        except QueryError as error:
-            raise LabkitError(
-                f"Cannot create a scratch schema on {self.server.name} ({error.message}). "
-                f"As an administrator, run: {self._grant_create_sql()}"
-            ) from error
-        for number, sql in enumerate(statements, start=1):
-            self._load_statement(number, sql)
-        self.run_sql(f"SET search_path = {self.schema}")  # pg_dump output clears it
-        if not self._admin.idle:
-            raise SchemaError("postgres()", "its statements leave a transaction open. Add COMMIT.")
-        self._read_schema()
-        triggers = [_STOP_TRIGGER.format(_quoted(table.name)) for table in self._tables]
-        self.run_sql("; ".join([_STOP_FUNCTION, *triggers]))
-        self.initial = self.current = self.read()
+        with contextlib.closing(Backend(self._login, self._database, self.schema)) as session:
+            Loader(session, self.schema, self._scratch).load(statements)
+        self.catalog = Catalog(self._admin, self.schema)
+        self.stored_code = StoredCode(self._admin, self.schema, self.catalog)
+        triggers = [sql for (sql,) in query_catalog(self._admin, _STOP_TRIGGERS, self.schema)]
+        self.run_sql("; ".join([set_clock(0, 0), _STOP_FUNCTION, *triggers]))
+        self._data = CommittedData(self._admin, self.catalog, superuser=self._scratch is None)
+        self.initial = self.current = self._data.initial
         self.statements, self._loaded_at_s = tuple(statements), start_s()
-
-    def _load_statement(self, number: int, sql: str) -> None:
-        statement, where = outline(sql, POSTGRESQL), f"statement {number}"
-        try:
-            reject_nondeterministic(statement, has_clock=True)
-            text = with_clock(statement, self.schema)
-            self.run_sql(self._scratch.schema_statement(text) if self._scratch else text)
-        except NotModelled as error:
-            reason = str(error).removeprefix(f'"{statement}": ')
-            raise SchemaError(
-                "postgres()", f'{where}, "{statement}", cannot be used here: {reason}'
-            ) from error
-        except QueryError as error:
-            hint = ""
-            if self._scratch and str(error).startswith("InsufficientPrivilege"):
-                hint = (
-                    f" With {URL}, SQL can only change Lock Lab's scratch tables. "
-                    "Remove the schema name from the statement, or remove the statement."
-                )
-            raise SchemaError(
-                "postgres()", f'{where}, "{statement}", fails: {error.message}.{hint}'
-            ) from error
-
-    def writes_automatic_timestamp(self, statement: Statement) -> bool:
-        """Return whether a statement may write to a table with an automatic timestamp."""
-        return statement.verb in WRITE_VERBS and bool(statement.names & self._timestamped_tables)
-
-    def _grant_create_sql(self) -> str:
-        sql = "SELECT format('GRANT CREATE ON DATABASE %I TO %I;', current_database(), user)"
-        return str(self.run_sql(sql)[0][0][0])
 
     def _disconnect(self) -> None:
         with contextlib.suppress(LabkitError):
@@ -282,6 +215,8 @@ class Workspace:
         while running := [
             backend for backend in self.backends if backend.running and backend.reply() is None
         ]:
+            if self._may_hold_table_locks:  # A write that is queued behind a LOCK may get through.
+                self.current = None
             # Retry, because cancelling has no effect until the server has read the statement.
             self.cancel([backend.pid for backend in running])
             wait_readable(running, 0.01)
@@ -296,114 +231,34 @@ class Workspace:
             backend.release_locks()
         for backend in active:
             backend.results()
+        self._may_hold_table_locks = False
 
     def read(self) -> Committed:
         """Read the committed data."""
-        results = self.run_sql(
-            "; ".join(
-                [
-                    *(
-                        f"SELECT * FROM {_quoted(table.name)} ORDER BY ctid"
-                        for table in self._tables
-                    ),
-                    *(
-                        f"SELECT last_value, is_called FROM {_quoted(name)}"
-                        for name in self._sequences
-                    ),
-                ]
-            )
-            or "SELECT"
-        )
-        tables = (
-            Table(
-                name,
-                columns,
-                keys,
-                tuple((number, *row) for number, row in enumerate(rows, start=1)),
-            )
-            for (name, columns, _, keys), rows in zip(self._tables, results, strict=False)
-        )
-        counters = zip(self._sequences, results[len(self._tables) :], strict=False)
-        return Committed(tuple(tables), tuple(rows[0] for _, rows in counters))
+        return self._data.read()
 
     def restore(self, committed: Committed) -> None:
         """Restore the committed data. No transaction may be open."""
-        unchanged = self.current is not None and self.current.fingerprint == committed.fingerprint
-        if unchanged and self._row_versions < _MAX_ROW_VERSIONS and not self._sequences:
-            return
-        self.current = None
-        sql = [f"DELETE FROM {_quoted(table.name)}" for table in reversed(self._tables)]
-        if self._row_versions >= _MAX_ROW_VERSIONS:
-            names = ", ".join(_quoted(table.name) for table in self._tables)
-            sql, self._row_versions = [f"TRUNCATE {names}"] if names else [], 0
-        for table, layout in zip(committed.tables, self._tables, strict=True):
-            if table.rows:
-                sql.append(_insert(table, layout))
-                self.count_row_versions(len(table.rows))
-        for name, (value, called) in zip(self._sequences, committed.counters, strict=True):
-            sql.append(  # `with_skipped_ids` may exceed the sequence's maximum
-                f"SELECT setval(seqrelid, least({value}, seqmax), '{called}') FROM pg_sequence "
-                f"WHERE seqrelid = {_literal(_quoted(name))}::regclass"
-            )
-        self.run_sql("; ".join(sql) or "SELECT")
+        current, self.current = self.current, None
+        self._data.restore(committed, current)
         self.current = committed
 
     def row_at(self, table: str, ctid: str) -> str:
         """Return the name of the row at a physical location, such as "account 1"."""
-        layout = next(candidate for candidate in self._tables if candidate.name == table.strip('"'))
-        keys = [layout.columns[position] for position in layout.keys]
+        keys = self.run_sql(
+            "SELECT attname FROM pg_index JOIN pg_attribute ON attrelid = indrelid "
+            f"WHERE indrelid = {literal(table)}::regclass AND indisprimary "
+            "AND attnum = ANY (indkey) ORDER BY array_position(indkey::int2[], attnum)"
+        )[0]
         if not keys:
             return f"a row of {table}"
-        columns = ", ".join(map(_quoted, keys))
-        rows = self.run_sql(f"SELECT {columns} FROM {table} WHERE ctid = '{ctid}'")[0]
+        columns = ", ".join(quoted(str(key)) for (key,) in keys)
+        rows = self.run_sql(f"SELECT {columns} FROM ONLY {table} WHERE ctid = '{ctid}'")[0]
         return " ".join([table, *(str(key) for row in rows for key in row)])
 
     def count_row_versions(self, versions: int) -> None:
         """Record newly written row versions, so that `restore` knows when to truncate."""
-        self._row_versions += versions
-
-    def _read_schema(self) -> None:
-        columns, sequences, unique, timestamped = self.run_sql(_SCHEMA_QUERIES)
-        self._timestamped_tables = {str(name).lower() for (name,) in timestamped}
-        self.keys: dict[str, list[frozenset[str]]] = {str(name): [] for name, *_ in columns}
-        for name, key in unique:
-            self.keys[str(name)].append(frozenset(str(key).split(" ")))
-        self._sequences = [str(name) for (name,) in sequences]
-        by_table: dict[str, list[Any]] = {}
-        for name, *column in columns:
-            by_table.setdefault(str(name), []).append(column)
-        self._tables = []
-        for name, rows in by_table.items():
-            keys = sorted((int(key), position) for position, (*_, key) in enumerate(rows) if key)
-            writable = tuple(
-                position for position, (_, generated, _) in enumerate(rows) if generated == "f"
-            )
-            self._tables.append(
-                _Layout(
-                    name,
-                    tuple(column for column, *_ in rows),
-                    writable,
-                    tuple(position for _, position in keys),
-                )
-            )
-
-
-def _insert(table: Table, layout: _Layout) -> str:
-    columns = ", ".join(_quoted(layout.columns[position]) for position in layout.writable)
-    rows = ", ".join(
-        f"({', '.join(_literal(row[position + 1]) for position in layout.writable)})"
-        for row in table.rows
-    )
-    into = f"{_quoted(table.name)} ({columns}) OVERRIDING SYSTEM VALUE"
-    return f"INSERT INTO {into} VALUES {rows}"
-
-
-def _quoted(name: str) -> str:
-    return '"' + name.replace('"', '""') + '"'
-
-
-def _literal(value: str | None) -> str:
-    return "NULL" if value is None else "'" + value.replace("'", "''") + "'"
+        self._data.row_versions += versions
 
 
 _free: list[Workspace] = []

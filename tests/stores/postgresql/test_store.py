@@ -236,7 +236,6 @@ def test_a_pool_gives_the_same_connection_to_the_next_one_and_has_only_so_many()
         ("SET lock_timeout = 5", r"write SET LOCAL, or declare .*lock_timeout_ms=200"),
         ("SET LOCAL lock_timeout = 'soon'", r"write a timeout as in SET LOCAL lock_timeout"),
         ("LISTEN x", "LISTEN is not modelled"),
-        ("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE", "set the isolation level when"),
     ],
 )
 def test_unreplayable_statements_are_rejected(sql, why):
@@ -263,9 +262,9 @@ def test_words_in_quotes_and_comments_are_no_reason():
         ((TABLES[0],), {"pooled": -1}, "-1 is not a non-negative integer"),
         ((TABLES[0], "BEGIN"), {}, "leave a transaction open"),
         (
-            ("CREATE TABLE t (id uuid DEFAULT uuidv7())",),
+            (TABLES[0], "INSERT INTO account VALUES (1, random())"),
             {},
-            "statement 1, .*: uuidv7 is nondeterministic",
+            "statement 2, .*: random is nondeterministic",
         ),
     ],
 )

@@ -15,7 +15,9 @@ from locklab.stores.postgresql import server as servers
 from locklab.stores.postgresql import tables
 from locklab.stores.postgresql.backend import Backend
 from locklab.stores.postgresql.dump import dump_database
+from locklab.stores.sql_script import extract_statements
 from tests.servers.test_launcher import wait_until
+from tests.stores.postgresql.test_schemas import check_restoring
 from tests.stores.user_server import TABLES, exit_handlers, outcome, run_process, search, withdraw
 
 pytestmark = [
@@ -238,3 +240,24 @@ def test_copying_a_database_only_reads_it(server, admin, monkeypatch):
     before = admin("SELECT pg_current_snapshot()")  # Any write would use up a transaction ID.
     assert "INSERT INTO sales.item VALUES (3)" in dump_database(url, None)
     assert admin("SELECT pg_current_snapshot()") == before
+
+
+def test_a_temporary_role_loads_and_restores_a_full_dump(log_in):
+    log_in(ROLES["createrole"])
+    check_restoring()
+
+
+@pytest.mark.parametrize("role", ["createrole", "minimal"])
+def test_copy_and_functions_are_confined(log_in, role):
+    log_in(ROLES[role])
+
+    def load(script):
+        return postgres(*TABLES, *extract_statements(script, "a.sql", "postgresql")).store()
+
+    assert "account 9" in load("COPY account FROM stdin;\n9\t1\n\\.\n").snapshot().contents()
+    for script in (
+        "COPY sales.item FROM stdin;\n9\n\\.\n",
+        "CREATE FUNCTION f() RETURNS void LANGUAGE sql AS 'DELETE FROM sales.item'; SELECT f();",
+    ):
+        with pytest.raises(LabkitError, match="a.sql, line 1"):
+            load(script)

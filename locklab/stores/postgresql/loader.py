@@ -1,0 +1,162 @@
+"""Empty a workspace and run the user's schema statements in it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from locklab.engine.model.errors import LabkitError, NotModelled, SchemaError
+from locklab.sql import POSTGRESQL, Statement, outline
+from locklab.sql.script import ScriptStatement, describe
+from locklab.stores.atomicity import WRITE_VERBS
+from locklab.stores.load_progress import notify, with_progress
+from locklab.stores.postgresql.backend import Backend, QueryError
+from locklab.stores.postgresql.catalog import query_catalog
+from locklab.stores.postgresql.clock import CREATE_CLOCK_FUNCTIONS, with_clock
+from locklab.stores.postgresql.dialect import reject_nondeterministic, reject_side_effects
+from locklab.stores.postgresql.generated_ids import UUID_FUNCTIONS, create_id_functions, with_uuids
+from locklab.stores.postgresql.scratch import Scratch
+from locklab.stores.postgresql.server import URL
+from locklab.stores.postgresql.stored_code import CREATE_GUARDS
+
+#: These objects belong to no schema, so they are dropped only if the database is ours.
+_DROP_EVENT_TRIGGERS = """
+SELECT format('DROP EVENT TRIGGER %I', evtname) FROM pg_event_trigger WHERE '{schema}' = 'public'
+"""
+_DROP_EXTENSIONS = """
+SELECT format('DROP EXTENSION IF EXISTS %I CASCADE', extname) FROM pg_extension
+WHERE extname <> 'plpgsql' AND '{schema}' = 'public'
+"""
+_DROP_SCHEMAS = "SELECT format('DROP SCHEMA %s CASCADE', oid::regnamespace) FROM ({schemas}) ours"
+#: Values that a connection has preallocated cannot be restored.
+_DISABLE_SEQUENCE_CACHES = """
+SELECT format('ALTER SEQUENCE %s CACHE 1', oid::regclass)
+FROM pg_sequence JOIN pg_class ON oid = seqrelid WHERE seqcache > 1 AND relnamespace IN ({schemas})
+"""
+_CONFINED = (
+    f"With {URL}, SQL can only change Lock Lab's scratch tables. Functions, triggers, extensions "
+    f"and further schemas need an account with CREATEROLE and CREATEDB. Unset {URL} to use a "
+    "private server, or remove the schema name or the statement."
+)
+
+
+class Loader:
+    """Loads one schema, on a connection whose settings the statements may change.
+
+    Args:
+        scratch: the confinement on the user's server, or None on a private one.
+    """
+
+    def __init__(self, session: Backend, schema: str, scratch: Scratch | None) -> None:
+        self._session, self._schema, self._scratch = session, schema, scratch
+        self._missing_extensions: list[str] = []
+
+    def load(self, statements: Sequence[str]) -> None:
+        """Replace the workspace's contents. Raise `SchemaError` if a statement fails."""
+        self._run_generated(_DROP_EVENT_TRIGGERS, _DROP_EXTENSIONS, _DROP_SCHEMAS)
+        self._create_schema()
+        script = None
+        for number, sql in enumerate(with_progress(statements), start=1):
+            if isinstance(sql, ScriptStatement) and sql.script != script:
+                script = sql.script
+                self._session.reset_session(self._schema)
+            try:
+                self._run(sql)
+            except NotModelled as error:
+                reason = str(error).removeprefix(f'"{outline(sql, POSTGRESQL)}": ')
+                problem = f"{describe(sql, number)}, cannot be used here: {reason}"
+                raise SchemaError("postgres()", problem) from error
+            except QueryError as error:
+                problem = f"{describe(sql, number)}, fails: {error.message}.{self._advice(error)}"
+                raise SchemaError("postgres()", problem) from error
+        if not self._session.idle:
+            raise SchemaError("postgres()", "its statements leave a transaction open. Add COMMIT.")
+        self._run_generated(_DROP_EVENT_TRIGGERS, _DISABLE_SEQUENCE_CACHES)
+
+    def _run_generated(self, *queries: str) -> None:
+        for query in queries:
+            for (sql,) in query_catalog(self._session, query, self._schema):
+                self._session.run_sql(sql)
+
+    def _create_schema(self) -> None:
+        try:
+            self._session.run_sql(f"CREATE SCHEMA {self._schema}")
+        except QueryError as error:
+            sql = "SELECT format('GRANT CREATE ON DATABASE %I TO %I;', current_database(), user)"
+            raise LabkitError(
+                f"Cannot create a scratch schema on the PostgreSQL server ({error.message}). "
+                f"As an administrator, run: {self._session.run_sql(sql)[0][0][0]}"
+            ) from error
+        functions = CREATE_CLOCK_FUNCTIONS, create_id_functions(self._schema), CREATE_GUARDS
+        self._session.run_sql("; ".join([*functions, "SELECT setseed(0)"]))
+
+    def _run(self, sql: str) -> None:
+        statement = outline(sql, POSTGRESQL)
+        reject_side_effects(statement)
+        if statement.verb in WRITE_VERBS:
+            reject_nondeterministic(statement, has_clock=True)
+        if statement.defines_stored_program and self._scratch and not self._scratch.is_isolated:
+            raise NotModelled(_CONFINED)
+        if statement.verb == "COPY":
+            data = sql.copy_data if isinstance(sql, ScriptStatement) else None
+            if data is None or statement.contains("from program", "to program"):
+                raise NotModelled(
+                    "COPY must not use files or programs. Put the rows in an SQL file, after "
+                    "COPY ... FROM stdin, as pg_dump does."
+                )
+            self._session.copy_in(sql, data)
+        elif statement.starts_with("create extension") and not statement.contains(";"):
+            self._create_extension(statement)
+        elif statement.starts_with("create schema") and not statement.contains(";"):
+            self._create_user_schema(statement)
+        else:
+            self._execute(self._redirected(statement))
+
+    def _redirected(self, statement: Statement) -> str:
+        if statement.starts_with("function", "or replace function", at=1):
+            return statement.text  # It may define a function that has one of the names.
+        if statement.functions & UUID_FUNCTIONS.keys():
+            statement = outline(with_uuids(statement, self._schema), POSTGRESQL)
+        return with_clock(statement, self._schema)
+
+    def _execute(self, sql: str) -> None:
+        self._session.run_sql(self._scratch.schema_statement(sql) if self._scratch else sql)
+
+    def _create_user_schema(self, statement: Statement) -> None:
+        """Create a schema, without its owner. The public schema exists already."""
+        name, end = _object_name(statement), len(statement.tokens)
+        has_owner = statement.words[-2] == "authorization"
+        if name != "public":
+            stop = end - 1 if name == "authorization" else end
+            self._execute(statement.rewrite([(end - 2, stop, "")] if has_owner else []))
+
+    def _create_extension(self, statement: Statement) -> None:
+        """Continue without an extension that is unavailable. Whatever needs it will fail."""
+        in_transaction, name = not self._session.idle, _object_name(statement)
+        if in_transaction:
+            self._session.run_sql("SAVEPOINT labkit_extension")
+        try:
+            self._execute(statement.text)
+        except QueryError as error:
+            if in_transaction:
+                self._session.run_sql("ROLLBACK TO labkit_extension")
+            self._missing_extensions.append(name)
+            builtin = name in ("uuid-ossp", "pgcrypto", "pg_uuidv7")
+            note = " Lock Lab provides its functions for random UUIDs." * builtin
+            notify(f"Continuing without the extension {name}: {error.message}.{note}")
+
+    def _advice(self, error: QueryError) -> str:
+        if self._scratch and str(error).startswith("InsufficientPrivilege"):
+            return f" {_CONFINED}"
+        if self._missing_extensions and str(error).startswith(("Undefined", "InvalidSchemaName")):
+            return (
+                " It may need an extension that could not be created: "
+                f"{', '.join(self._missing_extensions)}. Remove what depends on it from a copy of "
+                f"the schema, or set {URL} to a server that has it as a trusted extension, "
+                "using an account with CREATEROLE and CREATEDB."
+            )
+        return ""
+
+
+def _object_name(create: Statement) -> str:
+    index = 5 if create.starts_with("if not exists", at=2) else 2
+    return "".join(token.name for token in create.tokens[index : index + 1])

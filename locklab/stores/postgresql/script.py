@@ -1,0 +1,48 @@
+"""Select the statements of a PostgreSQL script that matter in an empty scratch database."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from locklab.sql import Statement
+from locklab.sql.script import ScriptStatement
+from locklab.stores.postgresql.settings import setting_of
+
+#: Workers connect as the owner of all tables, to whom privileges and policies do not apply.
+_ADMINISTRATION = (
+    *("comment on", "security label", "grant", "revoke", "alter default privileges"),
+    *("reassign owned", "alter system"),
+    *(
+        f"{verb} {kind}"
+        for verb in ("create", "alter", "drop")
+        for kind in ("role", "user", "group", "policy", "publication", "subscription", "tablespace")
+    ),
+)
+_IGNORED_SETTINGS = {
+    *("role", "authorization", "session_authorization", "row_security", "client_min_messages"),
+    *("default_tablespace", "default_with_oids"),
+}
+
+
+def relevant_statements(statements: Iterable[ScriptStatement]) -> Iterator[ScriptStatement]:
+    """Omit administration, and the DROP statements with which `pg_dump --clean` starts."""
+    empty = True
+    for sql in statements:
+        head = sql.head
+        if _is_administration(head):
+            continue
+        if empty and head.verb in ("DROP", "ALTER") and head.contains("drop"):
+            continue
+        empty = empty and bool(setting_of(head) or head.verb == "BEGIN")
+        yield sql
+
+
+def _is_administration(statement: Statement) -> bool:
+    if setting := setting_of(statement):
+        # pg_dump clears the search path, which would break any seed data after the dump.
+        clears_path = (setting.name, setting.value) == ("search_path", "")
+        return clears_path or setting.name in _IGNORED_SETTINGS or setting.name.endswith("_timeout")
+    if statement.verb == "ALTER" and statement.words[-3:-1] == ("owner", "to"):
+        has_other_actions = statement.starts_with("alter table") and statement.contains(",")
+        return not has_other_actions and not statement.contains("rename")
+    return statement.starts_with(*_ADMINISTRATION)

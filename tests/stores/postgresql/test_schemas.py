@@ -1,0 +1,157 @@
+"""Realistic schemas load and restore, and stored code is rejected only when a worker uses it."""
+
+import pytest
+
+from locklab import LabkitError, NotModelled, explore
+from locklab.sql import POSTGRESQL
+from locklab.stores import postgres
+from locklab.stores.sql_commands import command, result
+from locklab.stores.sql_script import extract_statements
+
+pytestmark = [pytest.mark.server, pytest.mark.needs("postgresql")]
+
+DUMP = """
+SET transaction_timeout = 0;
+SELECT pg_catalog.set_config('search_path', '', false);
+ALTER TABLE ONLY public.line DROP CONSTRAINT line_fkey;
+DROP SCHEMA public;
+CREATE SCHEMA public;
+CREATE SCHEMA audit AUTHORIZATION shop;
+CREATE EXTENSION IF NOT EXISTS "uuid-ossp" WITH SCHEMA public;
+CREATE EXTENSION citext;
+CREATE TABLE line (id serial PRIMARY KEY, item int, code uuid DEFAULT public.uuid_generate_v4());
+CREATE TABLE item (id int PRIMARY KEY, stock int, name citext, luck float DEFAULT random());
+CREATE TABLE audit.item (id int) PARTITION BY RANGE (id);
+CREATE TABLE audit.low PARTITION OF audit.item FOR VALUES FROM (0) TO (10);
+COPY item (id, stock, name) FROM stdin;
+1\t5\tit's; here
+2\t5\t\\N
+\\.
+INSERT INTO line (item) VALUES (1), (2);
+ALTER TABLE line ADD FOREIGN KEY (item) REFERENCES item ON DELETE CASCADE;
+CREATE FUNCTION total() RETURNS bigint STABLE RETURN (SELECT sum(stock) FROM item);
+CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NULL; END $$;
+CREATE TRIGGER keep BEFORE DELETE ON line FOR EACH ROW WHEN (OLD.item = 2) EXECUTE FUNCTION keep();
+CREATE RULE frozen AS ON UPDATE TO line DO INSTEAD NOTHING;
+CREATE VIEW stock AS SELECT id, stock FROM item;
+CREATE VIEW report AS SELECT total();
+CREATE VIEW shuffled AS SELECT id FROM item ORDER BY random();
+CREATE MATERIALIZED VIEW offer AS SELECT id FROM item;
+CREATE UNIQUE INDEX ON offer (id);
+ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT SELECT ON TABLES TO reports;
+"""
+
+
+def shop(script=DUMP):
+    return postgres(*extract_statements(script, "shop.sql", "postgresql"))
+
+
+def run(store, sql, session="lab"):
+    reply = store.execute(command(sql, (), session, "db", dialect=POSTGRESQL), 0)
+    return result(reply, lambda *error: RuntimeError(*error)).rows
+
+
+def check_restoring():
+    store = shop().store()
+    start = store.snapshot()
+    everything = "SELECT i::text FROM item i UNION ALL SELECT l::text FROM line l"
+    rows = run(store, everything)
+    for sql, changed in [
+        *[("UPDATE stock SET stock = 0 WHERE id = 1", {"item 1"})] * 30,  # enough to reclaim space
+        ("DELETE FROM item WHERE id = 1", {"item 1", "line 1"}),
+        ("INSERT INTO audit.low VALUES (7)", {"audit.item 1"}),
+    ]:
+        run(store, sql)
+        before, after = start.contents(), store.snapshot().contents()
+        assert {
+            name for name in {*before, *after} if before.get(name) != after.get(name)
+        } == changed
+        store.restore(start)
+        assert run(store, everything) == rows
+
+
+def test_writes_through_views_cascades_and_partitions_are_seen_and_undone():
+    check_restoring()
+
+
+@pytest.mark.parametrize(
+    ("sql", "what"),
+    [
+        ("DELETE FROM item WHERE id = 2", "the trigger keep ON line"),
+        ("UPDATE line SET item = 1", "the rule frozen"),
+        ("SELECT * FROM report", "the function total"),
+        ("SELECT * FROM shuffled", "random in the definition of shuffled"),
+        ("INSERT INTO item (id) VALUES (3)", "random in the default of item.luck"),
+    ],
+)
+def test_stored_code_is_rejected_when_it_is_used(sql, what):
+    with pytest.raises(NotModelled, match=what):
+        run(shop().store(), sql)
+
+
+def test_generated_ids_belong_to_their_session_and_repeat_after_a_restore():
+    store = shop().store()
+    start, insert = store.snapshot(), "INSERT INTO line (item) VALUES (1) RETURNING code"
+    first = run(store, insert, "A1")
+    assert run(store, insert, "B1") != first
+    inserted = store.snapshot()
+    store.restore(start)
+    with pytest.raises(RuntimeError, match="lastval is not yet defined"):
+        run(store, "SELECT lastval()", "A1")
+    assert run(store, insert, "A1") == first
+    store.restore(inserted)
+    assert run(store, "SELECT lastval(), currval('line_id_seq')", "A1") == [(3, 3)]
+    assert run(store, "SELECT lastval()", "B1") == [(4,)]
+
+
+def test_an_untouched_table_is_not_reread():
+    store = shop("CREATE TABLE a (n int); CREATE TABLE b AS SELECT 1 AS n").store()
+    untouched = store.snapshot().committed.tables[1]
+    run(store, "INSERT INTO a SELECT n FROM b")
+    assert store.snapshot().committed.tables[1] is untouched
+
+
+@pytest.mark.parametrize(
+    ("script", "error"),
+    [
+        ("CREATE EXTENSION absent;\nCREATE TABLE t (a shape)", "line 2.*not be created: absent"),
+        ("CREATE TABLE t (a int); COPY t FROM stdin;\n1\nx\n\\.\n", "COPY t, line 2, column a"),
+        ("CREATE TABLE t (a int); COPY t FROM PROGRAM 'true'", "must not use files or programs"),
+    ],
+)
+def test_a_load_error_gives_its_cause(script, error):
+    with pytest.raises(LabkitError, match=error):
+        shop(script).store()
+
+
+@pytest.mark.parametrize(
+    ("preamble", "outcomes"),
+    [
+        (["LOCK TABLE n"], {2}),
+        (["LOCK n IN ROW EXCLUSIVE MODE"], {1, 2}),
+        (["SELECT * FROM n", "LOCK TABLE n"], {1, 2, "40P01"}),
+        (["SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"], {1, 2, "40001"}),
+    ],
+)
+def test_table_locks_and_isolation_levels_take_effect(preamble, outcomes):
+    seen = set()
+
+    def setup(lab):
+        lab.shared.db = postgres("CREATE TABLE n AS SELECT 0 AS n")
+
+    def increment(me):
+        db = me.shared.db
+        try:
+            for sql in ("BEGIN", *preamble):
+                db.execute(sql)
+            db.execute("UPDATE n SET n = ?", db.execute("SELECT n FROM n").value + 1)
+            db.execute("COMMIT")
+        except db.OperationalError as error:
+            seen.add(error.sqlstate)
+
+    explore(
+        increment,
+        setup=setup,
+        check=lambda lab: seen.add(lab.shared.db.execute("SELECT n FROM n").value),
+    )
+    assert seen - {0, 3} == outcomes  # The checker also tries no workers, and a third one.
