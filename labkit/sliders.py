@@ -66,12 +66,12 @@ def _render_picture(run: Any, draw: Callable[..., Picture]) -> str:
     return f"{draw(run, theme='live').svg}<p>{escape(run)}</p>"
 
 
-def slider(label: str, value: int, minimum: int, maximum: int, step: int = 50) -> Any:
-    """Create a slider from `minimum` to `maximum` that updates only when it is released."""
+def slider(label: str, value: int, least: int, most: int, step: int = 50) -> Any:
+    """Create a slider from `least` to `most` that updates only when it is released."""
     return widgets.IntSlider(
         value,
-        minimum,
-        maximum,
+        least,
+        most,
         step,
         description=label,
         continuous_update=False,
