@@ -18,6 +18,10 @@ NODE_MODULES = ROOT / "examples/node/node_modules"
 AZURITE = ROOT / "tests/decision/azurite/node_modules/.bin/azurite-blob"
 #: Debian's `rabbitmq-server` on PATH is a wrapper that only root and the service account may run.
 RABBITMQ = Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
+#: Where .ci/install puts a Redis that has DELEX.
+REDIS_8 = Path(
+    os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "locklab/redis-8/bin"
+)
 #: The libraries on PHP's include path that the Laravel code runs against.
 LARAVEL = [f"Illuminate/{name}" for name in ("Database", "Cache", "Redis", "Console", "Events")]
 LARAVEL += ["Cron"]
@@ -105,6 +109,7 @@ REQUIREMENTS = {
     ),
     "chromium": Requirement("Chromium", Tier.FULL, _chromium),
     "redis-server": Requirement("redis-server", Tier.FULL, _succeeds("redis-server", "--version")),
+    "redis-8": Requirement("Redis 8.4 or later", Tier.FULL, (REDIS_8 / "redis-server").exists),
     "virtual-time": Requirement("libfaketime and strace", Tier.FULL, _virtual_time),
     "node": Requirement(
         "Node.js with node-redis",

@@ -53,32 +53,10 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: git config --global --add safe.directory "$PWD"
-      # .ci/install uses micromamba to install MySQL 8.4.
+      # .ci/install uses micromamba to install MySQL 8.4 and Redis 8.
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: .ci/install "$TIER"
       - run: python3 lab.py test "--$TIER"
-
-  # DELEX needs Redis 8.4, which Debian 12 does not package.
-  redis-with-delex:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 20
-    services:
-      redis:
-        image: redis:8.4
-        ports: ["6379:6379"]
-        options: >-
-          --health-cmd "redis-cli ping" --health-interval 2s --health-timeout 5s
-          --health-retries 15
-    env:
-      LABKIT_REDIS_URL: redis://localhost:6379/9
-    steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-python@v6
-        with:
-          python-version: "3.12"
-      - run: python3 lab.py test tests/servers/redis_8_4.py
-      - run: echo "$PWD/.venv/bin" >> "$GITHUB_PATH"
-      - run: pytest --nbval notebooks

@@ -180,6 +180,7 @@ def _setup(args: argparse.Namespace) -> Setup:
             database = load_database(args.sql, args.sql_host, args.dialect)
 
     def setup(lab: Lab) -> None:
+        lab.server = args.redis
         if args.sql:
             if database is None:
                 raise OutOfTime(_STILL_LOADING)

@@ -7,6 +7,7 @@ import textwrap
 from pathlib import Path
 
 from locklab.command.invariants import INVARIANTS
+from locklab.engine.redis.versions import FLAG_VALUES
 from locklab.stores.sql_script import DIALECTS
 
 #: How messages spell the keyword arguments of the Python API.
@@ -20,6 +21,7 @@ FLAGS = {
     "ignore_files": "--ignore-file {}",
     "start": "--start {}",
     "ignore": "--ignore {}",
+    "server": "--redis {}",
     "workers": "--workers {}",
     "database": "--sql schema.sql.",  # ends the sentence, as "database=..." does
 }
@@ -150,6 +152,13 @@ def _add_data_options(parser: argparse.ArgumentParser) -> None:
         default=[],
         metavar="KEY=VALUE",
         help="set a Redis key before the workers start (repeatable)",
+    )
+    group.add_argument(
+        "--redis",
+        choices=list(FLAG_VALUES),
+        default="redis-7",
+        metavar="VERSION",
+        help="the server to simulate: %(choices)s (default: %(default)s)",
     )
     group.add_argument(
         "--sql",

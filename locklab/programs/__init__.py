@@ -14,6 +14,7 @@ The modules, starting from the entry point:
     seeded_tokens     tells seeded tokens from constants
     markers           parses output lines such as "labkit: enter"
     redis_proxy       the server side of the Redis protocol
+    subscriptions     the Pub/Sub state of a Redis connection
     sql_proxy         the base class of the two SQL proxies
     mysql_proxy       the server side of the MySQL protocol
     postgresql_proxy  the server side of the PostgreSQL protocol

@@ -37,6 +37,7 @@ from locklab.engine.model.errors import (
     NotModelled,
     WorkerStuckInPython,
 )
+from locklab.engine.redis.versions import REDIS_7
 from locklab.engine.runtime import time_limit
 from locklab.programs import clock
 from locklab.programs.capture import time_limited
@@ -67,6 +68,10 @@ _BUSY_MESSAGE = (
 _BLOCKED_MESSAGE = (
     "waits for something that is not simulated: a file, a thread, or another connection. Give "
     "that wait a timeout, or remove it from the code under test"
+)
+_SUBSCRIBER_MESSAGE = (
+    "appears to wait for a Pub/Sub message, but only idle subscriptions are modelled. Check the "
+    "message handler as a separate worker"
 )
 _ORPHAN_MESSAGE = (
     "has exited, but a child process is still running and may use Redis outside the schedule. "
@@ -102,11 +107,13 @@ class Action:
         pending: its next command, a sleep, or its exit.
         events: the events that it printed, such as "labkit: enter".
         clock_read: whether it read its clock.
+        subscriptions: its Pub/Sub subscriptions so far.
     """
 
     pending: Pending
     events: tuple[MarkerEvent, ...]
     clock_read: bool
+    subscriptions: tuple[Argv, ...] = ()
 
     @property
     def signature(self) -> tuple[Argv, ...]:
@@ -142,7 +149,8 @@ class Action:
             pending = value_map.canonical_command(pending)
         elif isinstance(pending, Ended):
             pending = replace(pending, reason=_canonical_text(pending.reason, value_map))
-        return Action(pending, events, self.clock_read)
+        subscriptions = self.subscriptions and value_map.canonicalize(self.subscriptions)
+        return replace(self, pending=pending, events=events, subscriptions=subscriptions)
 
 
 def _canonical_text(value: Any, value_map: ValueMap) -> Any:
@@ -170,6 +178,7 @@ class Controller:
         value_map: ValueMap,
         reset_on_loss: bool,
         make_sql_proxy: Callable[[SendCommand, str], ConnectionProxy] | None = None,
+        redis_version: str = REDIS_7,
     ) -> None:
         self.name = name
         self.run = run
@@ -182,6 +191,7 @@ class Controller:
         self._timer_fired = False  # an event-loop timer may have just fired
         self._make_sql_proxy = make_sql_proxy
         self._proxies: dict[socket.socket, ConnectionProxy] = {}
+        self._redis_version = redis_version
         self._scripts: dict[bytes, bytes] = {}
         self._connection_note = ""  # trace note about a second or later connection
         self._current_connection: socket.socket | None = None
@@ -207,7 +217,13 @@ class Controller:
             events.append(("note", (("text", f"{self.name} {self._connection_note}"),)))
             self._connection_note = ""
         clock_read = self.run.clock is not None and self.run.clock.was_read
-        return Action(pending, tuple(events), clock_read).canonicalized(self.value_map)
+        action = Action(pending, tuple(events), clock_read, subscriptions=self._subscriptions)
+        return action.canonicalized(self.value_map)
+
+    @property
+    def _subscriptions(self) -> tuple[Argv, ...]:
+        proxies = (proxy for proxy in self._proxies.values() if isinstance(proxy, RedisProxy))
+        return tuple(item for proxy in proxies for item in proxy.subscriptions.history)
 
     @property
     def is_resumable(self) -> bool:
@@ -329,7 +345,9 @@ class Controller:
         return True
 
     def _reject_known_hangs(self, waited_s: float) -> None:
-        """Fail early if the program hangs because of a wrong SQL protocol or jemalloc."""
+        """Fail early if the program hangs on a subscription, a wrong SQL protocol or jemalloc."""
+        if waited_s > _BLOCK_TIMEOUT_S and self._subscriptions:
+            raise NotModelled(self.report(_SUBSCRIBER_MESSAGE))
         if self._awaiting_handshake and waited_s > _BLOCK_TIMEOUT_S:
             raise NotModelled(self.report(_WRONG_PROTOCOL_MESSAGE))
         if any("libfaketime: Unexpected recursive calls" in line for line in self.run.last_lines):
@@ -365,7 +383,9 @@ class Controller:
             if is_sql and self._make_sql_proxy is not None:
                 self._proxies[connection] = self._make_sql_proxy(self._request_reply, session)
             else:
-                self._proxies[connection] = RedisProxy(self._request_reply, session, self._scripts)
+                self._proxies[connection] = RedisProxy(
+                    self._request_reply, session, self._scripts, self._redis_version
+                )
         return self._proxies[connection]
 
     def _request_reply(self, command: Command) -> bytes | Lost:

@@ -1,7 +1,8 @@
 """The server side of the Redis protocol (RESP), for one connection of an external program.
 
 A command that accesses data becomes a step of the schedule. Housekeeping commands such as HELLO,
-PING and INFO cannot affect other workers, so they are answered immediately.
+PING and INFO cannot affect other workers, so they are answered immediately. So is SUBSCRIBE,
+because `locklab.engine.redis.channels` verifies that the subscription stays idle.
 """
 
 from __future__ import annotations
@@ -13,11 +14,13 @@ import hiredis
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Argv, SendCommand
 from locklab.engine.model.errors import NotModelled
+from locklab.engine.redis.versions import REDIS_7, Dialect, dialect
 from locklab.engine.runtime.connection import WorkerSocket
+from locklab.programs.subscriptions import SUBSCRIPTION_COMMANDS, Subscriptions
 
 #: The INFO fields that client libraries check on connecting, by section.
 _INFO = {
-    b"Server": b"redis_version:7.0.0 redis_mode:standalone os:Linux arch_bits:64 tcp_port:6379",
+    b"Server": b"redis_mode:standalone os:Linux arch_bits:64 tcp_port:6379",
     b"Clients": b"connected_clients:1 blocked_clients:0 maxclients:10000",
     b"Memory": b"used_memory:1000000 maxmemory:0 maxmemory_policy:noeviction",
     b"Persistence": b"loading:0 async_loading:0 rdb_bgsave_in_progress:0 aof_enabled:0",
@@ -25,11 +28,7 @@ _INFO = {
     b"Cluster": b"cluster_enabled:0",
 }
 _ALL_SECTIONS = {b"ALL", b"DEFAULT", b"EVERYTHING"}
-#: The version is the one that the checker simulates by default.
 _HELLO_REPLY = {
-    b"server": b"redis",
-    b"version": b"7.0.0",
-    b"proto": 2,
     b"id": 1,
     b"mode": b"standalone",
     b"role": b"master",
@@ -37,7 +36,6 @@ _HELLO_REPLY = {
 }
 _CLIENT_REPLIES = {
     b"SETINFO": resp.OK,
-    b"SETNAME": resp.OK,
     b"NO-EVICT": resp.OK,
     b"NO-TOUCH": resp.OK,
     b"ID": resp.encode(1),
@@ -45,7 +43,6 @@ _CLIENT_REPLIES = {
 _UNMODELLED_CLIENT_SUBCOMMANDS = {
     b"CACHING",
     b"KILL",
-    b"LIST",
     b"PAUSE",
     b"REPLY",
     b"TRACKING",
@@ -64,6 +61,7 @@ _HOUSEKEEPING_COMMANDS = {
     b"INFO",
     b"COMMAND",
     b"QUIT",
+    *SUBSCRIPTION_COMMANDS,
 }
 
 
@@ -74,6 +72,7 @@ class RedisProxy(WorkerSocket):
         ask: suspends the program until the search executes a command, and returns the reply.
         session: the connection's name, such as "A1".
         scripts: the Lua script cache, keyed by SHA-1 digest.
+        server: the version to report in HELLO and INFO.
 
     Attributes:
         closed: whether the client has sent QUIT. The caller closes the socket after the reply.
@@ -81,8 +80,13 @@ class RedisProxy(WorkerSocket):
 
     closed = False
 
-    def __init__(self, ask: SendCommand, session: str, scripts: dict[bytes, bytes]) -> None:
+    def __init__(
+        self, ask: SendCommand, session: str, scripts: dict[bytes, bytes], server: str = REDIS_7
+    ) -> None:
         super().__init__(ask, session, scripts)
+        self.subscriptions = Subscriptions()
+        self._dialect = dialect(server)
+        self._client_name = b""
         self._multi_queue: list[Argv] = []  # commands since a MULTI that was not pipelined
 
     def respond(self, data: bytes) -> bytes:
@@ -116,6 +120,9 @@ class RedisProxy(WorkerSocket):
     def _next_reply(self) -> bytes:
         argv = self._sent[0]
         name = argv[0].upper()
+        if not self._multi_queue and (reply := self.subscriptions.reply(argv, self._protocol)):
+            self._sent.popleft()
+            return reply
         if name == b"EVAL" and len(argv) > 1:  # EVAL also caches the script for EVALSHA
             self._scripts[hashlib.sha1(argv[1]).hexdigest().encode()] = argv[1]
         if self._multi_queue or (name == b"MULTI" and not self._has_exec()):
@@ -147,7 +154,7 @@ class RedisProxy(WorkerSocket):
         if name in (b"PING", b"ECHO") and arguments:
             return resp.encode(arguments[0])
         if name == b"INFO":
-            return resp.encode(_info(arguments))
+            return resp.encode(_info(arguments, self._dialect))
         if name == b"COMMAND":
             return resp.encode([])
         if (
@@ -155,27 +162,54 @@ class RedisProxy(WorkerSocket):
             and arguments
             and arguments[0].upper() not in _UNMODELLED_CLIENT_SUBCOMMANDS
         ):
-            unknown = b"-ERR unknown subcommand '%s'. Try CLIENT HELP.\r\n" % arguments[0]
-            return _CLIENT_REPLIES.get(arguments[0].upper(), unknown)
+            return self._client(arguments[0], arguments[1:])
         self.closed = self.closed or name == b"QUIT"
         return resp.OK if name == b"QUIT" else None
+
+    def _client(self, subcommand: bytes, arguments: Argv) -> bytes:
+        """Answer CLIENT. Connecting is not a step, so LIST shows only this connection."""
+        name = subcommand.upper()
+        if name == b"SETNAME" and arguments:
+            self._client_name = arguments[0]
+            return resp.OK
+        if name == b"GETNAME":
+            return resp.encode(self._client_name or None, self._protocol)
+        if name in (b"LIST", b"INFO"):
+            if tuple(map(bytes.upper, arguments)) not in ((), (b"TYPE", b"NORMAL"), (b"ID", b"1")):
+                raise NotModelled("CLIENT LIST is modelled only for the caller's own connection.")
+            return resp.encode(
+                b"id=1 addr=127.0.0.1:50000 laddr=127.0.0.1:6379 fd=8 name=%s age=0 idle=0 flags=N "
+                b"db=%d sub=0 psub=0 multi=-1 cmd=client|%s user=default resp=%d\n"
+                % (self._client_name, self._db, name.lower(), self._protocol)
+            )
+        unknown = b"-ERR unknown subcommand '%s'. Try CLIENT HELP.\r\n" % subcommand
+        return _CLIENT_REPLIES.get(name, unknown)
 
     def _hello(self, arguments: Argv) -> bytes:
         if arguments:
             if arguments[0] not in (b"2", b"3"):
                 return b"-NOPROTO unsupported protocol version\r\n"
             self._protocol = int(arguments[0])
-        fields = _HELLO_REPLY | {b"proto": self._protocol}
+        fields = {
+            b"server": self._dialect.kind.encode(),
+            b"version": self._dialect.full_version,
+            b"proto": self._protocol,
+            **_HELLO_REPLY,
+        }
         flat = [item for pair in fields.items() for item in pair]
         return resp.encode(fields if self._protocol == 3 else flat, self._protocol)
 
 
-def _info(sections: Argv) -> bytes:
+def _info(sections: Argv, server: Dialect) -> bytes:
     """Return the requested INFO sections in the order that Redis uses."""
+    version = b"redis_version:%s " % server.redis_version
+    if server.kind == "valkey":
+        version += b"server_name:valkey valkey_version:%s " % server.full_version
+    info = _INFO | {b"Server": version + _INFO[b"Server"]}
     requested = set(map(bytes.upper, sections))
     chosen = (
         name for name in _INFO if not requested or requested & (_ALL_SECTIONS | {name.upper()})
     )
     return b"\r\n".join(
-        b"# %s\r\n%s\r\n" % (name, _INFO[name].replace(b" ", b"\r\n")) for name in chosen
+        b"# %s\r\n%s\r\n" % (name, info[name].replace(b" ", b"\r\n")) for name in chosen
     )

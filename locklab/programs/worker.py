@@ -21,6 +21,8 @@ from locklab.engine.model.commands import RAISED, Command, Ended, Reply, SendCom
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
 from locklab.engine.model.rejections import Rejection
 from locklab.engine.model.timestamps import start_s
+from locklab.engine.redis.store import FakeRedis
+from locklab.engine.redis.versions import REDIS_7
 from locklab.engine.runtime.handles import Me
 from locklab.programs import clock, clock_use, seccomp
 from locklab.programs.capture import OutputLimiter
@@ -83,6 +85,7 @@ class ExternalWorker:
         self.has_database = bool(database)
         self._policy = Policy(allowed, self.has_database, ignored_files)
         self._seed = seed
+        self._redis_version = REDIS_7
         self._random_sources: list[RandomSource] = []
         self._limiter = OutputLimiter()
         self._metadata: MySQL | PostgreSQL | None = None
@@ -151,6 +154,8 @@ class ExternalWorker:
     def __call__(self, me: Me) -> Any:
         """Perform the program's actions. Return the value of its "labkit: returned" marker."""
         key = me.name, me.process.now_ms
+        server = me.simulated_server or FakeRedis()
+        self._select_redis(server.dialect.name)
         if self._database:
             self._metadata = getattr(me.shared, self._database).resource.reference
         if key not in self._trees:
@@ -161,6 +166,7 @@ class ExternalWorker:
         node, returned = tree.first, None
         while True:
             action = self._action_at(tree, node)
+            server.channels.subscribe(action.subscriptions)
             if (value := _emit_events(me, action)) is not None:
                 returned = value
             if isinstance(action.pending, Ended):
@@ -171,6 +177,11 @@ class ExternalWorker:
         if action.pending.how == RAISED:
             raise ExitCode(action.pending.reason)
         return returned
+
+    def _select_redis(self, version: str) -> None:
+        """Discard the actions recorded for another version, whose INFO and HELLO differ."""
+        if version != self._redis_version:
+            self._redis_version, self._trees = version, {}
 
     def _record(self, command: Command) -> None:
         self.has_sent_sql |= command.store != "redis"
@@ -221,7 +232,14 @@ class ExternalWorker:
         self.real_clock_reason = clock.real_clock_reason(self._command[0], self._real_time)
         make_sql_proxy = self._make_sql_proxy if self._database else None
         value_map = ValueMap(self._canonical_values, name, run.pid)
-        return Controller(name, run, value_map, self._reset_on_loss, make_sql_proxy)
+        return Controller(
+            name,
+            run,
+            value_map,
+            self._reset_on_loss,
+            make_sql_proxy,
+            redis_version=self._redis_version,
+        )
 
     def _make_sql_proxy(self, ask: SendCommand, session: str) -> ConnectionProxy:
         """Create a proxy for the database's protocol, importing only the driver that it needs."""

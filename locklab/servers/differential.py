@@ -10,6 +10,9 @@ requires Redis 7, leaves already postponed keys untouched, so WATCH is not trigg
 
 Likewise, a blocking command is sent without a timeout. It returns when another client pushes a
 value, or through CLIENT UNBLOCK when its timeout is reached in virtual time.
+
+Streams follow virtual time too: XADD is sent with the ID that the model generated, and XCLAIM sets
+the idle time of each pending entry before every command.
 """
 
 from __future__ import annotations
@@ -24,8 +27,9 @@ from typing import Any
 from locklab.engine.model import resp
 from locklab.engine.model.commands import DOWN, Argv, Command, Lost, Waiting, describe
 from locklab.engine.model.errors import LabkitError
-from locklab.engine.model.store import Key
+from locklab.engine.model.store import Key, Stream
 from locklab.engine.redis.store import NULL_ARRAY, FakeRedis, Snapshot
+from locklab.engine.redis.streams import StreamRead
 from locklab.servers.failover import FailoverPair
 from locklab.servers.server import RawConnection, Server, array_elements, split, wait_until
 from locklab.stores.server_process import ServerGone
@@ -96,6 +100,10 @@ class ComparedServer:
     def _server(self) -> Server:
         return self._pair.server
 
+    @property
+    def model(self) -> FakeRedis:
+        return self._model
+
     def snapshot(self) -> Snapshot:
         return self._model.snapshot()
 
@@ -110,6 +118,7 @@ class ComparedServer:
         if self._pair.down:
             self._expect_unreachable()
             return DOWN
+        self._set_idle_times()
         waiters = {waiter.command.session: waiter for waiter in self._model.waiters}
         simulated = self._model.execute(command, self.now_ms)
         if self._skips_exec(command):
@@ -120,7 +129,7 @@ class ComparedServer:
         if isinstance(simulated, Waiting):
             self._send_blocking(command)
             return simulated
-        sent = [*command.argvs, *self._postpone_expiry(command.db)]
+        sent = [*_with_generated_ids(command, simulated), *self._postpone_expiry(command.db)]
         replies = self._connections[command.session].exchange(sent, command.db)
         real = b"".join(replies[: len(command.argvs)])
         if _normalize_replies(command, simulated) != _normalize_replies(command, real):
@@ -134,6 +143,13 @@ class ComparedServer:
                 "when keys expire. Use Redis 7 or later, or Valkey."
             )
         return simulated
+
+    def _set_idle_times(self) -> None:
+        for (db, name), key in self._model.snapshot().keys.items():
+            if isinstance(key.value, Stream):
+                for group, consumer, entry_id, at_ms in key.value.deliveries:
+                    claim = b"XCLAIM", name, group, consumer, b"0", entry_id, b"JUSTID"
+                    self._admin.exchange([(*claim, b"IDLE", b"%d" % (self.now_ms - at_ms))], db)
 
     def expire(self, now_ms: int) -> None:
         """Advance virtual time, expiring keys and timing out blocked commands on both sides."""
@@ -241,7 +257,9 @@ class ComparedServer:
         connection = self._connections[command.session]
         client_id = connection.id  # CLIENT ID cannot be sent once the connection is blocked
         connection.select_database(command.db)
-        connection.send([(*command.argvs[0][:-1], b"0")])
+        argv, read = list(command.argvs[0]), StreamRead.parse(command.argvs[0])
+        argv[read.options[b"BLOCK"] + 1 if read else -1] = b"0"
+        connection.send([tuple(argv)])
         self._wait_for_client_state(client_id, rb" flags=\w*b", f"did not block on {command}")
 
     def _wait_for_client_state(self, client_id: bytes, pattern: bytes, failure: str) -> None:
@@ -314,6 +332,18 @@ class ComparedServer:
         return error(self.where, what, resp.show(simulated), resp.show(real), self._server.name)
 
 
+def _with_generated_ids(command: Command, simulated: bytes) -> list[Argv]:
+    """Replace the `*` of each XADD with the ID in the model's reply."""
+    argvs, result = list(command.argvs), resp.decode(simulated)
+    results = [None, *result] if len(argvs) > 1 and isinstance(result, list) else [result]
+    for index, (argv, entry_id) in enumerate(zip(command.argvs, results, strict=False)):
+        if argv[0].upper() == b"XADD" and isinstance(entry_id, bytes) and b"*" in argv[2:]:
+            star = argv.index(b"*", 2)
+            if entry_id not in argv[2:star]:  # after an explicit ID, "*" is data
+                argvs[index] = (*argv[:star], entry_id, *argv[star + 1 :])
+    return argvs
+
+
 def _normalize_replies(command: Command, raw: bytes) -> list[Any]:
     """Normalize a command's replies. The results inside an EXEC reply are treated separately."""
     *queued, last = split(raw)
@@ -325,12 +355,16 @@ def _normalize_replies(command: Command, raw: bytes) -> list[Any]:
 def _normalize_reply(argv: Argv, raw: bytes) -> Any:
     """Reduce a reply to the part that must be equal on the server and in the model."""
     name = argv[0].upper()
-    if raw == NULL_ARRAY:  # RESP2 has a null array and a null string; fakeredis has one null
+    if raw in (NULL_ARRAY, resp.NIL):  # RESP2 has two nulls, but fakeredis has only one
         return resp.NIL
     if raw[:1] == b"-":
         return raw.split(b" ")[0]
     if name in _TIME_COMMANDS and raw[:2] != b":-":
         return "a time"
+    if name == b"XPENDING" and len(argv) > 3:
+        return [(entry_id, consumer, count) for entry_id, consumer, _, count in resp.decode(raw)]
+    if name in (b"XPENDING", b"XREADGROUP"):  # these contain null arrays
+        return resp.decode(raw)
     if name in _UNORDERED_COMMANDS and raw[:1] == b"*":
         items = array_elements(raw)
         return sorted(zip(items[::2], items[1::2], strict=True) if name == b"HGETALL" else items)

@@ -299,7 +299,7 @@ class _LiveReplay:
     def _start(self, worker_name: str, now_ms: int = 0) -> None:
         function, make_handle = (
             self.program.workers[worker_name],
-            partial(Me, resources=self.resources.declared),
+            partial(Me, resources=self.resources.declared, server=self.redis.model),
         )
         self.processes[worker_name] = Process(worker_name, function, make_handle)
         self.processes[worker_name].start(now_ms)

@@ -435,8 +435,6 @@ BLOCKING = [
     ("SUBSCRIBE", "c"),
     ("PSUBSCRIBE", "c"),
     ("MONITOR",),
-    ("XREAD", "BLOCK", 0, "STREAMS", "s", "$"),
-    ("XREADGROUP", "GROUP", "g", "c", "block", 0, "STREAMS", "s", ">"),
 ]
 
 

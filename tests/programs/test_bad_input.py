@@ -102,8 +102,11 @@ def test_a_run_ends_in_time_whatever_the_program_does(php, monkeypatch):
 @pytest.mark.parametrize(
     ("code", "reason"),
     [
-        ("$redis->subscribe(['news'], fn() => 0);", 'run "SUBSCRIBE news".* blocks the connection'),
-        ("$redis->rawCommand('XREAD', 'BLOCK', 0, 'STREAMS', 'x', 0);", '"XREAD BLOCK .* blocks'),
+        (
+            "$redis->setOption(Redis::OPT_READ_TIMEOUT, -1); $redis->subscribe(['a'], fn() => 0);",
+            "wait for a Pub/Sub message",
+        ),
+        ("$redis->rawCommand('BZPOPMIN', 'x', 0);", '"BZPOPMIN .* blocks'),
         (
             "$redis->rawCommand('FT.SEARCH', 'x');",
             'run "FT.SEARCH x".*does not support "FT.SEARCH"',

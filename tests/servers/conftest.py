@@ -3,11 +3,13 @@
 On Windows there is none to be had, and these tests start programs and send signals as Unix does.
 """
 
+import os
 import sys
 
 import pytest
 
 from locklab.servers import running
+from tests.requirements import REDIS_8
 
 NOT_HERE = pytest.mark.skip("comparisons with real servers (there is no Redis for Windows)")
 KINDS = ["valkey", pytest.param("redis", marks=pytest.mark.needs("redis-server"))]
@@ -30,6 +32,13 @@ def kind(request):
 def server(request):
     with running(request.param) as one:
         yield one
+
+
+@pytest.fixture
+def redis_8(monkeypatch):
+    monkeypatch.setenv("PATH", str(REDIS_8), prepend=os.pathsep)
+    with running("redis") as server:
+        yield server
 
 
 @pytest.fixture

@@ -1,8 +1,4 @@
-"""Every rung of the ladder on every server that has its commands, and commands that wait.
-
-No server with DELEX (Redis 8.4) can be had as a package. Its rung runs where LABKIT_REDIS_URL names
-one, and is listed by name everywhere else.
-"""
+"""Every rung of the ladder on every server that has its commands, and commands that wait."""
 
 import contextlib
 
@@ -17,7 +13,7 @@ from locklab.servers.live_replay import replay_trace
 from locklab.servers.server import RawConnection, UnsupportedCommand
 from tests.servers.programs import Case, enumerated_traces, random_traces
 
-NEEDS_REDIS_8_4 = "release by DELEX"  # tested in redis_8_4.py
+NEEDS_REDIS_8_4 = "release by DELEX"  # tested in test_versions.py
 
 
 @pytest.fixture(scope="module")

@@ -20,7 +20,7 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.formatting import format_value
-from locklab.engine.model.store import DATABASE_SEPARATOR, Contents
+from locklab.engine.model.store import DATABASE_SEPARATOR, Contents, Stream
 from locklab.engine.model.transitions import Transition
 
 Location = tuple[str, str]  # a key and its field or member, which is "" for a whole key
@@ -82,9 +82,11 @@ def occupied(contents: Contents, covers: Callable[[str], bool]) -> dict[Location
 
 
 def members_of(value: Any) -> Iterable[tuple[str, Any]]:
-    """Split a hash, set or sorted set into (member, value) pairs. Other types give one pair."""
+    """Split a hash, set, sorted set or stream into (member, value) pairs. Others give one pair."""
     if isinstance(value, bytes | list):
         return [("", value)]
+    if isinstance(value, Stream):
+        return [(name, tuple(items)) for name, items in value.members.items()]
     if hasattr(value, "items"):
         return [(decode_name(name), item) for name, item in value.items()]
     is_set = type(value).__name__.endswith("Set") or isinstance(value, set)

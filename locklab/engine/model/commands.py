@@ -71,8 +71,9 @@ TIMED_OUT = Lost()
 #: The server is down or the connection was reset, so the client fails immediately.
 DOWN = Lost()
 
-#: Supported Redis commands that block until data is available.
-BLOCKING = frozenset({"BLPOP", "BRPOP", "BLMOVE"})
+STREAM_READS = frozenset({"XREAD", "XREADGROUP"})
+#: Supported Redis commands that can block until data is available.
+BLOCKING = frozenset({"BLPOP", "BRPOP", "BLMOVE", *STREAM_READS})
 
 #: An SQL statement that reads before it writes takes two steps. READ_STEP_DONE is the reply to the
 #: first, and the command WRITE_STEP runs the second.
@@ -259,6 +260,8 @@ def _quote(word: str) -> str:
 
 def _script_label(source: str) -> str:
     """Label a Lua script with its leading comment, or else with the start of its source."""
+    if source.startswith("#!"):
+        source = source.partition("\n")[2]
     comment = _SCRIPT_NAME.match(source)
     if comment:
         return f"<{comment[1].strip()}>"

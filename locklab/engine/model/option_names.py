@@ -24,6 +24,11 @@ def using_flags(flags: Mapping[str, str]) -> Iterator[None]:
         _flags.reset(token)
 
 
+def has_flag(name: str) -> bool:
+    """Whether the option is currently spelled as a command-line flag."""
+    return name in (_flags.get() or {})
+
+
 def option(name: str, value: object) -> str:
     """Format an option with its value. The caller adds quotes if the value needs them."""
     flags = _flags.get() or {}

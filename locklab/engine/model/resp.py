@@ -27,12 +27,12 @@ class ErrorReply(Exception):
     """A RESP error. It is returned as a value instead of being raised."""
 
 
-def encode(value: Any, protocol: int = 2) -> bytes:
-    """Encode a value from fakeredis or `decode` in the given RESP version."""
+def encode(value: Any, protocol: int = 2, null: bytes = NIL) -> bytes:
+    """Encode a value from fakeredis or `decode`. In RESP2, None is encoded as `null`."""
     if protocol == 3 and (value is None or isinstance(value, bool | float | dict | set)):
         return _encode_resp3(value)
     if value is None:
-        return NIL
+        return null
     if isinstance(value, Status):
         return b"+%s\r\n" % bytes(value)
     if isinstance(value, bytes):
@@ -42,7 +42,7 @@ def encode(value: Any, protocol: int = 2) -> bytes:
     if isinstance(value, ErrorReply):
         return b"-%s\r\n" % str(value).replace("\r", " ").replace("\n", " ").encode()
     if isinstance(value, list | tuple):
-        return b"*%d\r\n" % len(value) + b"".join(encode(item, protocol) for item in value)
+        return b"*%d\r\n" % len(value) + b"".join(encode(item, protocol, null) for item in value)
     raise TypeError(f"a reply of type {type(value).__name__} has no RESP form: {value!r}")
 
 

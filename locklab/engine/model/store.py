@@ -48,6 +48,31 @@ class Key:
         return (*own, *self.field_expiries_ms)
 
 
+class Delivery(NamedTuple):
+    """A stream entry that a consumer received at virtual time `at_ms` and has not acknowledged."""
+
+    group: bytes
+    consumer: bytes
+    entry_id: bytes
+    at_ms: int
+
+
+@dataclass(frozen=True, eq=False)
+class Stream:
+    """The value of a Redis stream. Equal streams are interned, so they compare by identity.
+
+    Attributes:
+        members: what invariants compare: the entries under "", and each group's unread and pending
+            entries. Consumer names and delivery times are left out, because they
+            vary between correct schedules.
+        state: the complete stream, in the store's own format.
+    """
+
+    members: dict[str, list[tuple[bytes, ...]]]
+    deliveries: tuple[Delivery, ...]
+    state: Any
+
+
 Contents = Mapping[str, Key]
 
 DATABASE_SEPARATOR = " in database "

@@ -28,7 +28,7 @@ _MAX_JSON_DEPTH, _MAX_MSGPACK_DEPTH = 1000, 16
 _SPARSE_SAFE, _SPARSE_RATIO = 10, 2
 
 
-def libraries(runtime: Any, random: Random) -> dict[bytes, dict[bytes, Any]]:
+def libraries(runtime: Any, random: Random, version: bytes) -> dict[bytes, dict[bytes, Any]]:
     """Return the members of each library. The lupa runtime must pass strings as bytes."""
     codec = _Codec(runtime, runtime.globals()[b"cjson"][b"null"])
     return {
@@ -49,8 +49,8 @@ def libraries(runtime: Any, random: Random) -> dict[bytes, dict[bytes, Any]]:
             b"REPL_REPLICA": 2,
             b"REPL_SLAVE": 2,
             b"REPL_NONE": 0,
-            b"REDIS_VERSION": b"7.0.0",
-            b"REDIS_VERSION_NUM": 0x00070000,
+            b"REDIS_VERSION": version,
+            b"REDIS_VERSION_NUM": int.from_bytes(map(int, version.split(b"."))),
         },
     }
 

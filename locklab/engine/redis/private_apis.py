@@ -14,6 +14,7 @@ import contextlib
 import copy
 import functools
 import inspect
+import math
 import queue
 import random
 import sys
@@ -28,16 +29,27 @@ from fakeredis import FakeServer
 from fakeredis import _msgs as messages
 from fakeredis._commands import Key, Signature
 from fakeredis._core._database import Item, delete_keys
-from fakeredis._helpers import NoResponse, SimpleError, SimpleString
+from fakeredis._helpers import NoResponse, SimpleError, SimpleString, compile_pattern
 from fakeredis._socket import FakeSocket
-from fakeredis.commands_mixins.scripting_mixin import LUA_MODULE
-from fakeredis.model import Hash
+from fakeredis.commands_mixins.scripting_mixin import LUA_MODULE, _convert_redis_arg
+from fakeredis.model import Hash, XStream
+from fakeredis.model._command_info import is_write_command
 from redis.client import CaseInsensitiveDict
 from redis.connection import AbstractConnection
 
 from locklab.engine.model import resp
 
-__all__ = ["Item", "Key", "Signature", "SimpleError", "delete_keys", "messages"]
+__all__ = [
+    "Item",
+    "Key",
+    "Signature",
+    "SimpleError",
+    "XStream",
+    "compile_pattern",
+    "delete_keys",
+    "is_write_command",
+    "messages",
+]
 
 # -- redis-py --------------------------------------------------------------------------------------
 
@@ -181,8 +193,8 @@ class FakeConnection(FakeSocket):
         """Look up a custom command. Its function receives this connection as first argument."""
         raise NotImplementedError
 
-    def script_command(self, argv: tuple[Any, ...]) -> tuple[Any, ...]:
-        """Return the command to run for a script's `redis.call`. Arguments are Lua values."""
+    def script_command(self, argv: tuple[bytes, ...]) -> tuple[bytes, ...]:
+        """Return the command to run for a script's `redis.call`."""
         return argv
 
     def libraries(self, runtime: Any) -> Mapping[bytes, Mapping[bytes, Any]]:
@@ -252,7 +264,7 @@ class FakeConnection(FakeSocket):
         if result is None and not self._in_transaction:
             self.wait(timeout or 0)
             return NoResponse()
-        return result
+        return shape(result) if shape else result
 
     def _expireat(self, key: Any, timestamp: float, *options: bytes, **kwargs: Any) -> int:
         """Delete a key immediately if its new deadline is not in the future, as Redis does."""
@@ -277,8 +289,8 @@ class FakeConnection(FakeSocket):
     def _lua_redis_call(
         self, runtime: Any, expected_globals: set[Any], op: bytes, *args: Any
     ) -> Any:
-        argv = self.script_command((op, *args))
         try:
+            argv = self.script_command(tuple(map(_convert_redis_arg, (op, *args))))
             return super()._lua_redis_call(runtime, expected_globals, *argv)
         except SimpleError as error:
             self.on_error(error.value)
@@ -314,6 +326,7 @@ def databases(server: FakeServer) -> Mapping[int, Any]:
 
 def set_version(server: FakeServer, kind: Any, version: tuple[int, ...]) -> None:
     server.version, server.server_type = version, kind
+    vars(server).pop("_lua_runtime", None)  # its globals depend on the version
 
 
 def items(database: Any) -> dict[bytes, Any]:
@@ -334,12 +347,25 @@ def fields(value: Any) -> Mapping[bytes, bytes]:
     return entries
 
 
+def stream_entries(stream: Any) -> Mapping[Any, list[bytes]]:
+    """Return the fields and values of a stream's entries by ID, oldest first."""
+    entries: Mapping[Any, list[bytes]] = stream._values_dict
+    return entries
+
+
+def stream_groups(value: Any) -> Mapping[bytes, Any]:
+    """Return a stream's consumer groups by name. Other types have none."""
+    return value._groups if isinstance(value, XStream) else {}
+
+
 def copy_for_snapshot(value: Any) -> Any:
     """Copy a value for a snapshot, so that reading it does not expire any hash fields."""
     clone = copy.deepcopy(value)
     if isinstance(clone, Hash):
         clone._expired_fields.clear()
         clone._expiry_heap.clear()
+    for group in stream_groups(clone).values():
+        group.stream = None  # a value with a reference cycle has no fingerprint
     return clone
 
 
@@ -350,6 +376,8 @@ def copy_from_snapshot(value: Any) -> Any:
         clone._expiry_heap[:] = sorted(
             (expiry, name) for name, expiry in clone._expirations.items()
         )
+    for group in stream_groups(clone).values():
+        group.stream = clone
     return clone
 
 
@@ -378,6 +406,8 @@ class FakeClock:
 
     @contextlib.contextmanager
     def at(self, now_s: float) -> Iterator[None]:
+        if now_s * 1000 < round(now_s * 1000):  # fakeredis truncates to whole milliseconds
+            now_s = math.nextafter(now_s, math.inf)
         virtual = SimpleNamespace(time=lambda: now_s, monotonic=lambda: now_s)
         for module in self._modules:
             module.time = virtual

@@ -18,18 +18,30 @@ from typing import Any, NamedTuple
 from fakeredis import FakeServer
 
 from locklab.engine.model import resp
-from locklab.engine.model.commands import DOWN, TIMED_OUT, Argv, Command, Lost, Waiting, to_ms
+from locklab.engine.model.commands import (
+    DOWN,
+    STREAM_READS,
+    TIMED_OUT,
+    Argv,
+    Command,
+    Lost,
+    Waiting,
+    to_ms,
+)
 from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.formatting import format_value
 from locklab.engine.model.rejections import Rejection, is_redis_rejection
 from locklab.engine.model.store import (
     Contents,
     Key,
+    Stream,
     frozen,
     in_database,
 )
 from locklab.engine.model.timestamps import start_s
-from locklab.engine.redis import lua, private_apis
+from locklab.engine.redis import lua, private_apis, streams
+from locklab.engine.redis.channels import Channels
+from locklab.engine.redis.script_flags import split_shebang
 from locklab.engine.redis.versions import REDIS_7, Dialect, dialect
 
 _UNSUPPORTED_BLOCKING = {
@@ -45,8 +57,6 @@ _UNSUPPORTED_BLOCKING = {
     "SSUBSCRIBE",
     "MONITOR",
 }
-#: Commands that are supported only without their BLOCK option.
-_MAY_BLOCK = {"XREAD", "XREADGROUP"}
 #: Commands whose reply is random, or depends on history that snapshots do not capture.
 _NONDETERMINISTIC = {"LASTSAVE", "RANDOMKEY", "SRANDMEMBER", "SPOP", "HRANDFIELD", "ZRANDMEMBER"}
 NULL_ARRAY = b"*-1\r\n"
@@ -110,12 +120,14 @@ class FakeRedis:
         server: the version to emulate; see `locklab.engine.redis.versions`.
 
     Attributes:
+        channels: the Pub/Sub activity of the whole search. Snapshots do not include it.
         overwritten_keys: the keys that the last command overwrote, even with the same value.
         rejection: set if any part of the last command was unknown or malformed.
     """
 
     def __init__(self, server: str = REDIS_7) -> None:
         self.dialect: Dialect = dialect(server)
+        self.channels = Channels()
         self.waiters: list[Waiter] = []
         self.unblocked_replies: tuple[tuple[str, bytes], ...] = ()
         self.overwritten_keys: frozenset[str] = frozenset()
@@ -140,10 +152,13 @@ class FakeRedis:
     def execute(self, command: Command, now_ms: int) -> bytes | Waiting:
         """Return a command's RESP reply, or a wait. A transaction's replies are concatenated."""
         session = self._session(command.session)
-        session.errors = ()
+        session.errors, session.channels = (), self.channels
         with self._clock.at(start_s() + now_ms / 1000), self._record_writes() as writes:
             session.use(command.db, command.protocol)
             reply = b"".join(session.run(self._normalize(argv)) for argv in command.argvs)
+            if session.block_timeout_s is not None:
+                argv = session.command_to_retry(command.argvs[0])
+                self.waiters.append(Waiter.of(command, argv, session.block_timeout_s, now_ms))
             self.overwritten_keys = frozenset(
                 in_database(db, _display_text(key)) for db, key in writes
             )
@@ -156,7 +171,6 @@ class FakeRedis:
         self.rejection = None if error is None else Rejection(str(command), error)
         if session.block_timeout_s is None:
             return reply
-        self.waiters.append(Waiter.of(command, session.block_timeout_s, now_ms))
         return self.waiters[-1].as_waiting(now_ms)
 
     @contextlib.contextmanager
@@ -259,7 +273,7 @@ class FakeRedis:
     def _session(self, name: str) -> Session:
         if name not in self._sessions:
             session = Session(self._server)
-            session.extra_commands, session.random = self.dialect.extra_commands, self._random
+            session.dialect, session.random = self.dialect, self._random
             self._sessions[name] = session
         return self._sessions[name]
 
@@ -269,10 +283,9 @@ class FakeRedis:
     def _normalize(self, argv: Argv) -> Argv:
         """Reject unsupported commands, and rewrite those that fakeredis gets wrong."""
         name = argv[0].decode("utf-8", "replace").upper()
-        if name in _UNSUPPORTED_BLOCKING or (
-            name in _MAY_BLOCK and b"BLOCK" in map(bytes.upper, argv)
-        ):
+        if name in _UNSUPPORTED_BLOCKING:
             raise NotModelled(f"{name} blocks the connection, which is not modelled yet.")
+        self.channels.observe(argv)
         return _normalize_nonblocking(argv)
 
     def _unsupported_message(self, command: Command) -> str:
@@ -304,20 +317,21 @@ def _normalize_nonblocking(argv: Argv) -> Argv:
 # -- Connections and blocked commands --------------------------------------------------------------
 
 
-class Session(private_apis.FakeConnection):
+class Session(streams.StreamConnection):
     """A connection to fakeredis that returns RESP-encoded replies.
 
     Attributes:
-        extra_commands: the commands that extend fakeredis, by name.
         random: the random number generator for Lua scripts.
         block_timeout_s: the last command's timeout if it blocked (0 means forever), else None.
         errors: the error messages of the current request, without Lua stack traces.
     """
 
-    extra_commands: Mapping[str, Any] = {}
+    dialect: Dialect
+    channels: Channels
     random: lua.Random
     block_timeout_s: float | None = None
     errors: tuple[str, ...] = ()
+    _in_read_only_script = False
 
     def run(self, argv: Argv) -> bytes:
         self.block_timeout_s = None
@@ -338,7 +352,9 @@ class Session(private_apis.FakeConnection):
         if isinstance(reply, list) and self._command_name in (*_UNORDERED_REPLIES, b"KEYS"):
             is_set = self.protocol == 3 and self._command_name in _UNORDERED_REPLIES
             reply = set(reply) if is_set else sorted(reply)
-        self._replies.append(resp.encode(reply, self.protocol))
+        # phpredis treats a null string as a failure where it expects a null array.
+        null = NULL_ARRAY if self._command_name.decode("latin-1") in STREAM_READS else resp.NIL
+        self._replies.append(resp.encode(reply, self.protocol, null))
 
     def on_error(self, message: str) -> None:
         self.errors += (message.partition("\n")[0],)
@@ -347,17 +363,33 @@ class Session(private_apis.FakeConnection):
         self.block_timeout_s = seconds
 
     def custom_command(self, name: str) -> Any:
-        return self.extra_commands.get(name)
+        return self.dialect.extra_commands.get(name)
 
-    def script_command(self, argv: tuple[Any, ...]) -> tuple[Any, ...]:
+    def eval(self, script: bytes, *arguments: Any) -> Any:
+        """Run EVAL with the flags in the script's `#!lua` line."""
+        flags, source = split_shebang(script)
+        self._in_read_only_script = "no-writes" in flags
         try:
+            return super().eval(source, *arguments)
+        finally:
+            self._in_read_only_script = False
+
+    def script_command(self, argv: Argv) -> Argv:
+        if self._in_read_only_script and self.dialect.is_write(argv):
+            raise private_apis.SimpleError(
+                "ERR Write commands are not allowed from read-only scripts."
+            )
+        try:
+            if (read := streams.StreamRead.parse(argv)) and b"BLOCK" in read.options:
+                raise NotModelled("Servers differ in how they treat BLOCK in a script. Remove it.")
+            self.channels.observe(argv)
             return _normalize_nonblocking(argv)
         except NotModelled as error:
             self._rejection = error  # `run` raises it, because the script's pcall would catch it
             raise private_apis.SimpleError(f"ERR {error}") from error
 
     def libraries(self, runtime: Any) -> Any:
-        return lua.libraries(runtime, self.random)
+        return lua.libraries(runtime, self.random, self.dialect.redis_version)
 
     def has_list(self, key: bytes) -> bool:
         item = self.database.get(key)
@@ -368,27 +400,30 @@ class Waiter(NamedTuple):
     """A blocked command.
 
     Attributes:
+        argv: the command to retry when one of its keys changes.
         deadline_ms: when the server or the client times out, or None if neither does.
         client_times_out: whether the client times out before it receives the server's nil reply.
     """
 
     command: Command
+    argv: Argv
     deadline_ms: int | None
     client_times_out: bool
 
     @classmethod
-    def of(cls, command: Command, timeout_s: float, now_ms: int) -> Waiter:
+    def of(cls, command: Command, argv: Argv, timeout_s: float, now_ms: int) -> Waiter:
         """Create a waiter with the shorter of the client's timeout and `timeout_s` (0: none)."""
         server_ms = to_ms(timeout_s) or math.inf
         client_ms = math.inf if command.read_timeout_ms is None else command.read_timeout_ms
         ms = min(server_ms, client_ms)
         deadline_ms = None if math.isinf(ms) else now_ms + int(ms)
-        return cls(command, deadline_ms, client_ms <= server_ms and deadline_ms is not None)
+        return cls(command, argv, deadline_ms, client_ms <= server_ms and deadline_ms is not None)
 
     @property
     def keys(self) -> tuple[bytes, ...]:
-        argv = self.command.argvs[0]
-        return argv[1:2] if self.command.name == "BLMOVE" else argv[1:-1]
+        if read := streams.StreamRead.parse(self.argv):
+            return read.keys
+        return self.argv[1:2] if self.command.name == "BLMOVE" else self.argv[1:-1]
 
     def as_waiting(self, now_ms: int) -> Waiting:
         """Return the worker's view: the remaining time, and the reply after a timeout."""
@@ -423,6 +458,7 @@ def _serve_waiters(
 
 def _retry(waiter: Waiter, session: Session) -> bytes:
     """Retry a blocked command. Return its reply, or b"" if it is still blocked."""
+    session.use(waiter.command.db, waiter.command.protocol)
     ready = [key for key in waiter.keys if session.has_list(key)]
     if len(ready) > 1:
         # Redis 7.0 serves the key that was pushed first, and Valkey the key that is listed first.
@@ -432,7 +468,7 @@ def _retry(waiter: Waiter, session: Session) -> bytes:
         )
     session.retrying = True
     try:
-        return session.run(waiter.command.argvs[0])
+        return session.run(waiter.argv)
     finally:
         session.retrying = False
 
@@ -456,6 +492,8 @@ def _snapshot_key(item: Any, interned: dict[Any, Any]) -> Key:
     value = item.value
     if not isinstance(value, bytes):
         copied = private_apis.copy_for_snapshot(value)
+        if isinstance(copied, private_apis.XStream):
+            copied = streams.snapshot(copied)
         value = interned.setdefault(frozen(copied), copied)
     expires_at_ms = None if item.expireat is None else _deadline_ms(item.expireat)
     field_expiries = _field_expiries(value)
@@ -484,9 +522,9 @@ def _field_expiries(value: Any) -> dict[bytes, int]:
 
 
 def _restore_item(key: Key) -> Any:
-    value = (
-        key.value if isinstance(key.value, bytes) else private_apis.copy_from_snapshot(key.value)
-    )
+    value = key.value.state if isinstance(key.value, Stream) else key.value
+    if not isinstance(value, bytes):
+        value = private_apis.copy_from_snapshot(value)
     item: Any = private_apis.Item(value)
     if key.expires_at_ms is not None and not key.by_fields:
         # Add 0.2 ms so that floating-point error cannot expire a lease 1 ms early.
@@ -497,6 +535,8 @@ def _restore_item(key: Key) -> Any:
 def _display_text(value: Any) -> str:
     if isinstance(value, bytes):
         return format_value(value)
-    if isinstance(value, list):
+    if isinstance(value, Stream):
+        return _display_text(value.members[""])
+    if isinstance(value, list | tuple):
         return "[" + ", ".join(map(_display_text, value)) + "]"
     return f"({type(value).__name__})"

@@ -1,8 +1,8 @@
 """Emulate the locking commands of specific Redis and Valkey versions.
 
-The default is Redis 7. A setup function selects another version with `lab.server = "valkey 9"`.
+The default is Redis 7. Select another version with `--redis valkey-9` or `lab.server = "valkey 9"`.
 Commands that fakeredis lacks are then added to that store only, without patching fakeredis. The
-tests in tests/servers compare them with the real servers that are available.
+tests in tests/servers compare them with real servers.
 """
 
 from __future__ import annotations
@@ -12,11 +12,13 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.option_names import has_flag, option
 from locklab.engine.redis.private_apis import (
     Key,
     Signature,
     SimpleError,
     delete_keys,
+    is_write_command,
     messages,
     set_key,
 )
@@ -44,20 +46,37 @@ class Dialect:
         return self.name.capitalize()
 
     @property
+    def full_version(self) -> bytes:
+        return b"%d.%d.%d" % (*self.version, 0, 0)[:3]
+
+    @property
+    def redis_version(self) -> bytes:
+        """The Redis version that the server reports. Valkey reports the one it was forked from."""
+        return b"7.2.4" if self.kind == "valkey" else self.full_version
+
+    def is_write(self, argv: tuple[bytes, ...]) -> bool:
+        """Whether a read-only script is forbidden to run this command."""
+        name = argv[0].upper().decode("latin-1")
+        replicated = {"PUBLISH", "SPUBLISH", "PFCOUNT", "XGROUP", *_ADDED_COMMANDS[self.name]}
+        return name in replicated or is_write_command(argv[0].lower())
+
+    @property
     def probes(self) -> list[tuple[bytes, ...]]:
         """Commands without side effects that test whether a real server supports this dialect."""
         return [_PROBES[command] for command in sorted(_ADDED_COMMANDS[self.name])]
 
     def version_hint(self, command: str) -> str:
         """Return a sentence naming the versions that support `command`, or "" if none does."""
-        versions = [
-            f'"{name}"' for name, commands in _ADDED_COMMANDS.items() if command in commands
-        ]
-        return (
-            f"To use it, set lab.server = {' or '.join(versions)} in the setup. "
-            if versions
-            else ""
-        )
+        versions = [name for name, commands in _ADDED_COMMANDS.items() if command in commands]
+        return f"To use it, {how_to_select(*versions)}. " if versions else ""
+
+
+def how_to_select(*names: str) -> str:
+    """Tell the user how to select one of these versions, in Python or on the command line."""
+    if has_flag("server"):
+        return "pass " + " or ".join(option("server", name.replace(" ", "-")) for name in names)
+    quoted = " or ".join(f'"{name}"' for name in names)
+    return f"set lab.server = {quoted} in the setup"
 
 
 def dialect(name: str) -> Dialect:
@@ -66,6 +85,7 @@ def dialect(name: str) -> Dialect:
     Raises:
         LabkitError: the version is not supported.
     """
+    name = FLAG_VALUES.get(name, name)
     if name not in _ADDED_COMMANDS:
         supported = ", ".join(f'"{candidate}"' for candidate in _ADDED_COMMANDS)
         raise LabkitError(f"lab.server = {name!r}: the supported versions are {supported}.")
@@ -137,3 +157,5 @@ _ADDED_COMMANDS = {
     "valkey 8.1": frozenset({"SET"}),
     "valkey 9": frozenset({"SET", "DELIFEQ"}),
 }
+#: The values of --redis, and the version that each selects.
+FLAG_VALUES = {name.replace(" ", "-"): name for name in _ADDED_COMMANDS}

@@ -91,7 +91,7 @@ class _SnapshotBuilder:
         for name, obj in vars(self._run.me).items():
             if name == "shared" and any(not attribute.startswith("_") for attribute in vars(obj)):
                 raise NotComparable  # the worker has used a store other than Redis
-            if name not in ("_process", "_ask_async", "shared"):
+            if name not in ("_process", "_ask_async", "shared", "simulated_server"):
                 yield name, self._fingerprint(obj)
         if self._client is not None:
             sessions = connection.connection_state(self._client)

@@ -25,6 +25,7 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import DOWN, Argv, Command, Lost, to_ms
 from locklab.engine.model.errors import NotModelled
 from locklab.engine.redis import private_apis
+from locklab.engine.redis.channels import SUBSCRIBE_COMMANDS
 from locklab.engine.runtime.patching import fake_of
 
 _NOSCRIPT = b"-NOSCRIPT No matching script. Please use EVAL.\r\n"
@@ -60,7 +61,13 @@ class WorkerSocket:
         self._timeout = seconds
 
     def sendall(self, data: bytes) -> None:
-        self._sent.extend(self._commands.feed(bytes(data)))
+        for argv in self._commands.feed(bytes(data)):
+            if argv[0].upper() in SUBSCRIBE_COMMANDS:  # redis-py may never read the reply
+                raise NotModelled(
+                    f"{argv[0].upper().decode()} blocks the connection, which is not modelled for "
+                    "Python functions. If the subscription is idle, run the code with process(...)."
+                )
+            self._sent.append(argv)
 
     def recv_into(self, buffer: bytearray) -> int:
         if not self._receive_buffer:

@@ -17,6 +17,7 @@ import redis.asyncio
 from locklab.engine.model.commands import Command, Ended, SendCommand
 from locklab.engine.model.errors import CheckError, LabkitError
 from locklab.engine.model.store import Store
+from locklab.engine.redis.store import FakeRedis
 from locklab.engine.runtime import connection, tasks
 from locklab.engine.runtime.process import Process
 
@@ -27,10 +28,14 @@ class Me:
     Attributes:
         name: the worker's name in schedules, such as A.
         shared: the resources declared in the setup, as attributes.
+        simulated_server: for the proxies of external programs. Workers use `redis` instead.
     """
 
-    def __init__(self, process: Process, resources: Mapping[str, Resource]) -> None:
+    def __init__(
+        self, process: Process, resources: Mapping[str, Resource], server: FakeRedis | None = None
+    ) -> None:
         self._process = process
+        self.simulated_server = server
         self._attempts = 0
         self._connections = 0
         self._ask_async = functools.partial(tasks.ask, process)

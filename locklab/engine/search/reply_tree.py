@@ -36,6 +36,7 @@ from typing import Any
 from locklab.engine.model.commands import CRASHED, Command, Ended, Lost, Pending, Reply, Waiting
 from locklab.engine.model.errors import NondeterminismError
 from locklab.engine.model.events import Event
+from locklab.engine.redis.store import FakeRedis
 from locklab.engine.reduction.clock_reads import tracked_reading
 from locklab.engine.reduction.global_state import try_fingerprint_globals
 from locklab.engine.reduction.policy import Mode, ReductionPolicy
@@ -208,11 +209,15 @@ class ReplyTree:
     """
 
     def __init__(
-        self, workers: Mapping[str, Worker], resources: Mapping[str, Any], reductions: Mode = "auto"
+        self,
+        workers: Mapping[str, Worker],
+        resources: Mapping[str, Any],
+        reductions: Mode = "auto",
+        server: FakeRedis | None = None,
     ) -> None:
         self.reductions = ReductionPolicy(reductions)
         self.workers = dict(workers)
-        self._make_handle = functools.partial(Me, resources=resources)
+        self._make_handle = functools.partial(Me, resources=resources, server=server)
         self.runs = 0
         self.nodes: list[Node] = []
         self.wait_deadlines: list[tuple[int | None, ...]] = []

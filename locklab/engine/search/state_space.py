@@ -146,7 +146,9 @@ class StateSpace:
             self.others = stores_of.others
             self.others.append(self)
             reductions = stores_of.reply_tree.reductions.mode
-        self.reply_tree: ReplyTree = ReplyTree(workers, self.store_states.resources, reductions)
+        self.reply_tree: ReplyTree = ReplyTree(
+            workers, self.store_states.resources, reductions, self.store_states.redis
+        )
         #: Store state -> local state -> possible steps, ignoring the budget.
         self._options = MemoTable[int, MemoTable[int, tuple[Option, ...]]](
             lambda store_state: MemoTable(partial(self._find_options, store_state))

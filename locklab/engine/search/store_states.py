@@ -32,7 +32,9 @@ from locklab.engine.model.lazy import MemoTable
 from locklab.engine.model.rejections import Rejection, sql_rejection
 from locklab.engine.model.store import Contents, Store, StoreSnapshot
 from locklab.engine.model.timestamps import StoredDeadlines
-from locklab.engine.redis.store import FakeRedis
+from locklab.engine.redis import streams
+from locklab.engine.redis.channels import Channels
+from locklab.engine.redis.store import FakeRedis, Snapshot
 from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.handles import Resource, checked_name
 
@@ -137,6 +139,7 @@ class StoreStates:
         """Run `setup` to declare and fill the stores, and return the state at time 0."""
         if setup is not None:
             setup(self)
+            self.redis.channels = Channels()  # the setup's messages precede every subscription
         state_id = self._save(StoreState(0, ()))
         if self._states[state_id].sessions:
             raise LabkitError("The setup leaves a transaction open. Add a COMMIT.")
@@ -382,7 +385,11 @@ class StoreStates:
     def _deadline(self, state_id: int) -> int | None:
         stored = self.stored_deadlines.next(self.contents(state_id), self.now_ms(state_id))
         deadlines = stored, self.next_expiry(state_id)
-        return min((ms for ms in deadlines if ms is not None), default=None)
+        first = min((ms for ms in deadlines if ms is not None), default=None)
+        state = self._states[state_id]
+        servers = (snapshot for snapshot in state.snapshots if isinstance(snapshot, Snapshot))
+        keys = (key for snapshot in servers for key in snapshot.keys.values())
+        return streams.next_deadline(keys, state.now_ms, first)
 
     @property
     def stored_deadlines(self) -> StoredDeadlines:

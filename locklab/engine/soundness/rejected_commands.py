@@ -9,15 +9,12 @@ from collections.abc import Iterable
 from typing import Any
 
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.redis.versions import how_to_select
 from locklab.engine.search.store_states import StoreStates
 
 _SQL_HINT = (
     "Correct the statement or the schema, or check with the server that you use in production "
     "(see docs/databases.md)."
-)
-_REDIS_HINT = (
-    "Correct the command. If it needs a newer server, select one in a Python setup function, such "
-    'as lab.server = "redis 8.4" or "valkey 9".'
 )
 
 
@@ -28,11 +25,13 @@ def find_rejected_command(stores: StoreStates, functions: Iterable[Any]) -> Doub
     if rejection is None:
         return None
     sql_hint = " ".join([_SQL_HINT, *stores.descriptions("rejection_hint")])
+    newer = [name for name in ("redis 8.4", "valkey 9") if name != stores.redis.dialect.name]
+    redis_hint = f"Correct the command. If it needs another server, {how_to_select(*newer)}."
     details = {
         "server": "The database" if rejection.is_sql else "Redis",
         "command": rejection.command,
         "error": rejection.error.rstrip(". "),
     }
     return Doubt(
-        Reason.COMMAND_REJECTED, details, hint=sql_hint if rejection.is_sql else _REDIS_HINT
+        Reason.COMMAND_REJECTED, details, hint=sql_hint if rejection.is_sql else redis_hint
     )

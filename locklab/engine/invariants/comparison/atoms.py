@@ -16,6 +16,7 @@ _ATOM = re.compile(
     | (?<![a-zA-Z0-9]) (?P<token>
         token-[A-Z]-\d+                         # a random value of an external program
         | (?<![_-]) [A-Z]-\d+ (?![_-])          # me.token()
+        | [12]\d{12} - \d{1,3}                  # a generated Redis stream ID
         | (?i: [0-9a-f]{8} (?:-[0-9a-f]{4}){3} -[0-9a-f]{12} )
         | (?=\d*[a-f]) [0-9a-f]{16,128}         # random bytes or a digest
     ) (?![a-zA-Z0-9])

@@ -13,7 +13,7 @@ from locklab.engine.invariants.net_changes import values_by_location
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.model.contents import differences
 from locklab.engine.model.formatting import apply_display_names, format_value
-from locklab.engine.model.store import Contents, Key
+from locklab.engine.model.store import Contents, Key, Stream
 
 _DIGEST_SIZES = 16, 20, 32, 64  # in bytes: UUID or MD5, SHA-1, SHA-256 and SHA-512
 
@@ -95,7 +95,7 @@ def records_of(name: str, key: Key) -> Iterator[Record]:
             table = name.removesuffix(f" {row.key}")
             yield Record(Kind.ROW, table, primary_key, cells, None, location)
         else:
-            is_list = isinstance(key.value, list)
+            is_list = isinstance(key.value, list | Stream)
             yield Record(
                 Kind.LIST if is_list else Kind.MEMBER if location[1] else Kind.VALUE,
                 "",
