@@ -33,8 +33,10 @@ def for_scratch_database(statements: Sequence[ScriptStatement]) -> tuple[ScriptS
         (target,) = declared
     result, exists = [], False
     for name, sql in zip(names, statements, strict=True):
-        if not name:
-            result.append(_without_qualifiers(sql, [target]) if target else sql)
+        if not name and target and target in sql.lower():
+            result.append(sql.with_text(without_qualifiers(outline(sql, sql.dialect), [target])))
+        elif not name:
+            result.append(sql)
         elif name == target and sql.head.verb != "USE":
             if not (exists and sql.head.contains("if not exists")):
                 result += _database_options(sql)
@@ -100,13 +102,9 @@ def _database_options(sql: ScriptStatement) -> Iterator[ScriptStatement]:
         yield sql.with_text(f"ALTER DATABASE {' '.join(options)}")
 
 
-def _without_qualifiers(sql: ScriptStatement, databases: Collection[str]) -> ScriptStatement:
-    if not any(name in sql.lower() for name in databases):
-        return sql
-    statement = outline(sql, sql.dialect)
-    indexes = _qualifiers(statement, databases)
-    text = statement.rewrite((index, index + 2, "") for index in indexes)
-    return sql.with_text(text)
+def without_qualifiers(statement: Statement, databases: Collection[str]) -> str:
+    """Remove these databases' names, given in lower case, from qualified names."""
+    return statement.rewrite((index, index + 2, "") for index in _qualifiers(statement, databases))
 
 
 def _qualifiers(

@@ -344,11 +344,6 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, own):
     ("make", "address", "why"),
     [
         ("DO 0", "{}", "this database has no table. Run your migrations"),
-        (
-            "CREATE TABLE t (a INT); CREATE TRIGGER seen BEFORE INSERT ON t FOR EACH ROW DO 0",
-            "{}",
-            "the trigger seen is not modelled",
-        ),
         ("CREATE TABLE t AS SELECT seq FROM seq_1_to_10001", "{}", "has 10,001 rows, but at most"),
         ("DO 0", "mysql://me@db.example/shop", "db.example is a remote host"),
         ("DO 0", "mysql://me@localhost", "the URL has no database name"),

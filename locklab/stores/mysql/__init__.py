@@ -34,6 +34,7 @@ For external programs, which connect through a proxy:
     session_state    LAST_INSERT_ID(), FOUND_ROWS() and ROW_COUNT()
     client_settings  the session settings attached to each statement
     dump             copying the user's database
+    dump_code        copying its routines, views, triggers and events
 """
 
 import sys

@@ -13,6 +13,7 @@ from pymysql.converters import encoders
 from locklab.engine.model.errors import LabkitError
 from locklab.stores.dump_limits import check_row_count, require_allowed_host, require_database_name
 from locklab.stores.mysql.dialect import quoted
+from locklab.stores.mysql.dump_code import dump_stored_code
 from locklab.stores.mysql.server import MariaServer, parse_server_url
 
 _LIST_TABLES = "SHOW FULL TABLES WHERE Table_type = 'BASE TABLE'"
@@ -71,12 +72,6 @@ def _dump_statements(connection: Any) -> Iterator[str]:
         raise LabkitError(
             "--sql: this database has no table. Run your migrations and seeders first."
         )
-    if triggers := query("SHOW TRIGGERS"):
-        raise LabkitError(
-            f"--sql: the trigger {triggers[0][0]} is not modelled, because the checker cannot see "
-            "its steps. If your program works without it, pass a file created with "
-            "mysqldump --skip-triggers"
-        )
     counts = " + ".join(f"(SELECT count(*) FROM {name})" for name in names)
     check_row_count(int(query(f"SELECT {counts}")[0][0]))
     yield "SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00'"
@@ -90,6 +85,7 @@ def _dump_statements(connection: Any) -> Iterator[str]:
         if rows := query(f"SELECT {', '.join(writable)} FROM {name}"):
             values = ", ".join("(" + ", ".join(map(_literal, row)) + ")" for row in rows)
             yield f"INSERT INTO {name} ({', '.join(writable)}) VALUES {values}"
+    yield from dump_stored_code(query)
 
 
 def _literal(value: Any) -> str:

@@ -27,6 +27,8 @@ from locklab.stores.mysql.uuids import seed_statement, with_seeded_uuids
 _ACCESS_DENIED = {1044, 1045, 1142, 1143, 1227}
 #: A syntax error, and an unknown variable, collation or data type.
 _WRONG_DIALECT = {1064, 1193, 1273, 4161}
+#: An unknown database, table or function. Without EXECUTE, the last is reported as 1370.
+_UNKNOWN_OBJECT = {1049, 1146, 1305, 1370, 1630}
 _ER_BAD_DB_ERROR, _ER_PARSE_ERROR, _ER_TRUNCATED_WRONG_VALUE_FOR_FIELD = 1049, 1064, 1366
 _ENCODING_HINT = "Save the file as UTF-8, or declare its encoding, as in SET NAMES latin1."
 #: In these encodings, the second byte of a character can look like a backslash.
@@ -68,7 +70,6 @@ class _Loader:
         self._routines_and_events = StoredCode()
         #: Objects that were not created, which is an error only if a later statement uses them.
         self._missing = StoredCode()
-        self._reasons: dict[str, str] = {}
 
     def run(self, session: Backend, sql: str, number: int) -> None:
         statement = without_definer(outline(sql, getattr(sql, "dialect", MYSQL)))
@@ -79,7 +80,7 @@ class _Loader:
             if subject := subject_of(statement):
                 self._define(session, statement, subject)
             elif used := self._missing.used_by(statement):
-                raise NotModelled(f"it uses {used}, {self._reasons[str(used)]}")
+                raise NotModelled(f"it uses {used}, {used.problem}")
             else:
                 reject_nondeterministic(statement, has_clock=True, is_schema=True)
                 self._execute(session, with_seeded_uuids(statement))
@@ -112,31 +113,35 @@ class _Loader:
             _require_single(statement)
             return
         self._missing.forget(subject)
+        if self._is_mariadb and not self._scratch:
+            _create_routine_table(self._server)
         if subject.kind == "view":
             reason = self._define_view(session, statement, subject.name)
         else:
-            reason = self._define_program(session, statement, subject.kind)
+            reason = self._define_program(session, statement)
         if reason:
             _require_single(statement)
         if reason and statement.verb != "DROP":
-            self._missing.objects.append(subject)
-            self._reasons[str(subject)] = reason
+            self._missing.objects.append(subject._replace(problem=reason))
 
     def _define_view(self, session: Backend, statement: Statement, name: str) -> str | None:
         """Run the statement, or return why that is impossible."""
         if used := self._missing.used_by(statement):
-            return f"which uses {used}, {self._reasons[str(used)]}"
-        self._execute(session, statement)
+            return f"which uses {used}, {used.problem}"
+        try:
+            self._execute(session, statement)
+        except QueryError as error:  # By default, mysqldump includes views but not functions.
+            if error.code not in _UNKNOWN_OBJECT:
+                raise
+            return f"which {self._server.name} could not create: {error}."
         self._missing.views[name] = statement
         return None
 
-    def _define_program(self, session: Backend, statement: Statement, kind: str) -> str | None:
+    def _define_program(self, session: Backend, statement: Statement) -> str | None:
         """Run the statement, or return why that is impossible."""
         if self._scratch:
             return f"but stored programs only run on a private server. Unset {URL} to use one."
         try:
-            if self._is_mariadb and kind != "trigger":
-                _create_routine_table(self._server)
             self._execute(session, statement)
         except QueryError as error:
             if error.code == _ER_PARSE_ERROR:  # Where the definition ends is then uncertain.

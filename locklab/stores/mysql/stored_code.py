@@ -23,12 +23,14 @@ class StoredObject(NamedTuple):
     Attributes:
         tables: a trigger's table, or all names in the definition of another object.
         operation: what fires a trigger: "insert", "update" or "delete".
+        problem: a clause that says why it was not created, if it was not.
     """
 
     kind: str
     name: str
     tables: frozenset[str] = frozenset()
     operation: str = ""
+    problem: str = ""
 
     def is_named_in(self, names: set[str]) -> bool:
         """Whether a statement with these names could use it. This saves parsing most of them."""
@@ -113,6 +115,8 @@ class StoredCode:
         if not self.objects and not self.views:
             return
         if used := self.used_by(statement):
+            if used.kind == "view":
+                raise NotModelled(f'"{statement}" uses {used}, {used.problem}')
             relation = "uses a table of" if used.kind == "event" else "uses"
             raise NotModelled(
                 f'"{statement}" {relation} {used}, and code that runs inside the server is not '

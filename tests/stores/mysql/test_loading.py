@@ -1,9 +1,14 @@
 """Loading scripts on MySQL and MariaDB, and workers that use their stored code."""
 
+import contextlib
+
 import pytest
 
 from locklab import LabkitError
+from locklab.command.database import load_database
+from locklab.stores.mysql.backend import Backend
 from locklab.stores.mysql.resource import mariadb, mysql
+from locklab.stores.mysql.server import server_for
 from locklab.stores.sql_files import FileReader
 from locklab.stores.sql_script import read_scripts
 from tests.stores.user_server import outcome, search
@@ -21,6 +26,7 @@ CREATE EVENT cleanup ON SCHEDULE EVERY 1 SECOND DO CALL expire_all();
 CREATE VIEW plain AS SELECT * FROM item;
 CREATE VIEW doubled AS SELECT twice(n) AS n FROM plain;
 CREATE VIEW today AS SELECT NOW() AS n;
+CREATE VIEW broken AS SELECT not_dumped(1);
 CALL seed();
 """
 
@@ -59,8 +65,26 @@ def test_a_worker_that_uses_stored_code_is_not_modelled(load):
         "CALL seed()": "the procedure seed",
         "SELECT * FROM lease": "the event cleanup",
         "SELECT * FROM today": "the view today",
+        "SELECT * FROM broken": "not_dumped does not exist",
     }.items():
         assert cause in outcome(load(STORED_CODE), sql)
+
+
+def test_copying_a_database_keeps_its_views_and_triggers(load):
+    server = server_for(load("DO 0").product)
+    with contextlib.closing(Backend(server, ["CREATE DATABASE original"], raw=True)) as session:
+        try:
+            session.run_sql(
+                "USE original; CREATE TABLE t (n INT); CREATE VIEW b AS SELECT n FROM t;"
+                "CREATE VIEW a AS SELECT n FROM b;"
+                "CREATE TRIGGER inc BEFORE INSERT ON original.t FOR EACH ROW SET NEW.n = NEW.n + 1;"
+                "INSERT INTO t VALUES (1)"
+            )
+            copy = load_database([server.url.replace("/?", "/original?")], None, None)
+        finally:
+            session.run_sql("DROP DATABASE original")
+    assert values(copy, "SELECT n FROM a") == {2}
+    assert "the trigger inc" in outcome(copy, "INSERT INTO t VALUES (1)")
 
 
 def test_bytes_are_preserved_and_settings_end_with_their_file(load):
