@@ -12,6 +12,7 @@ from pathlib import Path
 from locklab.engine.model.errors import LabkitError
 from locklab.sql.detection import detect_dialect
 from locklab.stores import mariadb, postgres
+from locklab.stores.load_progress import notify
 from locklab.stores.mysql import dump as mysql_dump
 from locklab.stores.mysql.resource import mariadb_or_mysql, mysql
 from locklab.stores.postgresql import dump as postgresql_dump
@@ -40,8 +41,9 @@ def load_database(
     Raises:
         LabkitError: a source cannot be read.
     """
-    if any("://" in source for source in sources[1:]):
-        raise LabkitError("--sql: only the first source can be a URL. Pass files after it.")
+    if last_url := max(index if "://" in source else 0 for index, source in enumerate(sources)):
+        notify("--sql: a URL copies a whole database, so the --sql options before it are ignored.")
+        sources = sources[last_url:]
     if "" in sources:
         raise LabkitError("--sql: the file name is empty. Specify a file such as schema.sql.")
     statements: tuple[str, ...] = ()

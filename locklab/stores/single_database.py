@@ -80,7 +80,9 @@ def _database_name(statement: Statement) -> str:
         return ""
     while statement.starts_with("if", "not", "exists", at=index):
         index += 1
-    if statement.starts_with("default", "character", "charset", "collate", at=index):
+    if statement.starts_with(
+        "default", "character", "charset", "collate", at=index
+    ) or statement.contains(";"):
         return ""
     return "".join(token.name for token in statement.tokens[index : index + 1])
 

@@ -151,5 +151,7 @@ def _transcode(statements: Iterable[ScriptStatement]) -> Iterator[ScriptStatemen
 
 
 def _is_skipped(statement: Statement) -> bool:
+    if statement.contains(";"):  # After DELIMITER, the text may contain further statements.
+        return False
     in_mysql = statement.dialect.name == "mysql"
     return not statement.tokens or (in_mysql and statement.starts_with(*_SKIPPED_IN_MYSQL))

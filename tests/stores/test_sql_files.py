@@ -32,6 +32,7 @@ def read(tmp_path, monkeypatch):
     ("text", "expected"),
     [
         (f"DELIMITER $$\n{TRIGGER}$$\ndelimiter ;\nDO '$$'", [TRIGGER, "DO '$$'"]),
+        ("DELIMITER //\nUNLOCK TABLES; DO 1//", ["UNLOCK TABLES; DO 1"]),
         (f"{TRIGGER}; DO 2", [TRIGGER, "DO 2"]),
         ("/*M!999999\\- enable the sandbox mode */\n--it's\nuse shop\nDO 1--1", ["DO 1--1"]),
         ("-- migrate:up\nDO 1\n-- migrate:down\nDROP TABLE t;", ["DO 1"]),

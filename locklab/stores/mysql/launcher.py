@@ -48,6 +48,7 @@ _OPTIONS = {
         "--innodb-temp-data-file-path=ibtmp1:1M:autoextend",
         "--innodb-data-file-path=ibdata1:1M:autoextend",
         "--performance-schema=OFF",
+        "--max-allowed-packet=64M",  # MySQL's default. A whole file may be one INSERT.
         "--aria-pagecache-buffer-size=131072",
     ),
     MYSQL: (

@@ -25,8 +25,8 @@ from locklab.stores.mysql.uuids import seed_statement, with_seeded_uuids
 
 #: The error codes for access denied to a database, a file, a table, a column and an operation.
 _ACCESS_DENIED = {1044, 1045, 1142, 1143, 1227}
-#: A syntax error, and an unknown variable, collation or data type.
-_WRONG_DIALECT = {1064, 1193, 1273, 4161}
+#: A syntax error, and an unknown variable or data type.
+_WRONG_DIALECT = {1064, 1193, 4161}
 #: An unknown database, table or function. Without EXECUTE, the last is reported as 1370.
 _UNKNOWN_OBJECT = {1049, 1146, 1305, 1370, 1630}
 _ER_BAD_DB_ERROR, _ER_PARSE_ERROR, _ER_TRUNCATED_WRONG_VALUE_FOR_FIELD = 1049, 1064, 1366
@@ -152,7 +152,7 @@ class _Loader:
     def _execute(self, session: Backend, statement: Statement) -> None:
         if self._scratch:
             self._scratch.reject_account_access(statement)
-        text = for_mariadb(statement) if self._is_mariadb else statement.text
+        text = for_mariadb(statement) if self._is_mariadb else _for_mysql(statement)
         data = text.encode("utf8", "surrogateescape")
         session.run_sql(data)
         if statement.verb == "SET":
@@ -177,7 +177,7 @@ class _Loader:
         if error.code == _ER_BAD_DB_ERROR:
             return "If that is your program's database, name it in a USE statement first."
         if error.code in _WRONG_DIALECT:
-            return f"If the file is not for {self._server.name}, choose its server with --dialect."
+            return "If the file is for PostgreSQL, use --dialect postgresql."
         is_text_error = error.code == _ER_TRUNCATED_WRONG_VALUE_FOR_FIELD and not _is_utf8(sql)
         return _ENCODING_HINT if is_text_error else ""
 
@@ -187,6 +187,16 @@ def _require_single(statement: Statement) -> None:
     is_bare_block = statement.words[-2:-1] == ("end",)  # such as IF ... END IF without BEGIN
     if not is_bare_block and len([*Scanner(statement.text, statement.dialect)]) > 1:
         raise NotModelled("it contains several statements. Separate them, or check DELIMITER.")
+
+
+def _for_mysql(statement: Statement) -> str:
+    """Remove an SQL mode that MySQL 8 lacks. MySQL 5.7 and MariaDB dump it with every trigger."""
+    if statement.starts_with("set sql_mode = ?"):
+        modes = statement.tokens[3].text[1:-1].split(",")
+        kept = ",".join(mode for mode in modes if mode != "NO_AUTO_CREATE_USER")
+        if "NO_AUTO_CREATE_USER" in modes and all(map(str.isidentifier, modes)):
+            return statement.rewrite([(3, 4, f"'{kept}'")])
+    return statement.text
 
 
 def _is_utf8(text: str) -> bool:

@@ -16,6 +16,7 @@ from tests.stores.user_server import outcome, search
 pytestmark = [pytest.mark.server, pytest.mark.slow]
 
 STORED_CODE = """
+SET sql_mode = 'STRICT_TRANS_TABLES,NO_AUTO_CREATE_USER';
 CREATE TABLE item (id INT PRIMARY KEY, n INT);
 CREATE TABLE lease (id INT PRIMARY KEY);
 CREATE DEFINER=`gone`@`%` FUNCTION twice(n INT) RETURNS INT DETERMINISTIC RETURN 2 * n;
