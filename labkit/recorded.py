@@ -28,8 +28,8 @@ from typing import Any, NamedTuple
 from labkit.fold import pre
 from locklab.command.php import has_php
 from locklab.drawing.svg import escape
-from locklab.engine.model.errors import LabkitError
-from locklab.stores.mysql.server import server_source
+from locklab.engine.model.errors import LabkitError, NoServer
+from locklab.stores.mysql.server import available_product, server_source
 
 FOLDER = Path(__file__).with_name("recordings")
 MODE_VARIABLE = "LABKIT_RECORDINGS"
@@ -92,7 +92,11 @@ def live_or_recorded(experiment: Callable[[], object], *, needs: str) -> Labelle
     mode = os.environ.get(MODE_VARIABLE, "")
     can_run = mode != "show" and all(program.is_installed() for program in programs)
     if can_run and not mode:
-        return LabelledOutput("Live result.", **_run(experiment))
+        try:
+            note = _mysql_note() if "mariadb" in needs.split() else ""
+            return LabelledOutput("Live result.", note, **_run(experiment))
+        except NoServer as error:  # for example, MySQL lacks a setting of MariaDB
+            can_run, advice = False, f"This cell cannot run here: {error}"
 
     path = FOLDER / f"{experiment.__name__}.json"
     fingerprint = _fingerprint(experiment)
@@ -109,6 +113,11 @@ def live_or_recorded(experiment: Callable[[], object], *, needs: str) -> Labelle
     if not is_current:
         return LabelledOutput("Not run: this version of the code has no recorded result.", advice)
     return LabelledOutput("Recorded result.", advice, saved["text"], saved["html"])
+
+
+def _mysql_note() -> str:
+    is_mariadb = available_product("MariaDB") == "MariaDB"
+    return "" if is_mariadb else "MySQL was used in place of MariaDB."
 
 
 def _run(experiment: Callable[[], Any]) -> dict[str, str]:

@@ -89,7 +89,8 @@ def test_mysql_gives_the_results_recorded_on_mariadb(path, monkeypatch):
         recording = kind == "code" and run_cell(source, name, vars(module))
         if isinstance(recording, LabelledOutput):
             monkeypatch.delenv(MODE_VARIABLE)
-            live = run_cell(source, name, vars(module)).text.splitlines()
-            results += [line for line in live if "used in place of MariaDB" not in line]
+            live = run_cell(source, name, vars(module))
+            assert (live.label == "Live result.") == ("innodb_snapshot_isolation" not in source)
+            results += live.text.splitlines()
             recordings += recording.text.splitlines()
     assert results and results == recordings

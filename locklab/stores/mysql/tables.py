@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from functools import cache, partial
 from typing import Any, NamedTuple
 
-from locklab.engine.model.errors import LabkitError, NotModelled
+from locklab.engine.model.errors import LabkitError, NoServer, NotModelled
 from locklab.engine.model.timestamps import start_s
 from locklab.sql import Statement
 from locklab.stores.atomicity import WRITE_VERBS
@@ -99,7 +99,7 @@ class Workspace:
         self.run_sql("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED")
         supported = self.run_sql("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'")[0]
         if level.snapshot_isolation and not supported:
-            raise LabkitError(f"{server.name} does not support innodb_snapshot_isolation.")
+            raise NoServer(f"{server.name} does not support innodb_snapshot_isolation.")
         snapshot_isolation = f"innodb_snapshot_isolation = {level.snapshot_isolation:d}"
         self._settings = [
             "SET SESSION innodb_lock_wait_timeout = 100000000",
