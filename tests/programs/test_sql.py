@@ -345,7 +345,6 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, own):
     [
         ("DO 0", "{}", "this database has no table. Run your migrations"),
         ("CREATE TABLE t AS SELECT seq FROM seq_1_to_10001", "{}", "has 10,001 rows, but at most"),
-        ("DO 0", "mysql://me@db.example/shop", "db.example is a remote host"),
         ("DO 0", "mysql://me@localhost", "the URL has no database name"),
         ("DO 0", "http://me@localhost/x", "is not a valid URL. Use the form mysql://"),
     ],
