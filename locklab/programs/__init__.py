@@ -21,6 +21,8 @@ The modules, starting from the entry point:
     database_env      environment variables that point a program at its SQL proxy
     child_process     one operating-system process, with its sockets and output
     clock             virtual time, using libfaketime and strace
+    closing_output    the lines with which a program reports its result
+    loaded_files      records the files that a PHP program loads
     clock_use         evidence that a program without virtual time uses its clock
     capture           captures and limits the output
     reaper            kills the processes if the checker dies

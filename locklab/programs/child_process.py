@@ -125,7 +125,7 @@ class ChildProcess:
         self._partial_line = b""
         self._events: list[str] = []  # unread event lines, joined per batch to save memory
         self._tail: list[str] = []
-        self._error = ""
+        self._error, self._unread_tail = "", list[str]()
         self._parsing_timed_out = self._terminated = False
         self.clock: Clock | None = None
         if not clock.real_clock_reason(command[0], real_time):
@@ -305,6 +305,11 @@ class ChildProcess:
         batches, self._events = self._events, []
         return (line for batch in batches for line in batch.splitlines())
 
+    def take_last_lines(self) -> tuple[str, ...]:
+        """Return those of `last_lines` that were parsed since the previous call."""
+        lines, self._unread_tail = self._unread_tail, []
+        return tuple(lines)
+
     @property
     def last_lines(self) -> list[str]:
         """The last few non-blank lines of output."""
@@ -356,6 +361,7 @@ class ChildProcess:
         visible = filter(str.strip, map(strip_terminal_codes, filter(str.strip, reversed(batch))))
         quoted = [line[:_QUOTED_LINE_LENGTH] for line in islice(visible, _TAIL_LINES)]
         self._tail = [*self._tail, *reversed(quoted)][-_TAIL_LINES:]
+        self._unread_tail = [*self._unread_tail, *reversed(quoted)][-_TAIL_LINES:]
         if not _NEEDS_PARSING.search("\n".join(batch)):
             return
         lines = list(map(strip_terminal_codes, filter(_NEEDS_PARSING.search, batch)))

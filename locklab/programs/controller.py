@@ -108,12 +108,14 @@ class Action:
         events: the events that it printed, such as "labkit: enter".
         clock_read: whether it read its clock.
         subscriptions: its Pub/Sub subscriptions so far.
+        output: the last few lines that it printed.
     """
 
     pending: Pending
     events: tuple[MarkerEvent, ...]
     clock_read: bool
     subscriptions: tuple[Argv, ...] = ()
+    output: tuple[str, ...] = ()
 
     @property
     def signature(self) -> tuple[Argv, ...]:
@@ -217,7 +219,8 @@ class Controller:
             events.append(("note", (("text", f"{self.name} {self._connection_note}"),)))
             self._connection_note = ""
         clock_read = self.run.clock is not None and self.run.clock.was_read
-        action = Action(pending, tuple(events), clock_read, subscriptions=self._subscriptions)
+        output = self.run.take_last_lines()
+        action = Action(pending, tuple(events), clock_read, self._subscriptions, output)
         return action.canonicalized(self.value_map)
 
     @property

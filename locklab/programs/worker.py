@@ -27,9 +27,11 @@ from locklab.engine.runtime.handles import Me
 from locklab.programs import clock, clock_use, seccomp
 from locklab.programs.capture import OutputLimiter
 from locklab.programs.child_process import ChildProcess, defer_sigint
+from locklab.programs.closing_output import ClosingOutput
 from locklab.programs.command_line import parse_command
 from locklab.programs.controller import Action, ConnectionProxy, Controller
 from locklab.programs.endpoints import Endpoint, parse_endpoints
+from locklab.programs.loaded_files import LoadedFiles
 from locklab.programs.policy import Policy
 from locklab.programs.random_values import ValueMap
 from locklab.programs.reaper import run_folder
@@ -88,6 +90,7 @@ class ExternalWorker:
         self._redis_version = REDIS_7
         self._random_sources: list[RandomSource] = []
         self._limiter = OutputLimiter()
+        self._loaded = LoadedFiles()
         self._metadata: MySQL | PostgreSQL | None = None
         self.has_sent_sql = False
         self.rejections: list[Rejection] = []
@@ -122,7 +125,7 @@ class ExternalWorker:
 
     def find_clock_call(self) -> str | None:
         """Describe a place where the program's source reads a clock, if one can be found."""
-        return clock_use.find_clock_call(self._command)
+        return clock_use.find_clock_call(self._command, self._loaded.paths())
 
     def __enter__(self) -> None:
         self._nesting_depth += 1
@@ -130,6 +133,7 @@ class ExternalWorker:
             if self._start_s != start_s():  # the recorded timestamps no longer apply
                 self._start_s, self._trees, self._canonical_values = start_s(), {}, {}
             self._folder = self._cleanup.enter_context(run_folder())
+            self._cleanup.enter_context(self._loaded.recording(self._folder))
             self._cleanup.enter_context(self._limiter)
             self._cleanup.callback(self._policy.files.close)
             self._trees = {
@@ -163,10 +167,11 @@ class ExternalWorker:
             start = partial(self._start, *key)
             self._trees[key] = ReplyTree(start, key[1], undelayed=undelayed)
         tree = self._trees[key]
-        node, returned = tree.first, None
+        node, returned, output = tree.first, None, ClosingOutput()
         while True:
             action = self._action_at(tree, node)
             server.channels.subscribe(action.subscriptions)
+            output.add_lines(action.output)
             if (value := _emit_events(me, action)) is not None:
                 returned = value
             if isinstance(action.pending, Ended):
@@ -174,8 +179,10 @@ class ExternalWorker:
             if isinstance(action.pending, Command):
                 self._record(action.pending)
             node = node.child(_perform(me, action), me.process.now_ms)
+            output.add_reply(action.pending, node.reply)
         if action.pending.how == RAISED:
             raise ExitCode(action.pending.reason)
+        me.process.output = output.lines if returned is None else ()
         return returned
 
     def _select_redis(self, version: str) -> None:
@@ -211,13 +218,17 @@ class ExternalWorker:
             randomness = RandomSource(self._seed, name, variant)
             self._random_sources.append(randomness)
         try:
+            self.real_clock_reason = clock.real_clock_reason(self._command[0], self._real_time)
+            environment = self._environment
+            if self.real_clock_reason:
+                environment = self._loaded.added_to(environment)
             with defer_sigint():
                 metadata = self._metadata
                 run = ChildProcess(
                     self._command,
                     name,
                     self._folder,
-                    self._environment,
+                    environment,
                     self._real_time,
                     now_ms,
                     (metadata.protocol_name, metadata.schema) if metadata else None,
@@ -229,7 +240,6 @@ class ExternalWorker:
         except OSError as error:
             advice = " Set TMPDIR to a shorter path." if "path too long" in str(error) else ""
             raise LabkitError(f"{self.__name__} cannot be started: {error}.{advice}") from error
-        self.real_clock_reason = clock.real_clock_reason(self._command[0], self._real_time)
         make_sql_proxy = self._make_sql_proxy if self._database else None
         value_map = ValueMap(self._canonical_values, name, run.pid)
         return Controller(

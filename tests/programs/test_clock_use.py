@@ -4,6 +4,7 @@ import pytest
 
 from locklab import explore, process, replay
 from locklab.engine.model.verdict import Reason
+from locklab.programs.clock_use import find_clock_call
 from locklab.stores import mariadb, postgres
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("php")]
@@ -22,10 +23,38 @@ LOCK = "$r->set('lock', 1, ['nx', 'ex' => 10])"
 )
 def test_the_real_clock_matters_only_if_the_program_uses_it(tmp_path, code, reason):
     (tmp_path / "lock.php").write_text(f"<?php {CONNECT} {code}")
-    (tmp_path / "job.php").write_text("<?php require __DIR__ . '/lock.php';")
+    (tmp_path / "job.php").write_text("<?php require __DIR__ . '/lock' . '.php';")
     worker = process(["php", str(tmp_path / "job.php")], real_time=True)
     result = explore(worker, check=lambda lab: None)
     assert (result.cause and result.cause.reason) == reason
+
+
+def test_a_program_keeps_its_own_prepended_file(tmp_path):
+    (tmp_path / "connect.php").write_text(f"<?php {CONNECT}")
+    (tmp_path / "own.ini").write_text(f'auto_prepend_file="{tmp_path}/connect.php"')
+    (tmp_path / "job.php").write_text("<?php $r->incr('n');")
+    command = ["php", str(tmp_path / "job.php")]
+    worker = process(command, real_time=True, PHP_INI_SCAN_DIR=f":{tmp_path}")
+    assert replay(worker, "A", workers="A").steps[0].command == "INCR n"
+
+
+@pytest.mark.parametrize(
+    ("source", "name", "found"),
+    [
+        ("from app import lock", "app/lock.py", True),
+        ("require('./lock')", "lock.js", True),
+        ("define('LARAVEL_START', microtime(true));", "unused.php", False),
+        ("require 'vendor/acme/lock/Key.php';", "vendor/acme/lock/Key.php", True),
+        ("require 'vendor/acme/clock/Now.php';", "vendor/acme/clock/Now.php", False),
+    ],
+)
+def test_local_modules_and_lock_libraries_are_examined(tmp_path, source, name, found):
+    module = tmp_path / name
+    module.parent.mkdir(parents=True, exist_ok=True)
+    module.write_text("time()")
+    job = tmp_path / f"job{module.suffix}"
+    job.write_text(source)
+    assert bool(find_clock_call([str(job)])) == found
 
 
 @pytest.mark.parametrize(

@@ -163,12 +163,16 @@ class Waiting:
 
 @dataclass(frozen=True, slots=True)
 class Ended:
-    """A worker's final outcome. `how` is RETURNED, RAISED, CRASHED or STUCK."""
+    """A worker's final outcome. `how` is RETURNED, RAISED, CRASHED or STUCK.
+
+    `output` holds an external program's closing lines; see `locklab.programs.closing_output`.
+    """
 
     how: str
     value: Any = None
     error: BaseException | None = field(default=None, compare=False)
     reason: str = ""
+    output: tuple[str, ...] = field(default=(), compare=False, repr=False)
 
     def __str__(self) -> str:
         if self.how == RETURNED:
@@ -189,7 +193,7 @@ class Ended:
                 seen.add(id(error))
                 parts.append(f"{error!r} {_fingerprint(error)!r}")
                 errors += error.__cause__, error.__context__
-        return " ".join(parts)
+        return " ".join([*parts, *self.output])
 
 
 def _fingerprint(value: Any) -> bytes | int:

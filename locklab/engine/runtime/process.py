@@ -19,6 +19,7 @@ import random
 import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from types import FrameType
 from typing import Any, NoReturn, Protocol
@@ -161,6 +162,7 @@ class Process:
         ran: the numbers of the threads that ran during the last `send`.
         events: the events that they reported.
         clock_was_read: whether they read the clock.
+        output: the value for `Ended.output`.
         clock_tracker: the hook of the `clock_reads` reduction, if that is enabled for this run. It
             returns a reading that records its comparisons, or None if the exact time matters.
         comparisons: the comparisons of clock readings that the reduction recorded.
@@ -183,6 +185,7 @@ class Process:
     ) -> None:
         self.name = name
         self.events: list[Event] = []
+        self.output: tuple[str, ...] = ()
         self.ran: set[int] = set()
         self.dropped: tuple[str, ...] = ()
         self.loop: asyncio.AbstractEventLoop | None = None
@@ -285,7 +288,7 @@ class Process:
                 threading.Thread(target=call, args=(function, self.me)).start()
             return call(self.function, self.me)
 
-        return _run_to_outcome(work)
+        return replace(_run_to_outcome(work), output=self.output)
 
     # -- Called by worker code, through `me`, its clients and the patched functions ----------------
 

@@ -1,11 +1,14 @@
 """`serializable_outcome` compares how the workers ended and their effects, as well as the data."""
 
 import sqlite3
+from contextlib import suppress
 from functools import partial
 
 import pytest
+from redis import RedisError
 
 from locklab import explore, one_effect_per_key, serializable, serializable_outcome
+from locklab.engine.model.schedule import LOST_REPLY
 from locklab.programs.markers import parse_events
 from locklab.stores import sqlite
 
@@ -177,3 +180,62 @@ def test_generated_ids_in_results_and_effects_are_renamed():
         return number
 
     assert conclusion(check(order)) == HOLDS
+
+
+def test_an_effect_that_is_lost_in_an_error_handler_is_a_violation():
+    def visit(me):
+        with suppress(sqlite3.IntegrityError):
+            if not me.shared.db.execute("SELECT name FROM device").rows:
+                me.shared.db.execute("INSERT INTO device VALUES ('phone')")
+            me.event("effect", key="email")
+
+    assert '"email" happened once' in check(visit, setup=tables).counterexample.reason
+
+
+@pytest.mark.parametrize(("answer", "expected"), [(None, "work_missing"), ("busy", HOLDS)])
+def test_a_refused_insert_must_be_noticed(answer, expected):
+    def add(me):
+        [(last,)] = me.shared.db.execute("SELECT MAX(id) FROM item").rows
+        inserted = me.shared.db.execute(f"INSERT OR IGNORE INTO item VALUES ({last + 1}, 0)")
+        return None if inserted.rowcount else answer
+
+    assert conclusion(check(add, setup=tables)) == expected
+
+
+def test_a_reader_that_ignores_a_refused_lock_is_not_excused():
+    def transfer(me):
+        if me.redis.setnx("lock", "A"):
+            me.redis.decr("from")
+            me.redis.incr("to")
+            me.redis.delete("lock")
+
+    def total(me):
+        acquired = me.redis.setnx("lock", "B")
+        balances = me.redis.mget("from", "to")
+        if acquired:
+            me.redis.delete("lock")
+        return sum(int(value or 0) for value in balances)
+
+    assert conclusion(check({"A": transfer, "B": total})) == "outcome_differs"
+
+
+@pytest.mark.parametrize(("answer", "expected"), [("won", "outcome_differs"), ("unknown", HOLDS)])
+def test_a_lost_reply_does_not_excuse_a_false_success(answer, expected):
+    def claim(me):
+        try:
+            return "won" if me.redis.setnx("winner", me.name) else "lost"
+        except RedisError:
+            return answer
+
+    assert conclusion(check(claim, faults=LOST_REPLY)) == expected
+
+
+@pytest.mark.parametrize(("command", "expected"), [("incrby", "violated"), ("sadd", HOLDS)])
+def test_a_retry_after_a_lost_reply_must_be_idempotent(command, expected):
+    def retry(me):
+        for _ in range(2):
+            with suppress(RedisError):
+                getattr(me.redis, command)("n", 1)
+                return
+
+    assert conclusion(check(retry, faults=LOST_REPLY)) == expected

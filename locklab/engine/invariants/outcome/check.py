@@ -2,7 +2,8 @@
 
 Among the serial executions that end with the same data, one must also have the same side effects,
 and each of its workers must end in the same way. A worker that it omits needs an excuse. It does
-not matter which worker performed an effect, or how a worker ended after an injected fault.
+not matter which worker performed an effect, or how a worker ended after an injected fault, unless
+it wrongly reported success.
 """
 
 from __future__ import annotations
@@ -67,7 +68,8 @@ class OutcomeCheck:
             else:
                 doubts += (finding for finding in findings if isinstance(finding, Doubt))
         if doubts:
-            return min(doubts, key=str)
+            swallowed = all(doubt.reason is Reason.SWALLOWED_FAILURE for doubt in doubts)
+            return (swallowed and self._lost_effects(history, store_state)) or min(doubts, key=str)
         if violations:
             return min(violations)[-1]
         return find_violation(history.changes, self._serial, state)
@@ -81,6 +83,14 @@ class OutcomeCheck:
         return (
             _describe_effects(history.effects, most) if len(history.effects) > len(most) else None
         )
+
+    def _lost_effects(self, history: History, store_state: int) -> str | None:
+        """Describe the violation if the data shows all work as done, but effects are missing."""
+        results = matching_results(history.changes, self._serial, store_state)
+        complete = (_effects_of(result) for omitted, result in results if not omitted)
+        least = min(sorted(complete, key=repr), key=len, default=())
+        actual = history.effects
+        return _describe_effects(actual, least) if len(actual) < len(least) else None
 
     def _compare(
         self, history: History, endings: Mapping[str, Ended], store_state: int, result: SerialResult
@@ -111,6 +121,7 @@ class OutcomeCheck:
         )
         for worker, ended in endings.items():
             conflicts, other = history.conflicts_of(worker), serial_endings.get(worker)
+            is_compared = not conflicts.faulted or self._excuses.reports_success(worker, ended)
             if other is None:
                 excuse = self._excuses.judge(worker, ended, conflicts)
                 if excuse is not True:
@@ -118,12 +129,12 @@ class OutcomeCheck:
                         excuse
                         or f"worker {worker} {_phrase(ended)}, which would not happen {_SERIALLY}"
                     )
-            elif not (
-                conflicts.faulted or agrees({worker: _summary(ended)}, {worker: _summary(other)})
-            ):
+            elif is_compared and not agrees({worker: _summary(ended)}, {worker: _summary(other)}):
                 difference = f"worker {worker} {_phrase(ended)}, but would have {_phrase(other)}"
                 difference += f" {_SERIALLY}"
-                is_unclear = shared_work and ended.how == other.how == RETURNED
+                is_unclear = conflicts.faulted or (
+                    shared_work and ended.how == other.how == RETURNED
+                )
                 yield _doubt(difference) if is_unclear else difference
 
     def _record_excused(self, omitted: frozenset[str], history: History) -> None:
@@ -162,6 +173,11 @@ def _as_outputs(effects: tuple[SideEffect, ...]) -> dict[str, str]:
 
 def _describe_effects(actual: tuple[SideEffect, ...], expected: tuple[SideEffect, ...]) -> str:
     ours, theirs = (Counter(str(each.operation) for each in side) for side in (actual, expected))
+    if len(actual) > len(expected) > 0 and ours.keys() - theirs.keys():
+        names = ", ".join(f'"{name}"' for name in sorted(ours))
+        return (
+            f"{len(actual)} effects happened ({names}), but only {len(expected)} would {_SERIALLY}"
+        )
     operation = min(ours - theirs or theirs - ours or ours)
     return (
         f'the effect "{operation}" happened {_times(ours[operation])}, but would happen '

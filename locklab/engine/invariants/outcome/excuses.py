@@ -7,6 +7,7 @@ was silently dropped. What counts as a lock, and how success looks, is learned f
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Container
 from functools import reduce
 from itertools import pairwise
 
@@ -31,9 +32,11 @@ class Excuses:
         #: (worker, how it ended, failure) for failures that occur even without concurrency.
         self._serial_failures: set[tuple[str, str, tuple[str, Request] | None]] = set()
         self._writers: set[str] = set()
+        self._written: set[Location] = set()
         for run in {run for result in serial.results(serial.worker_names) for run in result.runs}:
             writes = Counter(place for step in run.steps for place in changed_locations(step))
             self._claims |= {location for location, count in writes.items() if count > 1}
+            self._written.update(writes)
             if writes or any(event.name == "effect" for event in run.events):
                 self._writers.add(run.worker)
             self._serial_failures.add((run.worker, run.ended.how, _conflicts_in(run).failure))
@@ -64,7 +67,9 @@ class Excuses:
     def judge(self, worker: str, ended: Ended, conflicts: Conflicts) -> Doubt | bool:
         """Return whether the worker may be left out of the serial order, or why that is unclear."""
         alone = self._serial.run_alone(worker, self._serial.start)
-        if alone and worker in self._writers and self._carried_on(alone, ended, conflicts):
+        if self.reports_success(worker, ended) or (
+            alone and self._carried_on(alone, ended, conflicts)
+        ):
             return Doubt(Reason.WORK_MISSING, {"worker": worker})
         if conflicts.faulted or ended.how not in (RETURNED, RAISED):
             return conflicts.faulted
@@ -92,23 +97,48 @@ class Excuses:
                 return None
         return conflicts.failure
 
+    def reports_success(self, worker: str, ended: Ended) -> bool:
+        """Whether a worker returned or printed what it does after doing its work alone."""
+        alone = self._serial.run_alone(worker, self._serial.start)
+        return alone is not None and worker in self._writers and _same_report(ended, alone.ended)
+
     def _carried_on(self, alone: SoloRun, ended: Ended, conflicts: Conflicts) -> bool:
-        """Whether a worker reported success, or went on to read the data behind a refused lock."""
-        if ended.how != RETURNED or str(ended) != str(alone.ended):
+        """Whether a worker read the data behind a refused lock, or ignored a refused last write."""
+        if ended.how != RETURNED:
             return False
-        if ended.value is not None:
-            return True
         refused = self.refusals(alone.worker, conflicts)
-        requests = [Request.of(step.command) for step in alone.steps if step.command]
-        written = set[Location]().union(*map(changed_locations, alone.steps))
-        return any(
+        sent = (Request.of(step.command) for step in alone.steps if step.command)
+        requests = [each for each in sent if each.target or each in refused]
+        return _ignored_last_write(alone, ended, requests, refused) or any(
             refused.get(first) == second
             and second.verb in _READS
-            and any(is_within(location, second.target) for location in written)
-            for first, second in pairwise(
-                each for each in requests if each.target or each in refused
-            )
+            and any(is_within(location, second.target) for location in self._written)
+            for first, second in pairwise(requests)
         )
+
+
+def _same_report(ended: Ended, success: Ended) -> bool:
+    """Whether both return the same value or, without one, end with the same printed message."""
+    if ended.how != RETURNED or str(ended) != str(success):
+        return False
+    ours, theirs = ended.output, success.output
+    return ended.value is not None or (
+        bool(ours) and ours[-1:] == theirs[-1:] and set(ours) <= set(theirs)
+    )
+
+
+def _ignored_last_write(
+    alone: SoloRun, ended: Ended, requests: list[Request], refused: Container[Request]
+) -> bool:
+    """Whether nothing distinguishes a worker whose final write was refused from a success."""
+    writes = [request for request in requests if request.verb not in _READS]
+    return (
+        bool(writes)
+        and writes[-1] in refused
+        and writes.count(writes[-1]) == 1  # otherwise the first may have acquired a lock
+        and (str(ended), ended.output) == (str(alone.ended), alone.ended.output)
+        and all(event.name == "note" for event in alone.events)
+    )
 
 
 def _conflicts_in(run: SoloRun) -> Conflicts:

@@ -13,6 +13,7 @@ from locklab.engine.invariants.net_changes import Change, track_changes
 from locklab.engine.invariants.outcome.conflicts import Request, failure_in, is_refusal
 from locklab.engine.invariants.ownership import Location, delivered_replies
 from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command
+from locklab.engine.model.schedule import LATE_REPLY
 from locklab.engine.model.transitions import Transition
 
 
@@ -24,7 +25,7 @@ class Conflicts(NamedTuple):
             request for another key or table, if any.
         failure: the cause and the request of its latest aborted statement, unless it has retried.
         contended: the locations that it accessed after another worker had written to them.
-        faulted: whether an injected fault affected it.
+        faulted: whether an injected fault, other than a mere delay, affected it.
         statement: the statement that it is in the middle of, if that takes two steps.
     """
 
@@ -50,7 +51,7 @@ def track_history(history: History, transition: Transition) -> History:
     """Return the history after a transition."""
     conflicts, move = dict(history.conflicts), transition.move
     changes = track_changes(history.changes, transition)
-    if move.worker and (move.is_fault or transition.refused):
+    if move.worker and ((move.is_fault and move.kind != LATE_REPLY) or transition.refused):
         conflicts[move.worker] = history.conflicts_of(move.worker)._replace(faulted=True)
     for worker, command, reply in delivered_replies(transition):
         own = conflicts.get(worker, Conflicts())

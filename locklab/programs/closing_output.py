@@ -1,0 +1,37 @@
+"""Collect the lines with which a program reports its result, such as "OK" or "busy".
+
+They are not part of the outcome. They only show whether a refused program claimed to succeed.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+from locklab.engine.invariants.outcome.conflicts import is_refusal
+from locklab.engine.model.commands import Command, Pending, Reply
+from locklab.programs.markers import MARKER_PREFIX
+
+_MAX_LINES = 8
+#: Times, durations and tokens vary between runs. Counts and status codes are kept.
+_VARYING = re.compile(r"\b(?!\d{1,3}\b(?![.:-]\d| ?m?s\b))[A-Za-z]*\d[\w.:-]*")
+
+
+class ClosingOutput:
+    """The last lines since a program's first refusal or, without one, since its first reply."""
+
+    def __init__(self) -> None:
+        self.lines: tuple[str, ...] = ()
+        self._has_reply = self._was_refused = False
+
+    def add_lines(self, lines: Iterable[str]) -> None:
+        if self._has_reply:
+            masked = (_VARYING.sub("#", line) for line in lines if MARKER_PREFIX not in line)
+            self.lines = (*self.lines, *masked)[-_MAX_LINES:]
+
+    def add_reply(self, pending: Pending, reply: Reply) -> None:
+        self._has_reply = True
+        if self._was_refused or not isinstance(pending, Command):
+            return
+        if isinstance(reply, bytes) and is_refusal(pending, reply):
+            self.lines, self._was_refused = (), True
