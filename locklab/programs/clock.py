@@ -385,11 +385,12 @@ def find_child(pid: int) -> int:
 def session_members(pid: int) -> list[int]:
     """Return the live processes in the session that `pid` leads."""
     members = []
-    for path in Path("/proc").glob("[0-9]*/stat"):
+    for other in map(int, glob.glob("[0-9]*", root_dir="/proc")):
         with contextlib.suppress(OSError):
-            state, _, _, session, *_ = path.read_text().rpartition(")")[2].split()
-            if int(session) == pid and state != "Z":
-                members.append(int(path.parent.name))
+            if os.getsid(other) == pid:  # much cheaper than reading every process's status
+                state = Path(f"/proc/{other}/stat").read_text().rpartition(")")[2].split()[0]
+                if state != "Z":
+                    members.append(other)
     return members
 
 
