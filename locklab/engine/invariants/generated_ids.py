@@ -9,7 +9,7 @@ came from during the serial executions. `comparison.references` then verifies th
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from locklab.engine.invariants.comparison.atoms import NUMBER, split
@@ -17,6 +17,7 @@ from locklab.engine.invariants.comparison.records import Record, records_of
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command
+from locklab.engine.model.store import Key
 from locklab.engine.model.transitions import Transition
 from locklab.sql import Statement
 
@@ -45,12 +46,21 @@ def numbers_in(record: Record) -> Iterator[tuple[Position, str]]:
             yield Position(record.table, parts.template, index), atom.digits
 
 
+def cells_of(key: Key) -> dict[str, str]:
+    """Return the values of a row by column, or nothing for a Redis key."""
+    row = key.table_row
+    return dict(zip(row.columns, map(_text, row.values), strict=False)) if row else {}
+
+
 class GeneratedIds:
     """The set of positions that have only ever held generated IDs.
 
     Attributes:
         issued: the IDs that were seen, by domain.
         counters: the keys and rows that IDs were taken from, with the command that did so.
+        counter_cells: likewise, each (row, column) that a worker incremented and whose old or new
+            value it used in a new name. That may be a coincidence.
+        tentative: the positions for which those cells are the only evidence.
     """
 
     def __init__(self) -> None:
@@ -58,6 +68,8 @@ class GeneratedIds:
         self._chosen: set[Position] = set()
         self.issued: defaultdict[str, set[str]] = defaultdict(set)
         self.counters: dict[Location, Command] = {}
+        self.counter_cells: dict[Location, Command] = {}
+        self.tentative: set[Position] = set()
 
     def __contains__(self, position: Position) -> bool:
         return position in self._generated and position not in self._chosen
@@ -78,6 +90,7 @@ class IdTracker:
         self._ids = ids
         #: The numbers from counters and sequences, each with the counters that returned it.
         self._received: dict[str, dict[Location, Command]] = {}
+        self._cells: defaultdict[str, dict[Location, Command]] = defaultdict(dict)
         self._commands: list[Command] = []
 
     def observe(
@@ -103,19 +116,24 @@ class IdTracker:
         if counters and not ignores_reply():
             for location, number in counters.items():
                 self._received.setdefault(number, {})[location] = command
+        for cell, number in _incremented_cells(transition, before.keys() & after.keys()):
+            self._cells[number][cell] = command
         for name in {name for name, _ in after.keys() - before.keys()}:
             key = transition.after[name]
-            for record in records_of(name, key):
-                if record.location not in before:
-                    self._classify(record, key.named_by)
+            for record in (each for each in records_of(name, key) if each.location not in before):
+                self._classify(record, key.named_by)
 
     def _classify(self, record: Record, key_columns: tuple[str, ...]) -> None:
         for position, number in numbers_in(record):
             assigned = bool(record.table) and not self._supplied_by_worker(
                 record.table, key_columns, number
             )
-            self._ids.record(position, number, generated=assigned or number in self._received)
+            generated, cells = assigned or number in self._received, self._cells[number]
+            self._ids.record(position, number, generated=generated or bool(cells))
+            if cells and not generated:
+                self._ids.tentative.add(position)
             if not assigned:
+                self._ids.counter_cells |= cells
                 self._ids.counters |= self._received.get(number, {})
 
     def _supplied_by_worker(self, name: str, columns: tuple[str, ...], number: str) -> bool:
@@ -161,6 +179,18 @@ def _incremented_counters(
         and number.isdecimal()
         and int(number) > int(_digits_or_zero(before.get(location)))
     }
+
+
+def _incremented_cells(
+    transition: Transition, locations: Iterable[Location]
+) -> Iterator[tuple[Location, str]]:
+    """Yield each (row, column) that grew by 1, with its old value and again with its new one."""
+    for name, _ in locations:
+        old, new = cells_of(transition.before[name]), cells_of(transition.after[name])
+        for column, number in old.items():
+            if number.isdecimal() and new.get(column) == str(int(number) + 1):
+                yield (name, column), number
+                yield (name, column), new[column]
 
 
 def _digits_or_zero(value: Any) -> str:

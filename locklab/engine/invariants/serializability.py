@@ -13,13 +13,13 @@ from __future__ import annotations
 
 import functools
 import math
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
-from itertools import combinations
+from itertools import combinations, permutations
 from typing import Any, NamedTuple
 
-from locklab.engine.invariants.comparison.references import skip_ids
 from locklab.engine.invariants.comparison.states import Comparison, Outputs
+from locklab.engine.invariants.comparison.variation import reseeded, skip_ids
 from locklab.engine.invariants.generated_ids import (
     GeneratedIds,
     IdTracker,
@@ -32,7 +32,7 @@ from locklab.engine.invariants.net_changes import (
 )
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.commands import Ended
+from locklab.engine.model.commands import Command, Ended
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.engine.model.events import Event
 from locklab.engine.model.store import Contents
@@ -48,6 +48,7 @@ from locklab.engine.search.state_space import (
 )
 
 _MAX_WORKERS, _MAX_STEPS, _MAX_EXPIRIES = 5, 1_000, 10
+_NO_PAUSES = {moves.TIME: 0}
 
 
 @dataclass(frozen=True, eq=False)
@@ -81,17 +82,19 @@ class SerialExecutions:
 
     def __init__(self, space: StateSpace) -> None:
         self.space = space
-        self._serial_space = StateSpace(space.reply_tree.workers, stores_of=space)
+        self._serial_space = StateSpace(
+            space.reply_tree.workers, budget=_NO_PAUSES, stores_of=space
+        )
         self.worker_names = frozenset(space.worker_names)
         self.refused = space.rejected_workers
         self.start: int = space.start[STORE_STATE]
         self.freed: set[Location] = set()
         self.ids = GeneratedIds()
-        self._results: Callable[[frozenset[str]], frozenset[SerialResult]] = functools.cache(
+        self._results: Callable[[frozenset[str], bool], frozenset[SerialResult]] = functools.cache(
             self._run_all_orders
         )
         self.run_alone: Callable[[str, int], SoloRun | None] = functools.cache(
-            functools.partial(self._run_alone, self.ids)
+            functools.partial(self._run_alone, self._serial_space, self.ids)
         )
         #: The data in a store state.
         self.contents: Callable[[int], Contents] = functools.cache(space.store_states.contents)
@@ -108,15 +111,19 @@ class SerialExecutions:
         """Return the final store states of all serial orders of these workers.
 
         Args:
-            max_idle_ms: the total time that may pass between workers.
+            max_idle_ms: the total time that may pass between workers. By default, it is unlimited
+                if the search allows pauses, and otherwise 0.
         """
         return {result.store_state for result in self.results(worker_names, max_idle_ms)}
 
     def results(self, workers: frozenset[str], max_idle_ms: float = math.inf) -> list[SerialResult]:
         """Return the serial executions behind `final_states`."""
-        return [result for result in self._results(workers) if result.idle_ms <= max_idle_ms]
+        # Idle time requires deadline discovery, which runs each worker several more times.
+        may_idle = self.space.allows_pauses if math.isinf(max_idle_ms) else max_idle_ms > 0
+        results = self._results(workers, may_idle)
+        return [result for result in results if result.idle_ms <= max_idle_ms]
 
-    def _run_all_orders(self, workers: frozenset[str]) -> frozenset[SerialResult]:
+    def _run_all_orders(self, workers: frozenset[str], may_idle: bool) -> frozenset[SerialResult]:
         if len(workers) > _MAX_WORKERS:
             raise LabkitError(
                 "The serializability check runs the workers one at a time in every sequence, so "
@@ -127,8 +134,8 @@ class SerialExecutions:
         return frozenset(
             SerialResult(run.store_state, later.idle_ms, (*before.runs, run))
             for last in workers
-            for before in self._results(workers - {last})
-            for later in self._after_each_expiry(before)
+            for before in self._results(workers - {last}, may_idle)
+            for later in (self._after_each_expiry(before) if may_idle else [before])
             if (run := self.run_alone(last, later.store_state)) is not None
         )
 
@@ -145,9 +152,10 @@ class SerialExecutions:
                 idle_ms,
             )
 
-    def _run_alone(self, ids: GeneratedIds, worker: str, store_state: int) -> SoloRun | None:
+    def _run_alone(
+        self, space: StateSpace, ids: GeneratedIds, worker: str, store_state: int
+    ) -> SoloRun | None:
         """Run one worker alone. Return None if it does not finish."""
-        space = self._serial_space
         root = space.reply_tree.begin(worker, space.store_states.now_ms(store_state))
         # The other workers count as crashed, and `VIOLATED` disables the monitors.
         node_ids = (
@@ -190,18 +198,34 @@ class SerialExecutions:
             if all(self.value(store_state, location) is None for store_state in store_states)
         }
 
-    def runs_with_skipped_ids(self) -> Iterator[tuple[int, Outputs]]:
-        """Yield the state and outputs after each run of the experiment in `references`."""
-        if not self.results(self.worker_names) or not self.ids:
-            return
-        start = skip_ids(self.space.store_states, self.start, self.ids)
-        workers = sorted(self.worker_names)
-        for first in range(len(workers)):
+    def varied_runs(self, counters: Mapping[Location, Command], delay_ms: int = 0) -> list[SoloRun]:
+        """Run the workers in every order with other IDs.
+
+        Args:
+            counters: the counters to advance, besides the databases' own ID generators.
+            delay_ms: if not 0, also start this much later, and reseed the Python workers.
+        """
+        stores, space = self.space.store_states, self._serial_space
+        start = skip_ids(stores, self.start, counters) if self.ids else self.start
+        if delay_ms:
+            start, space = stores.advance_time(start, delay_ms).store_state, self._reseeded_space
+        run_alone = functools.cache(functools.partial(self._run_alone, space, GeneratedIds()))
+        runs: dict[SoloRun, None] = {}
+        for order in permutations(sorted(self.worker_names)):
             store_state = start
-            for worker in workers[first:] + workers[:first]:
-                if run := self._run_alone(GeneratedIds(), worker, store_state):
-                    store_state = run.store_state
-                    yield store_state, self.outputs_of(run)
+            for worker in order:
+                if run := run_alone(worker, store_state):
+                    runs[run], store_state = None, run.store_state
+        return list(runs)
+
+    @functools.cached_property
+    def _reseeded_space(self) -> StateSpace:
+        tree = self.space.reply_tree
+        workers = {
+            name: worker if tree.is_external(name) else reseeded(worker)
+            for name, worker in tree.workers.items()
+        }
+        return StateSpace(workers, budget=_NO_PAUSES, stores_of=self.space)
 
     def outputs_match(
         self, store_state: int, serial_state: int, actual: dict[str, str], expected: dict[str, str]

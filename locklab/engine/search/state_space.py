@@ -179,6 +179,10 @@ class StateSpace:
         """Whether a reduction has merged states here or in a machine that shares these stores."""
         return any(space.reply_tree.reductions.applied for space in (self, *self.others))
 
+    @property
+    def allows_pauses(self) -> bool:
+        return self._budgets.spend[self._budgets.start, PASS_TIME] is not None
+
     def close(self) -> None:
         """Close the worker processes and the stores. Memoized results remain readable."""
         for space in (self, *self.others):

@@ -4,18 +4,20 @@ import hashlib
 import itertools
 import random
 import time
+import uuid
 
 import pytest
 
 from locklab import explore, mutual_exclusion, serializable, serializable_outcome
 from locklab.command.explore_options import FLAGS
 from locklab.command.invariants import with_ignored
+from locklab.engine.invariants.comparison.atoms import split
 from locklab.engine.invariants.comparison.matching import Item, Renaming, Term, unmatched
 from locklab.engine.invariants.comparison.records import output
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.option_names import using_flags
 from locklab.engine.model.verdict import Reason, Verdict
-from locklab.stores import sqlite
+from locklab.stores import mariadb, sqlite
 
 
 def shop(lab):
@@ -130,6 +132,39 @@ def log_in_transaction(me):
         me.shared.db.execute(sql)
 
 
+def checksum(me):
+    me.redis.set("body", me.name)
+    me.redis.set("etag", hashlib.sha256(me.name.encode()).hexdigest())
+
+
+def random_etag(me):
+    me.redis.set("body", me.name)
+    me.redis.set("etag", hashlib.sha256(uuid.uuid4().bytes).hexdigest())
+
+
+def hashed_id(me):
+    me.redis.rpush("links", hashlib.sha256(b"%d" % new_order(me)).hexdigest())
+
+
+def numbered_from_a_row(me, capacity=10**6):
+    db = me.shared.db
+    number = db.execute("UPDATE stats SET n = n + 1 RETURNING n").value
+    if number < capacity:
+        db.execute("INSERT INTO orders (id, who) VALUES (?, ?)", number, me.name)
+        me.redis.rpush("todo", number)
+
+
+def stamp_days(me):
+    me.redis.get("price")
+    for key in ("ordered", "shipped"):
+        me.redis.set(key, time.strftime("%Y-%m-%d"))
+
+
+def ledger(me):
+    me.redis.rpush("history", me.redis.get("sold") or 0)
+    me.redis.incrby("sold", 2)
+
+
 PAUSE = {"pauses": 1, "deadline": 10_000}
 
 
@@ -140,6 +175,10 @@ PAUSE = {"pauses": 1, "deadline": 10_000}
         (redis_references, {}),
         (locked_chain, PAUSE),
         (activate, PAUSE),
+        (random_etag, {}),
+        (hashed_id, {}),
+        (stamp_days, {"pauses": 1, "deadline": 86_400_000}),
+        (numbered_from_a_row, {}),
         (lock_row, {"faults": "!"}),
         (count_equal_to_id, {"check": serializable.ignoring("*.n")}),
     ],
@@ -157,6 +196,10 @@ def test_harmless_differences(worker, options):
         (count_equal_to_id, {}, "row 1 of db.stats contains n 1 at the end"),
         (count_equal_to_id, {"check": serializable.ignoring("stats.note")}, "contains n 1"),
         (append_to_chain, {}, "chain is"),
+        (checksum, {}, "at the end"),
+        (lambda me: numbered_from_a_row(me, capacity=3), {}, "todo is"),
+        (ledger, {}, "history is"),
+        (once(lambda me: me.redis.rpush("history", me.name)), {}, "history is"),
         (extend, PAUSE, "until is"),
         (lost_update("cache:session"), {}, "cache:session is 1"),
         (lost_update("log:count"), {}, "log:count is 1"),
@@ -167,6 +210,42 @@ def test_harmless_differences(worker, options):
 )
 def test_violations(worker, options, message):
     assert message in run(worker, **options).counterexample.reason
+
+
+@pytest.mark.slow
+@pytest.mark.needs("mariadb")
+def test_tinyint_ids_and_counter_rows_are_renamed_on_mariadb():
+    def setup(lab):
+        lab.shared.db = mariadb(
+            "CREATE TABLE orders (id TINYINT AUTO_INCREMENT PRIMARY KEY, who TEXT)",
+            "CREATE TABLE counters (`key` CHAR(5) PRIMARY KEY, n INT, note TEXT)",
+            "INSERT INTO counters VALUES ('it''s', 4, '')",
+        )
+
+    def worker(me):
+        db = me.shared.db
+        db.execute("BEGIN")
+        db.execute("UPDATE counters SET n = n + 1")
+        number = db.execute("SELECT n FROM counters").value
+        db.execute("COMMIT")
+        order = db.execute(f"INSERT INTO orders (who) VALUES ('{me.name}') RETURNING id").value
+        me.redis.set(f"invoice:{number}", order)
+        me.redis.rpush("todo", number)
+
+    result = explore(worker, setup=setup, check=serializable, pauses=0)
+    assert result.verdict == Verdict.HOLDS, result
+
+
+def test_dates_may_not_differ_before_midnight():
+    today, tomorrow = (
+        Term("day", times=(split(day).atoms[0].timestamp,)) for day in ("2026-01-01", "2026-01-02")
+    )
+    assert not Renaming(86_399_999).allows(today, tomorrow)
+
+
+def test_deadlines_are_not_discovered_without_pauses(monkeypatch):
+    monkeypatch.delattr("locklab.engine.search.deadline_discovery.discover_deadlines")
+    assert run(activate, serializable_outcome).verdict == Verdict.HOLDS
 
 
 def test_a_lost_ttl_is_a_violation():
@@ -181,6 +260,7 @@ def test_a_lost_ttl_is_a_violation():
     ("worker", "pattern"),
     [
         (when_busy(log_in_transaction), "log"),
+        (when_busy(lambda me: me.redis.rpush("activity", "busy")), "activity"),
         (when_busy(lambda me: me.redis.rpush("queue:retry", me.name)), "queue:retry"),
         (once(lambda me: me.redis.set(f"cache:{me.token()}", "tea")), "cache:*"),
     ],

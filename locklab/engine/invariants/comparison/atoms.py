@@ -6,13 +6,15 @@ import functools
 import re
 from typing import NamedTuple
 
-from locklab.engine.model.timestamps import Timestamp, find_timestamps
+from locklab.engine.model.timestamps import DAY_S, Timestamp, find_timestamps
 
-DATE, TOKEN, NUMBER = "date", "token", "number"
+DATE, DAY, TOKEN, NUMBER = "date", "day", "token", "number"
+DAY_MS = DAY_S * 1_000
 
 _ATOM = re.compile(
     r"""
     (?P<date> \d{4}-\d\d-\d\d [T ] \d\d:\d\d (?::\d\d (?:\.\d+)?)? (?:Z|[+-]\d\d(?::?\d\d)?\b)? )
+    | (?P<day> \d{4}-[01]\d-[0-3]\d (?!\d) )
     | (?<![a-zA-Z0-9]) (?P<token>
         token-[A-Z]-\d+                         # a random value of an external program
         | (?<![_-]) [A-Z]-\d+ (?![_-])          # me.token()
@@ -24,6 +26,7 @@ _ATOM = re.compile(
     """,
     re.VERBOSE | re.ASCII,
 )
+_LABEL = re.compile(r"(token-)?[A-Z]-\d+")
 
 
 class Atom(NamedTuple):
@@ -35,8 +38,16 @@ class Atom(NamedTuple):
 
     @property
     def timestamp(self) -> Timestamp | None:
+        if self.kind == DAY:
+            midnight = find_timestamps(f"{self.text} 00:00")
+            return Timestamp(midnight[0].ms, DAY_MS) if midnight else None
         found = [] if self.kind == TOKEN else find_timestamps(self.text)
         return Timestamp(found[0].ms, found[0].resolution_ms) if found else None
+
+    @property
+    def is_hexadecimal(self) -> bool:
+        """Whether this is a UUID or digest, which need not be random, unlike the other tokens."""
+        return self.kind == TOKEN and not _LABEL.fullmatch(self.text)
 
     @property
     def digits(self) -> str:

@@ -5,6 +5,8 @@ table or key is not enough, because frameworks also keep counters and sessions i
 kind of difference must be harmless too:
 
 * A log may have more, fewer or other entries, but an entry with a fixed key may not differ.
+* A history may be a log or a ledger. Its entries may be reordered or reworded, and it may have one
+  that no serial run has. It may not lose or duplicate an entry, or differ only in a number.
 * A queue may have a job that no serial run has, such as a retry. It may not lose or duplicate one.
 * A cache may lack an entry, or have an extra one on whose value the serial runs agree.
 """
@@ -14,12 +16,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 
+from locklab.engine.invariants.comparison.atoms import split
 from locklab.engine.invariants.comparison.differences import Difference
 from locklab.engine.invariants.comparison.ignored import pattern_for
 from locklab.engine.invariants.comparison.matching import Item
 from locklab.engine.invariants.comparison.records import Kind, Record
 
 _LOGS = {"log", "logs", "audit", "audits", "telescope", "watchdog"}
+_HISTORIES = {"history", "histories", "activity", "activities"}
 _QUEUES = {"queue", "queues", "jobs", "messenger", "delayed"}
 _CACHES = {"cache", "caches"}
 _LOCKS = {"lock", "locks", "mutex", "semaphore"}
@@ -65,8 +69,12 @@ class Bookkeeping:
         if difference.record.kind is not Kind.VALUE:
             if words & _LOGS:
                 return self._is_log_entry(difference)
+            if words & _HISTORIES:
+                return self._is_log_entry(difference) and (
+                    self._only_adds_unusual_entries(difference) or self._is_reworded(difference)
+                )
             if words & _QUEUES:
-                return self._is_requeued_job(difference)
+                return self._only_adds_unusual_entries(difference)
         return bool(words & _CACHES) and self._is_cache_fill(difference)
 
     def _is_log_entry(self, difference: Difference) -> bool:
@@ -75,16 +83,27 @@ class Bookkeeping:
         is_update = difference.actual and difference.expected and record.kind is not Kind.LIST
         return not (is_update and has_fixed_key)
 
-    def _is_requeued_job(self, difference: Difference) -> bool:
+    def _is_reworded(self, difference: Difference) -> bool:
+        actual, expected = difference.actual, difference.expected
+        if not (actual and expected) or len(actual.cells) != len(expected.cells):
+            return False
+        ours, theirs = (
+            Counter(split(record.cells[index].text or "").template for index in difference.cells)
+            for record in (actual, expected)
+        )
+        return ours != theirs
+
+    def _only_adds_unusual_entries(self, difference: Difference) -> bool:
         if difference.actual is None:
             return False
-        actual = self._jobs(self._item(difference.actual))
-        expected = self._jobs(self._item(difference.expected)) if difference.expected else Counter()
-        usual = {job for item in self._serial for job in self._jobs(item)}
+        actual = self._entries(self._item(difference.actual))
+        other = difference.expected
+        expected = self._entries(self._item(other)) if other else Counter()
+        usual = {entry for item in self._serial for entry in self._entries(item)}
         return expected <= actual and usual.isdisjoint(actual - expected)
 
     @staticmethod
-    def _jobs(item: Item) -> Counter[object]:
+    def _entries(item: Item) -> Counter[object]:
         if item.record.kind is Kind.LIST:
             return Counter((item.name.shape, term.shape) for term in item.cells.values())
         return Counter([item.whole.shape])

@@ -10,9 +10,10 @@ from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from locklab.engine.invariants.comparison.atoms import DAY_MS
 from locklab.engine.invariants.comparison.records import Record
 from locklab.engine.model.errors import NotModelled
-from locklab.engine.model.timestamps import Timestamp
+from locklab.engine.model.timestamps import Timestamp, start_s
 
 _MAX_ATTEMPTS = 200_000
 
@@ -52,7 +53,8 @@ class Renaming:
     """A growing one-to-one mapping from actual symbols to expected ones.
 
     Args:
-        tolerance_ms: by how much timestamps may differ. It is rounded up to their resolution.
+        tolerance_ms: by how much timestamps may differ. It is rounded up to their resolution,
+            but dates without a time may differ only by the number of midnights (UTC) that passed.
     """
 
     def __init__(self, tolerance_ms: int) -> None:
@@ -65,10 +67,8 @@ class Renaming:
 
     def unify(self, actual: Term, expected: Term) -> bool:
         """Extend the mapping so that the terms are equal, or leave it alone and return False."""
-        if actual.shape != expected.shape or any(
-            abs(one.ms - other.ms)
-            >= self.tolerance_ms + min(one.resolution_ms, other.resolution_ms)
-            for one, other in zip(actual.times, expected.times, strict=True)
+        if actual.shape != expected.shape or not all(
+            map(self._is_close, actual.times, expected.times)
         ):
             return False
         size = len(self)
@@ -80,6 +80,12 @@ class Renaming:
                 self.truncate(size)
                 return False
         return True
+
+    def _is_close(self, one: Timestamp, other: Timestamp) -> bool:
+        distance, resolution = abs(one.ms - other.ms), min(one.resolution_ms, other.resolution_ms)
+        if resolution == DAY_MS:
+            return distance <= start_s() * 1_000 % DAY_MS + self.tolerance_ms
+        return distance < self.tolerance_ms + resolution
 
     def allows(self, actual: Term, expected: Term) -> bool:
         """Whether `unify` would succeed."""

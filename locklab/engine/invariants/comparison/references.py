@@ -8,34 +8,16 @@ foreign keys nor a naming convention. A number that the experiment does not expl
 
 from __future__ import annotations
 
-import itertools
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator
-from dataclasses import replace
 
 from locklab.engine.invariants.comparison.atoms import NUMBER, Atom, split
 from locklab.engine.invariants.comparison.records import Record
 from locklab.engine.invariants.generated_ids import GeneratedIds, Position, numbers_in
-from locklab.engine.model.store import DATABASE_SEPARATOR, Contents
-from locklab.engine.search.store_states import StoreStates
-
-#: Unlikely as quantities, yet small enough for a SMALLINT column.
-_OFFSETS = range(7_103, 30_000, 211)
+from locklab.engine.model.store import Contents
 
 #: The index of a cell (0 for the record's name), and of an atom in it.
 Place = tuple[int, int]
-
-
-def skip_ids(stores: StoreStates, store_state: int, ids: GeneratedIds) -> int:
-    """Advance the auto-increment columns, sequences and Redis counters. Return the new state."""
-    offsets = itertools.cycle(_OFFSETS)
-    for (key, field), command in sorted(ids.counters.items()):
-        if command.store == "redis":
-            name = key.partition(DATABASE_SEPARATOR)[0].encode()
-            argv = (b"HINCRBY", name, field.encode()) if field else (b"INCRBY", name)
-            increment = replace(command, argvs=((*argv, b"%d" % next(offsets)),), session="lab")
-            store_state = stores.execute(store_state, increment).store_state
-    return stores.skip_ids(store_state, offsets)
 
 
 class References:
@@ -47,15 +29,17 @@ class References:
 
     def __init__(self, ids: GeneratedIds, initial: Contents, marked: Iterable[Record]) -> None:
         self._ids, self._initial = ids, initial
-        records = [record for record in marked if record.location not in ids.counters]
+        counters = {*ids.counters, *((row, "") for row, _ in ids.counter_cells)}
+        records = [record for record in marked if record.location not in counters]
         keys = sorted(pair for record in records for pair in numbers_in(record) if pair[0] in ids)
         self._markers = {
             number: position.domain
             for position, number in keys
             if number not in ids.issued[position.domain]
         }
+        self._confirmed = {position for position, number in keys if number in self._markers}
         self._refuted: set[Position] = set()
-        # A counter in a table cannot be advanced, so its IDs would look like chosen numbers.
+        # Other counters cannot always be advanced, so their IDs may look like chosen numbers.
         if all(command.store == "redis" for command in ids.counters.values()):
             self._refuted = {position for position, number in keys if number not in self._markers}
         self._seen: defaultdict[Hashable, set[str]] = defaultdict(set)
@@ -63,6 +47,11 @@ class References:
             for _, atom, contexts in self._numbers(record):
                 for context in contexts:
                     self._seen[context].add(atom.digits)
+
+    @property
+    def unconfirmed(self) -> set[Position]:
+        """The positions that seemed to hold IDs from a counter row, but got no marker."""
+        return self._ids.tentative - self._confirmed
 
     def ids_in(self, record: Record) -> dict[Place, tuple[str, str]]:
         """Return the domain and value of each number that is in a place for IDs."""
@@ -88,7 +77,7 @@ class References:
         }
 
     def _is_generated(self, position: Position) -> bool:
-        return position in self._ids and position not in self._refuted
+        return position in self._ids and position not in self._refuted | self.unconfirmed
 
     def _domain_of(self, numbers: set[str]) -> str | None:
         """Return the only domain of these markers, unless another number could pass for an ID."""

@@ -2,7 +2,7 @@
 
 Rows and keys are compared cell by cell, including whether a key expires. These may differ:
 
-* generated IDs, tokens and hashes that are not in the initial data, if one renaming fits them all;
+* new IDs, random tokens, and hashes of those or of the time, if one renaming fits them all;
 * timestamps, by at most the time that passed in either run;
 * unreleased locks that will expire, and keys of the serial result that would have expired by now.
 """
@@ -13,7 +13,7 @@ import functools
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from locklab.engine.invariants.comparison.atoms import TOKEN, split
+from locklab.engine.invariants.comparison.atoms import DAY, TOKEN, Atom, split
 from locklab.engine.invariants.comparison.bookkeeping import Bookkeeping
 from locklab.engine.invariants.comparison.differences import Difference, explain
 from locklab.engine.invariants.comparison.ignored import Ignored
@@ -25,11 +25,13 @@ from locklab.engine.invariants.ownership import Location
 from locklab.engine.model.contents import scan
 
 if TYPE_CHECKING:
-    from locklab.engine.invariants.serializability import SerialExecutions
+    from locklab.engine.invariants.serializability import SerialExecutions, SoloRun
 
 #: Return values and effects as text, by a label that is compared too.
 Outputs = Mapping[str, str]
 
+#: A program's clock also advances slightly with each reading, so time varies even without a pause.
+_MIN_DELAY_MS = 1
 _LOCK_TABLES = {"lock", "locks", "lease", "leases", "mutex", "semaphore"}
 
 
@@ -47,6 +49,7 @@ class Comparison:
         self._delta = functools.cache(lambda state: delta(self._initial, serial.contents(state)))
         self._is_initial_token = functools.cache(self._find_initial_token)
         self._new_ids = functools.cache(self._find_new_ids)
+        self._stable_tokens = functools.cache(self._find_stable_tokens)
 
     def differences(
         self,
@@ -68,9 +71,12 @@ class Comparison:
             + [output(*pair) for pair in texts.items()]
             for records, texts in zip((ours, theirs), outputs, strict=True)
         )
-        renaming = Renaming(max(map(self._serial.now_ms, (actual, expected))))
+        elapsed_ms = max(map(self._serial.now_ms, (actual, expected)))
+        renaming = Renaming(elapsed_ms)
         extra, missing = unmatched(
-            self._items(left, actual), self._items(right, expected), renaming
+            self._items(left, actual, elapsed_ms),
+            self._items(right, expected, elapsed_ms),
+            renaming,
         )
         return sorted(explain(extra, missing, renaming), key=lambda each: each.sort_key)
 
@@ -80,7 +86,8 @@ class Comparison:
         """Map the patterns for what differs harmlessly from each serial result to an example."""
         ids = set[Symbol]().union(*map(self._new_ids, [actual, *results]))
         records = [record for state in results for record in self._changed(state, actual)]
-        bookkeeping = Bookkeeping(records, lambda record: self._item(record, ids))
+        elapsed_ms = self._serial.now_ms(actual)
+        bookkeeping = Bookkeeping(records, lambda record: self._item(record, ids, elapsed_ms))
         found = (bookkeeping.patterns(self.differences(actual, state)) for state in results)
         return {tuple(sorted(each)): each[min(each)] for each in found if each}
 
@@ -128,37 +135,40 @@ class Comparison:
     def _is_lock(self, record: Record) -> bool:
         return record.location in self._serial.locks
 
-    def _items(self, records: list[Record], store_state: int) -> list[Item]:
+    def _items(self, records: list[Record], store_state: int, elapsed_ms: int = 0) -> list[Item]:
         return [
-            self._item(record, self._new_ids(store_state))
+            self._item(record, self._new_ids(store_state), elapsed_ms)
             for record in sorted(records, key=lambda record: record.location)
             if not self.ignored.covers(record)
         ]
 
-    def _item(self, record: Record, new_ids: set[Symbol]) -> Item:
+    def _item(self, record: Record, new_ids: set[Symbol], elapsed_ms: int) -> Item:
         candidates = self._references.ids_in(record) if new_ids else {}
         ids = {place: symbol for place, symbol in candidates.items() if symbol in new_ids}
         cells = {
-            index: self._term(text, index + 1, ids)
+            index: self._term(text, index + 1, ids, elapsed_ms)
             for index, (column, text) in enumerate(record.cells)
             if not self.ignored.covers_column(record, column)
         }
         is_seed_row = record.kind is Kind.ROW and record.location[0] in self._initial
-        name = Term(record.name) if is_seed_row and record.name else self._term(record.name, 0, ids)
-        return Item.of(record, name, cells)
+        if is_seed_row and record.name:
+            return Item.of(record, Term(record.name), cells)
+        return Item.of(record, self._term(record.name, 0, ids, elapsed_ms), cells)
 
-    def _term(self, text: str | None, cell: int, ids: Mapping[Place, Symbol]) -> Term:
+    def _term(
+        self, text: str | None, cell: int, ids: Mapping[Place, Symbol], elapsed_ms: int
+    ) -> Term:
         if text is None:
             return Term(None)
         atoms, suffix = split(text)
         shape: list[Hashable] = []
         symbols, times = [], []
         for index, atom in enumerate(atoms):
-            is_new_token = atom.kind == TOKEN and not self._is_initial_token(atom.text)
+            is_new_token = self._is_renamable(atom, elapsed_ms)
             if symbol := (TOKEN, atom.text) if is_new_token else ids.get((cell, index)):
                 symbols.append(symbol)
                 shape.append((atom.prefix, symbol[0]))
-            elif timestamp := atom.timestamp:
+            elif (cell or atom.kind != DAY) and (timestamp := atom.timestamp):  # not daily keys
                 times.append(timestamp)
                 shape.append((atom.prefix, None))
             else:
@@ -174,23 +184,48 @@ class Comparison:
             for symbol in self._references.defined_by(record)
         }
 
+    def _records_after(self, runs: Iterable[SoloRun]) -> Iterator[Record]:
+        for run in runs:
+            yield from self._delta(run.store_state).added
+            yield from (output(*pair) for pair in self._serial.outputs_of(run).items())
+
     @functools.cached_property
     def _references(self) -> References:
-        marked: list[Record] = []
-        for store_state, outputs in self._serial.runs_with_skipped_ids():
-            marked += self._delta(store_state).added
-            marked += (output(*pair) for pair in outputs.items())
-        return References(self._serial.ids, self._initial, marked)
+        serial, ids = self._serial, self._serial.ids
+        if not serial.results(serial.worker_names) or not ids:
+            return References(ids, self._initial, ())
+        while True:
+            runs = serial.varied_runs(ids.counters | ids.counter_cells)
+            references = References(ids, self._initial, self._records_after(runs))
+            if not (references.unconfirmed and ids.counter_cells):
+                return references
+            ids.counter_cells.clear()  # advancing a quantity may have stopped the workers
+
+    def _is_renamable(self, atom: Atom, elapsed_ms: int) -> bool:
+        if atom.kind != TOKEN or self._is_initial_token(atom.text):
+            return False
+        return not (atom.is_hexadecimal and atom.text in self._stable_tokens(elapsed_ms))
+
+    def _find_stable_tokens(self, elapsed_ms: int) -> set[str]:
+        """Return the tokens that depend on neither IDs, randomness nor time, such as checksums."""
+        serial, ids = self._serial, self._serial.ids
+        usual = {run for result in serial.results(serial.worker_names, 0) for run in result.runs}
+        varied = serial.varied_runs(ids.counters | ids.counter_cells, elapsed_ms + _MIN_DELAY_MS)
+        return _tokens(self._records_after(usual)) & _tokens(self._records_after(varied))
 
     def _find_initial_token(self, token: str) -> bool:
-        return any(
-            atom.text == token
-            for name, key in scan(self._initial, lambda page: token in page.text)
-            for record in records_of(name, key)
-            for text in (record.name, *(cell.text or "" for cell in record.cells))
-            for atom in split(text).atoms
-            if atom.kind == TOKEN
-        )
+        candidates = scan(self._initial, lambda page: token in page.text)
+        return any(token in _tokens(records_of(name, key)) for name, key in candidates)
+
+
+def _tokens(records: Iterable[Record]) -> set[str]:
+    return {
+        atom.text
+        for record in records
+        for text in (record.name, *(cell.text or "" for cell in record.cells))
+        for atom in split(text).atoms
+        if atom.kind == TOKEN
+    }
 
 
 def _will_expire(lock: Record) -> bool:
