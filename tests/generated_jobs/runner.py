@@ -94,4 +94,6 @@ def _run(arguments: list[str], folder: Path) -> tuple[str, str]:
             return "error", report.getvalue() + traceback.format_exc()
     if status == 130:
         raise KeyboardInterrupt
+    if "report it as a bug" in report.getvalue():  # internal errors exit like "undecided"
+        return "error", report.getvalue()
     return VERDICTS.get(status, "error"), report.getvalue()
