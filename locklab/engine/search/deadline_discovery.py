@@ -225,11 +225,14 @@ def _add_coded_timeouts(
     workers = space.worker_names
     for worker, other in zip(workers, workers[1:] + workers[:1], strict=True):
         before: set[tuple[Timestamp, str]] = set()
+        previous_expiry = None
         for step in runs[worker] if worker != other else ():
             after = known.written(step.contents)
-            if after and after != before:  # a removed timestamp may have masked another's timeout
+            expiry = space.store_states.next_expiry(step.store_state)
+            # A timestamp or lease that is now gone may have masked another timestamp's timeout.
+            if after and (after != before or previous_expiry not in (None, expiry)):
                 known = _add_timeouts_after(space, other, step, after - before or after, known)
-            before = after
+            before, previous_expiry = after, expiry
     return known
 
 
@@ -242,14 +245,15 @@ def _add_timeouts_after(
 ) -> StoredDeadlines:
     """Start another worker at various times after a step that stored the timestamps `written`.
 
-    A change in its behavior that no known deadline explains is a timeout. If a stored deadline
+    A change in its behavior that no TTL or deadline explains is a timeout. If a stored deadline
     passes without effect before then, the code adds a grace period for clock skew.
     """
     commands_after = functools.cache(functools.partial(_commands_after, space, other, step))
     wait_ms = (known.next(step.contents, step.at_ms) or step.at_ms) - step.at_ms
     timestamp, _ = max(written)
-    for delay_ms in _behavior_changes(commands_after, wait_ms):
-        if known.passes_at(step.contents, step.at_ms + delay_ms):
+    ttl_ms = (space.store_states.next_expiry(step.store_state) or step.at_ms) - step.at_ms
+    for delay_ms in _behavior_changes(commands_after, wait_ms, ttl_ms):
+        if delay_ms == ttl_ms or known.passes_at(step.contents, step.at_ms + delay_ms):
             continue
         age_ms = step.at_ms + delay_ms - timestamp.ms - timestamp.resolution_ms
         if timestamp.ms > step.at_ms and commands_after(0) == commands_after(wait_ms):
@@ -260,9 +264,11 @@ def _add_timeouts_after(
     return known
 
 
-def _behavior_changes(commands_after: Callable[[int], list[str]], from_ms: int) -> Iterator[int]:
+def _behavior_changes(
+    commands_after: Callable[[int], list[str]], from_ms: int, ttl_ms: int
+) -> Iterator[int]:
     """Yield the delays beyond `from_ms` at which a worker's commands change, latest first."""
-    delays = [from_ms, *(ms for ms in _AGES_MS if ms > from_ms)]
+    delays = [from_ms, *sorted(ms for ms in {*_AGES_MS, ttl_ms} if ms > from_ms)]
     if commands_after(from_ms) == commands_after(delays[-1]):
         return
     while True:
