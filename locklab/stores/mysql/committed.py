@@ -24,6 +24,8 @@ _AUTO_INCREMENTS = """
 SELECT table_name, auto_increment FROM information_schema.tables
 WHERE table_schema = DATABASE() AND table_name IN ({}) AND auto_increment IS NOT NULL
 """
+#: By how much a TINYINT counter skips ahead, since it overflows after 127.
+_TINY_STEPS = range(30, 97)
 
 
 @dataclass(frozen=True, eq=False)
@@ -45,7 +47,15 @@ class Committed:
         return self.baseline.contents(self.tables)
 
     def with_skipped_ids(self, offsets: Iterator[int]) -> Committed:
-        counters = tuple((name, value + next(offsets)) for name, value in self.counters)
+        tiny = {
+            layout.name
+            for layout in self.layouts
+            if layout.keys and layout.types[layout.keys[0]].startswith("tinyint")
+        }
+        counters = tuple(
+            (name, value + (_TINY_STEPS[step % len(_TINY_STEPS)] if name in tiny else step))
+            for (name, value), step in zip(self.counters, offsets, strict=False)
+        )
         return replace(self, counters=counters)
 
 
