@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 
 from locklab.sql import Statement
 from locklab.sql.script import ScriptStatement
+from locklab.stores.load_progress import notify
 from locklab.stores.postgresql.settings import setting_of
 
 #: Workers connect as the owner of all tables, to whom privileges and policies do not apply.
@@ -26,15 +27,33 @@ _IGNORED_SETTINGS = {
 
 def relevant_statements(statements: Iterable[ScriptStatement]) -> Iterator[ScriptStatement]:
     """Omit administration, and the DROP statements with which `pg_dump --clean` starts."""
-    empty = True
+    empty, reported = True, set()
     for sql in statements:
         head = sql.head
-        if _is_administration(head):
-            continue
-        if empty and head.verb in ("DROP", "ALTER") and head.contains("drop"):
+        if (warning := _warning(head)) and warning not in reported:
+            reported.add(warning)
+            notify(f"{sql.location}: {warning}")
+        if _is_administration(head) or (empty and _is_cleanup(head)):
             continue
         empty = empty and bool(setting_of(head) or head.verb == "BEGIN")
         yield sql
+
+
+def _warning(statement: Statement) -> str:
+    """Explain an omission that can change what workers see, or return ""."""
+    if statement.starts_with("create policy"):
+        return "row-level security is not applied, because workers connect as the tables' owner."
+    if statement.starts_with("alter role", "alter user", "alter system") and statement.contains(
+        "set"
+    ):
+        return "role and server settings are not applied. Set them in your program."
+    return ""
+
+
+def _is_cleanup(statement: Statement) -> bool:
+    if statement.starts_with("create or replace view"):  # a placeholder that breaks a dependency
+        return statement.contains("as select null") and not statement.sources
+    return statement.verb in ("DROP", "ALTER") and statement.contains("drop")
 
 
 def _is_administration(statement: Statement) -> bool:

@@ -48,8 +48,8 @@ def setting_of(statement: Statement, values: Sequence[object] = ()) -> Setting |
     if statement.starts_with(*_SET_CONFIG):
         call = parse(statement.display(values), POSTGRESQL)
         match [*map(_text, call.tokens[call.words.index("(") :])]:
-            case ["(", name, ",", value, ",", local, ")"]:
-                return Setting(name, value, local in ("true", "t", "1", "on", "yes", "y"))
+            case ["(", name, ",", value, ",", is_local, ")"]:
+                return Setting(name, value, is_local in ("true", "t", "1", "on", "yes", "y"))
     if statement.verb not in ("SET", "RESET") or len(statement.tokens) < 2:
         return None
     words = [*map(_text, statement.tokens[1:])]

@@ -14,6 +14,7 @@ DUMP = """
 SET transaction_timeout = 0;
 SELECT pg_catalog.set_config('search_path', '', false);
 ALTER TABLE ONLY public.line DROP CONSTRAINT line_fkey;
+CREATE OR REPLACE VIEW public.stock AS SELECT NULL::integer AS id;
 DROP SCHEMA public;
 CREATE SCHEMA public;
 CREATE SCHEMA audit AUTHORIZATION shop;
