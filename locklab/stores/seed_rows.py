@@ -123,7 +123,13 @@ def _pages(table: Table) -> Iterator[Page]:
     for start in range(0, len(table.rows), _PAGE_ROWS):
         rows = table.rows[start : start + _PAGE_ROWS]
         text = "\n".join(map(_searchable, set[Any]().union(*rows)))
-        yield Page(f"{table.name} ", text, partial(row_contents, table._replace(rows=rows)))
+        part = table._replace(rows=rows)
+        yield Page(f"{table.name} ", text, partial(row_contents, part), partial(_columns, part))
+
+
+def _columns(table: Table) -> Iterable[tuple[str, Iterable[Any]]]:
+    _, *values = zip(*table.rows, strict=True)
+    return zip(table.columns, values, strict=True)
 
 
 def _searchable(value: Any) -> str:

@@ -1,6 +1,7 @@
 """Determine which tables a statement can change, so that the others need not be reread.
 
 The result is a superset, because every identifier that matches a table counts as a reference.
+Statements that use triggers or stored routines are assumed to have been rejected.
 """
 
 from __future__ import annotations
@@ -10,7 +11,6 @@ from collections.abc import Iterable, Mapping
 
 from locklab.sql import Statement
 
-#: Statements that change no rows of their own, unless they call a stored routine.
 _NON_WRITING_VERBS = {
     *("SELECT", "VALUES", "DO", "SET", "GET", "SHOW", "LOCK", "UNLOCK"),
     *("BEGIN", "START", "COMMIT", "END", "ROLLBACK", "SAVEPOINT", "RELEASE"),
@@ -22,15 +22,13 @@ class WriteScope:
 
     Attributes:
         views: each view, with the identifiers and keywords in its definition.
-        triggers: each table, with the identifiers and keywords in its triggers.
         on_update, on_delete: each table, with the tables that its foreign key actions change.
-        opaque: the names whose use may change any table, such as those of stored routines.
+        opaque: the names through which a write may reach any table.
     """
 
     def __init__(self, tables: Iterable[str]) -> None:
         self.tables = frozenset(tables)
         self.views: defaultdict[str, set[str]] = defaultdict(set)
-        self.triggers: defaultdict[str, set[str]] = defaultdict(set)
         self.on_update: defaultdict[str, set[str]] = defaultdict(set)
         self.on_delete: defaultdict[str, set[str]] = defaultdict(set)
         self.opaque: set[str] = set()
@@ -38,14 +36,12 @@ class WriteScope:
     def of(self, statement: Statement, *, may_change_keys: bool = True) -> frozenset[str]:
         """Return the tables whose rows or ID counters the statement may change."""
         if statement.verb in _NON_WRITING_VERBS:
-            names = _reachable(statement.names, [self.views])
-            return self.tables if names & self.opaque else frozenset()
-        paths = [self.views, self.triggers]
-        names = _reachable(statement.names, paths)
+            return frozenset()
+        names = _reachable(statement.names, [self.views])
         if may_change_keys and "update" in names:
-            names = _reachable(names, [*paths, self.on_update])
+            names = _reachable(names, [self.on_update])
         if names & {"delete", "replace", "truncate"}:  # ON DELETE SET NULL is also an update
-            names = _reachable(names, [*paths, self.on_update, self.on_delete])
+            names = _reachable(names, [self.on_update, self.on_delete])
         # How a name outside ASCII is spelled depends on the client's character set.
         if names & self.opaque or not all(map(str.isascii, names)):
             return self.tables

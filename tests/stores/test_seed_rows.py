@@ -28,6 +28,13 @@ def versions(value="x"):
     ]
 
 
+def test_the_start_time_follows_the_latest_shared_row():
+    dates = [*(f"2026-01-01 00:00:{second:02}" for second in range(60)), "2038-01-01 00:00:00"]
+    rows = tuple(enumerate(dates * 2))
+    baseline = Baseline([Table("log", ("created_at",), (), rows)])
+    assert choose_start(baseline.contents(baseline.tables)) == EPOCH_S + 60
+
+
 def test_layered_contents_have_all_rows_but_store_only_the_changes():
     pairs = versions()
     assert [len(overlay(layered)) for layered, _ in pairs] == [0, 1, 0, 1, 301]

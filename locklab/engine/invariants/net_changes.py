@@ -144,9 +144,8 @@ def _is_probe(transition: Transition) -> bool:
 
     Symfony Lock does this to detect server features, even in a worker that is then refused.
     """
-    before, after = transition.before, transition.after
-    written = {key for key in before.keys() | after.keys() if before.get(key) != after.get(key)}
-    written |= transition.overwritten_keys
+    after = transition.after
+    written = transition.overwritten_keys.union(*differences(transition.before, after))
     expiries = {after[key].expires_at_ms if key in after else None for key in written}
     return expiries == {transition.at_ms + 1}
 

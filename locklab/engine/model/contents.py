@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import chain
-from typing import Protocol
+from typing import Any, Protocol
 
 from locklab.engine.model.store import Contents, Key
 
@@ -23,11 +23,13 @@ class Page:
     Attributes:
         prefix: the start of each row's name, such as "db.account ".
         text: all values, so that a search can skip the page without decoding its rows.
+        columns: returns each column's name and values, which is faster than `entries`.
     """
 
     prefix: str
     text: str = field(repr=False)
     entries: Callable[[], Iterable[tuple[str, Key]]] = field(repr=False)
+    columns: Callable[[], Iterable[tuple[str, Iterable[Any]]]] = field(repr=False)
 
 
 class Seed(Protocol):

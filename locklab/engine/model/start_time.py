@@ -15,12 +15,14 @@ from collections.abc import Iterator
 from enum import Enum
 from typing import NamedTuple
 
-from locklab.engine.model.contents import scan
+from locklab.engine.model.contents import layers, scan
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.option_names import option
 from locklab.engine.model.store import Contents, Key, frozen
 from locklab.engine.model.timestamps import (
     DAY_S,
+    POSSIBLE_TIMESTAMP,
+    SQL_DATETIME,
     UNIX_TIME_RANGE_S,
     YEAR_S,
     as_text,
@@ -60,12 +62,34 @@ def future_timestamps(contents: Contents) -> Iterator[SeedTimestamp]:
     """Yield the timestamps after the current start time whose role can be inferred."""
     for name, key in scan(contents, lambda page: latest_ms(page) > 0):
         for column, text in _columns(name, key):
-            for match in find_timestamps(text):
-                if not 0 < match.ms < UNIX_TIME_RANGE_S * 1_000:
-                    continue
-                field = _FIELD_NAME.search(text, max(match.start - _FIELD_NAME_MAX, 0), match.start)
-                if role := _role(field[1] if field else "") or _role(column):
-                    yield SeedTimestamp(name, role, match.ms)
+            yield from _future_in(name, column, text)
+
+
+def _future_in(name: str, column: str, text: str) -> Iterator[SeedTimestamp]:
+    for match in find_timestamps(text):
+        if not 0 < match.ms < UNIX_TIME_RANGE_S * 1_000:
+            continue
+        field = _FIELD_NAME.search(text, max(match.start - _FIELD_NAME_MAX, 0), match.start)
+        if role := _role(field[1] if field else "") or _role(column):
+            yield SeedTimestamp(name, role, match.ms)
+
+
+def _candidates(contents: Contents) -> Iterator[SeedTimestamp]:
+    """Like `future_timestamps`, but may omit row names and all but the latest recorded history."""
+    layered = layers(contents)
+    if layered.stale:  # the pages include outdated rows
+        yield from future_timestamps(contents)
+        return
+    yield from future_timestamps(layered.overlay)
+    never = format_start(_SUPPORTED_S[-1] - YEAR_S)[:10]
+    for page in layered.pages:
+        for column, values in page.columns() if latest_ms(page) > 0 else ():
+            texts = set(filter(POSSIBLE_TIMESTAMP.search, map(as_text, set(values))))
+            if _role(column) is Role.HISTORY:
+                dates = [text for text in texts if text < never and SQL_DATETIME.fullmatch(text)]
+                texts.difference_update(sorted(dates)[:-1])
+            for text in texts:
+                yield from _future_in(page.prefix, column, text)
 
 
 def _columns(name: str, key: Key) -> Iterator[tuple[str, str]]:
@@ -84,7 +108,7 @@ def _role(name: str) -> Role | None:
 def choose_start(contents: Contents) -> int:
     """Return a Unix time after the recorded history and due times, but before the next expiry."""
     times: dict[Role, list[int]] = {role: [] for role in Role}
-    for _, role, ms in future_timestamps(contents):
+    for _, role, ms in _candidates(contents):
         if (seconds := start_s() + ms // 1_000) + YEAR_S in _SUPPORTED_S:  # later means "never"
             times[role].append(seconds)
     due, other = times[Role.DUE], times[Role.OTHER]

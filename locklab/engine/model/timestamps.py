@@ -40,8 +40,9 @@ _DATE = re.compile(
     r"(?: ?(Z|[+-][0-9]{2}(?::?[0-9]{2})?))?"
 )
 #: Matches every timestamp, and is faster to search for than the exact patterns.
-_POSSIBLE_TIMESTAMP = re.compile(r"[0-9][0-9]{3}[0-9-]{5}[0-9:.TZ+ -]*")
-_SQL_DATETIME = re.compile(r"[0-9-]{10} [0-9:]{8}(?:\.[0-9]+)?(?:\+00)?")
+POSSIBLE_TIMESTAMP = re.compile(r"[0-9][0-9]{3}[0-9-]{5}[0-9:.TZ+ -]*")
+#: Dates in this format can be sorted as text.
+SQL_DATETIME = re.compile(r"[0-9-]{10} [0-9:]{8}(?:\.[0-9]+)?(?:\+00)?")
 #: The results of `latest_ms`, by page and start time.
 _latest: weakref.WeakKeyDictionary[Page, dict[int, float]] = weakref.WeakKeyDictionary()
 UNITS = 1, 1_000, 1_000_000, 1_000_000_000  # ticks per second for s, ms, us and ns
@@ -244,8 +245,8 @@ def latest_ms(page: Page) -> float:
     """Return an upper bound for the timestamps in a page, ignoring dates that mean "never"."""
     known = _latest.setdefault(page, {})
     if start_s() not in known:
-        texts = set(_POSSIBLE_TIMESTAMP.findall(page.text))
-        sortable = set(filter(_SQL_DATETIME.fullmatch, texts))
+        texts = set(POSSIBLE_TIMESTAMP.findall(page.text))
+        sortable = set(filter(SQL_DATETIME.fullmatch, texts))
         descending = (
             date.ms for text in sorted(sortable, reverse=True) for date in _iso_dates(text)
         )

@@ -4,8 +4,10 @@ from contextlib import closing
 
 import pytest
 
-from locklab import NotModelled, replay
+from locklab import NotModelled, explore, replay, serializable_outcome
+from locklab.engine.model.contents import LayeredContents
 from locklab.engine.model.timestamps import EPOCH_S, starting_at
+from locklab.engine.model.verdict import Verdict
 from locklab.stores.mysql.backend import Backend
 from locklab.stores.mysql.committed import DataTracker
 from locklab.stores.mysql.resource import mariadb, mysql
@@ -119,3 +121,21 @@ def test_a_system_versioned_table_is_read_only():
     assert "db.t 1" in trace("SELECT id FROM t").start
     with pytest.raises(NotModelled, match="DROP SYSTEM VERSIONING"):
         trace("DELETE FROM t")
+
+
+@pytest.mark.needs("mariadb")
+@pytest.mark.parametrize(("stock", "verdict"), [("{}", Verdict.VIOLATED), ("stock", Verdict.HOLDS)])
+def test_a_search_never_iterates_over_all_rows(monkeypatch, stock, verdict):
+    def setup(lab):
+        lab.shared.db = mariadb(*SCHEMA)
+
+    def worker(me):
+        seen = me.shared.db.execute("SELECT stock FROM item").value
+        me.shared.db.execute(f"UPDATE item SET stock = {stock.format(seen)} - 1 WHERE id = 0")
+
+    def sees_untouched_rows(lab):
+        assert lab.shared.db.execute("SELECT COUNT(*) FROM large").value > LARGE_TABLE_ROWS
+
+    monkeypatch.setattr(LayeredContents, "__iter__", lambda _: pytest.fail("Use differences()."))
+    result = explore(worker, setup=setup, check=[serializable_outcome, sees_untouched_rows])
+    assert result.verdict is verdict
