@@ -42,8 +42,6 @@ class Session:
         self._connection = server_for(product).connect()
         self.pid = self._connection.thread_id()
         self.execute(f"SET SESSION TRANSACTION ISOLATION LEVEL {level}")
-        self.execute("CREATE DATABASE IF NOT EXISTS plain")
-        self.execute("USE plain")
 
     def execute(self, sql: str) -> SimpleNamespace:
         """Run a statement, and optionally retry it after a deadlock."""
@@ -75,15 +73,17 @@ class PlainMariaDB:
         self, tables: tuple[str, ...], level: str, product: str = "MariaDB", retry: bool = True
     ) -> None:
         self._tables, self._options = tables, (level, product, retry)
-        self._admin = self.connect()
+        self._admin = Session(*self._options)
         self._sessions: dict[str, tuple[Session, ThreadPoolExecutor]] = {}
         self._said: dict[str, list[Future]] = {}
 
     def connect(self) -> Session:
-        return Session(*self._options)
+        session = Session(*self._options)
+        session.execute("USE plain")
+        return session
 
     def __enter__(self) -> PlainMariaDB:
-        self._admin.execute("DROP DATABASE plain")
+        self._admin.execute("DROP DATABASE IF EXISTS plain")
         self._admin.execute("CREATE DATABASE plain")
         self._admin.execute("USE plain")
         for statement in self._tables:

@@ -124,7 +124,7 @@ PAIRS = {
         (
             "CREATE TABLE parent (id INTEGER PRIMARY KEY)",
             "INSERT INTO parent VALUES (1)",
-            "CREATE TABLE child (parent INTEGER REFERENCES parent (id))",
+            "CREATE TABLE child (parent INTEGER, FOREIGN KEY (parent) REFERENCES parent (id))",
         ),
         (("INSERT INTO child VALUES (1)",), ("DELETE FROM parent WHERE id = 1",)),
         "SELECT (SELECT count(*) FROM parent), (SELECT count(*) FROM child)",
@@ -279,8 +279,18 @@ def test_the_checker_agrees_with_postgresql(name):
     agree(PG, pair, postgres, Plain, psycopg.IntegrityError)
 
 
+#: MySQL rejects an UPDATE with a subquery on its own table (error 1093).
+READS_OWN_TABLE = {"at most one seat", "the first free seat", "one row, guarded by all rows"}
+
+
 @pytest.mark.needs("mariadb")
-@pytest.mark.parametrize("name", PAIRS)
+@pytest.mark.parametrize(
+    "name",
+    [
+        pytest.param(name, marks=pytest.mark.mariadb_only if name in READS_OWN_TABLE else ())
+        for name in PAIRS
+    ],
+)
 @pytest.mark.parametrize("database", [NEWEST, DEFAULT])
 def test_the_checker_agrees_with_mariadb(name, database):
     """Who is given up because of a deadlock says the same once more."""

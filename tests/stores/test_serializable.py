@@ -35,6 +35,7 @@ def test_overwriting_with_an_equal_value_is_a_lost_update(database, begin, found
     ("database", "numbers"),
     [(mariadb, "INT PRIMARY KEY AUTO_INCREMENT"), (postgres, "SERIAL PRIMARY KEY")],
 )
+@pytest.mark.mariadb_only  # MySQL has no RETURNING
 def test_ids_that_a_table_gives_do_not_count_and_chosen_numbers_do(database, numbers):
     """Who has ordered first need not be the first who is done."""
 

@@ -93,10 +93,11 @@ def test_ordinary_statements_are_decided(tables, level, one, other):
     [
         (JOBS, TAKE, TAKE),  # both lock an entry of the index, then the row, then another entry
         (JOBS, "UPDATE job SET owner = 'me' WHERE state = 'free'", "DELETE FROM job WHERE id = 2"),
-        (
+        pytest.param(
             SEATS,
             "UPDATE seat SET price = 0 WHERE nr = 1 AND (SELECT sum(price) FROM seat) > 9",
             "UPDATE seat SET price = 0 WHERE nr = 2 AND (SELECT sum(price) FROM seat) > 9",
+            marks=pytest.mark.mariadb_only,
         ),
         (SEATS, "INSERT INTO seat VALUES (5, 0), (6, 0)", "INSERT INTO seat VALUES (6, 0), (5, 0)"),
     ],
@@ -132,7 +133,10 @@ def test_two_inserts_that_both_read_first_deadlock():
         "UPDATE seat SET price = 10 WHERE nr = 1; UPDATE seat SET price = 11 WHERE nr = 2",
         "BEGIN; UPDATE seat SET price = 10 WHERE nr = 1; UPDATE seat SET price = 11 WHERE nr = 2; "
         "COMMIT",
-        "UPDATE seat SET price = 10 WHERE nr = (SELECT min(nr) FROM seat WHERE price < 10)",
+        pytest.param(
+            "UPDATE seat SET price = 10 WHERE nr = (SELECT min(nr) FROM seat WHERE price < 10)",
+            marks=pytest.mark.mariadb_only,
+        ),
     ],
 )
 def test_read_committed_does_not_see_two_changes_at_once(other):

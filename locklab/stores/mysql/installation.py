@@ -64,9 +64,9 @@ def find(product: str) -> Installation | None:
     """Return the first supported installation of a product."""
     if os.name != "posix":
         return None
-    caches = (cache_directory(), os.path.expanduser("~/.cache/locklab"))
+    caches = (cache_directory(), Path(os.path.expanduser("~/.cache/locklab")))
     private = (Path(sys.prefix, "bin"), *(Path(cache, "mysql-8.4/bin") for cache in caches))
-    for directory in (*os.get_exec_path(), *private, *_INSTALL_DIRS):
+    for directory in (*os.get_exec_path(), *map(str, private), *_INSTALL_DIRS):
         path = shutil.which("mariadbd" if product == MARIADB else "mysqld", path=directory)
         found = _identify(os.path.abspath(path)) if path else None
         # MariaDB also installs a program named mysqld.
