@@ -108,6 +108,7 @@ def test_data_is_reloaded_only_if_it_depends_on_the_start_time(database, value, 
 
 
 @pytest.mark.needs("mariadb")
+@pytest.mark.mariadb_only
 def test_a_system_versioned_table_is_read_only():
     def setup(lab):
         lab.shared.db = mariadb(
