@@ -33,4 +33,3 @@ dependencies:
   # real servers
   - redis-server>=7.0  # Linux and macOS only: on Windows delete this line
   - postgresql>=16
-  - mysql-server>=8.4,<8.5

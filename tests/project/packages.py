@@ -17,7 +17,7 @@ from packaging.version import Version
 # Where conda-forge has another name for a package of ours.
 CONDA_NAMES = {"redis": "redis-py", "prometheus-client": "prometheus_client"}
 # What only the conda file names: pip itself and what comes by itself with pip but not there.
-CONDA_ONLY = {"pip", "lupa", "redis-server", "postgresql", "mysql-server"}
+CONDA_ONLY = {"pip", "lupa", "redis-server", "postgresql"}
 
 
 def disagreements(pyproject: str, lock: str, conda: str) -> list[str]:

@@ -14,7 +14,7 @@ from tests.project.source import ROOT, modules
 
 PLAN = {"jupyterlab", "redis", "fakeredis", "ipywidgets", "matplotlib", "nbval"}
 CONDA_FILES = ("environment.yml", "binder/environment.yml")
-PROGRAMS = {"redis-server", "postgresql", "mysql-server"}  # servers that conda provides
+PROGRAMS = {"redis-server", "postgresql"}  # servers that conda provides
 
 
 def text_of(name: str) -> str:
