@@ -21,7 +21,7 @@ from locklab.stores.sql_script import read_scripts
 
 #: The database's name in invariants and traces, as in "db.account 1".
 NAME = "db"
-_DECLARATIONS: dict[str | None, type[mariadb | postgres]] = {
+DECLARATIONS: dict[str | None, type[mariadb | postgres]] = {
     None: mariadb_or_mysql,
     "mariadb": mariadb,
     "mysql": mysql,
@@ -58,7 +58,7 @@ def load_database(
         statements += read_scripts(scripts, dialect or "mariadb", reader) if scripts else ()
     except LabkitError as error:
         raise LabkitError(f"--sql {error}") from error
-    return _DECLARATIONS[dialect](*statements)
+    return DECLARATIONS[dialect](*statements)
 
 
 def _copy_database(url: str, host: str | None, dialect: str | None) -> tuple[str, tuple[str, ...]]:

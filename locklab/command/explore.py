@@ -7,7 +7,6 @@ and Python (1) would be mistaken for verdicts.
 from __future__ import annotations
 
 import argparse
-import contextlib
 import json
 import re
 import sys
@@ -18,20 +17,20 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from locklab.command import explore_options, report_files, streams
-from locklab.command.database import NAME, load_database
-from locklab.command.invariants import key_and_value, parse_invariant, with_ignored
+from locklab.command.database import NAME
+from locklab.command.initial_state import InitialState, has_database
+from locklab.command.invariants import parse_invariant, with_ignored
 from locklab.command.result import EXIT_NOT_RUN, FORMATS, Result, render_exploration, render_replay
-from locklab.command.signals import enforce_time_limit, interrupt_on_termination
+from locklab.command.signals import interrupt_on_termination
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import serializable_outcome
-from locklab.engine.model.errors import LabkitError, SchemaError
+from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.option_names import using_flags
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.engine.program import Setup, faults_in
+from locklab.engine.program import faults_in
 from locklab.engine.replay import replay
 from locklab.engine.report import Exploration
 from locklab.engine.runtime import time_limit
-from locklab.engine.runtime.handles import Lab
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.programs import clock
 from locklab.programs.worker import ExternalWorker, process
@@ -48,11 +47,8 @@ _CONNECTION_ERROR = re.compile(
     r"SQLSTATE\[(HY000\] \[200\d\]|08006)|Can't connect to .*(MySQL|MariaDB)|"
     r"connection to server "
 )
-_STILL_LOADING = (
-    "The database of --sql was still being loaded. Keep only the rows that the program needs, "
-    "or increase --seconds"
-)
 _ADD_DATABASE_HINT = "To give the program a database, add --sql schema.sql."
+_ADD_DIALECT_HINT = "To give --setup an empty database, add --dialect mysql, mariadb or postgresql."
 
 
 def arguments(parser: argparse.ArgumentParser) -> None:
@@ -75,8 +71,9 @@ def run(args: argparse.Namespace) -> int:
     except OutOfTime as error:
         _exit_not_run(f"--seconds {args.seconds:g} was reached. {error}")
     except LabkitError as error:
-        needs_database = not args.sql and _CONNECTION_ERROR.search(str(error))
-        _exit_not_run(f"{error}\n{_ADD_DATABASE_HINT}" if needs_database else str(error))
+        needs_database = not has_database(args) and _CONNECTION_ERROR.search(str(error))
+        hint = _ADD_DIALECT_HINT if args.setup else _ADD_DATABASE_HINT
+        _exit_not_run(f"{error}\n{hint}" if needs_database else str(error))
     except KeyboardInterrupt:
         _exit_not_run("interrupted")
     except Exception as error:  # Python's own exit code, 1, would mean "violated"
@@ -95,11 +92,12 @@ def _check_outputs(files: list[Path]) -> None:
 def _search_or_replay(args: argparse.Namespace) -> Result:
     workers = _workers(args)
     invariants = [parse_invariant(text) for text in args.check] or [serializable_outcome]
+    initial = InitialState(args, workers)
     program = {
         "worker": workers,
-        "setup": _setup(args),
+        "setup": initial.setup,
         "deadline": args.deadline,
-        "start": args.start,
+        "start": initial.start,
     }
     invariants = with_ignored(invariants, args.ignore)
     if args.replay is not None:
@@ -116,7 +114,7 @@ def _search_or_replay(args: argparse.Namespace) -> Result:
         counting_s=COUNTING_S,
     )
     return render_exploration(
-        _diagnose_database(exploration, list(workers.values()), bool(args.sql))
+        _diagnose_database(exploration, list(workers.values()), has_database(args))
     )
 
 
@@ -149,7 +147,7 @@ def _workers(args: argparse.Namespace) -> dict[str, Any]:
     options = {
         "cut": args.cut,
         "real_time": args.real_time,
-        "database": NAME if args.sql else "",
+        "database": NAME if has_database(args) else "",
         "allow_connect": args.allow_connect,
         "seed": args.seed,
         "ignore_files": args.ignore_file,
@@ -169,30 +167,6 @@ def _workers(args: argparse.Namespace) -> dict[str, Any]:
     raise LabkitError(
         'With several programs, assign each to a worker: "A=php a.php" "B=php b.php".'
     )
-
-
-def _setup(args: argparse.Namespace) -> Setup:
-    pairs = [key_and_value("--set", text) for text in args.set]
-    database = None
-    if args.sql:
-        # After a timeout, `setup` raises OutOfTime again, and the search reports that it gave up.
-        with contextlib.suppress(OutOfTime), enforce_time_limit(_STILL_LOADING):
-            database = load_database(args.sql, args.sql_host, args.dialect)
-
-    def setup(lab: Lab) -> None:
-        lab.server = args.redis
-        if args.sql:
-            if database is None:
-                raise OutOfTime(_STILL_LOADING)
-            try:
-                with enforce_time_limit(_STILL_LOADING):
-                    setattr(lab.shared, NAME, database)
-            except SchemaError as error:
-                raise SchemaError("--sql", error.problem) from error
-        for key, value in pairs:
-            lab.redis.set(key, value)
-
-    return setup
 
 
 def _exit_not_run(message: str) -> NoReturn:

@@ -170,6 +170,15 @@ def _add_data_options(parser: argparse.ArgumentParser) -> None:
         "DATABASE_URL, or in DB_HOST, DB_PORT, DB_DATABASE, DB_USERNAME and DB_PASSWORD",
     )
     group.add_argument(
+        "--setup",
+        action="append",
+        default=[],
+        metavar="COMMAND",
+        help="run this once after --set and --sql, with the environment of a worker, to migrate, "
+        "seed or dispatch a job (repeatable); with --dialect and no --sql, it gets an empty "
+        "database",
+    )
+    group.add_argument(
         "--dialect",
         choices=list(DIALECTS),
         help="the database server for the --sql file (default: detected from its contents, "

@@ -6,6 +6,8 @@ withhold each reply until the schedule selects that worker, which controls the i
 The modules, starting from the entry point:
 
     worker            `process(...)`, which wraps a command as a worker
+    setup_commands    runs programs once to create the initial data
+    setup_proxies     their SQL proxies, which allow schema changes
     command_line      parses and validates that command
     reply_tree        memoizes what a program does after each sequence of replies
     controller        advances one process from command to command

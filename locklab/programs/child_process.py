@@ -93,7 +93,10 @@ class ChildProcess:
     Attributes:
         clock: the virtual clock, or None if the program runs in real time.
         sql_connections: the connections that were accepted on the SQL port.
+        tail_lines: how many lines `last_lines` keeps.
     """
+
+    tail_lines = _TAIL_LINES
 
     def __init__(
         self,
@@ -359,8 +362,8 @@ class ChildProcess:
     def _record(self, batch: list[str]) -> None:
         """Keep only the events, the last lines and the first error."""
         visible = filter(str.strip, map(strip_terminal_codes, filter(str.strip, reversed(batch))))
-        quoted = [line[:_QUOTED_LINE_LENGTH] for line in islice(visible, _TAIL_LINES)]
-        self._tail = [*self._tail, *reversed(quoted)][-_TAIL_LINES:]
+        quoted = [line[:_QUOTED_LINE_LENGTH] for line in islice(visible, self.tail_lines)]
+        self._tail = [*self._tail, *reversed(quoted)][-self.tail_lines :]
         self._unread_tail = [*self._unread_tail, *reversed(quoted)][-_TAIL_LINES:]
         if not _NEEDS_PARSING.search("\n".join(batch)):
             return

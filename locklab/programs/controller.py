@@ -224,6 +224,10 @@ class Controller:
         return action.canonicalized(self.value_map)
 
     @property
+    def title(self) -> str:
+        return f"Worker {self.name}, {self.run.command}"
+
+    @property
     def _subscriptions(self) -> tuple[Argv, ...]:
         proxies = (proxy for proxy in self._proxies.values() if isinstance(proxy, RedisProxy))
         return tuple(item for proxy in proxies for item in proxy.subscriptions.history)
@@ -318,7 +322,7 @@ class Controller:
 
     @property
     def _time_limit_message(self) -> str:
-        return f"Worker {self.name}, {self.run.command}, had not reached its next command"
+        return f"{self.title}, had not reached its next command"
 
     def _is_sleep(self, wait: clock.Wait, previous_wait: clock.Wait | None) -> bool:
         """Return whether only the passing of time can end this wait.
@@ -498,7 +502,7 @@ class Controller:
             f" It uses {unsimulated}, which Lock Lab does not simulate." if unsimulated else ""
         )
         child = " It has started another process." if clock.find_child(self.run.pid) else ""
-        summary = f"Worker {self.name}, {self.run.command}, {problem.rstrip('.')}."
+        summary = f"{self.title}, {problem.rstrip('.')}."
         return summary + resources + child + output
 
     def _read_events(self) -> list[MarkerEvent]:

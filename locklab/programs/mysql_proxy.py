@@ -248,19 +248,19 @@ class Proxy(SqlProxy):
         statement = parse(sql, client.dialect)
         is_batch = self._multi_statements and statement.contains(";")
         if is_batch and all(part.verb == "SET" for part in statement.parts):
-            return self._run_settings(statement.parts)
+            return self._run_batch(statement.parts, client)
         return self._run(sql, (), client)
 
-    def _run_settings(self, statements: Sequence[Statement]) -> Packets:
-        """Return one result for each SET of a multi-statement query, up to the first error."""
+    def _run_batch(self, statements: Sequence[Statement], client: ClientSettings) -> Packets:
+        """Return one result for each part of a multi-statement query, up to the first error."""
         results: Packets = ()
         for statement in statements[:-1]:
-            response = self._run(statement.text, (), self._settings)
+            response = self._run(statement.text, (), client)
             if response[0][0] == protocol.ERROR:
                 return results + response
             status = self._status | SERVER_STATUS.SERVER_MORE_RESULTS_EXISTS
             results += protocol.with_status(response, status)
-        return results + self._run(statements[-1].text, (), self._settings)
+        return results + self._run(statements[-1].text, (), client)
 
     def _set(self, sql: str) -> Packets:
         """Apply a SET statement. It takes a step only if enabling autocommit causes a COMMIT."""

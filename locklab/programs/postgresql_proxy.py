@@ -389,9 +389,12 @@ class Proxy(SqlProxy):
     def _use_settings(self, client: ClientSettings) -> bytes:
         """Adopt session settings, and return a ParameterStatus message for each change."""
         before, self._client = self._metadata.parameter_statuses(self._client), client
+        return self._changed_parameters(before)
+
+    def _changed_parameters(self, before: dict[str, str]) -> bytes:
         return b"".join(
             message(b"S", cstring(name), cstring(value))
-            for name, value in self._metadata.parameter_statuses(client).items()
+            for name, value in self._metadata.parameter_statuses(self._client).items()
             if before.get(name) != value
         )
 

@@ -163,6 +163,10 @@ class Lab:
     def redis(self) -> Any:
         return connection.plain_client(self._execute, lambda: "lab")
 
+    def execute(self, command: Command) -> bytes:
+        """Run a command without a client, and return the encoded reply."""
+        return self._execute(command)
+
     @property
     def server(self) -> str:
         raise AttributeError("lab.server is write-only: it selects the server version to simulate.")

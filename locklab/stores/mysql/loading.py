@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Sequence
-from itertools import groupby
+from itertools import count, groupby
 from pathlib import Path
 
 from locklab.engine.model.errors import NotModelled, SchemaError
@@ -16,8 +16,10 @@ from locklab.engine.model.timestamps import start_s
 from locklab.sql import MYSQL, Statement, outline, parse
 from locklab.sql.script import Scanner, ScriptError, ScriptStatement, describe, split
 from locklab.stores.load_progress import with_progress
+from locklab.stores.migration import Migration, Recorder
 from locklab.stores.mysql.backend import Backend, QueryError
 from locklab.stores.mysql.dialect import for_mariadb, quoted, reject_nondeterministic
+from locklab.stores.mysql.migration import MigrationConnection
 from locklab.stores.mysql.scratch import Scratch
 from locklab.stores.mysql.server import URL, MariaServer
 from locklab.stores.mysql.stored_code import StoredCode, StoredObject, subject_of, without_definer
@@ -57,7 +59,10 @@ def load_schema(
             with contextlib.suppress(QueryError):  # MySQL requires SESSION_VARIABLES_ADMIN
                 session.run_sql(seed_statement(f"script {position}"))
             for number, sql in script:
-                loader.run(session, sql, number)
+                if isinstance(sql, Migration):
+                    loader.migrate(session, sql, schema)
+                else:
+                    loader.run(session, sql, number)
             session.run_sql("COMMIT")
     with contextlib.closing(Backend(server, settings, raw=True)) as session:
         return loader.finish(session)
@@ -75,8 +80,7 @@ class _Loader:
         statement = without_definer(outline(sql, getattr(sql, "dialect", MYSQL)))
         source = "mariadb()" if self._is_mariadb else "mysql()"
         try:
-            if statement.contains("into outfile", "into dumpfile", "soname ?", "infile ?"):
-                raise NotModelled("a schema cannot access files. Use INSERT statements for data.")
+            _reject_file_access(statement)
             if subject := subject_of(statement):
                 self._define(session, statement, subject)
             elif used := self._missing.used_by(statement):
@@ -92,6 +96,38 @@ class _Loader:
             problem = f"{describe(sql, number)}, fails: {error}. {self._hint(error, sql)}"
             raise SchemaError(source, problem.strip()) from error
 
+    def migrate(self, session: Backend, migration: Migration, schema: str) -> None:
+        numbers = count()
+
+        def connect() -> MigrationConnection:
+            settings = [f"USE {schema}", f"SET timestamp = {start_s()}"]
+            seed = seed_statement(f"migration {next(numbers)}")
+            with contextlib.suppress(QueryError):  # MySQL requires SESSION_VARIABLES_ADMIN
+                session.run_sql(seed)
+                settings.append(seed)
+            return MigrationConnection(self._server, settings, schema, self._admit)
+
+        session.run_sql("COMMIT")
+        if self._is_mariadb and not self._scratch:
+            _create_routine_table(self._server)
+        migration.apply(Recorder("mysql", schema, connect))
+
+    def _admit(self, statement: Statement) -> str:
+        """Check a migration's statement, and return the SQL to run in its place."""
+        statement = without_definer(statement)
+        _reject_file_access(statement)
+        if subject := subject_of(statement):
+            self._register(statement, subject)
+            if subject.kind == "event":
+                return "DO 0"
+            if self._scratch and subject.kind != "view":
+                raise NotModelled(f"Stored programs need a private server. Unset {URL} to use one.")
+        elif used := self._missing.used_by(statement):
+            raise NotModelled(f'"{statement}" uses {used}, {used.problem}')
+        elif statement.verb not in ("SELECT", "SHOW"):  # a replay discards their results
+            reject_nondeterministic(statement, has_clock=True, is_schema=True)
+        return self._server_text(with_seeded_uuids(statement))
+
     def finish(self, session: Backend) -> StoredCode:
         """Drop the triggers, which must not fire when rows are restored."""
         triggers, views = session.run_sql(_TRIGGERS_AND_VIEWS)
@@ -103,12 +139,15 @@ class _Loader:
         code.resolve_events({name.lower() for (name,) in session.run_sql("SHOW TABLES")[0]})
         return code
 
-    def _define(self, session: Backend, statement: Statement, subject: StoredObject) -> None:
+    def _register(self, statement: Statement, subject: StoredObject) -> None:
         if subject.kind in ("function", "procedure", "event"):
             if statement.verb == "DROP":
                 self._routines_and_events.forget(subject)
             else:
                 self._routines_and_events.objects.append(subject)
+
+    def _define(self, session: Backend, statement: Statement, subject: StoredObject) -> None:
+        self._register(statement, subject)
         if subject.kind == "event":
             _require_single(statement)
             return
@@ -149,10 +188,13 @@ class _Loader:
             return f"which {self._server.name} could not create: {error}."
         return None
 
-    def _execute(self, session: Backend, statement: Statement) -> None:
+    def _server_text(self, statement: Statement) -> str:
         if self._scratch:
             self._scratch.reject_account_access(statement)
-        text = for_mariadb(statement) if self._is_mariadb else _for_mysql(statement)
+        return for_mariadb(statement) if self._is_mariadb else _for_mysql(statement)
+
+    def _execute(self, session: Backend, statement: Statement) -> None:
+        text = self._server_text(statement)
         data = text.encode("utf8", "surrogateescape")
         session.run_sql(data)
         if statement.verb == "SET":
@@ -180,6 +222,11 @@ class _Loader:
             return "If the file is for PostgreSQL, use --dialect postgresql."
         is_text_error = error.code == _ER_TRUNCATED_WRONG_VALUE_FOR_FIELD and not _is_utf8(sql)
         return _ENCODING_HINT if is_text_error else ""
+
+
+def _reject_file_access(statement: Statement) -> None:
+    if statement.contains("into outfile", "into dumpfile", "soname ?", "infile ?"):
+        raise NotModelled("a schema cannot access files. Use INSERT statements for data.")
 
 
 def _require_single(statement: Statement) -> None:

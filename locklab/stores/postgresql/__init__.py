@@ -5,6 +5,7 @@
     tables           workspaces: a scratch database and its connections
     script           which statements of a dump are needed
     loader           running the schema statements
+    migration        the connection of a program that runs during loading
     catalog          the loaded tables, and what a statement can reach
     stored_code      rejecting triggers and functions when a worker uses them
     committed        reading and restoring rows and sequences

@@ -3,19 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 
 from locklab.engine.model.errors import LabkitError, NotModelled, SchemaError
 from locklab.sql import POSTGRESQL, Statement, outline
 from locklab.sql.script import ScriptStatement, describe
 from locklab.stores.atomicity import WRITE_VERBS
 from locklab.stores.load_progress import notify, with_progress
+from locklab.stores.migration import Migration, Recorder
 from locklab.stores.postgresql.backend import Backend, QueryError
 from locklab.stores.postgresql.catalog import query_catalog
 from locklab.stores.postgresql.clock import CREATE_CLOCK_FUNCTIONS, with_clock
 from locklab.stores.postgresql.dialect import reject_nondeterministic, reject_side_effects
 from locklab.stores.postgresql.generated_ids import UUID_FUNCTIONS, create_id_functions, with_uuids
+from locklab.stores.postgresql.migration import MigrationConnection
 from locklab.stores.postgresql.scratch import Scratch
-from locklab.stores.postgresql.server import URL
+from locklab.stores.postgresql.server import URL, PostgresServer
 from locklab.stores.postgresql.stored_code import CREATE_GUARDS
 
 #: These objects belong to no schema, so they are dropped only if the database is ours.
@@ -50,12 +53,15 @@ class Loader:
         self._session, self._schema, self._scratch = session, schema, scratch
         self._missing_extensions: list[str] = []
 
-    def load(self, statements: Sequence[str]) -> None:
+    def load(self, statements: Sequence[str], login: PostgresServer, database: str) -> None:
         """Replace the workspace's contents. Raise `SchemaError` if a statement fails."""
         self._run_generated(_DROP_EVENT_TRIGGERS, _DROP_EXTENSIONS, _DROP_SCHEMAS)
         self._create_schema()
         script = None
         for number, sql in enumerate(with_progress(statements), start=1):
+            if isinstance(sql, Migration):
+                self._migrate(sql, login, database)
+                continue
             if isinstance(sql, ScriptStatement) and sql.script != script:
                 script = sql.script
                 self._session.reset_session(self._schema)
@@ -71,6 +77,24 @@ class Loader:
         if not self._session.idle:
             raise SchemaError("postgres()", "its statements leave a transaction open. Add COMMIT.")
         self._run_generated(_DROP_EVENT_TRIGGERS, _DISABLE_SEQUENCE_CACHES)
+
+    def _migrate(self, migration: Migration, login: PostgresServer, database: str) -> None:
+        if self._scratch and not self._scratch.is_isolated:
+            raise LabkitError(
+                f"With {URL}, a setup command needs PostgreSQL 15 or later and an account with "
+                f"CREATEROLE and CREATEDB. Grant those, or unset {URL}."
+            )
+        connect = partial(MigrationConnection, login, database, self._schema, self._admit)
+        migration.apply(Recorder("postgresql", database, connect))
+
+    def _admit(self, statement: Statement) -> str:
+        """Check a migration's statement, and return the SQL to run in its place."""
+        reject_side_effects(statement)
+        if statement.verb in WRITE_VERBS:
+            reject_nondeterministic(statement, has_clock=True)
+        if statement.verb == "COPY":
+            raise NotModelled("COPY is not supported in a program. Put the rows in an SQL file.")
+        return self._redirected(statement)
 
     def _run_generated(self, *queries: str) -> None:
         for query in queries:

@@ -192,7 +192,9 @@ class Workspace:
             self._reference.close()
             self._reference = None
         with contextlib.closing(Backend(self._login, self._database, self.schema)) as session:
-            Loader(session, self.schema, self._scratch).load(statements)
+            Loader(session, self.schema, self._scratch).load(
+                statements, self._login, self._database
+            )
         self.catalog = Catalog(self._admin, self.schema)
         self.stored_code = StoredCode(self._admin, self.schema, self.catalog)
         triggers = [sql for (sql,) in query_catalog(self._admin, _STOP_TRIGGERS, self.schema)]

@@ -1,0 +1,83 @@
+"""Build the initial state of `locklab explore` from --set, --sql and --setup, in that order."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+from collections.abc import Mapping
+from typing import Any
+
+from locklab.command.database import DECLARATIONS, NAME, load_database
+from locklab.command.invariants import key_and_value
+from locklab.command.signals import enforce_time_limit
+from locklab.engine.model.errors import SchemaError
+from locklab.engine.program import Program
+from locklab.engine.redis.versions import dialect
+from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.time_limit import OutOfTime
+from locklab.programs.setup_commands import SetupCommands
+from locklab.stores import mariadb, postgres
+
+_STILL_LOADING = (
+    "The database of --sql was still being loaded. Keep only the rows that the program needs, "
+    "or increase --seconds"
+)
+_STILL_RUNNING = (
+    "The --setup command had not finished. Make sure that it exits, or increase --seconds"
+)
+
+
+def has_database(args: argparse.Namespace) -> bool:
+    return bool(args.sql or (args.setup and args.dialect))
+
+
+class InitialState:
+    """The `setup` function of the search, and its `start` time."""
+
+    def __init__(self, args: argparse.Namespace, workers: Mapping[str, Any]) -> None:
+        self._args = args
+        self._pairs = [key_and_value("--set", text) for text in args.set]
+        self._database: mariadb | postgres | None = None
+        self._commands: SetupCommands | None = None
+        self.start = args.start
+        # After a timeout, `setup` raises OutOfTime again, and the search reports that it gave up.
+        with contextlib.suppress(OutOfTime):
+            if args.sql:
+                with enforce_time_limit(_STILL_LOADING):
+                    self._database = load_database(args.sql, args.sql_host, args.dialect)
+        if args.setup:
+            self._add_commands(workers)
+
+    def _add_commands(self, workers: Mapping[str, Any]) -> None:
+        args = self._args
+        commands = SetupCommands(
+            args.setup,
+            has_database=has_database(args),
+            redis_version=dialect(args.redis).name,
+            real_time=args.real_time,
+            allow_connect=args.allow_connect,
+            seed=args.seed,
+        )
+        # The commands read the clock, so their data cannot take part in choosing its start.
+        self.start = Program(workers, None, self.setup, None, start=args.start).start_s
+        self._commands = commands
+        if self._database is not None:
+            self._database.statements += (commands.migration,)
+        elif has_database(args) and not args.sql:
+            self._database = DECLARATIONS[args.dialect](commands.migration)
+
+    def setup(self, lab: Lab) -> None:
+        lab.server = self._args.redis
+        if self._args.sql and self._database is None:
+            raise OutOfTime(_STILL_LOADING)
+        for key, value in self._pairs:
+            lab.redis.set(key, value)
+        if self._commands:
+            with enforce_time_limit(_STILL_RUNNING):
+                self._commands.apply(lab.execute)
+        if self._database is not None:
+            try:
+                with enforce_time_limit(_STILL_RUNNING if self._commands else _STILL_LOADING):
+                    setattr(lab.shared, NAME, self._database)
+            except SchemaError as error:
+                raise SchemaError("--sql", error.problem) from error

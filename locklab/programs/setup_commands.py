@@ -1,0 +1,143 @@
+"""Run programs once, before the workers, to create the initial data.
+
+A search builds its initial state several times. The programs run the first time, and their
+commands are replayed after that. They have the sandbox and the virtual clock of a worker.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Sequence
+from functools import partial
+
+from locklab.engine.model.commands import RETURNED, Command, Ended, Reply, Waiting
+from locklab.engine.model.errors import LabkitError, NotModelled
+from locklab.programs.capture import OutputLimiter
+from locklab.programs.child_process import ChildProcess, defer_sigint
+from locklab.programs.command_line import parse_command
+from locklab.programs.controller import Controller
+from locklab.programs.endpoints import parse_endpoints
+from locklab.programs.policy import Policy
+from locklab.programs.random_values import ValueMap
+from locklab.programs.reaper import run_folder
+from locklab.programs.seeding import NameCollision, RandomSource
+from locklab.stores.migration import Migration, Recorder
+
+_NAME = "setup"
+_REPORTED_LINES = 60  # enough for an error message that is followed by a stack trace
+
+
+class SetupCommands:
+    """The setup programs of one search. See `locklab.process` for the options.
+
+    Attributes:
+        migration: if there is a database, this must be the last of its schema statements.
+    """
+
+    _execute: Callable[[Command], bytes]
+
+    def __init__(
+        self,
+        commands: Sequence[str],
+        *,
+        has_database: bool,
+        redis_version: str,
+        real_time: bool,
+        allow_connect: Sequence[str],
+        seed: int | None,
+    ) -> None:
+        self._commands = [parse_command(command) for command in commands]
+        self._has_database, self._redis_version = has_database, redis_version
+        self._real_time, self._seed = real_time, seed
+        self._policy = Policy(parse_endpoints(allow_connect), has_database)
+        self._recording: list[Command] | None = None
+        self.migration = Migration.of(self._run_all)
+
+    def apply(self, execute: Callable[[Command], bytes]) -> None:
+        """Send the Redis commands to `execute`, now or when the database is first loaded."""
+        self._execute = execute
+        if self._recording is not None:
+            for command in self._recording:
+                execute(command)
+        elif not self._has_database:
+            self._run_all(None)
+
+    def _run_all(self, database: Recorder | None) -> None:
+        recording: list[Command] = []
+        for number, command in enumerate(self._commands):
+            with contextlib.ExitStack() as cleanup:
+                controller = self._start(command, f"{_NAME}-{number}-", database, cleanup)
+                try:
+                    recording += self._run(controller)
+                except NotModelled as error:  # an error, since no search has begun
+                    message = str(error)
+                    if not message.startswith(controller.title):
+                        message = controller.report(f"cannot continue. {message}")
+                    raise LabkitError(message) from error
+                except NameCollision:
+                    problem = (
+                        "generated the name of an existing file. Remove it, or use --seed none"
+                    )
+                    raise LabkitError(controller.report(problem)) from None
+        self._recording = recording
+
+    def _start(
+        self,
+        command: Sequence[str],
+        name: str,
+        database: Recorder | None,
+        cleanup: contextlib.ExitStack,
+    ) -> Controller:
+        folder, limiter = cleanup.enter_context(run_folder()), OutputLimiter()
+        cleanup.enter_context(limiter)
+        cleanup.callback(self._policy.files.close)
+        make_sql_proxy = None
+        if database:
+            from locklab.programs.setup_proxies import PROXIES  # the drivers are slow to import
+
+            make_sql_proxy = partial(PROXIES[database.protocol_name], database)
+            cleanup.callback(database.close)
+        try:
+            with defer_sigint():
+                run = ChildProcess(
+                    command,
+                    "A",  # its clock has the smallest skew
+                    folder,
+                    {"LABKIT_WORKER": _NAME},
+                    self._real_time,
+                    database=(database.protocol_name, database.database) if database else None,
+                    policy=self._policy,
+                    limiter=limiter,
+                    randomness=None if self._seed is None else RandomSource(self._seed, name, 0),
+                )
+                cleanup.callback(run.terminate)
+        except OSError as error:
+            raise LabkitError(f"The setup command cannot be started: {error}.") from error
+        run.tail_lines = _REPORTED_LINES
+        value_map = ValueMap({}, name, run.pid)
+        return _SetupController(name, run, value_map, True, make_sql_proxy, self._redis_version)
+
+    def _run(self, controller: Controller) -> list[Command]:
+        """Run one program to its end, and return its Redis commands."""
+        commands: list[Command] = []
+        reply: Reply = None
+        now_ms = 0
+        while not isinstance(pending := controller.resume(reply, now_ms).pending, Ended):
+            if isinstance(pending, Waiting):
+                reply, now_ms = None, now_ms + (pending.ms or 0)
+            else:
+                reply = self._execute(pending)
+                commands.append(pending)
+        return commands
+
+
+class _SetupController(Controller):
+    @property
+    def title(self) -> str:
+        return f"The setup command, {self.run.command}"
+
+    def _exit_outcome(self, code: int) -> Ended:
+        if code:
+            error = f", {self.run.error}" if self.run.error else ""
+            raise LabkitError(self.report(f"has failed (exit code {code}{error})"))
+        return Ended(RETURNED)

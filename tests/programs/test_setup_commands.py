@@ -1,0 +1,55 @@
+"""`locklab explore --setup`."""
+
+import json
+import subprocess
+import sys
+
+import pytest
+
+pytestmark = [pytest.mark.needs("php"), pytest.mark.slow]
+
+REDIS = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), getenv('REDIS_PORT'));"
+DATABASE = """$db = new PDO(getenv('DB_CONNECTION') . ':host=127.0.0.1;port=' . getenv('DB_PORT')
+    . ';dbname=' . getenv('DB_DATABASE'), 'root', '', [PDO::ATTR_EMULATE_PREPARES => false]);"""
+MIGRATE = """
+file_put_contents('runs', 'x', FILE_APPEND);
+$db->exec('CREATE TABLE item (id SERIAL, made TIMESTAMP); ALTER TABLE item ADD stock INT');
+$insert = $db->prepare('INSERT INTO item (made, stock) VALUES (NOW(), ?)');
+$db->beginTransaction(); $insert->execute([5]); $db->rollBack();
+$insert->execute([$r->get('stock')]);
+$r->set('id', $db->lastInsertId());
+"""
+SELL = """
+$where = "WHERE id = {$r->get('id')} AND made = '2026-01-01 00:00:00'";
+if ($db->query("SELECT stock FROM item $where")->fetchColumn() > 0)
+    $db->exec("UPDATE item SET stock = stock - 1 $where");
+"""
+
+
+def explore(folder, setup, worker, *options):
+    (folder / "setup.php").write_text(REDIS + setup)
+    (folder / "worker.php").write_text(REDIS + worker)
+    arguments = ["explore", "php worker.php", "--setup", "php setup.php", "--json", *options]
+    run = subprocess.run(
+        [sys.executable, "-m", "locklab", *arguments], cwd=folder, stdout=subprocess.PIPE
+    )
+    return json.loads(run.stdout)
+
+
+@pytest.mark.parametrize(
+    "dialect",
+    [pytest.param(name, marks=pytest.mark.needs(name)) for name in ("mariadb", "postgresql")],
+)
+def test_setup_migrates_an_empty_database_once(tmp_path, dialect):
+    options = "--dialect", dialect, "--set", "stock=1"
+    result = explore(tmp_path, DATABASE + MIGRATE, DATABASE + SELL, *options)
+    assert result["verdict"] == "violated", result
+    assert "--setup 'php setup.php'" in json.dumps(result)
+    assert (tmp_path / "runs").read_text() == "x"
+
+
+def test_failed_setup_shows_its_output(tmp_path):
+    result = explore(tmp_path, 'echo "no such seeder", str_repeat("\nframe", 20); exit(4);', "")
+    assert result["exit_code"] == 3
+    assert "The setup command, php setup.php, has failed (exit code 4)" in result["error"]
+    assert "no such seeder" in result["error"]
