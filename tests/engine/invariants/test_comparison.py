@@ -248,18 +248,6 @@ def test_deadlines_are_not_discovered_without_pauses(monkeypatch):
     assert run(activate, serializable_outcome).verdict == Verdict.HOLDS
 
 
-def test_the_ttl_of_a_lock_is_not_mistaken_for_a_timeout_of_a_timestamp():
-    def worker(me):
-        if me.redis.set("lock", 1, nx=True, ex=10):
-            me.redis.set(f"paid:{me.name}", int(time.time()))
-            me.redis.delete("lock")
-        me.redis.set(f"seen:{me.redis.incr('seen:count')}", int(time.time()))
-
-    result = run(worker, serializable.ignoring("seen:*"), pauses=1)
-    assert result.verdict == Verdict.HOLDS, result
-    assert "long pause" not in str(result)
-
-
 def test_a_lost_ttl_is_a_violation():
     def worker(me):
         me.redis.set("quota", 0, ex=60)

@@ -4,7 +4,8 @@ import time
 
 import pytest
 
-from locklab import explore, mutual_exclusion
+from locklab import explore, mutual_exclusion, replay
+from locklab.engine.model.errors import ScheduleError
 from locklab.engine.search import deadline_discovery
 
 
@@ -40,3 +41,13 @@ def test_discovery_is_skipped_if_time_cannot_pass(monkeypatch):
     monkeypatch.setattr(deadline_discovery, "discover_deadlines", lambda *_: pytest.fail("ran"))
     result = explore(lambda me: me.redis.set("at", time.time()), check=lambda lab: None, pauses=0)
     assert result.schedules == 2
+
+
+def test_the_ttl_of_a_lock_is_not_mistaken_for_a_timeout_of_a_timestamp():
+    def worker(me):
+        if me.redis.set("lock", 1, nx=True, ex=10):
+            me.redis.set("paid_at", int(time.time()))
+            me.redis.delete("lock")
+
+    with pytest.raises(ScheduleError):  # after the release, there is no deadline to advance to
+        replay(worker, "A A A t", partial=True)
