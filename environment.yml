@@ -21,6 +21,7 @@ dependencies:
   # what they are made of
   - redis-py>=8.0,<8.3  # the package that Python imports as redis
   - hiredis>=3.2
+  - h11>=0.16
   - fakeredis>=2.40,<2.42
   - lupa>=2.4  # Lua for fakeredis, which does not ask for it here
   - greenlet>=3.2

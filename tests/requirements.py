@@ -107,6 +107,7 @@ REQUIREMENTS = {
         Tier.FULL,
         _succeeds("php", "-r", "".join(f"require_once '{name}/autoload.php';" for name in LARAVEL)),
     ),
+    "curl": Requirement("curl", Tier.FULL, _succeeds("curl", "--version")),
     "chromium": Requirement("Chromium", Tier.FULL, _chromium),
     "redis-server": Requirement("redis-server", Tier.FULL, _succeeds("redis-server", "--version")),
     "redis-8": Requirement("Redis 8.4 or later", Tier.FULL, (REDIS_8 / "redis-server").exists),

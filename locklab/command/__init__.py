@@ -5,6 +5,7 @@ explore          `locklab explore`: runs the search or the replay
 explore_options  its options and help text
 invariants       parsing of its --check option
 initial_state    the data of its --set, --sql and --setup options
+http_stubs       the stubs of its --http option
 database         loading of the database for its --sql option
 result           its output and exit code
 replay_line      the command line that replays a schedule

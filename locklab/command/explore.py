@@ -18,6 +18,7 @@ from typing import Any, NoReturn
 
 from locklab.command import explore_options, report_files, streams
 from locklab.command.database import NAME
+from locklab.command.http_stubs import find_stub_doubt, load_stubs
 from locklab.command.initial_state import InitialState, has_database
 from locklab.command.invariants import parse_invariant, with_ignored
 from locklab.command.result import EXIT_NOT_RUN, FORMATS, Result, render_exploration, render_replay
@@ -34,6 +35,7 @@ from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.programs import clock
 from locklab.programs.worker import ExternalWorker, process
+from locklab.stores.http_stub import HttpStub
 
 #: How many seconds to keep counting schedules after the first violation.
 COUNTING_S = 10
@@ -90,9 +92,10 @@ def _check_outputs(files: list[Path]) -> None:
 
 
 def _search_or_replay(args: argparse.Namespace) -> Result:
-    workers = _workers(args)
+    stubs = load_stubs(args.http)
+    workers = _workers(args, stubs)
     invariants = [parse_invariant(text) for text in args.check] or [serializable_outcome]
-    initial = InitialState(args, workers)
+    initial = InitialState(args, workers, stubs)
     program = {
         "worker": workers,
         "setup": initial.setup,
@@ -113,6 +116,8 @@ def _search_or_replay(args: argparse.Namespace) -> Result:
         seconds_max=args.seconds,
         counting_s=COUNTING_S,
     )
+    if exploration.probe_doubt is None:
+        exploration = replace(exploration, probe_doubt=find_stub_doubt(stubs, invariants))
     return render_exploration(
         _diagnose_database(exploration, list(workers.values()), has_database(args))
     )
@@ -138,7 +143,7 @@ def _diagnose_database(
     return replace(exploration, unsimulated=unsimulated, probe_doubt=doubt)
 
 
-def _workers(args: argparse.Namespace) -> dict[str, Any]:
+def _workers(args: argparse.Namespace, stubs: dict[str, HttpStub]) -> dict[str, Any]:
     """Map each worker's name to its program."""
     programs = [*args.program, *args.worker]
     named = [re.fullmatch(r"([A-Z])=(.+)", text, re.S) for text in programs]
@@ -149,6 +154,7 @@ def _workers(args: argparse.Namespace) -> dict[str, Any]:
         "real_time": args.real_time,
         "database": NAME if has_database(args) else "",
         "allow_connect": args.allow_connect,
+        "http": stubs,
         "seed": args.seed,
         "ignore_files": args.ignore_file,
     }

@@ -108,6 +108,15 @@ def _add_worker_options(parser: argparse.ArgumentParser) -> None:
         help="one capital letter per worker, such as ABC for three workers (default: %(default)s)",
     )
     group.add_argument(
+        "--http",
+        action="append",
+        default=[],
+        metavar="VARIABLE=FILE",
+        help="set this environment variable to the URL of a stub that replies with FILE; each "
+        "request is a step, and a POST, PUT, PATCH or DELETE is a side effect that counts once per "
+        "Idempotency-Key (repeatable)",
+    )
+    group.add_argument(
         "--allow-connect",
         action="append",
         default=[],

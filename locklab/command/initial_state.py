@@ -17,6 +17,7 @@ from locklab.engine.runtime.handles import Lab
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.programs.setup_commands import SetupCommands
 from locklab.stores import mariadb, postgres
+from locklab.stores.http_stub import HttpStub
 
 _STILL_LOADING = (
     "The database of --sql was still being loaded. Keep only the rows that the program needs, "
@@ -34,8 +35,10 @@ def has_database(args: argparse.Namespace) -> bool:
 class InitialState:
     """The `setup` function of the search, and its `start` time."""
 
-    def __init__(self, args: argparse.Namespace, workers: Mapping[str, Any]) -> None:
-        self._args = args
+    def __init__(
+        self, args: argparse.Namespace, workers: Mapping[str, Any], stubs: Mapping[str, HttpStub]
+    ) -> None:
+        self._args, self._stubs = args, stubs
         self._pairs = [key_and_value("--set", text) for text in args.set]
         self._database: mariadb | postgres | None = None
         self._commands: SetupCommands | None = None
@@ -57,6 +60,7 @@ class InitialState:
             real_time=args.real_time,
             allow_connect=args.allow_connect,
             seed=args.seed,
+            http=self._stubs,
         )
         # The commands read the clock, so their data cannot take part in choosing its start.
         self.start = Program(workers, None, self.setup, None, start=args.start).start_s
@@ -72,6 +76,8 @@ class InitialState:
             raise OutOfTime(_STILL_LOADING)
         for key, value in self._pairs:
             lab.redis.set(key, value)
+        for variable, stub in self._stubs.items():
+            setattr(lab.shared, variable, stub)
         if self._commands:
             with enforce_time_limit(_STILL_RUNNING):
                 self._commands.apply(lab.execute)

@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from collections.abc import Mapping
 from functools import cache
 from pathlib import Path
 
@@ -28,7 +29,9 @@ def has_php() -> bool:
     return "redis" in modules.split()
 
 
-def check_php(script: str, options: str, *, schema: str = "") -> None:
+def check_php(
+    script: str, options: str, *, schema: str = "", files: Mapping[str, str] | None = None
+) -> None:
     """Run `locklab explore` on a PHP script, and print the command and its report.
 
     The script runs many times, and side effects such as file writes really happen in each run.
@@ -40,6 +43,8 @@ def check_php(script: str, options: str, *, schema: str = "") -> None:
             a reported schedule again, add its --replay option here.
         schema: SQL that creates tables and rows in a scratch MariaDB database. The script finds
             it in DB_HOST, DB_PORT, DB_DATABASE, DB_USERNAME and DB_PASSWORD.
+        files: the names and contents of files to save beside a script that is given as source
+            code, such as the response for --http.
     """
     if not has_php():
         print(MISSING)
@@ -50,6 +55,8 @@ def check_php(script: str, options: str, *, schema: str = "") -> None:
         else:
             file, schema_argument = Path(folder, WORKER), SCHEMA
             file.write_text(script.lstrip(), "utf-8")
+            for name, text in (files or {}).items():
+                Path(folder, name).write_text(text, "utf-8")
         arguments = shlex.split(options)
         if schema:
             Path(folder, SCHEMA).write_text(schema, "utf-8")

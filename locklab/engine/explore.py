@@ -32,6 +32,7 @@ from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.soundness.unsimulated import (
     find_shared_files,
+    find_unchecked_behaviour,
     find_unsimulated_resources,
     used_seed,
     why_unobserved,
@@ -165,6 +166,7 @@ def _search(
         result,
         error=failure,
         unsimulated=find_unsimulated_resources(program.functions),
+        probe_doubt=result.probe_doubt or find_unchecked_behaviour(program.functions),
         seed=used_seed(program.functions),
         unobserved=why_unobserved(program.functions),
     )

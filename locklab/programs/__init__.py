@@ -20,6 +20,8 @@ The modules, starting from the entry point:
     sql_proxy         the base class of the two SQL proxies
     mysql_proxy       the server side of the MySQL protocol
     postgresql_proxy  the server side of the PostgreSQL protocol
+    http_proxy        the server side of HTTP, for stubs of external services
+    parallel_reads    reads that overlap on several connections
     database_env      environment variables that point a program at its SQL proxy
     child_process     one operating-system process, with its sockets and output
     clock             virtual time, using libfaketime and strace

@@ -18,7 +18,7 @@ import socket
 import struct
 import subprocess
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from pathlib import Path
 
@@ -28,11 +28,13 @@ from locklab.programs import clock, reaper, seccomp
 from locklab.programs.capture import STILL_PARSING, Capture, OutputLimiter, line_batches
 from locklab.programs.clock import Clock, Wait
 from locklab.programs.database_env import database_environment
+from locklab.programs.http_proxy import stub_environment
 from locklab.programs.markers import MARKER_PREFIX, may_be_event
 from locklab.programs.policy import Policy
 from locklab.programs.sandbox import Sandbox
 from locklab.programs.seeding import RandomSource
 from locklab.programs.shared_files import Run
+from locklab.stores.http_stub import HttpStub
 
 _TAIL_LINES, _SUMMARY_LINES = 8, 3
 _QUOTED_LINE_LENGTH = 2000
@@ -89,10 +91,12 @@ class ChildProcess:
         policy: decides which real servers it may reach, and records those that it uses.
         limiter: kills the process if it prints too much.
         randomness: its random bytes, or None to use those of the system.
+        http: the HTTP stubs, by environment variable.
 
     Attributes:
         clock: the virtual clock, or None if the program runs in real time.
         sql_connections: the connections that were accepted on the SQL port.
+        http_connections: the variable of the stub that accepted each HTTP connection.
         tail_lines: how many lines `last_lines` keeps.
     """
 
@@ -111,19 +115,13 @@ class ChildProcess:
         policy: Policy,
         limiter: OutputLimiter,
         randomness: RandomSource | None = None,
+        http: Mapping[str, HttpStub] | None = None,
     ) -> None:
         self.command = shlex.join(command)
         self.policy, self.randomness, self.files = policy, randomness, Run(name)
         self._limiter = limiter
-        self._tcp_listener = loopback_server()
-        self._port = str(self._tcp_listener.getsockname()[1])
-        self._socket_path = folder / f"{self._port}.sock"
-        self._unix_listener = socket.socket(socket.AF_UNIX)
-        self._unix_listener.bind(str(self._socket_path))
-        self._unix_listener.listen()
-        self._connections: list[socket.socket] = []
-        self._sql_listener = loopback_server() if database else None
-        self.sql_connections: set[socket.socket] = set()
+        self.http = http or {}
+        self._listen(folder, database)
         self._output = Capture(folder / f"{self._port}.out")
         self._partial_line = b""
         self._events: list[str] = []  # unread event lines, joined per batch to save memory
@@ -138,10 +136,8 @@ class ChildProcess:
             environment = (
                 database_environment(*database, self._sql_listener.getsockname()[1]) | environment
             )
-        proxy_addresses = {
-            f"127.0.0.1:{sock.getsockname()[1]}"
-            for sock in filter(None, [self._tcp_listener, self._sql_listener])
-        }
+        environment |= stub_environment(self.http_ports, os.environ | environment)
+        proxy_addresses = {f"127.0.0.1:{sock.getsockname()[1]}" for sock in self._tcp_listeners}
         self._sandbox = Sandbox(
             policy,
             {*proxy_addresses, str(self._socket_path)},
@@ -153,6 +149,27 @@ class ChildProcess:
         self.pid = self._process.pid
         limiter.add(self._output, self.pid)
         self._pidfd = seccomp.pidfd_open(self.pid)
+
+    def _listen(self, folder: Path, database: tuple[str, str] | None) -> None:
+        self._tcp_listener = loopback_server()
+        self._port = str(self._tcp_listener.getsockname()[1])
+        self._socket_path = folder / f"{self._port}.sock"
+        self._unix_listener = socket.socket(socket.AF_UNIX)
+        self._unix_listener.bind(str(self._socket_path))
+        self._unix_listener.listen()
+        self._connections: list[socket.socket] = []
+        self._sql_listener = loopback_server() if database else None
+        self.sql_connections: set[socket.socket] = set()
+        self._awaiting_greeting: list[socket.socket] = []
+        self._http_listeners = {loopback_server(): variable for variable in self.http}
+        self.http_ports = {
+            name: sock.getsockname()[1] for sock, name in self._http_listeners.items()
+        }
+        self.http_connections: dict[socket.socket, str] = {}
+        self._tcp_listeners = [
+            *filter(None, [self._tcp_listener, self._sql_listener]),
+            *self._http_listeners,
+        ]
 
     def _spawn(
         self, command: Sequence[str], environment: Mapping[str, str]
@@ -196,31 +213,46 @@ class ChildProcess:
         self.clock.set(now_ms)
         return address | self.clock.environment()
 
-    def receive(self, seconds: float) -> tuple[socket.socket, bytes] | int | None:
-        """Wait for input. Return (connection, data), the exit code, or None after `seconds`."""
+    def receive(
+        self, seconds: float, settle: Callable[[], object] = lambda: None
+    ) -> tuple[socket.socket, bytes] | int | None:
+        """Wait for input. Return (connection, data), the exit code, or None after `seconds`.
+
+        Args:
+            settle: waits until the program has stopped sending, so that the choice among several
+                connections does not depend on timing.
+        """
         deadline, remaining_s = time.monotonic() + seconds, seconds
         while remaining_s >= 0:  # poll at least once, even if the deadline has passed
+            if self._awaiting_greeting:
+                return self._awaiting_greeting.pop(0), b""
             ready = self._readable_fds(remaining_s)
+            if ready and len(self._connections) > 1:
+                settle()
+                ready = self._readable_fds(0)
             for connection in [sock for sock in self._connections if sock.fileno() in ready]:
                 if data := self._read(connection):
                     return connection, data
-            for listener in (self._tcp_listener, self._unix_listener):
-                if listener.fileno() in ready:
-                    self._connections.append(listener.accept()[0])
-            if self._sql_listener is not None and self._sql_listener.fileno() in ready:
-                connection = self._sql_listener.accept()[0]
-                self._connections.append(connection)
-                self.sql_connections.add(connection)
-                return connection, b""  # a MySQL client waits for the server's handshake
+            self._accept_connections()
             if not ready - {self._pidfd} and self._process.poll() is not None:
                 return self._process.returncode
             remaining_s = deadline - time.monotonic()
         return None
 
+    def _accept_connections(self) -> None:
+        while listeners := _readable([self._unix_listener, *self._tcp_listeners]):
+            connection = listeners[0].accept()[0]
+            self._connections.append(connection)
+            if listeners[0] is self._sql_listener:
+                self.sql_connections.add(connection)
+                self._awaiting_greeting.append(connection)  # a MySQL server speaks first
+            elif variable := self._http_listeners.get(listeners[0]):
+                self.http_connections[connection] = variable
+
     def is_idle(self) -> bool:
         """Return whether all threads are blocked and no data is in flight in either direction."""
         switch_counts = clock.idle_switch_counts(self.pid)
-        if switch_counts is None or self._has_data_in_flight():
+        if switch_counts is None or self._awaiting_greeting or self._has_data_in_flight():
             return False
         return clock.idle_switch_counts(self.pid) == switch_counts and not self._readable_fds(0)
 
@@ -248,11 +280,7 @@ class ChildProcess:
 
     def _has_data_in_flight(self) -> bool:
         """Return whether TCP data or a connection is pending. Even loopback is not instant."""
-        ports = {
-            f"{sock.getsockname()[1]:04X}"
-            for sock in (self._tcp_listener, self._sql_listener)
-            if sock
-        }
+        ports = {f"{sock.getsockname()[1]:04X}" for sock in self._tcp_listeners}
         for line in Path("/proc/net/tcp").read_text().splitlines()[1:]:
             _, local, remote, state, queues, *_ = line.split()
             unacknowledged = state != _TCP_LISTEN and int(queues.partition(":")[0], 16)
@@ -264,9 +292,8 @@ class ChildProcess:
         """Wait up to `seconds` and return the readable file descriptors."""
         poll = select.poll()
         for source in (
-            self._tcp_listener,
             self._unix_listener,
-            *filter(None, [self._sql_listener]),
+            *self._tcp_listeners,
             *self._connections,
         ):
             poll.register(source, select.POLLIN)
@@ -404,8 +431,13 @@ class ChildProcess:
         self, connection: socket.socket
     ) -> list[tuple[socket.socket, bytes]]:
         """Return the unread data on all other connections, without consuming it."""
+        self._accept_connections()
         others = [sock for sock in self._connections if sock is not connection]
         return [(sock, sock.recv(_MAX_READ_BYTES, socket.MSG_PEEK)) for sock in _readable(others)]
+
+    def opening_connections(self) -> list[socket.socket]:
+        """Return the new SQL connections that `receive` has yet to report."""
+        return list(self._awaiting_greeting)
 
     def terminate(self) -> None:
         """Kill the process group and release its sockets and files. Safe to call twice."""
@@ -421,9 +453,8 @@ class ChildProcess:
         self.policy.files.finish(self.files, exited=self._process.returncode >= 0)
         for sock in (
             *self._connections,
-            self._tcp_listener,
             self._unix_listener,
-            *filter(None, [self._sql_listener]),
+            *self._tcp_listeners,
         ):
             sock.close()
         self._output.close()

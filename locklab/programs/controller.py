@@ -2,7 +2,7 @@
 
 The controller serves the program's sockets until the program sends a command, sleeps or exits. It
 then suspends the program, by withholding the reply or leaving it asleep, until the search resumes
-it. It assumes that the program has commands pending on only one connection at a time.
+it. Only reads may be pending on several connections at a time; see `parallel_reads`.
 
 Socket I/O takes real time, so it runs in a separate greenlet, outside the worker's virtual time.
 """
@@ -42,7 +42,9 @@ from locklab.engine.runtime import time_limit
 from locklab.programs import clock
 from locklab.programs.capture import time_limited
 from locklab.programs.child_process import ChildProcess
+from locklab.programs.http_proxy import HttpProxy
 from locklab.programs.markers import MarkerEvent, parse_events
+from locklab.programs.parallel_reads import is_read
 from locklab.programs.random_values import ValueMap
 from locklab.programs.redis_proxy import RedisProxy
 from locklab.programs.seeding import NameCollision
@@ -77,6 +79,11 @@ _ORPHAN_MESSAGE = (
     "has exited, but a child process is still running and may use Redis outside the schedule. "
     "Make the program wait for its child processes"
 )
+_CONCURRENT_MESSAGE = (
+    "concurrently with a command on another connection (from a thread, a fork or an asynchronous "
+    "call). That is modelled only if both are reads: send one after the other"
+)
+_CANONICAL_STUB_PORT = 18_080  # as many digits as a real port, for length-prefixed strings
 _REDIS_ADDRESS_HINT = (
     ". Its address is in the environment: REDIS_URL, REDIS_HOST and REDIS_PORT, or REDIS_SOCKET"
 )
@@ -85,7 +92,7 @@ _SQL_ADDRESS_HINT = "; that of its database in DATABASE_URL, or DB_HOST, DB_PORT
 
 
 class ConnectionProxy(Protocol):
-    """The server side of one Redis or SQL connection. `closed` is set when the client quits."""
+    """The server side of one connection. `closed` is set when the client quits."""
 
     closed: bool
 
@@ -109,6 +116,8 @@ class Action:
         clock_read: whether it read its clock.
         subscriptions: its Pub/Sub subscriptions so far.
         output: the last few lines that it printed.
+        parallel_reads: the pairs of reads that it has just had pending together.
+        listed_clients: whether it has sent CLIENT LIST.
     """
 
     pending: Pending
@@ -116,6 +125,8 @@ class Action:
     clock_read: bool
     subscriptions: tuple[Argv, ...] = ()
     output: tuple[str, ...] = ()
+    parallel_reads: tuple[tuple[Command, Command], ...] = ()
+    listed_clients: bool = False
 
     @property
     def signature(self) -> tuple[Argv, ...]:
@@ -126,7 +137,7 @@ class Action:
             if name != "note"
         ]
         if isinstance(self.pending, Command):
-            is_sql = self.pending.store != "redis"
+            is_sql = self.pending.statement is not None
             lines += map(without_types, self.pending.argvs) if is_sql else self.pending.argvs
         elif isinstance(self.pending, Ended):
             lines.append((self.pending.how.encode(), self.pending.reason.encode()))
@@ -135,7 +146,7 @@ class Action:
     @property
     def values(self) -> tuple[Argv, ...]:
         """The signature without table and column names, which are never random."""
-        if not isinstance(self.pending, Command) or self.pending.store == "redis":
+        if not isinstance(self.pending, Command) or self.pending.statement is None:
             return self.signature
         command_count = len(self.pending.argvs)
         return (*self.signature[:-command_count], *map(extract_values, self.pending.argvs))
@@ -201,6 +212,10 @@ class Controller:
         self._awaiting_reply: socket.socket | None = None
         self._unanswered: socket.socket | None = None  # the connection whose reply was dropped
         self._current_sleep: clock.Wait | None = None
+        self._overtaken_by: dict[socket.socket, list[Command]] = {}
+        self._parallel_reads: list[tuple[Command, Command]] = []
+        for canonical, port in enumerate(run.http_ports.values(), _CANONICAL_STUB_PORT):
+            value_map.bind(b"127.0.0.1:%d" % canonical, b"127.0.0.1:%d" % port)
         self._greenlet = greenlet(self._serve)
 
     def resume(self, reply: Reply, now_ms: int) -> Action:
@@ -221,6 +236,9 @@ class Controller:
         clock_read = self.run.clock is not None and self.run.clock.was_read
         output = self.run.take_last_lines()
         action = Action(pending, tuple(events), clock_read, self._subscriptions, output)
+        reads, self._parallel_reads = tuple(self._parallel_reads), []
+        listed = any(proxy.listed_clients for proxy in self._redis_proxies)
+        action = replace(action, parallel_reads=reads, listed_clients=listed)
         return action.canonicalized(self.value_map)
 
     @property
@@ -228,9 +246,12 @@ class Controller:
         return f"Worker {self.name}, {self.run.command}"
 
     @property
+    def _redis_proxies(self) -> list[RedisProxy]:
+        return [proxy for proxy in self._proxies.values() if isinstance(proxy, RedisProxy)]
+
+    @property
     def _subscriptions(self) -> tuple[Argv, ...]:
-        proxies = (proxy for proxy in self._proxies.values() if isinstance(proxy, RedisProxy))
-        return tuple(item for proxy in proxies for item in proxy.subscriptions.history)
+        return tuple(item for proxy in self._redis_proxies for item in proxy.subscriptions.history)
 
     @property
     def is_resumable(self) -> bool:
@@ -280,7 +301,7 @@ class Controller:
         silent_s, previous_wait = 0.0, None
         while silent_s < COMMAND_TIMEOUT_S:
             time_limit.check(self._time_limit_message if silent_s > _SLOW_COMMAND_S else "")
-            received = self.run.receive(interval_s)
+            received = self.run.receive(interval_s, self._wait_until_blocked)
             self._check_limits()
             if received is not None:
                 self._unanswered = None
@@ -378,15 +399,22 @@ class Controller:
             self.run.clock.set(until_ms)
 
     def _proxy_for(self, connection: socket.socket) -> ConnectionProxy:
-        if connection not in self._proxies:
+        if connection in self._proxies:
+            return self._proxies[connection]
+        session = f"{self.name}{len(self._proxies) + 1}"
+        if variable := self.run.http_connections.get(connection):
+            stub = self.run.http[variable]
+            self._proxies[connection] = HttpProxy(self._request_reply, session, variable, stub)
+        else:
             is_sql = connection in self.run.sql_connections
             same_store = [
-                other for other in self._proxies if (other in self.run.sql_connections) == is_sql
+                other
+                for other in self._proxies.keys() - self.run.http_connections
+                if (other in self.run.sql_connections) == is_sql
             ]
             if same_store:
                 any_open = any(other.fileno() >= 0 for other in same_store)
                 self._connection_note = "opens another connection" if any_open else "connects again"
-            session = f"{self.name}{len(self._proxies) + 1}"
             if is_sql and self._make_sql_proxy is not None:
                 self._proxies[connection] = self._make_sql_proxy(self._request_reply, session)
             else:
@@ -407,29 +435,41 @@ class Controller:
             self._proxies[self._current_connection].feed(
                 self.run.read_available(self._current_connection)
             )
-        to_redis = command.store == "redis"  # a lost SQL reply always breaks the connection
+        to_redis = command.store == "redis"  # any other lost reply breaks the connection
         if wait is not None and not math.isinf(wait.ms) and not self._reset_on_loss and to_redis:
             command = replace(command, read_timeout_ms=math.ceil(wait.ms))
         self._timer_fired, self._timer_ms = False, None
         if self.run.clock is not None and wait is not None and wait.kind == clock.EVENT_LOOP:
             has_timer = not math.isinf(wait.ms)
             self._timer_ms = self.run.clock.now_ms + int(wait.ms) - 1 if has_timer else None
+        assert self._current_connection is not None
+        self._check_overlap(command, self._current_connection)
         self._awaiting_reply = self._current_connection
         reply = self._suspend(command)
         self._awaiting_reply = None
-        assert isinstance(reply, bytes | Lost) and self._current_connection is not None
-        concurrent_input = self.run.peek_other_connections(self._current_connection)
-        if not all(
-            self._proxy_for(other).is_housekeeping(data) for other, data in concurrent_input
-        ):
-            raise NotModelled(
-                self.report(
-                    f'sends "{command}" concurrently with a command on another connection (from a '
-                    "thread, a fork or an asynchronous call). The checker cannot control which "
-                    "arrives first, so this is not modelled: use one connection"
-                )
-            )
+        assert isinstance(reply, bytes | Lost)
+        self._record_waiting(command, self._current_connection)
         return self.value_map.translate_reply(reply) if isinstance(reply, bytes) else reply
+
+    def _check_overlap(self, command: Command, connection: socket.socket) -> None:
+        """Examine the commands that ran while this one was waiting. Only reads may overlap."""
+        canonical = self.value_map.canonical_command
+        for earlier in self._overtaken_by.get(connection, ()):
+            if not (is_read(earlier) and is_read(command)):
+                raise NotModelled(self.report(f'sends "{command}" {_CONCURRENT_MESSAGE}'))
+            self._parallel_reads.append((canonical(earlier), canonical(command)))
+
+    def _record_waiting(self, command: Command, connection: socket.socket) -> None:
+        """Remember which other connections were waiting while a command ran."""
+        busy = [
+            other
+            for other, data in self.run.peek_other_connections(connection)
+            if data and not self._proxy_for(other).is_housekeeping(data)
+        ]
+        self._overtaken_by = {
+            other: [*self._overtaken_by.get(other, []), command]
+            for other in (*busy, *self.run.opening_connections())
+        }
 
     def _wait_until_blocked(self) -> clock.Wait | None:
         """Wait for the process to block, and return the call, or None if it is unknown.

@@ -73,7 +73,7 @@ class Policy:
             self.warn_once(
                 f"a worker connected to {destination}, which Lock Lab does not simulate. Its "
                 "requests are really sent, and repeated in every run. If that server is not a "
-                "mock, press Ctrl-C now."
+                "mock, press Ctrl-C now. To simulate an HTTP service, use --http VARIABLE=FILE."
             )
 
     def warn_once(self, message: str) -> None:
@@ -113,6 +113,7 @@ class Policy:
         return (
             f"tried to connect to {destination}, {description}. Lock Lab blocked the connection "
             "because the request would really be sent in every run. Replace the call with a stub "
+            "(for HTTP, --http PAYMENT_URL=charge.json puts the URL of one in that variable) "
             f"or, if it is safe to repeat, add --allow-connect {destination} (allow_connect in "
             f"Python; a host name works too){unresolved}"
         )

@@ -22,6 +22,7 @@ from locklab.engine.model.timestamps import DAY_S, start_s
 from locklab.programs.capture import time_limited
 from locklab.programs.clock import offset_us
 from locklab.sql import parse
+from locklab.stores.http_stub import HttpRequest
 
 #: A time of day, with an optional date and fractional seconds.
 _TIME = re.compile(rb"((?:\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(?:[.,]\d+)?)")
@@ -287,6 +288,9 @@ class ValueMap:
             self.canonicalize(command.argvs),
             self._actual_values.get(self.canonical_pid),
         )
+        if request := HttpRequest.of(replace(command, argvs=argvs)):
+            rebuilt = request.command(command.store, command.session)
+            return replace(command, argvs=argvs, text=rebuilt.text, effect=rebuilt.effect)
         if command.statement:
             verb, sql, *_ = argvs[0]
             typed = command.argvs[0][2:]  # the first byte of a parameter is its type

@@ -76,9 +76,10 @@ class RedisProxy(WorkerSocket):
 
     Attributes:
         closed: whether the client has sent QUIT. The caller closes the socket after the reply.
+        listed_clients: whether it has asked for a list that would include other connections.
     """
 
-    closed = False
+    closed = listed_clients = False
 
     def __init__(
         self, ask: SendCommand, session: str, scripts: dict[bytes, bytes], server: str = REDIS_7
@@ -177,6 +178,7 @@ class RedisProxy(WorkerSocket):
         if name in (b"LIST", b"INFO"):
             if tuple(map(bytes.upper, arguments)) not in ((), (b"TYPE", b"NORMAL"), (b"ID", b"1")):
                 raise NotModelled("CLIENT LIST is modelled only for the caller's own connection.")
+            self.listed_clients |= name == b"LIST" and arguments[1:] != (b"1",)
             return resp.encode(
                 b"id=1 addr=127.0.0.1:50000 laddr=127.0.0.1:6379 fd=8 name=%s age=0 idle=0 flags=N "
                 b"db=%d sub=0 psub=0 multi=-1 cmd=client|%s user=default resp=%d\n"

@@ -7,7 +7,8 @@ commands are replayed after that. They have the sandbox and the virtual clock of
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Sequence
+import socket
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 
 from locklab.engine.model.commands import RETURNED, Command, Ended, Reply, Waiting
@@ -21,6 +22,7 @@ from locklab.programs.policy import Policy
 from locklab.programs.random_values import ValueMap
 from locklab.programs.reaper import run_folder
 from locklab.programs.seeding import NameCollision, RandomSource
+from locklab.stores.http_stub import OK, HttpRequest, HttpStub
 from locklab.stores.migration import Migration, Recorder
 
 _NAME = "setup"
@@ -45,7 +47,9 @@ class SetupCommands:
         real_time: bool,
         allow_connect: Sequence[str],
         seed: int | None,
+        http: Mapping[str, HttpStub],
     ) -> None:
+        self._http = http
         self._commands = [parse_command(command) for command in commands]
         self._has_database, self._redis_version = has_database, redis_version
         self._real_time, self._seed = real_time, seed
@@ -108,6 +112,7 @@ class SetupCommands:
                     database=(database.protocol_name, database.database) if database else None,
                     policy=self._policy,
                     limiter=limiter,
+                    http=self._http,
                     randomness=None if self._seed is None else RandomSource(self._seed, name, 0),
                 )
                 cleanup.callback(run.terminate)
@@ -125,6 +130,8 @@ class SetupCommands:
         while not isinstance(pending := controller.resume(reply, now_ms).pending, Ended):
             if isinstance(pending, Waiting):
                 reply, now_ms = None, now_ms + (pending.ms or 0)
+            elif HttpRequest.of(pending):  # not an effect of any worker
+                reply = OK
             else:
                 reply = self._execute(pending)
                 commands.append(pending)
@@ -135,6 +142,9 @@ class _SetupController(Controller):
     @property
     def title(self) -> str:
         return f"The setup command, {self.run.command}"
+
+    def _check_overlap(self, command: Command, connection: socket.socket) -> None:
+        """Accept concurrent commands, since any order gives a valid initial state."""
 
     def _exit_outcome(self, code: int) -> Ended:
         if code:

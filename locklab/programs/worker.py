@@ -21,6 +21,7 @@ from locklab.engine.model.commands import RAISED, Command, Ended, Reply, SendCom
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
 from locklab.engine.model.rejections import Rejection
 from locklab.engine.model.timestamps import start_s
+from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.redis.store import FakeRedis
 from locklab.engine.redis.versions import REDIS_7
 from locklab.engine.runtime.handles import Me
@@ -32,11 +33,13 @@ from locklab.programs.command_line import parse_command
 from locklab.programs.controller import Action, ConnectionProxy, Controller
 from locklab.programs.endpoints import Endpoint, parse_endpoints
 from locklab.programs.loaded_files import LoadedFiles
+from locklab.programs.parallel_reads import ParallelReads
 from locklab.programs.policy import Policy
 from locklab.programs.random_values import ValueMap
 from locklab.programs.reaper import run_folder
 from locklab.programs.reply_tree import Node, ReplyTree
 from locklab.programs.seeding import NameCollision, RandomSource
+from locklab.stores.http_stub import HttpStub
 
 if TYPE_CHECKING:
     from locklab.stores.mysql.metadata import MetadataConnection as MySQL
@@ -77,6 +80,7 @@ class ExternalWorker:
         allowed: Sequence[Endpoint] = (),
         seed: int | None = 0,
         ignored_files: Sequence[str] = (),
+        http: Mapping[str, HttpStub] | None = None,
     ) -> None:
         self.__name__ = f"process({list(command)})"
         self._command = command
@@ -86,7 +90,8 @@ class ExternalWorker:
         self._database = database
         self.has_database = bool(database)
         self._policy = Policy(allowed, self.has_database, ignored_files)
-        self._seed = seed
+        self._seed, self._http = seed, http
+        self._parallel_reads, self._listed_clients = ParallelReads(), False
         self._redis_version = REDIS_7
         self._random_sources: list[RandomSource] = []
         self._limiter = OutputLimiter()
@@ -112,6 +117,11 @@ class ExternalWorker:
     def changed_files(self) -> dict[str, bool]:
         """The files in which it keeps state, and whether each is private to one worker."""
         return self._policy.files.stateful()
+
+    @property
+    def unchecked(self) -> Doubt | None:
+        """Why some of its behaviour was not explored, if that is known."""
+        return Doubt(Reason.CLIENT_LIST) if self._listed_clients else self._parallel_reads.doubt()
 
     @property
     def used_seed(self) -> int | None:
@@ -171,6 +181,8 @@ class ExternalWorker:
         while True:
             action = self._action_at(tree, node)
             server.channels.subscribe(action.subscriptions)
+            self._parallel_reads.pairs.update(action.parallel_reads)
+            self._listed_clients |= action.listed_clients
             output.add_lines(action.output)
             if (value := _emit_events(me, action)) is not None:
                 returned = value
@@ -179,6 +191,7 @@ class ExternalWorker:
             if isinstance(action.pending, Command):
                 self._record(action.pending)
             node = node.child(_perform(me, action), me.process.now_ms)
+            self._parallel_reads.record(action.pending, node.reply)
             output.add_reply(action.pending, node.reply)
         if action.pending.how == RAISED:
             raise ExitCode(action.pending.reason)
@@ -191,7 +204,7 @@ class ExternalWorker:
             self._redis_version, self._trees = version, {}
 
     def _record(self, command: Command) -> None:
-        self.has_sent_sql |= command.store != "redis"
+        self.has_sent_sql |= command.statement is not None
         if (
             self.real_clock_reason
             and not self.timestamped_command
@@ -235,6 +248,7 @@ class ExternalWorker:
                     policy=self._policy,
                     limiter=self._limiter,
                     randomness=randomness,
+                    http=self._http,
                 )
                 self._cleanup.callback(run.terminate)
         except OSError as error:
@@ -292,6 +306,7 @@ def process(
     allow_connect: Sequence[str] = (),
     seed: int | None = 0,
     ignore_files: Sequence[str] = (),
+    http: Mapping[str, HttpStub] | None = None,
     **environment: str,
 ) -> ExternalWorker:
     """Create a worker from a program in any language that uses its own Redis client.
@@ -324,6 +339,8 @@ def process(
             cannot report "holds".
         seed: determines each worker's random values, on Linux. None turns seeding off.
         ignore_files: shell patterns for changed files or directories that cannot affect a worker.
+        http: stubs of HTTP services, by the environment variable that receives the URL. The setup
+            must assign each stub to `lab.shared` under the same name.
         environment: additional environment variables.
 
     Raises:
@@ -334,5 +351,5 @@ def process(
     ignored = [ignore_files] if isinstance(ignore_files, str) else ignore_files
     allowed = parse_endpoints(allow_connect)
     return ExternalWorker(
-        parse_command(command), environment, cut, real_time, database, allowed, seed, ignored
+        parse_command(command), environment, cut, real_time, database, allowed, seed, ignored, http
     )

@@ -6,6 +6,10 @@ import sys
 
 import pytest
 
+from locklab import replay
+from locklab.programs.setup_commands import SetupCommands
+from locklab.stores import mariadb, postgres
+
 pytestmark = [pytest.mark.needs("php"), pytest.mark.slow]
 
 REDIS = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), getenv('REDIS_PORT'));"
@@ -45,6 +49,33 @@ def test_setup_migrates_an_empty_database_once(tmp_path, dialect):
     result = explore(tmp_path, DATABASE + MIGRATE, DATABASE + SELL, *options)
     assert result["verdict"] == "violated", result
     assert "--setup 'php setup.php'" in json.dumps(result)
+    assert (tmp_path / "runs").read_text() == "x"
+
+
+@pytest.mark.needs("mariadb", "postgresql")
+@pytest.mark.parametrize("database", [mariadb, postgres])
+def test_reloading_replays_the_statements_with_the_same_ids(tmp_path, monkeypatch, database):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "setup.php").write_text(REDIS + "$r->set('stock', 1);" + DATABASE + MIGRATE)
+    commands = SetupCommands(
+        ["php setup.php"],
+        has_database=True,
+        redis_version="redis 7",
+        real_time=False,
+        allow_connect=(),
+        seed=0,
+        http={},
+    )
+
+    def setup(lab):
+        commands.apply(lab.execute)
+        lab.shared.first = database(commands.migration)
+        lab.shared.second = database(commands.migration)
+
+    def worker(me):
+        return me.shared.second.execute("SELECT id FROM item").value
+
+    assert "A returned 2" in str(replay({"A": worker}, "A", setup=setup))
     assert (tmp_path / "runs").read_text() == "x"
 
 

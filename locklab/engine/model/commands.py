@@ -14,6 +14,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
+from locklab.engine.model.events import Event
 from locklab.engine.model.formatting import apply_display_names, format_value
 from locklab.sql import Statement
 
@@ -96,6 +97,7 @@ class Command:
         text: the text to display instead of `argvs`, if any.
         read_timeout_ms: the client's read timeout, for a command that may block.
         protocol: the RESP version of the expected reply.
+        effect: the event that occurs when the store executes it, such as a payment.
     """
 
     argvs: tuple[Argv, ...]
@@ -105,6 +107,7 @@ class Command:
     text: str = field(default="", compare=False)
     read_timeout_ms: int | None = None
     protocol: int = 2
+    effect: Event | None = field(default=None, compare=False, repr=False)
 
     @property
     def name(self) -> str:

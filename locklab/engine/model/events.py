@@ -1,6 +1,6 @@
 """The events that workers report, which invariants observe and traces display."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from locklab.engine.model.errors import LabkitError
@@ -8,11 +8,15 @@ from locklab.engine.model.errors import LabkitError
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """A worker action other than a command, such as entering a critical section or logging."""
+    """A worker action other than a command, such as entering a critical section or logging.
+
+    An `implied` event follows from the step's command, so traces do not repeat it.
+    """
 
     name: str
     details: tuple[tuple[str, Any], ...] = ()
     thread: int = 1
+    implied: bool = field(default=False, repr=False)
 
     def __getitem__(self, detail: str) -> Any:
         for name, value in self.details:

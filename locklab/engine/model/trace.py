@@ -59,8 +59,10 @@ class Step:
             return f"{actor} {describe_delay(self.transition)}"
         if kind == moves.CRASH:
             if self.command:
-                store = self.transition.command.store if self.transition.command else ""
-                where = "Redis" if store == "redis" else f"the database {store}"
+                command = self.transition.command
+                store = command.store if command else ""
+                noun = "service" if command and command.name == "HTTP" else "database"
+                where = "Redis" if store == "redis" else f"the {noun} {store}"
                 return f"{actor} crashes before {self.command}, which never reaches {where}"
             return f"{actor} crashes while waiting"
         if self.transition.command is None:
@@ -321,7 +323,7 @@ def _turn_notes(turn: Turn) -> list[str]:
     for event in turn.events:
         if event.name == "note":
             notes.append(event["text"])
-        else:
+        elif not event.implied:
             details = ", ".join(f"{name} {value}" for name, value in event.details)
             actor = thread_name(turn.worker, event.thread)
             notes.append(

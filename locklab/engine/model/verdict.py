@@ -76,6 +76,11 @@ class Reason(StrEnum):
     DATABASE_UNUSED = auto()
     REAL_CLOCK = auto()
     COMMAND_REJECTED = auto()
+    CLIENT_LIST = auto()
+    PARALLEL_READS = auto()
+    STUB_UNUSED = auto()
+    STUB_READ_AFTER_WRITE = auto()
+    SIMILAR_EFFECTS = auto()
 
     # The workers have a problem that the invariants do not detect.
     WORKER_ALWAYS_FAILS = auto()
@@ -163,7 +168,8 @@ _MESSAGES = {
     Reason.SIMULATION_ERROR: "{message}",
     Reason.UNSIMULATED_RESOURCE: (
         "The program uses resources that Lock Lab does not simulate or reset between runs: "
-        "{resources}. Replace them with stubs.{advice}"
+        "{resources}. Replace them with stubs. For an HTTP service, locklab explore has "
+        "--http VARIABLE=FILE.{advice}"
     ),
     Reason.SHARED_FILE: (
         "The workers may share state through files, which Lock Lab does not schedule or reset "
@@ -174,6 +180,28 @@ _MESSAGES = {
     Reason.DATABASE_UNUSED: "The program has never sent a statement to the database of --sql.",
     Reason.COMMAND_REJECTED: (
         '{server} rejected "{command}": {error}. The code that depends on it was not checked.'
+    ),
+    Reason.CLIENT_LIST: (
+        "The program sends CLIENT LIST, which shows only its own connection here, so its behaviour "
+        "with other clients was not checked. If it does not depend on them, skip the call for "
+        "this check."
+    ),
+    Reason.PARALLEL_READS: (
+        'The program sends "{first}" and "{second}" concurrently. Both results can change, and '
+        "only this order was checked. Send one after the other, or use a single connection."
+    ),
+    Reason.STUB_UNUSED: (
+        "No worker sent a request to the stub in {variable}. Make the program read the service's "
+        "URL from that environment variable, or remove the --http option."
+    ),
+    Reason.STUB_READ_AFTER_WRITE: (
+        '"{request}" can follow a request that changes the service, but the stub always returns '
+        "the same file. If the real response would not change either, give this call its own "
+        "--http variable."
+    ),
+    Reason.SIMILAR_EFFECTS: (
+        '"{first}" and "{second}" count as different operations, but one may repeat the other. '
+        "Add --check serializable-outcome, which compares the number of effects with a serial run."
     ),
     Reason.REAL_CLOCK: (
         "The program {evidence}, but it ran on the real clock, which a simulated pause does not "

@@ -594,11 +594,14 @@ class StateSpace:
         elif command is not None and move.kind in moves.EXECUTED:
             result = store_states.request(before, command)
             reply, overwritten_keys = result.reply, result.overwritten_keys
+        turns = [turn for change in changes for turn in self._turns(*change)]
+        if move.worker and command and command.effect and isinstance(reply, bytes):
+            turns.insert(0, Turn(move.worker, (command.effect,), None, thread=move.thread))
         return Transition(
             move,
             command,
             reply if isinstance(reply, bytes) else None,
-            tuple(turn for change in changes for turn in self._turns(*change)),
+            tuple(turns),
             store_states.contents(before),
             store_states.contents(after),
             store_states.now_ms(after),

@@ -51,6 +51,13 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
     return Doubt(Reason.SHARED_FILE, {"files": listed}, retry_with={"ignore_files": repr(paths[0])})
 
 
+def find_unchecked_behaviour(functions: Iterable[Any]) -> Doubt | None:
+    """Return a reason why the search covered only part of an external program's behaviour."""
+    return next(
+        filter(None, (getattr(function, "unchecked", None) for function in functions)), None
+    )
+
+
 def used_seed(functions: Iterable[Any]) -> int | None:
     """Return the seed from which external programs drew random values, if any did."""
     seeds = (getattr(function, "used_seed", None) for function in functions)

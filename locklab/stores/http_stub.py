@@ -1,0 +1,127 @@
+"""An external service behind HTTP, which answers every request with the contents of one file.
+
+A request with an unsafe method is a side effect. Requests with the same idempotency key count once,
+and reusing a key for a different request is answered with status 422.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+
+from locklab.engine.model.commands import Command, SendCommand
+from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.events import Event
+from locklab.engine.model.resp import ErrorReply
+from locklab.engine.model.store import Contents
+from locklab.stores.external_service import Request, ServiceState, ServiceStore, service
+
+VERB = "HTTP"
+OK, KEY_REUSED = b"+200 OK\r\n", b"+422 idempotency key reused\r\n"
+_SAFE_METHODS = {b"GET", b"HEAD", b"OPTIONS", b"TRACE"}
+_DISPLAYED_LENGTH = 160
+_ID_SEGMENT = re.compile(r"[^/]*\d[^/]*")
+
+
+class HttpRequest(NamedTuple):
+    method: bytes
+    target: bytes
+    idempotency_key: bytes
+    body: bytes
+
+    @classmethod
+    def of(cls, command: Command) -> HttpRequest | None:
+        is_http = command.name == VERB and command.store != "redis" and not command.statement
+        return cls(*command.argvs[0][1:]) if is_http else None
+
+    @property
+    def is_safe(self) -> bool:
+        return self.method in _SAFE_METHODS
+
+    def operation(self, receiver: str) -> str:
+        parts = self.method, receiver.encode() + self.target, self.body
+        return _printable(b" ".join(filter(None, parts)))
+
+    def command(self, receiver: str, session: str) -> Command:
+        """Build the step. Its effect happens on arrival, even if the reply is lost."""
+        operation, key = self.operation(receiver), _printable(self.idempotency_key)
+        text = operation.replace(receiver, "", 1)
+        if len(text) > _DISPLAYED_LENGTH:
+            text = f"{text[:_DISPLAYED_LENGTH]}..."
+        details = [("key", operation)]
+        if key:
+            text += f" (Idempotency-Key: {key})"
+            details.append(("idempotency_key", f"{receiver}:{key}"))
+        command = Command(((VERB.encode(), *self),), session, receiver, text=text)
+        return (
+            command
+            if self.is_safe
+            else replace(command, effect=Event("effect", tuple(details), implied=True))
+        )
+
+
+def _printable(data: bytes) -> str:
+    text = data.decode("utf-8", "backslashreplace")
+    return "".join(char if char.isprintable() else repr(char)[1:-1] for char in text)
+
+
+@dataclass(eq=False)
+class HttpStub:
+    """The resource for one receiver. Its name in `lab.shared` is its environment variable.
+
+    Attributes:
+        stale_read: a read that followed an effect, which the fixed response cannot reflect.
+        similar_effects: two different requests that one endpoint accepted in the same schedule.
+    """
+
+    body: bytes
+    content_type: str
+    was_called: bool = False
+    stale_read: str | None = None
+    similar_effects: tuple[str, str] | None = None
+
+    def store(self) -> HttpStore:
+        return HttpStore(self)
+
+    def handle(self, ask: SendCommand, new_session: Callable[[], str], name: str) -> None:
+        raise LabkitError(f"{name} serves external programs. In a Python worker, use service().")
+
+
+class _HiddenState(ServiceState):
+    def contents(self) -> Contents:
+        """Invariants see the requests as effects, and not as stored data."""
+        return {}
+
+
+class HttpStore(ServiceStore):
+    def __init__(self, stub: HttpStub) -> None:
+        super().__init__(service(keys=True))
+        self._stub = stub
+
+    def execute(self, command: Command, now_ms: int) -> bytes:
+        request, stub = HttpRequest.of(command), self._stub
+        assert request is not None
+        stub.was_called = True
+        operation, earlier = request.operation(command.store), self._state.done
+        if request.is_safe:
+            if earlier:
+                stub.stale_read = stub.stale_read or operation
+            return OK
+        key = _printable(request.idempotency_key) or None
+        if isinstance(self._send(Request(operation, None, key), now_ms), ErrorReply):
+            return KEY_REUSED
+        for other in earlier:
+            if other.what != operation and _endpoint(other.what) == _endpoint(operation):
+                stub.similar_effects = stub.similar_effects or (other.what, operation)
+        return OK
+
+    def snapshot(self) -> ServiceState:
+        return _HiddenState(self._state.done, self._state.remembered)
+
+
+def _endpoint(operation: str) -> tuple[str, str]:
+    """The method and the path, without the query and the segments that may be IDs."""
+    method, target, *_ = operation.split(" ", 2)
+    return method, _ID_SEGMENT.sub("*", target.partition("?")[0])
