@@ -115,6 +115,7 @@ def _search_or_replay(args: argparse.Namespace) -> Result:
         moves_max=args.moves,
         seconds_max=args.seconds,
         counting_s=COUNTING_S,
+        first=args.first,
     )
     if exploration.probe_doubt is None:
         exploration = replace(exploration, probe_doubt=find_stub_doubt(stubs, invariants))

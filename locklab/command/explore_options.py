@@ -256,6 +256,11 @@ def _add_search_options(parser: argparse.ArgumentParser) -> None:
 def _add_limit_options(parser: argparse.ArgumentParser) -> None:
     group = parser.add_argument_group("search size")
     group.add_argument(
+        "--first",
+        action="store_true",
+        help="stop at the first violation, without looking for a shorter one",
+    )
+    group.add_argument(
         "--moves",
         type=int,
         default=200,

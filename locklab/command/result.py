@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -108,6 +108,10 @@ def render_exploration(exploration: Exploration) -> Result:
         "schedules": exploration.schedules,
         "violating": exploration.violating,
         "exact": exploration.exact,
+        "shortest": exploration.counterexample and exploration.counterexample.shortest,
+        "covered": exploration.coverage and asdict(exploration.coverage),
+        "reads_reduced": exploration.reads_reduced,
+        "program_runs": exploration.program_runs,
         "seed": exploration.seed,
         "unobserved": exploration.unobserved or None,
         "work_done": exploration.worked,

@@ -1,23 +1,31 @@
-"""One breadth-first search within given bounds, from the initial state to the result.
+"""One search within given bounds, from the initial state to the result.
 
 Schedules are counted without being enumerated: each layer maps the states at one depth to the
 number of paths that reach them. The first layer with a violation contains the shortest
 counterexamples. The search then continues in order to count the failing schedules.
+
+External programs are slow to run, so a context-bounded search comes first. Its counterexample is
+kept unless the breadth-first search finds a shortest one in time.
 """
 
 from __future__ import annotations
 
+import itertools
 import math
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
+from functools import partial
+from typing import NamedTuple
 
 from locklab.engine.confirmation import confirm, trace_of
+from locklab.engine.invariants.checks import is_built_in
 from locklab.engine.invariants.vacuity import CONTENDED, Evidence
 from locklab.engine.model.commands import RAISED, RETURNED, Ended
 from locklab.engine.model.errors import LabkitBug, NotModelled
 from locklab.engine.model.schedule import Move, Schedule
-from locklab.engine.model.verdict import Stop, StopReason
+from locklab.engine.model.verdict import Coverage, Stop, StopReason
 from locklab.engine.program import Program
 from locklab.engine.progress import INITIAL_DELAY_S, ProgressDisplay, cpu_clock
 from locklab.engine.replay import Execution
@@ -26,6 +34,8 @@ from locklab.engine.result_html import FAILED
 from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.breadth_first import Layers, best_schedule
+from locklab.engine.search.constant_reads import ConstantReads
+from locklab.engine.search.context_bounding import ContextBoundedSearch, run_ahead
 from locklab.engine.search.state_space import MONITOR_STATE, VIOLATED, WORKERS, State, StateSpace
 from locklab.engine.soundness.probes import Assessment, Probes
 from locklab.engine.soundness.real_clock import on_real_clock
@@ -42,6 +52,18 @@ _real_clock = time.perf_counter  # bound at import, before virtual time replaces
 _STILL_COUNTING = "Still counting schedules. Press Ctrl-C to stop and keep this result."
 #: Errors that end a search without invalidating a violation that it has already reached.
 _ABORTS = (NotModelled, LabkitBug, OutOfTime)
+#: The search for a shorter counterexample may take this many times `counting_s`.
+_SHORTENING_FACTOR = 3
+#: A longer counterexample implies a long search, so it is shown without the initial delay.
+_SHORT_SCHEDULE = 20
+
+
+class Strategy(NamedTuple):
+    """How to search within the bounds; see the arguments of `explore`."""
+
+    counting_s: float
+    first: bool
+    reduce_reads: bool
 
 
 class BoundedSearch:
@@ -49,7 +71,7 @@ class BoundedSearch:
 
     Args:
         evidence: must be one of the monitors of `space`.
-        progress, counting_s: see `explore`.
+        progress: see `explore`.
 
     Attributes:
         needs_long_pauses: whether the search found no violation, but its pauses were too short
@@ -63,7 +85,7 @@ class BoundedSearch:
         evidence: Evidence,
         bounds: Bounds,
         progress: Progress,
-        counting_s: float,
+        strategy: Strategy,
     ) -> None:
         self._program = program
         self._space = space
@@ -71,6 +93,12 @@ class BoundedSearch:
         self._bounds = bounds
         self._layers = Layers(space.start)
         self._tally = _Tally(program, space, evidence)
+        self._strategy = strategy
+        self._successors: Callable[[State], list[tuple[Move, State]]] = space.successors
+        self._reduction: ConstantReads | None = None
+        self._moves_max = bounds.moves_max
+        self._early: Schedule | None = None  # the context-bounded search's counterexample
+        self._coverage: Coverage | None = None
         self._visited = 0
         self._shortest: Schedule | None = None
         self._failing_final_states: set[State] = set()  # in the current layer
@@ -80,12 +108,14 @@ class BoundedSearch:
         self.needs_long_pauses = False
 
         self._started_at = _real_clock()
-        self._counting_s = counting_s
+        self._counting_s = strategy.counting_s
         self._count_until = math.inf
         self._confirmation_reserve_s = 0.0
         self._batch_end = 0
         self._batch_started_at = -math.inf
+        self._set_up_progress(progress)
 
+    def _set_up_progress(self, progress: Progress) -> None:
         self._progress = progress
         self._progress_clock, delay_s = cpu_clock, INITIAL_DELAY_S
         if isinstance(progress, ProgressDisplay):
@@ -93,18 +123,24 @@ class BoundedSearch:
         self._report_at = self._progress_clock() + delay_s
         self._previewed: Schedule | None = None
         self._preview_text = ""
+        self._has_reported = False
 
     def run(self) -> None:
         """Visit the states and, if all of them pass, run the soundness probes."""
-        layers = self._layers
+        layers, error = self._layers, None
         try:
-            for layer in layers:
-                self._expand(layer)
-                self._record_shortest(layers.depth, layer)
-                if self._stop:  # the partly built next layer may already contain a violation
-                    self._record_shortest(layers.depth + 1, layers.next_layer)
-                    break
-            if self._shortest is None and not (self._stop or self._truncated):
+            if self._strategy.first or self._space.has_external_worker:
+                try:
+                    self._try_few_switches()
+                except (NotModelled, LabkitBug) as raised:
+                    error = raised  # another schedule may reach a violation before this error
+            while not self._visit_layers():
+                self._layers = layers = Layers(self._space.start)
+                self._tally = _Tally(self._program, self._space, self._evidence)
+                self._truncated = {}
+            if error:
+                raise error
+            if self._failing_schedule is None and not (self._stop or self._truncated):
                 self._assess()
         except KeyboardInterrupt:
             self._stop = Stop(StopReason.INTERRUPTED)
@@ -113,6 +149,69 @@ class BoundedSearch:
             self._record_shortest(layers.depth, layers.layer)
             self._record_shortest(layers.depth + 1, layers.next_layer)
             raise
+
+    def _try_few_switches(self) -> None:
+        """Run the context-bounded search, and set up the reduction with what it has learned."""
+        space, bounds, checks = self._space, self._bounds, self._program.checks
+        search = ContextBoundedSearch(
+            space, partial(checks.final_violation, space), bounds.pauses, bounds.moves_max
+        )
+        # Only the exhaustive search injects faults, so it must get a share of the time.
+        reserve_s = time_limit.left_s() / 2 if any(bounds.faults.values()) else 0.0
+        for _ in itertools.islice(search.steps(), bounds.states_max):
+            self._coverage = search.coverage
+            if time_limit.left_s() < reserve_s:
+                break
+            self._report_progress()
+        self._early, self._coverage = search.schedule, search.coverage
+        self._moves_max += search.free_steps
+        can_reduce = self._strategy.reduce_reads and all(map(is_built_in, checks.monitors))
+        if search.free_steps and can_reduce:
+            self._reduction = ConstantReads(space, search.footprints)
+            self._successors = self._reduced_successors
+        if self._early is not None and not self._strategy.first:
+            self._start_counting(self._strategy.counting_s * _SHORTENING_FACTOR)
+            if len(self._early) > _SHORT_SCHEDULE or self._has_reported:
+                self._report_at = -math.inf
+            self._report_progress()
+
+    def _reduced_successors(self, state: State) -> list[tuple[Move, State]]:
+        """Expand a state. Let new processes finish, or hundreds would wait for the next layer."""
+        assert self._reduction is not None
+        starts = self._program.process_starts
+        edges = self._reduction.successors(state)
+        if self._program.process_starts > starts:
+            for move, after in edges:
+                run_ahead(self._space, after, move, self._moves_max - self._layers.depth)
+        return edges
+
+    def _visit_layers(self) -> bool:
+        """Search breadth-first. Return False if the reduction was refuted and needs a restart."""
+        layers = self._layers
+        for layer in layers:
+            if self._strategy.first and self._failing_schedule is not None:
+                self._stop = Stop(StopReason.FIRST_VIOLATION)
+                break
+            self._expand(layer)
+            self._record_shortest(layers.depth, layer)
+            if self._stop:  # the partly built next layer may already contain a violation
+                self._record_shortest(layers.depth + 1, layers.next_layer)
+                break
+            if self._shortest is None and self._reduction and self._reduction.refuted:
+                self._reduction.restart()
+                return False
+        return True
+
+    @property
+    def _reads_reduced(self) -> bool:
+        return self._reduction is not None and self._reduction.applied
+
+    @property
+    def _failing_schedule(self) -> Schedule | None:
+        """The best counterexample so far. The reduction adds needless context switches."""
+        if self._shortest is None or (self._reads_reduced and self._early is not None):
+            return self._early
+        return self._shortest
 
     def result(self, timeout: Stop | None) -> Exploration:
         """Confirm any counterexample and build the result, even if `run` raised an exception.
@@ -126,9 +225,10 @@ class BoundedSearch:
             stop = Stop(StopReason.STEP_LIMIT, self._bounds.moves_max)
         runs = space.reply_tree.runs  # excluding the confirmation
         counterexample = retry_loop = None
-        if self._shortest is not None:
-            counterexample = confirm(program, space, self._shortest)
-        elif stop:
+        if (schedule := self._failing_schedule) is not None:
+            shortest = self._shortest is not None and not self._reads_reduced
+            counterexample = replace(confirm(program, space, schedule), shortest=shortest)
+        elif stop and (self._truncated or not self._reduction):  # many reads resemble a loop
             retry_loop = find_retry_loop(space, self._truncated or self._layers.layer)
         return Exploration(
             program=program.name,
@@ -155,6 +255,8 @@ class BoundedSearch:
             reduced=space.reduced,
             counterexample=counterexample,
             stop=stop,
+            coverage=self._coverage if stop and counterexample is None else None,
+            reads_reduced=self._reads_reduced,
             retry_loop=retry_loop,
             rejected=find_rejected_command(space.store_states, program.functions),
             compared=self._probes().compared(),
@@ -165,8 +267,8 @@ class BoundedSearch:
 
     def _expand(self, layer: Mapping[State, int]) -> None:
         """Add the successors of each state to the next layer, and count the final states."""
-        successors, expand = self._space.successors, self._layers.expand
-        at_step_limit = self._layers.depth == self._bounds.moves_max
+        successors, expand = self._successors, self._layers.expand
+        at_step_limit = self._layers.depth == self._moves_max
         self._failing_final_states = set()
         for state, path_count in layer.items():
             if self._visited >= self._batch_end:
@@ -209,7 +311,7 @@ class BoundedSearch:
             self._program.checks,
             self._evidence,
             faults=self._bounds.faults,
-            max_steps=self._bounds.moves_max,
+            max_steps=self._moves_max,
             states=self._visited,
             work_completed=bool(tally.left_section if tally.has_sections else tally.returned),
         )
@@ -232,14 +334,18 @@ class BoundedSearch:
         if self._progress_clock() >= self._report_at:
             self._report_at = self._progress_clock() + _REPORT_EVERY_S
             counts = f"{self._visited:,} states, {self._tally.schedules:,} schedules complete"
+            if not self._visited:
+                counts = f"few context switches first, {self._program.process_starts} program runs"
+            self._has_reported = True
             elapsed_s = _real_clock() - self._started_at
             self._progress(f"{self._preview()}exploring: {counts}, {elapsed_s:.0f} s")
 
     def _preview(self) -> str:
-        """Describe the counterexample so far. Another of the same length may still replace it."""
+        """Describe the counterexample so far. A simpler one may still replace it."""
         layers = self._layers
         schedule = (
-            self._shortest
+            self._early
+            or self._shortest
             or self._previewed
             or self._best_failing_schedule(layers.depth, layers.layer)
         )
@@ -253,13 +359,17 @@ class BoundedSearch:
         return self._preview_text
 
     def _record_shortest(self, depth: int, layer: Iterable[State]) -> None:
-        """Keep the first counterexample. Reserve as long to confirm it as it took to find."""
+        """Keep the first counterexample of the breadth-first search."""
         if self._shortest is None:
             self._shortest = self._best_failing_schedule(depth, layer)
             if self._shortest is not None:
-                now = _real_clock()
-                self._count_until = now + self._counting_s
-                self._confirmation_reserve_s = now - self._started_at
+                self._start_counting(self._strategy.counting_s)
+
+    def _start_counting(self, seconds: float) -> None:
+        """Limit the rest of the search. Reserve as long for confirmation as it has taken so far."""
+        now = _real_clock()
+        self._counting_s, self._count_until = seconds, now + seconds
+        self._confirmation_reserve_s = now - self._started_at
 
     def _best_failing_schedule(self, depth: int, layer: Iterable[State]) -> Schedule | None:
         """Return the simplest schedule that reaches a violation in this layer, or None."""
@@ -274,7 +384,7 @@ class BoundedSearch:
     def _available_successors(self, state: State) -> list[tuple[Move, State]]:
         """Return the successors, treating a state that cannot be expanded as a dead end."""
         try:
-            return self._space.successors(state)
+            return self._successors(state)
         except _ABORTS:
             return []
 

@@ -6,6 +6,8 @@ trace with that of a fresh run catches nondeterminism before it is reported as a
 
 from __future__ import annotations
 
+from locklab.engine.invariants.checks import is_built_in
+from locklab.engine.model.contents import differences
 from locklab.engine.model.errors import LabkitBug, NondeterminismError, ScheduleError
 from locklab.engine.model.schedule import Schedule
 from locklab.engine.model.trace import Trace
@@ -13,7 +15,7 @@ from locklab.engine.program import Program
 from locklab.engine.replay import Execution, executing
 from locklab.engine.report import Counterexample
 from locklab.engine.runtime.time_limit import OutOfTime
-from locklab.engine.search.state_space import StateSpace
+from locklab.engine.search.state_space import STORE_STATE, StateSpace
 
 
 def confirm(program: Program, space: StateSpace, schedule: Schedule) -> Counterexample:
@@ -24,13 +26,14 @@ def confirm(program: Program, space: StateSpace, schedule: Schedule) -> Countere
     Raises:
         NondeterminismError: if the fresh run differs from the search.
     """
-    first = trace_of(Execution(program, space), schedule)
+    searched = Execution(program, space)
+    first = trace_of(searched, schedule)
     if first.broken is None:
         raise LabkitBug(f'"{schedule}" violated an invariant in the search, but not when replayed.')
     faults = [move.kind for move in schedule if move.is_fault]
     try:
         with executing(program, faults) as execution:
-            second = trace_of(execution, schedule)
+            second = _repeat(execution, searched, first)
     except ScheduleError as error:
         raise _nondeterminism(f"The second time: {error}") from error
     except (OutOfTime, KeyboardInterrupt):
@@ -54,6 +57,26 @@ def trace_of(execution: Execution, schedule: Schedule) -> Trace:
     for move in schedule:
         execution.make(move)
     return execution.trace()
+
+
+def _repeat(execution: Execution, searched: Execution, trace: Trace) -> Trace:
+    for move in trace.schedule:
+        execution.make(move)
+    if execution.space.has_external_worker and _has_same_result(searched, execution):
+        execution.broken = trace.broken  # saves repeating the serial reference runs
+    return execution.trace()
+
+
+def _has_same_result(first: Execution, second: Execution) -> bool:
+    """Whether the final-state checks are all built in, and would get the same input again."""
+    data = [run.space.store_states.contents(run.state[STORE_STATE]) for run in (first, second)]
+    return (
+        first.broken is None
+        and second.broken is None
+        and all(map(is_built_in, first.program.checks.all))
+        and first.steps == second.steps
+        and not any(differences(*data))
+    )
 
 
 def _nondeterminism(difference: str) -> NondeterminismError:

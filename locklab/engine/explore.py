@@ -13,7 +13,7 @@ from contextlib import closing
 from dataclasses import replace
 from typing import Any
 
-from locklab.engine.bounded_search import BoundedSearch, Progress
+from locklab.engine.bounded_search import BoundedSearch, Progress, Strategy
 from locklab.engine.invariants.checks import Check
 from locklab.engine.invariants.vacuity import Evidence
 from locklab.engine.model import schedule as moves
@@ -55,6 +55,7 @@ def explore(
     states_max: int = 2_000_000,
     seconds_max: float | None = None,
     counting_s: float = math.inf,
+    first: bool = False,
     symmetry: bool = False,
     reductions: policy.Mode = "auto",
     progress: Progress | None = None,
@@ -93,11 +94,14 @@ def explore(
         states_max: the maximum number of states to visit.
         seconds_max: the time limit, including the setup.
         counting_s: how many seconds to keep counting schedules after the first violation.
+        first: stop at the first violation, which need not be the shortest. Schedules with few
+            context switches are tried first, as they always are for external programs.
         symmetry: treat unstarted workers with the same function as interchangeable. This visits
             fewer states and keeps the counts exact, provided that no worker branches on its name.
         reductions: whether to merge states of Python workers that appear equivalent. Merging is
             faster, but can miss a bug if a worker keeps state where the checker cannot see it.
-            "auto" merges only in large searches, "on" always, and "off" never.
+            "auto" merges only in large searches, "on" always, and "off" never. "off" also
+            tries every order of the reads of data that no worker writes.
         progress: receives the periodic progress messages, instead of having them displayed. Each
             is a status line, preceded by a counterexample once one is known.
 
@@ -116,19 +120,21 @@ def explore(
         raise LabkitError(f"seconds_max={seconds_max!r}: it must be a number of seconds, or None.")
     bounds = Bounds(tuple(program.workers), pauses, budget, moves_max, states_max, seconds_max, lag)
     with closing(ProgressDisplay()) as display, time_limit.within(seconds_max):
-        return _search(program, bounds, progress or display, counting_s, symmetry, reductions)
+        strategy = Strategy(counting_s, first, reduce_reads=reductions != "off")
+        return _search(program, bounds, progress or display, strategy, symmetry, reductions)
 
 
 def _search(
     program: Program,
     bounds: Bounds,
     progress: Progress,
-    counting_s: float,
+    strategy: Strategy,
     symmetry: bool,
     reductions: policy.Mode,
 ) -> Exploration:
     """Run the search, and repeat it with long pauses if ordinary ones let no lease expire."""
     search = timeout = failure = None
+    earlier_starts = program.process_starts
     evidence = Evidence(program.workers, bounds.pauses, tracks_data=bool(program.checks.data_needs))
     try:
         with program.virtual():
@@ -140,12 +146,12 @@ def _search(
                 reductions=reductions,
             )
             with closing(space):
-                search = BoundedSearch(program, space, evidence, bounds, progress, counting_s)
+                search = BoundedSearch(program, space, evidence, bounds, progress, strategy)
                 search.run()
                 if search.needs_long_pauses:
                     space.enable_long_pauses()
                     bounds = replace(bounds, lasting=True)
-                    search = BoundedSearch(program, space, evidence, bounds, progress, counting_s)
+                    search = BoundedSearch(program, space, evidence, bounds, progress, strategy)
                     search.run()
     except OutOfTime as error:
         timeout = Stop(StopReason.TIME_LIMIT, bounds.seconds_max, str(error) or None)
@@ -165,6 +171,7 @@ def _search(
     return replace(
         result,
         error=failure,
+        program_runs=program.process_starts - earlier_starts,
         unsimulated=find_unsimulated_resources(program.functions),
         probe_doubt=result.probe_doubt or find_unchecked_behaviour(program.functions),
         seed=used_seed(program.functions),

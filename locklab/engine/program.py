@@ -132,6 +132,11 @@ class Program:
     def _external_programs(self) -> list[Any]:
         return [f for f in self.functions if isinstance(f, contextlib.AbstractContextManager)]
 
+    @property
+    def process_starts(self) -> int:
+        """How many times the external programs have been started so far."""
+        return sum(getattr(each, "process_starts", 0) for each in set(self._external_programs))
+
     @contextlib.contextmanager
     def virtual(self) -> Iterator[None]:
         """Enable virtual time, and enter workers that are context managers (external programs)."""

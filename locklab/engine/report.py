@@ -16,7 +16,7 @@ from locklab.engine.model.schedule import Schedule
 from locklab.engine.model.start_time import format_start
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.model.trace import Trace
-from locklab.engine.model.verdict import Doubt, Stop, StopReason, Verdict
+from locklab.engine.model.verdict import Coverage, Doubt, Stop, StopReason, Verdict
 from locklab.engine.result_html import FAILED, INCONCLUSIVE, PASSED, Status, result_html
 
 VIOLATED = Verdict.VIOLATED
@@ -96,18 +96,20 @@ class Bounds:
 
 @dataclass(frozen=True, slots=True)
 class Counterexample:
-    """A shortest schedule that violates an invariant.
+    """A schedule that violates an invariant.
 
     Attributes:
         trace: the commands and replies of each step.
         reason: a description of the violation.
         confirmed: whether a second, independent run gave the same trace.
+        shortest: whether the search has established that no shorter schedule fails.
     """
 
     schedule: Schedule
     trace: Trace
     reason: str
     confirmed: bool = True
+    shortest: bool = True
 
     def __str__(self) -> str:
         return f"{self.trace}\n{self.trace.call}"
@@ -153,6 +155,9 @@ class Exploration:
         unobserved: why their files and connections could not be observed, or "".
         ignored: the patterns for the data that was not compared.
         unmatched_patterns: those of them that excluded nothing.
+        coverage: what a search that gave up has nevertheless checked.
+        reads_reduced: whether reads of data that no worker writes were tried in only one order.
+        program_runs: how many processes of external programs were started, for any purpose.
     """
 
     program: str
@@ -189,6 +194,9 @@ class Exploration:
     ignored: tuple[str, ...] = ()
     unmatched_patterns: tuple[str, ...] = ()
     server_notices: tuple[str, ...] = ()
+    coverage: Coverage | None = None
+    reads_reduced: bool = False
+    program_runs: int = 0
 
     @property
     def worked(self) -> int:
@@ -204,8 +212,8 @@ class Exploration:
 
     @property
     def exact(self) -> bool:
-        """Whether the search was complete, so that its counts are exact."""
-        return not (self.stop or self.error)
+        """Whether the search counted every schedule, so that its counts are exact."""
+        return not (self.stop or self.error or self.reads_reduced)
 
     @property
     def verdict(self) -> Verdict:
@@ -274,6 +282,8 @@ class Exploration:
     def summary(self) -> str:
         """The verdict and the counts, as one sentence."""
         at_least = "" if self.exact else "at least "
+        if self.counterexample and not (self.counterexample.shortest or self.violating):
+            return f"violated, failing schedules not counted ({self.bounds})"
         if self.verdict == VIOLATED and not self.schedules:
             return f"violated, before any schedule was complete ({self.bounds})"
         if self.verdict == VIOLATED and not self.violating:
@@ -318,7 +328,8 @@ class Exploration:
             legend = (
                 f" ({counterexample.schedule.legend})" if counterexample.schedule.legend else ""
             )
-            yield f"Shortest failing schedule: {counterexample.schedule or '(no steps)'}{legend}"
+            label = "Shortest failing schedule" if counterexample.shortest else "Failing schedule"
+            yield f"{label}: {counterexample.schedule or '(no steps)'}{legend}"
         yield f"Invariant: {self.rule}."
         if counterexample is not None:
             yield f"Result: {self.summary}."
@@ -359,6 +370,7 @@ class Exploration:
             yield f"The search is not complete: {self.stop}{cut}."
             if self.retry_loop:
                 yield str(self.retry_loop)
+        yield from self._coverage_caveats()
         yield from self.server_notices
         yield from self._sandbox_caveats()
         yield from (
@@ -377,6 +389,15 @@ class Exploration:
                 yield "There was no time left to confirm this schedule with a second run."
             for doubt in filter(None, (self.rejected, self.unsimulated)):
                 yield f"The violation may have another cause. {doubt}"
+
+    def _coverage_caveats(self) -> Iterator[str]:
+        if self.coverage:
+            yield f"Covered so far: {self.coverage}."
+        if self.reads_reduced:
+            yield (
+                "Reads of data that no worker writes were tried in only one order, because their "
+                "order cannot matter. Schedule counts are therefore lower bounds."
+            )
 
     def _sandbox_caveats(self) -> Iterator[str]:
         if self.unobserved:

@@ -59,6 +59,7 @@ class ExternalWorker:
     Attributes:
         section: advice on marking a critical section, shown if the program marks none.
         has_sent_sql: whether the program has sent an SQL statement in any schedule.
+        process_starts: how many times the program has been started.
         rejections: the unknown or malformed SQL that it sent outside a step, such as in PREPARE.
         has_database: whether it was given a database.
         real_clock_reason: why it ran without virtual time, if it did.
@@ -98,6 +99,7 @@ class ExternalWorker:
         self._loaded = LoadedFiles()
         self._metadata: MySQL | PostgreSQL | None = None
         self.has_sent_sql = False
+        self.process_starts = 0
         self.rejections: list[Rejection] = []
         self._trees: dict[tuple[str, int], ReplyTree] = {}  # by worker name and start time
         self._canonical_values: dict[tuple[Any, ...], bytes] = {}
@@ -251,6 +253,7 @@ class ExternalWorker:
                     http=self._http,
                 )
                 self._cleanup.callback(run.terminate)
+                self.process_starts += 1
         except OSError as error:
             advice = " Set TMPDIR to a shorter path." if "path too long" in str(error) else ""
             raise LabkitError(f"{self.__name__} cannot be started: {error}.{advice}") from error

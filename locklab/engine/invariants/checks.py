@@ -157,6 +157,15 @@ class Checks:
         return None
 
 
+def is_built_in(check: Check) -> bool:
+    """Whether a check is an invariant that consists only of the engine's own functions."""
+    return isinstance(check, Invariant) and all(
+        getattr(function, "func", function).__module__.startswith("locklab.engine.")
+        for function in (check.step, check.at_end, check.make_final_check)
+        if function
+    )
+
+
 def _read_only(execute: Callable[[int, Command], Effect], store_state: int) -> Any:
     """Return a function that executes commands in a store state and rejects writes."""
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -22,27 +23,39 @@ class SerialCheck:
     ignored: tuple[str, ...] = ()
 
     def __call__(self, space: StateSpace) -> FinalCheck:
-        serial = SerialExecutions(space)
-        return CheckWithExclusions(self.make_check(serial), serial, self.ignored)
+        return CheckWithExclusions(self, space)
 
 
 class CheckWithExclusions:
-    """A final-state check. `matched` holds the patterns that have excluded something."""
+    """A final-state check. `matched` holds the patterns that have excluded something.
 
-    def __init__(
-        self, check: FinalCheck, serial: SerialExecutions, patterns: tuple[str, ...]
-    ) -> None:
-        self._check, self._serial = check, serial
+    Serial executions with idle time cost many runs of an external program, so they are used only
+    for schedules in which time has passed.
+    """
+
+    def __init__(self, definition: SerialCheck, space: StateSpace) -> None:
+        self._definition, self._space = definition, space
         self.matched: set[str] = set()
-        serial.comparison.ignored = Ignored(patterns, self.matched)
+        self._prepared = functools.cache(self._prepare)
+        self._always_idle = not space.has_external_worker
         self._vacuity = None
-        if patterns and serial.comparison.ignores_all_changes(
-            serial.final_states(serial.worker_names)
-        ):
+        patterns = definition.ignored
+        if patterns and all(map(self._ignores_everything, (self._always_idle, True))):
             self._vacuity = Doubt(Reason.EVERYTHING_IGNORED, {"patterns": ", ".join(patterns)})
 
     def __call__(self, memory: Any, state: State) -> str | Doubt | None:
-        return _check(self._check, self._serial, memory, state) or self._vacuity
+        may_idle = self._always_idle or self._space.store_states.now_ms(state[STORE_STATE]) > 0
+        return _check(*self._prepared(may_idle), memory, state) or self._vacuity
+
+    def _prepare(self, may_idle: bool) -> tuple[FinalCheck, SerialExecutions]:
+        serial = SerialExecutions(self._space, may_idle=may_idle)
+        check = self._definition.make_check(serial)
+        serial.comparison.ignored = Ignored(self._definition.ignored, self.matched)
+        return check, serial
+
+    def _ignores_everything(self, may_idle: bool) -> bool:
+        _, serial = self._prepared(may_idle)
+        return serial.comparison.ignores_all_changes(serial.final_states(serial.worker_names))
 
 
 def _check(

@@ -40,6 +40,7 @@ from locklab.engine.model.transitions import Transition
 from locklab.engine.search.reply_dependence import ignores_reply
 from locklab.engine.search.state_space import (
     BUDGET,
+    PASS_TIME,
     STORE_STATE,
     VIOLATED,
     WORKERS,
@@ -73,6 +74,9 @@ class SerialResult(NamedTuple):
 class SerialExecutions:
     """Runs subsets of the workers serially in every order, and memoizes the results.
 
+    Args:
+        may_idle: whether time may pass between workers, which requires deadline discovery.
+
     Attributes:
         freed: the locations that a worker freed in some serial execution.
         refused: collects the workers that had to be omitted to explain some final state.
@@ -80,8 +84,9 @@ class SerialExecutions:
         ids: the positions of generated IDs in new keys and rows.
     """
 
-    def __init__(self, space: StateSpace) -> None:
+    def __init__(self, space: StateSpace, *, may_idle: bool = True) -> None:
         self.space = space
+        self._may_idle = may_idle
         self._serial_space = StateSpace(
             space.reply_tree.workers, budget=_NO_PAUSES, stores_of=space
         )
@@ -143,6 +148,8 @@ class SerialExecutions:
         """Yield the result as it is, and again after each upcoming expiry."""
         for _ in range(_MAX_EXPIRIES):
             yield result
+            if not self._may_idle:
+                return
             at_ms = self.space.store_states.deadlines[result.store_state]
             if at_ms is None:
                 return
@@ -167,14 +174,13 @@ class SerialExecutions:
         steps: list[Transition] = []
         events = list(space.reply_tree.nodes[root].events)
         for _ in range(_MAX_STEPS):
-            enabled = space.successors(state)
-            if not enabled:
+            run = next(iter(space.runnable(state)), None)
+            move = run or PASS_TIME
+            if (next_state := space.after(state, move)) is None:
                 local = state[WORKERS + space.worker_names.index(worker)]
                 if (ended := space.reply_tree.nodes[local].ended) is None:
                     return None
                 return SoloRun(worker, state[STORE_STATE], ended, tuple(events), tuple(steps))
-            run = next(((move, after) for move, after in enabled if move.kind == moves.RUN), None)
-            move, next_state = run or enabled[-1]  # if the worker is waiting, take the time step
             step = space.transition(state, move)
             events += (event for turn in step.turns for event in turn.events)
             if run is None:

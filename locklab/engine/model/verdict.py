@@ -35,6 +35,7 @@ class StopReason(StrEnum):
     TIME_LIMIT = auto()
     COUNTING_LIMIT = auto()
     INTERRUPTED = auto()
+    FIRST_VIOLATION = auto()
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,6 +64,31 @@ class Stop:
                 return f"counting stopped {self.limit:g} s after the first violation"
             case StopReason.INTERRUPTED:
                 return "it was interrupted"
+            case StopReason.FIRST_VIOLATION:
+                return "it stopped at the first violation, as requested"
+
+
+@dataclass(frozen=True, slots=True)
+class Coverage:
+    """The schedules without injected faults that passed before the exhaustive search began.
+
+    Attributes:
+        context_switches: the bound on preemptions at conflicting commands, without pauses.
+        with_pauses: the bound with pauses at those switches, or None if none was completed.
+    """
+
+    context_switches: int
+    with_pauses: int | None = None
+
+    def __str__(self) -> str:
+        if not self.context_switches:
+            return "no violation without preemption, pauses or injected failures"
+        switches = "context switch" if self.context_switches == 1 else "context switches"
+        pauses = f"up to {self.with_pauses} with a pause" if self.with_pauses else "no pauses"
+        return (
+            f"no violation with up to {self.context_switches} preemptive {switches} at "
+            f"conflicting commands ({pauses}, no injected failures)"
+        )
 
 
 class Reason(StrEnum):

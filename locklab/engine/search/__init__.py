@@ -6,6 +6,9 @@ reply_tree          each worker's local states, as a tree of the replies that it
 budgets             the pauses and injected faults that a schedule may still use
 symmetry            symmetry reduction for workers that run the same function
 breadth_first       breadth-first search, schedule counting and shortest counterexamples
+footprints          the tables and keys that commands read and write
+context_bounding    tries the schedules with few context switches first
+constant_reads      partial-order reduction for reads of data that no worker writes
 deadline_discovery  finds deadlines that only worker code knows, so that time can pass them
 reply_dependence    tests whether a worker uses the value that a counter returned
 """

@@ -39,6 +39,11 @@ class Budgets:
         )
         self.start = self._ids[(*(limits.get(kind, _UNLIMITED) for kind in kinds), False)]
 
+    def allows_fault(self, budget: int) -> bool:
+        """Whether any fault can still be injected."""
+        remaining = zip(self._kinds, self._ids.value_of[budget], strict=False)
+        return any(count for kind, count in remaining if kind != moves.TIME)
+
     def _spend(self, key: tuple[int, Move]) -> int | None:
         budget, move = key
         if move.kind == moves.LATE_START:

@@ -160,7 +160,7 @@ class StateSpace:
         #: (head, whether a worker is runnable) -> the head after a time step that wakes no worker.
         self._time_steps = MemoTable[tuple[State, bool], "State | None"](self._find_time_step)
         self._server_fault_kinds = tuple(kind for kind in moves.SERVER_FAULTS if kind in faults)
-        self._budgets = Budgets(budget or {}, (moves.TIME, *faults))
+        self.budgets = Budgets(budget or {}, (moves.TIME, *faults))
         self._monitor_states = InternTable[Any]()
         self._observed: dict[tuple[Any, ...], int] = {}
         self._symmetry = Symmetry(workers) if symmetry else None
@@ -172,7 +172,7 @@ class StateSpace:
             self._monitor_states[tuple(monitor.start for monitor in self.monitors)],
             initial_transition,
         )
-        self.start: State = (store_state, self._budgets.start, monitor_state, *local_states)
+        self.start: State = (store_state, self.budgets.start, monitor_state, *local_states)
 
     @property
     def reduced(self) -> bool:
@@ -181,7 +181,11 @@ class StateSpace:
 
     @property
     def allows_pauses(self) -> bool:
-        return self._budgets.spend[self._budgets.start, PASS_TIME] is not None
+        return self.budgets.spend[self.budgets.start, PASS_TIME] is not None
+
+    @property
+    def has_external_worker(self) -> bool:
+        return any(map(self.reply_tree.is_external, self.worker_names))
 
     def close(self) -> None:
         """Close the worker processes and the stores. Memoized results remain readable."""
@@ -242,9 +246,9 @@ class StateSpace:
         steps: list[_CachedStep] = []
         for move, next_store_state, next_local, unblocked in self._options[store_state][local]:
             remaining = (
-                self._budgets.spend[budget, move]
+                self.budgets.spend[budget, move]
                 if move.kind
-                else self._budgets.after_free_step[budget]
+                else self.budgets.after_free_step[budget]
             )
             if remaining is None:
                 continue
@@ -287,11 +291,16 @@ class StateSpace:
         running an external program.
         """
         if move == PASS_TIME:
+            if self.has_ended(state):
+                return None
             asleep = any(self.reply_tree.wakes_at[local] is not None for local in state[WORKERS:])
             return self._after_time_step(state, bool(self.can_run(state)), asleep)
-        if move.kind != moves.RUN or self._apply(state, move) is None:
+        is_free = move.kind == moves.RUN or (move.kind == moves.LATE_START and self.can_run(state))
+        if not is_free:
             return dict(self.successors(state)).get(move)
-        return self._successor(state, move, self._budgets.after_free_step[state[BUDGET]])
+        if self._apply(state, move) is None:
+            return None
+        return self._successor(state, move, self.budgets.after_free_step[state[BUDGET]])
 
     def can_run(self, state: State) -> frozenset[str]:
         """Return the workers that can take a step without a fault or the passage of time."""
@@ -302,6 +311,15 @@ class StateSpace:
             if isinstance(pending, Command)
             or (isinstance(pending, Waiting) and pending.arriving is not None)
         )
+
+    def runnable(self, state: State) -> dict[Move, Command]:
+        """Return the ordinary step of each thread that is about to send a command."""
+        return {
+            Move(moves.RUN, node.worker, thread): pending
+            for node in self._nodes(state)
+            for thread, pending in enumerate(node.pending_actions, 1)
+            if isinstance(pending, Command)
+        }
 
     def has_ended(self, state: State) -> bool:
         """Whether all workers have ended."""
@@ -420,7 +438,7 @@ class StateSpace:
         """
         after = () if asleep else self._time_steps[state[:WORKERS], can_run]
         if after == ():
-            remaining = self._budgets.spend[state[BUDGET], PASS_TIME] if can_run else state[BUDGET]
+            remaining = self.budgets.spend[state[BUDGET], PASS_TIME] if can_run else state[BUDGET]
             if remaining is not None and (at_ms := self.deadline(state)) is not None:
                 store_state, _, *rest = self.advance_to(state, at_ms)
                 return (store_state, remaining, *rest)
@@ -436,7 +454,7 @@ class StateSpace:
         caller has to compute the whole state.
         """
         (store_state, budget, monitor_state), can_run = key
-        remaining = self._budgets.spend[budget, PASS_TIME] if can_run else budget
+        remaining = self.budgets.spend[budget, PASS_TIME] if can_run else budget
         # Check the budget first, because asking for a deadline starts deadline discovery.
         if remaining is None or (at_ms := self.store_states.deadlines[store_state]) is None:
             return None
@@ -488,8 +506,8 @@ class StateSpace:
 
     def enable_long_pauses(self) -> None:
         """From now on, count consecutive time steps as a single pause."""
-        self._budgets.long_pauses = True
-        for cache in (self._budgets.spend, self._steps, self._time_steps):
+        self.budgets.long_pauses = True
+        for cache in (self.budgets.spend, self._steps, self._time_steps):
             cache.clear()
 
     # -- Queries about a state ---------------------------------------------------------------------
@@ -550,20 +568,25 @@ class StateSpace:
         after = list(state)
         index = WORKERS + self.worker_names.index(move.worker) if move.worker else -1
         local = after[index] if move.worker else NO_WORKER
-        option = next(
-            (
-                candidate
-                for candidate in self._options[state[STORE_STATE]][local]
-                if candidate.move == move
-            ),
-            None,
-        )
+        option = self._option_for(state[STORE_STATE], local, move)
         if option is None:
             return None
         after[STORE_STATE] = option.store_state
         if move.worker:
             after[index] = option.local
         return after, ((local, option.local), *self._deliver_replies(after, option.unblocked))
+
+    def _option_for(self, store_state: int, local: int, move: Move) -> Option | None:
+        """Find one step. Avoid computing its alternatives, since each may cost a run."""
+        options = self._options[store_state]
+        if local not in options and move.kind == moves.LATE_START:
+            option = next(self._late_start(store_state, local), None)
+            return option if option and option.move == move else None
+        if local not in options and move.kind == moves.RUN:
+            option = self.ordinary_step(store_state, local)
+            if option is None or option.move == move:
+                return option
+        return next((option for option in options[local] if option.move == move), None)
 
     def time_transition(self, state: State, now_ms: int) -> Transition:
         """Describe everything that happens when time advances to `now_ms`."""

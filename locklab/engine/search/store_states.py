@@ -322,6 +322,9 @@ class StoreStates:
     def now_ms(self, state_id: int) -> int:
         return self._states[state_id].now_ms
 
+    def snapshot_of(self, state_id: int, store: str) -> StoreSnapshot:
+        return self._states[state_id].snapshots[list(self.stores).index(store)]
+
     def down(self, state_id: int) -> bool:
         """Whether the Redis server is down."""
         return self._states[state_id].down

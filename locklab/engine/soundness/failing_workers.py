@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from locklab.engine.invariants.vacuity import Evidence
-from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import RAISED, Ended
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import WORKERS, StateSpace
@@ -43,12 +42,8 @@ def _run_alone(space: StateSpace, worker: str, max_steps: int) -> Ended | None:
     for _ in range(max_steps):
         if (outcome := space.reply_tree.nodes[state[index]].ended) is not None:
             return outcome
-        next_states = [
-            after
-            for move, after in space.successors(state)
-            if (move.kind, move.worker) == (moves.RUN, worker)
-        ]
-        if not next_states:
+        move = next((move for move in space.runnable(state) if move.worker == worker), None)
+        if move is None or (after := space.after(state, move)) is None:
             return None
-        state = next_states[0]
+        state = after
     return None

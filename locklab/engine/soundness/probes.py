@@ -155,7 +155,8 @@ class Probes:
         return None
 
     def _try_longer_pauses(self) -> Assessment:
-        if not self.evidence.pauses:
+        nothing_expires = self.space.has_external_worker and not self.evidence.time_passed
+        if not self.evidence.pauses or nothing_expires:
             return Assessment()
         result = long_pauses.repeat_search(
             self.space, self.checks, self.evidence.pauses, self.faults, self.states
