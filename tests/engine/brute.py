@@ -400,7 +400,7 @@ def enumerate_all(
             counts.schedules += 1
             counts.violating += wrong
             counts.kind_sets.add(frozenset(move.kind for move in path))
-            coverage["answered late"] += state.unblocked_replies
+            coverage["answered late"] += state.served
             coverage["stuck"] += any(not local.end for local in state.workers.values())
             if wrong:
                 _keep_if_best(counts, path)

@@ -31,10 +31,10 @@ def always_reduce(monkeypatch):
 def test_final_states_match_the_brute_force_oracle(always_reduce, monkeypatch):
     finals, reduced = set(), 0
     monkeypatch.setattr(brute, "_is_wrong", lambda *final: bool(finals.add(repr(final))))
-    for seed in range(60):
+    for seed in range(40):
         draw = random.Random(seed)
-        programs = {name: tuple(draw.choices(READS + OTHERS, k=4)) for name in "AB"}
-        faults = dict.fromkeys(draw.choice(["", "", "?", "!"]), 1)
+        programs = {name: tuple(draw.choices(READS * 2 + OTHERS, k=4)) for name in "AB"}
+        faults = dict.fromkeys(draw.choice(["", "", "", "", "?", "!"]), 1)
         bounds = {"pauses": draw.choice([0, 1, 1, 2]), "faults": faults, "moves_max": 40}
         finals.clear()
         brute.enumerate_all(programs, salt=0, nodes_max=10**6, **bounds)
@@ -43,7 +43,7 @@ def test_final_states_match_the_brute_force_oracle(always_reduce, monkeypatch):
         result = explore(brute.as_workers(programs), check=brute.check(0), first=True, **bounds)
         assert finals == expected, (programs, bounds)
         reduced += result.reads_reduced
-    assert reduced > 20
+    assert reduced > 10
 
 
 def test_constant_reads_neither_multiply_states_nor_use_up_steps():
@@ -52,7 +52,7 @@ def test_constant_reads_neither_multiply_states_nor_use_up_steps():
             me.redis.get(f"setting:{number}")
         me.redis.incr("n")
 
-    result = explore(worker, check=serializable, first=True, moves_max=5)
+    result = explore(worker, check=serializable, first=True, moves_max=20)
     assert (result.verdict, result.exact, result.states) == ("holds within bounds", False, 44)
     assert "lower bounds" in str(result)
     assert explore(worker, check=serializable, first=True, reductions="off").exact

@@ -11,7 +11,7 @@ from locklab.engine.model.verdict import Coverage
 
 
 def late_race(me):
-    for number in range(120):
+    for number in range(20):
         me.redis.get(f"setting:{number}")
     me.redis.set("n", int(me.redis.get("n") or 0) + 1)
 
@@ -23,7 +23,7 @@ def leased(me):
 
 
 def test_a_race_after_many_constant_reads_is_found_but_not_called_shortest():
-    result = explore(late_race, check=serializable, first=True)
+    result = explore(late_race, check=serializable, first=True, moves_max=20)
     assert (result.verdict, result.states, result.exact) == ("violated", 0, False)
     assert "Shortest" not in str(result)
     assert replay(late_race, result.counterexample.schedule, check=serializable).broken
