@@ -69,7 +69,7 @@ def run(args: argparse.Namespace) -> int:
                 streams.write(sys.stderr, f"The program runs on the real clock here ({reason}).\n")
             with time_limit.within(args.seconds):
                 result = _search_or_replay(args)
-            return result.show(args.json, files)
+            return result.show(args.json, files, args.trace)
     except OutOfTime as error:
         _exit_not_run(f"--seconds {args.seconds:g} was reached. {error}")
     except LabkitError as error:
@@ -105,7 +105,7 @@ def _search_or_replay(args: argparse.Namespace) -> Result:
     invariants = with_ignored(invariants, args.ignore)
     if args.replay is not None:
         return render_replay(
-            replay(**program, schedule=args.replay, check=invariants, partial=True)
+            replay(**program, schedule=args.replay, check=invariants, partial=True), workers
         )
     exploration = explore(
         **program,
@@ -120,7 +120,7 @@ def _search_or_replay(args: argparse.Namespace) -> Result:
     if exploration.probe_doubt is None:
         exploration = replace(exploration, probe_doubt=find_stub_doubt(stubs, invariants))
     return render_exploration(
-        _diagnose_database(exploration, list(workers.values()), has_database(args))
+        _diagnose_database(exploration, list(workers.values()), has_database(args)), workers
     )
 
 

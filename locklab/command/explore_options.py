@@ -282,6 +282,11 @@ def _add_output_options(parser: argparse.ArgumentParser) -> None:
         "Lock Lab overwrites only empty files and its own unedited reports. If no\n"
         "schedule fails, it removes its earlier report, but keeps a .sh test.",
     )
+    group.add_argument(
+        "--trace",
+        action="store_true",
+        help="print every step of the failing schedule, not only the conflicting ones",
+    )
     group.add_argument("--json", action="store_true", help="print the result as JSON")
     group.add_argument(
         "--html", type=Path, metavar="FILE", help="save the failing schedule as a web page"

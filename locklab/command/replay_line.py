@@ -40,7 +40,7 @@ def _search_options(arguments: list[str]) -> Iterator[str]:
                 next(words, "")
         elif _is_one_of(name, "--set", "--check"):  # test data, even if it looks like a URL
             yield from [word] if equals else [word, next(words, "")]
-        elif not _is_one_of(name, "--json"):
+        elif not _is_one_of(name, "--json", "--trace"):
             yield _without_password(word)
 
 

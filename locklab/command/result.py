@@ -6,20 +6,24 @@ Call the render functions inside `using_flags`, so that advice names command-lin
 from __future__ import annotations
 
 import json
+import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
 from locklab.command import report_files, streams
 from locklab.command.replay_line import command_line
-from locklab.drawing import saving  # noqa: F401 (lets a trace be saved as a page)
+from locklab.command.report import documents
+from locklab.command.report.content import Failure, Report
+from locklab.command.report.terminal import Style, as_text
+from locklab.drawing import saving
 from locklab.engine.invariants.builtin import serializable, serializable_outcome
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.start_time import format_start
 from locklab.engine.model.trace import RENDERERS, Trace
-from locklab.engine.model.verdict import Doubt
+from locklab.engine.model.verdict import Doubt, StopReason
 from locklab.engine.report import GAVE_UP, HOLDS, UNDECIDED, VIOLATED, Exploration
 
 EXIT_HOLDS, EXIT_VIOLATED, EXIT_INCONCLUSIVE, EXIT_NOT_RUN = 0, 1, 2, 3
@@ -29,6 +33,9 @@ _EXIT_CODES = {
     GAVE_UP: EXIT_INCONCLUSIVE,
     UNDECIDED: EXIT_INCONCLUSIVE,
 }
+_DOCUMENTS = {".html": documents.as_html, ".md": documents.as_markdown}
+#: A line with a short label, such as "Not tried: ...", is a fact. Any other line is a note.
+_FACT = re.compile(r"\w+( \w+){0,2}: ")
 _NO_EXPIRY_HINT = (
     "This lock never expires, because no key has a TTL. If it stores its expiry time in a value, "
     "add --deadline 10001 (ms)."
@@ -41,14 +48,20 @@ _OWNERSHIP_HINT = (
 
 @dataclass(frozen=True)
 class Result:
-    """A rendered result. `data` is the JSON form, and `trace` is what report files show."""
+    """A result. `data` is the JSON form. A replay that passes has a trace but no report."""
 
-    text: str
+    report: Report | None
     data: dict[str, Any]
     exit_code: int
     trace: Trace | None
 
-    def show(self, as_json: bool, files: list[Path]) -> int:
+    def text(self, style: Style, all_steps: bool = False) -> str:
+        if self.report is not None:
+            return as_text(self.report, style, all_steps)
+        assert self.trace is not None
+        return f"{self.trace}\n{saving.heading(self.trace)}."
+
+    def show(self, as_json: bool, files: list[Path], all_steps: bool = False) -> int:
         """Update the report files, print the result, and return the exit code."""
         for file in files:
             try:
@@ -56,47 +69,67 @@ class Result:
             except LabkitError as error:  # the verdict is still valid
                 streams.write(sys.stderr, f"locklab explore: {error}\n")
         data = self.data | {"exit_code": self.exit_code}
-        streams.write(sys.stdout, f"{json.dumps(data, indent=2) if as_json else self.text}\n")
+        text = json.dumps(data, indent=2) if as_json else self.text(Style.of(sys.stdout), all_steps)
+        streams.write(sys.stdout, f"{text}\n")
         return self.exit_code
 
     def _update_report(self, file: Path) -> None:
         if self.trace is not None:
-            report_files.save(file, FORMATS[file.suffix](self.trace))
+            report_files.save(file, self._document(file.suffix, self.trace))
             streams.write(sys.stderr, f"Saved: {file}\n")
         elif file.suffix != ".sh" and report_files.remove_stale(file):  # keep regression tests
             streams.write(sys.stderr, f"Removed the report of an earlier run: {file}\n")
 
+    def _document(self, suffix: str, trace: Trace) -> str:
+        if self.report and self.report.failure and suffix in _DOCUMENTS:
+            return _DOCUMENTS[suffix](self.report, self.report.failure)
+        return FORMATS[suffix](trace)
 
-def render_replay(trace: Trace) -> Result:
-    """Render the result of --replay."""
+
+def render_replay(trace: Trace, workers: Mapping[str, Any] | None = None) -> Result:
+    """Render a single schedule. If it fails, `workers` run again to find the source lines."""
     trace = replace(trace, call=_replay_command(trace))
-    passed = (
-        f"\n{trace.rule}: not violated in this schedule." if trace.rule and not trace.broken else ""
-    )
-    return Result(
-        f"{trace}{passed}", _trace_json(trace), EXIT_VIOLATED if trace.broken else EXIT_HOLDS, trace
-    )
+    if not trace.broken:
+        return Result(None, _trace_json(trace), EXIT_HOLDS, trace)
+    facts = [f"Schedule: {trace.schedule}", f"Invariant: {trace.rule}."]
+    if trace.broken_at != len(trace.steps):
+        facts.append(f"Result: violated at step {trace.broken_at}.")
+    failure = Failure.of(trace, workers or {})
+    report = Report("FAILED", f"{trace.broken.rstrip('.')}.", facts, failure=failure)
+    return Result(report, _failure_json(failure), EXIT_VIOLATED, trace)
 
 
-def render_exploration(exploration: Exploration) -> Result:
-    """Render the result of a search."""
-    trace = None
+def render_exploration(
+    exploration: Exploration, workers: Mapping[str, Any] | None = None
+) -> Result:
+    """Render a search. After a violation, `workers` run again to find the source lines."""
+    trace = failure = None
     if exploration.counterexample is not None:
-        trace = replace(
-            exploration.counterexample.trace, call=_replay_command(exploration.counterexample.trace)
-        )
-        exploration = replace(
-            exploration, counterexample=replace(exploration.counterexample, trace=trace)
-        )
-    text = "\n".join([exploration.describe(*_scope(exploration)), *_lock_hints(exploration)])
+        trace = exploration.counterexample.trace
+        trace = replace(trace, call=_replay_command(trace))
+        interrupted = exploration.stop and exploration.stop.reason is StopReason.INTERRUPTED
+        failure = Failure.of(trace, workers if workers and not interrupted else {})
+    status, headline, details = exploration.outline()
+    facts = [*filter(_FACT.match, details), *_scope(exploration)]
+    notes = [*(line for line in details if line not in facts), *_lock_hints(exploration)]
+    if exploration.violating:
+        notes.append("Schedule counts are not probabilities.")
+    data = _exploration_json(exploration) | {
+        "notes": notes,
+        "counterexample": failure and _failure_json(failure),
+    }
+    report = Report(status, headline, facts, notes, failure)
+    return Result(report, data, _EXIT_CODES[exploration.verdict], trace)
+
+
+def _exploration_json(exploration: Exploration) -> dict[str, Any]:
     doubt = (
         exploration.cause
         or exploration.rejected
         or exploration.unsimulated
         or exploration.retry_loop
     )
-    exit_code = _EXIT_CODES[exploration.verdict]
-    data = {
+    return {
         "verdict": exploration.verdict,
         "rule": exploration.rule,
         "tried": str(exploration.tried),
@@ -122,9 +155,7 @@ def render_exploration(exploration: Exploration) -> Result:
         "warning": str(doubt or ""),
         "reason": None if doubt is None else _doubt_json(doubt),
         "stopped_by": None if exploration.stop is None else exploration.stop.reason,
-        "counterexample": None if trace is None else _trace_json(trace),
     }
-    return Result(text, data, exit_code, trace)
 
 
 def _scope(exploration: Exploration) -> Iterator[str]:
@@ -153,6 +184,20 @@ def _doubt_json(doubt: Doubt) -> dict[str, Any]:
         "code": doubt.reason,
         "schedule": None if doubt.schedule is None else str(doubt.schedule),
         "retry_with": dict(doubt.retry_with),
+    }
+
+
+def _failure_json(failure: Failure) -> dict[str, Any]:
+    data, diagnosis = _trace_json(failure.trace), failure.diagnosis
+    for number, step in enumerate(data["steps"], 1):
+        step["source"] = [source._asdict() for source in failure.sources.get(number, ())]
+    return data | {
+        "anomaly": diagnosis.anomaly or None,
+        "explanation": diagnosis.explanation or None,
+        "conflicting_steps": sorted(diagnosis.steps),
+        "pattern": diagnosis.advice.pattern or None,
+        "advice": diagnosis.advice.summary or None,
+        "chapter": diagnosis.advice.chapter,
     }
 
 

@@ -27,30 +27,42 @@ def as_svg(trace: Trace) -> str:
 
 def as_html(trace: Trace) -> str:
     """Render a self-contained page with the timeline, the steps and the replay command."""
-    return Template(read_asset("page.html")).substitute(
-        title=escape(heading(trace)),
-        picture=timeline(trace, theme="live").svg,
+    return html_page(
+        heading(trace),
+        timeline(trace, theme="live").svg,
         # The picture itself describes the violation.
-        outcome="" if trace.broken else f"<p>{escape(outcome(trace))}.</p>",
-        table=steps_table(trace),
-        spoken=escape(trace.spoken),
-        call=escape(trace.call),
+        "" if trace.broken else f"<p>{escape(outcome(trace))}.</p>",
+        '<div class="scroll" tabindex="0" role="region" aria-label="The steps">',
+        steps_table(trace),
+        "</div>",
+        f"<p>{escape(trace.spoken)}</p>",
+        f"<h2>Replay it</h2>\n<pre>{escape(trace.call)}</pre>",
     )
+
+
+def html_page(title: str, *markup: str) -> str:
+    """Wrap markup in a self-contained page with a light and a dark theme."""
+    return Template(read_asset("page.html")).substitute(title=escape(title), body="\n".join(markup))
 
 
 def as_markdown(trace: Trace) -> str:
     """Render Markdown for a pull request comment or a CI job summary."""
-    fence = "`" * 3
-    language = "python" if trace.call.startswith("replay(") else "sh"
-    while fence in f"{trace}{trace.call}":
-        fence += "`"
-    return (
-        f"**{_escape_markdown(heading(trace))}**\n\n"
-        f"Schedule `{trace.schedule}`: {_escape_markdown(trace.spoken)}\n\n"
-        f"{fence}mermaid\n{sequence(trace)}\n{fence}\n\n"
-        f"{fence}text\n{trace}\n{fence}\n\n"
-        f"{fence}{language}\n{trace.call}\n{fence}\n"
+    blocks = (
+        f"**{escape_markdown(heading(trace))}**",
+        f"Schedule `{trace.schedule}`: {escape_markdown(trace.spoken)}",
+        code_block("mermaid", sequence(trace)),
+        code_block("text", str(trace)),
+        code_block("python" if trace.call.startswith("replay(") else "sh", trace.call),
     )
+    return "\n\n".join(blocks) + "\n"
+
+
+def code_block(language: str, text: str) -> str:
+    """Return a Markdown code block with a fence that the text cannot close."""
+    fence = "`" * 3
+    while fence in text:
+        fence += "`"
+    return f"{fence}{language}\n{text}\n{fence}"
 
 
 def heading(trace: Trace) -> str:
@@ -82,7 +94,7 @@ def steps_table(trace: Trace) -> str:
     return f"<table><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>"
 
 
-def _escape_markdown(text: str) -> str:
+def escape_markdown(text: str) -> str:
     """Escape text so that Markdown displays it literally, on one line."""
     return " ".join(map(_escape_word, text.split()))
 

@@ -298,14 +298,14 @@ class Exploration:
             return f"undecided. {self.undecided}"
         return f"gave up, no failing schedule so far {among}"
 
-    def describe(self, *extra_lines: str) -> str:
-        """Return the report, with a front end's own lines before the trace."""
+    def outline(self) -> tuple[str, str, list[str]]:
+        """Return the report without the trace: its status word, headline and further lines."""
         status, headline = self._headline()
-        lines = [f"{status.word}: {headline}", *self._details(), *extra_lines, self._trace_text()]
-        return "\n".join(filter(None, lines))
+        return status.word, headline, list(self._details())
 
     def __str__(self) -> str:
-        return self.describe()
+        status, headline, details = self.outline()
+        return "\n".join(filter(None, [f"{status}: {headline}", *details, self._trace_text()]))
 
     __repr__ = __str__
 

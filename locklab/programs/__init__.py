@@ -14,6 +14,9 @@ The modules, starting from the entry point:
     random_values     maps tokens, timestamps and process IDs between runs
     seeding           reproducible random bytes for each worker
     seeded_tokens     tells seeded tokens from constants
+    call_stacks       captures the call stack behind each command of a trace
+    stack_hooks       the code that it loads into PHP and Python programs
+    recorded_path     finds a trace's path in a reply tree
     markers           parses output lines such as "labkit: enter"
     redis_proxy       the server side of the Redis protocol
     subscriptions     the Pub/Sub state of a Redis connection

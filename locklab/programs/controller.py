@@ -262,6 +262,11 @@ class Controller:
             return False
         return self._awaiting_reply is None or self.run.awaits_reply(self._awaiting_reply)
 
+    @property
+    def awaited_connection(self) -> socket.socket | None:
+        """The connection on which the process is waiting for a reply."""
+        return self._awaiting_reply
+
     def terminate(self) -> None:
         self.run.terminate()
 
@@ -301,7 +306,7 @@ class Controller:
         silent_s, previous_wait = 0.0, None
         while silent_s < COMMAND_TIMEOUT_S:
             time_limit.check(self._time_limit_message if silent_s > _SLOW_COMMAND_S else "")
-            received = self.run.receive(interval_s, self._wait_until_blocked)
+            received = self.run.receive(interval_s, self.wait_until_blocked)
             self._check_limits()
             if received is not None:
                 self._unanswered = None
@@ -425,7 +430,7 @@ class Controller:
 
     def _request_reply(self, command: Command) -> bytes | Lost:
         """Suspend until the search executes the command, and return the reply."""
-        wait = self._wait_until_blocked()
+        wait = self.wait_until_blocked()
         if (
             wait is not None
             and wait.kind == clock.EVENT_LOOP
@@ -471,7 +476,7 @@ class Controller:
             for other in (*busy, *self.run.opening_connections())
         }
 
-    def _wait_until_blocked(self) -> clock.Wait | None:
+    def wait_until_blocked(self) -> clock.Wait | None:
         """Wait for the process to block, and return the call, or None if it is unknown.
 
         An unrecognized call counts only if it persists, because threads often block on each other
@@ -498,7 +503,7 @@ class Controller:
         if self.run.clock is None and not self._reset_on_loss:
             self._unanswered = connection
             return
-        wait = None if self._reset_on_loss else self._wait_until_blocked()
+        wait = None if self._reset_on_loss else self.wait_until_blocked()
         if wait is None or wait.call is None or math.isinf(wait.ms):
             self.run.reset(connection)
         else:

@@ -54,6 +54,10 @@ class Node:
         has_reply = self.parent is not None and self.parent.parent is not None
         return self.parent.reply_count + 1 if self.parent is not None and has_reply else 0
 
+    @property
+    def children(self) -> list[Node]:
+        return list(self._children.values())
+
     def path(self) -> list[Step]:
         """Return the steps from the program's start to this node."""
         steps, node = [], self
@@ -151,11 +155,7 @@ class ReplyTree:
         """Advance a process to a node, checking it against the actions recorded along the way."""
         controller, path = self._take_nearest(node)
         for step in reversed(path):
-            action = controller.resume(step.reply, step.now_ms)
-            if step.action is not None:
-                difference = _reconcile(step.action, action, controller.value_map)
-                if difference is not None:
-                    raise _nondeterminism_error(controller, step, action, difference)
+            action = repeat_step(controller, step)
         if isinstance(action.pending, Ended):
             controller.terminate()
         else:
@@ -225,6 +225,16 @@ class ReplyTree:
             node, controller = self._suspended.pop(0)
             node.suspended.remove(controller)
             controller.terminate()
+
+
+def repeat_step(controller: Controller, node: Node) -> Action:
+    """Advance a process from a node's parent to the node, and check it against any recording."""
+    action = controller.resume(node.reply, node.now_ms)
+    if node.action is not None:
+        difference = _reconcile(node.action, action, controller.value_map)
+        if difference is not None:
+            raise _nondeterminism_error(controller, node, action, difference)
+    return action
 
 
 def _reconcile(

@@ -8,9 +8,10 @@ must behave the same way whenever it gets the same replies.
 from __future__ import annotations
 
 import contextlib
+import copy
 import importlib
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -138,6 +139,31 @@ class ExternalWorker:
     def find_clock_call(self) -> str | None:
         """Describe a place where the program's source reads a clock, if one can be found."""
         return clock_use.find_clock_call(self._command, self._loaded.paths())
+
+    @property
+    def executable(self) -> str:
+        return self._command[0]
+
+    @property
+    def sql_protocol(self) -> str:
+        return self._metadata.protocol_name if self._metadata else ""
+
+    def reply_trees(self, name: str) -> list[ReplyTree]:
+        """Return what has been recorded for one worker, with a tree for each start time."""
+        return [tree for key, tree in self._trees.items() if key[0] == name]
+
+    @contextlib.contextmanager
+    def extra_run(
+        self, name: str, now_ms: int, folder: Path, options: list[str], environment: dict[str, str]
+    ) -> Iterator[Controller]:
+        """Start a process after the search, with more interpreter options and variables."""
+        variant = copy.copy(self)
+        variant._command = (self.executable, *options, *self._command[1:])
+        variant._environment = self._environment | environment
+        variant._folder, variant._trees = folder, {}
+        with self._limiter, contextlib.ExitStack() as variant._cleanup:
+            variant._cleanup.callback(self._policy.files.close)
+            yield variant._start(name, now_ms, 0)
 
     def __enter__(self) -> None:
         self._nesting_depth += 1

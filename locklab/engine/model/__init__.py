@@ -7,6 +7,7 @@ store         the interface of a store, and the contents of its snapshots
 contents      comparing and searching contents without visiting every row
 transitions   the effects of one step on the workers and the stores
 trace         a complete execution, formatted for the user
+exchanges     the commands of a trace, paired with their replies
 verdict       verdicts, and the reasons why a search is undecided or stops early
 timestamps    lease deadlines that are stored as values instead of TTLs
 start_time    the choice of a start time that suits the initial data

@@ -5,6 +5,7 @@ import pytest
 from locklab import explore, serializable, stores
 from locklab.command.database import NAME
 from locklab.command.invariants import parse_invariant
+from locklab.command.report.terminal import Style
 from locklab.command.result import render_exploration
 from locklab.engine.model.verdict import Reason
 
@@ -73,7 +74,7 @@ def test_unreached_data_is_reported(check, commands, cause):
 )
 def test_a_passing_verdict_names_the_data_and_the_servers(check, commands, compared):
     result = render_exploration(run(check, commands))
-    assert result.exit_code == 0, result.text
+    assert result.exit_code == 0, result.text(Style())
     assert result.data["compared"] == compared
     assert result.data["servers"][0] == "Redis 7 (simulated)"
-    assert f"Data compared: {', '.join(compared)}.\nServers: Redis 7" in result.text
+    assert f"Data compared: {', '.join(compared)}.\nServers: Redis 7" in result.text(Style())

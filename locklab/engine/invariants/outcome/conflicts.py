@@ -9,15 +9,15 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import Command
 from locklab.engine.model.transitions import found_lock_held, key_of
 
-DUPLICATE_KEY = "a duplicate key"
+DUPLICATE_KEY, DEADLOCK = "a duplicate key", "a deadlock"
 #: MySQL error numbers, PostgreSQL SQLSTATEs and SQLite result codes.
 _FAILURES = {
     "1062": DUPLICATE_KEY,
     "23505": DUPLICATE_KEY,
     "SQLITE_CONSTRAINT_UNIQUE": DUPLICATE_KEY,
     "SQLITE_CONSTRAINT_PRIMARYKEY": DUPLICATE_KEY,
-    "1213": "a deadlock",
-    "40P01": "a deadlock",
+    "1213": DEADLOCK,
+    "40P01": DEADLOCK,
     "1020": "a serialization failure",
     "40001": "a serialization failure",
     "SQLITE_BUSY_SNAPSHOT": "a serialization failure",

@@ -1,0 +1,84 @@
+"""The checklist pattern and the workbook chapter for each kind of bug.
+
+A trace does not show whether a pattern's preconditions hold, so the advice leads to the checklist.
+"""
+
+from __future__ import annotations
+
+import enum
+
+from locklab.decision.model import catalogue
+
+
+class Advice(enum.Enum):
+    """A pattern's ID (or "" if none clearly applies), a notebook, and the essence of the fix."""
+
+    ROW_LOCK = (
+        "pessimistic_locking",
+        "05-let-the-database-decide",
+        "In every writer, read the row with SELECT ... FOR UPDATE and write it in the same "
+        "transaction.",
+    )
+    PARENT_LOCK = (
+        "pessimistic_locking",
+        "05b-avoid-the-traps",
+        "In every writer, begin the transaction by locking a common parent row with SELECT ... FOR "
+        "UPDATE, and only then check and write.",
+    )
+    CONDITIONAL_UPDATE = (
+        "conditional_update",
+        "05-let-the-database-decide",
+        "Move the check into the WHERE clause of the write, and continue only if it affected a "
+        "row.",
+    )
+    UNIQUE = (
+        "unique_constraint",
+        "05-let-the-database-decide",
+        "If the value must be unique, let a unique index reject the second write, and handle the "
+        "duplicate-key error.",
+    )
+    ATOMIC_REDIS = (
+        "redis_script",
+        "01-break-a-naive-lock",
+        "Read, check and write in a single command or Lua script.",
+    )
+    SAFE_LOCK = (
+        "redis_lock",
+        "02-acquire-and-release",
+        "Acquire with SET NX, a TTL and a unique token. Release with a script that compares the "
+        "token and deletes the key atomically.",
+    )
+    FENCING = (
+        "fenced_lease",
+        "04-fence-the-late-write",
+        "Any lease can expire during a pause, so the protected resource must reject stale writes.",
+    )
+    DEADLOCK_RETRY = (
+        "transaction",
+        "05b-avoid-the-traps",
+        "Acquire locks in a consistent order, and retry the whole transaction after a deadlock.",
+    )
+    IDEMPOTENCY = (
+        "idempotency_key",
+        "07-handle-an-unknown-answer",
+        "Send the same key with every attempt, to a service that deduplicates requests by it.",
+    )
+    UNKNOWN_OUTCOME = "", "07-handle-an-unknown-answer", ""
+    SERVER_FAILURE = "", "08-lose-the-lock-server", ""
+    CHECKLIST = "", "10-decide", ""
+
+    def __init__(self, pattern: str, notebook: str, summary: str) -> None:
+        self.pattern, self.summary = pattern, summary
+        self.chapter = f"notebooks/{notebook}.ipynb"
+
+    @property
+    def lines(self) -> list[str]:
+        """The closing lines of a report."""
+        chapter = f"Chapter: {self.chapter}"
+        if not self.pattern:
+            return ["Choose a pattern: locklab decide", chapter]
+        return [
+            f"Pattern: {catalogue().patterns[self.pattern].name}. {self.summary}",
+            f"Preconditions and code: locklab decide {self.pattern}",
+            chapter,
+        ]

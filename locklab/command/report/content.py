@@ -1,0 +1,69 @@
+"""What a report says, independently of its format."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import groupby
+from typing import Any
+
+from locklab.command.report.diagnosis import Diagnosis, diagnose
+from locklab.command.report.sources import SourceLine, locate
+from locklab.engine.model.trace import Step, Trace
+
+
+@dataclass(frozen=True)
+class Failure:
+    """A failing trace with its diagnosis, and source lines by step number."""
+
+    trace: Trace
+    diagnosis: Diagnosis
+    sources: Mapping[int, list[SourceLine]]
+
+    @classmethod
+    def of(cls, trace: Trace, workers: Mapping[str, Any]) -> Failure:
+        """Analyse a trace. This runs the `workers` again, so pass none during a search."""
+        try:
+            diagnosis = diagnose(trace)
+        except Exception:  # the counterexample is valid without an explanation
+            diagnosis = Diagnosis({step.number for step in trace.steps})
+        return cls(trace, diagnosis, locate(trace, workers, diagnosis.steps))
+
+    @property
+    def cause(self) -> str:
+        """The anomaly and its explanation, or "" if it is unclear."""
+        anomaly = self.diagnosis.anomaly
+        return anomaly and f"{anomaly.capitalize()}: {self.diagnosis.explanation}"
+
+    def is_relevant(self, step: Step) -> bool:
+        return step.number in self.diagnosis.steps
+
+    def rows(self, all_steps: bool) -> Iterator[Step | str]:
+        """Yield the steps to show, and a placeholder for each run of other steps."""
+        for is_relevant, group in groupby(self.trace.steps, self.is_relevant):
+            steps = list(group)
+            if is_relevant or all_steps:
+                yield from steps
+            else:
+                workers = " and ".join(sorted({str(step.move) for step in steps}))
+                yield f"... {len(steps)} step{'s' * (len(steps) > 1)} of {workers}"
+
+    def source_lines(self, step: Step) -> Iterator[tuple[str, str]]:
+        """Yield each location of a step, with the code at that location."""
+        for index, source in enumerate(self.sources.get(step.number, ())):
+            yield f"{'called from ' if index else ''}{source}", source.code
+
+
+@dataclass(frozen=True)
+class Report:
+    """A verdict and its context. `facts` have the form "Label: text", and `notes` are sentences."""
+
+    status: str
+    headline: str
+    facts: Sequence[str]
+    notes: Sequence[str] = ()
+    failure: Failure | None = None
+
+    @property
+    def title(self) -> str:
+        return f"{self.status}: {self.headline}"

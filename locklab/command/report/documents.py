@@ -1,0 +1,83 @@
+"""Render the report of a failure as a web page, or as Markdown for a job summary."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from locklab.command.report.content import Failure, Report
+from locklab.command.report.terminal import Style, describe_step, step_lines
+from locklab.drawing.saving import code_block, escape_markdown, html_page
+from locklab.drawing.sequence import sequence
+from locklab.drawing.svg import escape
+from locklab.drawing.timeline import timeline
+
+#: A longer timeline starts folded, so that it does not bury the advice.
+_MAX_OPEN_STEPS = 16
+
+
+def as_markdown(report: Report, failure: Failure) -> str:
+    trace = failure.trace
+    excerpt = replace(trace, steps=tuple(filter(failure.is_relevant, trace.steps)))
+    blocks = [
+        f"**{escape_markdown(report.title)}**",
+        escape_markdown(failure.cause),
+        code_block("text", "\n".join(step_lines(failure, Style(), all_steps=False))),
+        code_block("mermaid", sequence(excerpt)),
+        f"<details><summary>All steps ({len(trace.steps)})</summary>",
+        code_block("text", "\n".join(step_lines(failure, Style(), all_steps=True))),
+        "</details>",
+        "\n".join(f"- {escape_markdown(line)}" for line in (*report.facts, *report.notes)),
+        "Replay it:",
+        code_block("sh", trace.call),
+        "\n".join(f"- {escape_markdown(line)}" for line in failure.diagnosis.advice.lines),
+    ]
+    return "\n\n".join(filter(None, blocks)) + "\n"
+
+
+def as_html(report: Report, failure: Failure) -> str:
+    trace = failure.trace
+    state = " open" if len(trace.steps) <= _MAX_OPEN_STEPS else ""
+    notes = "".join(f"<li>{escape(note)}</li>" for note in report.notes)
+    return html_page(
+        report.title,
+        failure.cause and _labelled([failure.cause]),
+        _table(failure, all_steps=False),
+        f"<details><summary>All steps ({len(trace.steps)})</summary>",
+        f"{_table(failure, all_steps=True)}</details>",
+        f"<details{state}><summary>Timeline</summary>{timeline(trace, theme='live').svg}</details>",
+        "<h2>What was checked</h2>",
+        _labelled(report.facts),
+        notes and f"<ul>{notes}</ul>",
+        f"<h2>Replay it</h2>\n<pre>{escape(trace.call)}</pre>",
+        "<h2>Fix it</h2>",
+        _labelled(failure.diagnosis.advice.lines),
+    )
+
+
+def _labelled(lines: Iterable[str]) -> str:
+    parts = (line.partition(":") for line in lines)
+    items = (f"<b>{escape(label + colon)}</b>{escape(text)}" for label, colon, text in parts)
+    return f"<p>{'<br>'.join(items)}</p>"
+
+
+def _table(failure: Failure, all_steps: bool) -> str:
+    rows = []
+    for row in failure.rows(all_steps):
+        if isinstance(row, str):
+            rows.append(f'<tr class="muted"><td></td><td></td><td>{escape(row)}</td></tr>')
+            continue
+        command = escape(describe_step(row, all_steps))
+        lines = [
+            f"<b>{command}</b>" if failure.is_relevant(row) else command,
+            *(
+                f'<span class="location">{escape(location)}</span> {escape(code)}'
+                for location, code in failure.source_lines(row)
+            ),
+            *(f'<span class="muted">{escape(note)}</span>' for note in row.notes),
+        ]
+        cells = row.number, escape(row.move), "<br>".join(lines)
+        rows.append(f"<tr>{''.join(f'<td>{cell}</td>' for cell in cells)}</tr>")
+    head = "".join(f'<th scope="col">{name}</th>' for name in ("#", "step", "command and reply"))
+    body = "\n".join(rows)
+    return f'<table class="steps"><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table>'

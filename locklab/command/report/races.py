@@ -1,0 +1,186 @@
+"""Find the races in a trace: reads that missed a concurrent write to the same key or rows.
+
+Data flow inside a program is not visible, so a write is only assumed to depend on an earlier read.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, NamedTuple
+
+from locklab.engine.invariants.net_changes import changed_locations, has_written
+from locklab.engine.invariants.outcome.conflicts import DUPLICATE_KEY, Request, failure_in
+from locklab.engine.invariants.ownership import decode_name
+from locklab.engine.model.commands import READ_STEP_DONE
+from locklab.engine.model.contents import differences
+from locklab.engine.model.exchanges import Exchange, exchanges
+from locklab.engine.model.trace import Trace
+from locklab.sql.access import Unknown, bind
+from locklab.stores.sql_commands import decode_parameters, decode_session_settings
+
+_OVERWRITES = {b"SET", b"SETEX", b"PSETEX", b"MSET", b"HSET", b"HMSET"}
+_READS = {
+    *("GET", "MGET", "EXISTS", "TTL", "PTTL", "HGET", "HMGET", "HGETALL", "HEXISTS", "HLEN"),
+    *("LLEN", "LINDEX", "LRANGE", "SCARD", "SISMEMBER", "SMEMBERS", "XLEN", "XRANGE"),
+    *("ZCARD", "ZCOUNT", "ZRANGE", "ZRANGEBYSCORE", "ZSCORE"),
+}
+_NOTHING_FOUND = (b"$-1", b"_", b"*0", b"%0", b":0")
+Row = Mapping[str, str]
+
+
+@dataclass(frozen=True)
+class Operation:
+    """A read or a write of one key or table.
+
+    Attributes:
+        visible_at: for a write, the step that committed it.
+        where: the column values, or the hash field, that it selects.
+        rows: the old and new versions of the rows that a write changed.
+        overwrites: the columns that it sets regardless of their value; "" for a Redis value.
+    """
+
+    exchange: Exchange
+    target: str
+    is_write: bool
+    visible_at: int
+    where: Row = field(default_factory=dict)
+    rows: tuple[Row, ...] = ()
+    overwrites: frozenset[str] = frozenset()
+
+    @property
+    def worker(self) -> str:
+        return self.exchange.worker
+
+    @property
+    def step(self) -> int:
+        return self.exchange.sent.number
+
+    @property
+    def found_nothing(self) -> bool:
+        return (self.exchange.reply or b"").startswith(_NOTHING_FOUND)
+
+    def selects(self, write: Operation) -> bool:
+        """Whether this operation may cover data that `write` changed."""
+        return self.target == write.target and any(
+            all(row.get(column, value) == value for column, value in self.where.items())
+            for row in write.rows or (write.where,)
+        )
+
+
+class Race(NamedTuple):
+    """A worker's `read` did not see the write `missed`, and the worker went on to `write`."""
+
+    read: Operation
+    missed: Operation
+    write: Operation
+    other_read: Operation | None
+
+    @property
+    def steps(self) -> set[int]:
+        return {operation.step for operation in self if operation}
+
+    @property
+    def overwrites(self) -> bool:
+        """Whether the write replaced the value that the read had missed."""
+        statement = self.missed.exchange.command.statement
+        columns = statement.access.assigned_columns if statement else {""}
+        return bool(self.write.overwrites & columns) and self.write.selects(self.missed)
+
+
+def find_races(accesses: list[Operation]) -> Iterator[Race]:
+    """Yield a race for each pair of writes, with the last read that could have seen the first."""
+    writes = [access for access in accesses if access.is_write]
+
+    def last_read(before: Operation, covering: Operation) -> Operation | None:
+        reads = [
+            read
+            for read in accesses
+            if not read.is_write and read.worker == before.worker and read.step < before.step
+            if read.selects(covering)
+        ]
+        return max(reads, key=lambda read: (bool(read.where), read.step), default=None)
+
+    for index, write in enumerate(writes):
+        for missed in writes[:index]:
+            if missed.worker != write.worker and missed.target == write.target:
+                read = last_read(write, missed)
+                if read and read.exchange.completed.number < missed.visible_at:
+                    yield Race(read, missed, write, last_read(missed, write))
+
+
+def operations(trace: Trace) -> list[Operation]:
+    """Return the reads and writes of a trace, in order."""
+    result: list[Operation] = []
+    commands = exchanges(trace)
+    for index, exchange in enumerate(commands):
+        if exchange.command.statement:
+            session = exchange.command.session
+            later = [each for each in commands[index + 1 :] if each.command.session == session]
+            if exchange.reply == READ_STEP_DONE and later:
+                exchange = replace(exchange, completed=later[0].completed, reply=later[0].reply)
+            result += _sql_operations(exchange, later)
+        elif exchange.command.store == "redis":
+            result += _redis_operations(exchange)
+    return result
+
+
+def _redis_operations(exchange: Exchange) -> Iterator[Operation]:
+    command, transition, number = exchange.command, exchange.sent.transition, exchange.sent.number
+    argv = command.argvs[0]
+    has_field = command.name in ("HGET", "HEXISTS", "HSET", "HINCRBY") and len(argv) in (3, 4)
+    where = {"field": decode_name(argv[2])} if has_field else {}
+    if command.name in _READS:
+        yield Operation(exchange, Request.of(command).target, False, number, where)
+        return
+    overwrites = frozenset("" for words in command.argvs if words[0].upper() in _OVERWRITES)
+    changed = {key for key, _ in changed_locations(transition)}
+    for key in sorted(changed | transition.overwritten_keys):
+        yield Operation(exchange, key, True, number, where, overwrites=overwrites)
+
+
+def _sql_operations(exchange: Exchange, later: list[Exchange]) -> Iterator[Operation]:
+    assert exchange.command.statement
+    access, argv = exchange.command.statement.access, exchange.command.argvs[0]
+    reply = exchange.reply
+    if reply is None or (reply.startswith(b"-") and failure_in(reply) != DUPLICATE_KEY):
+        return
+    parameters = decode_parameters(argv if decode_session_settings(argv) is None else argv[:-1])
+    values = {column: bind(value, parameters) for column, value in access.fixed_columns.items()}
+    where = {column: _text(value) for column, value in values.items() if value is not Unknown.VALUE}
+    if not access.tables_written:
+        for table in sorted(access.tables):
+            yield Operation(exchange, table, False, exchange.completed.number, where)
+    elif has_written(reply):
+        is_guarded = any(each.column in access.assigned_columns for each in access.conditions)
+        overwrites = frozenset(
+            each.column
+            for each in access.assignments
+            if not (is_guarded or each.sign or each.value is Unknown.VALUE)
+        )
+        commit = _commit_of(exchange, later)
+        for table in sorted(access.tables_written):
+            rows = tuple(_changed_rows(commit, table))
+            yield Operation(exchange, table, True, commit.completed.number, where, rows, overwrites)
+
+
+def _commit_of(write: Exchange, later: list[Exchange]) -> Exchange:
+    """Return the COMMIT of the write's transaction, or else the write itself."""
+    boundaries = ("BEGIN", "START", "COMMIT", "ROLLBACK")
+    boundary = next((each for each in later if each.command.name in boundaries), write)
+    return boundary if boundary.command.name == "COMMIT" else write
+
+
+def _changed_rows(commit: Exchange, table: str) -> Iterator[Row]:
+    transition = commit.completed.transition
+    before, after = differences(transition.before, transition.after)
+    prefix = f"{commit.command.store}.{table} "
+    for name, entry in (*before.items(), *after.items()):
+        row = entry.table_row
+        if row and name.lower().startswith(prefix) and before.get(name) != after.get(name):
+            yield dict(zip(map(str.lower, row.columns), map(_text, row.values), strict=True))
+
+
+def _text(value: Any) -> str:
+    """Normalize a value, since clients send 1 as '1' and most collations ignore case."""
+    return (decode_name(value) if isinstance(value, bytes) else str(value)).lower()

@@ -1,0 +1,101 @@
+"""Select the source lines to show for each step, from the program's call stacks."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Iterable, Mapping, Set
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from locklab.engine.model.formatting import shortened
+from locklab.engine.model.trace import Trace
+from locklab.engine.runtime import time_limit
+from locklab.programs.call_stacks import Frame, Stack, capture
+from locklab.programs.worker import ExternalWorker
+
+_CAPTURE_LIMIT_S = 60
+_MAX_CODE_LENGTH = 160
+_WORDPRESS = re.compile(r"/wp-(includes|admin)/")
+_LIBRARY = re.compile(r"/(vendor|site-packages|dist-packages|share/php|lib(64)?/python[\d.]+t?)/")
+#: Clients and query builders. Every command passes through them, so their lines explain nothing.
+_DATA_LAYER = re.compile(
+    r"/(class-wpdb|wp-db|wp-content/db|object-cache)\.php$|/lib(64)?/python[\d.]+t?/(?!\w+-packages)"
+    r"|/(illuminate/(database|redis|support|collections)|doctrine/(dbal|orm)|predis)/"
+    r"|-packages/(redis|valkey|\w*mysql\w*|psycopg\w*|asyncpg|sqlalchemy|django/(db|utils))/",
+    re.IGNORECASE,
+)
+
+
+class SourceLine(NamedTuple):
+    """A line of the program. `file` is relative if it is in the working directory."""
+
+    file: str
+    line: int
+    approximate: bool
+    code: str
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line}{' (approximate)' if self.approximate else ''}"
+
+
+def locate(
+    trace: Trace, workers: Mapping[str, Any], important: Set[int]
+) -> dict[int, list[SourceLine]]:
+    """Map step numbers to source lines, innermost first, as far as they can be determined."""
+    stacks: dict[int, Stack] = {}
+    # The verdict is already known, and no failure or interruption here may replace it.
+    with contextlib.suppress(Exception, KeyboardInterrupt), time_limit.within(_CAPTURE_LIMIT_S):
+        for name, worker in workers.items():
+            if isinstance(worker, ExternalWorker):
+                stacks.update(capture(worker, name, trace, sorted(important)))
+    conflicting = [stack for number, stack in stacks.items() if number in important]
+    return {
+        number: list(filter(None, map(_read, select_frames(stack, conflicting))))
+        for number, stack in stacks.items()
+    }
+
+
+def select_frames(stack: Stack, others: Iterable[Stack]) -> list[Frame]:
+    """Return the innermost frame of the user's code, and a second frame if that says too little.
+
+    It does if the stack of another step has the same frame. The line then either calls a library
+    that contains the race, or belongs to a helper function whose caller matters.
+    """
+    library, own = _split(stack)
+    if not own or (library and _WORDPRESS.search(library[0].file)):
+        return library[:1] + own[:1]
+    for other_library, other_own in map(_split, others):
+        if other_own[:1] != own[:1]:
+            continue
+        if callers := [frame for frame in own if frame not in other_own]:
+            return [own[0], callers[0]]
+        if other_library[:1] != library[:1]:
+            return library[:1] + own[:1]
+    return own[:1]
+
+
+def _split(stack: Stack) -> tuple[list[Frame], list[Frame]]:
+    """Return the library frames that the user's code called last, and the user's own frames."""
+    frames = [frame for frame in stack if not _DATA_LAYER.search(frame.file)]
+    paths = {frame: f"/{_relative(frame.file)}" for frame in frames}
+    own = [
+        frame
+        for frame, path in paths.items()
+        if not (_LIBRARY.search(path) or _WORDPRESS.search(path))
+    ]
+    return frames[: frames.index(own[0])] if own else frames, own
+
+
+def _relative(file: str) -> str:
+    return file.removeprefix(f"{Path.cwd()}/")
+
+
+def _read(frame: Frame) -> SourceLine | None:
+    """Return None for code without a file, such as that of `eval`."""
+    try:
+        line = Path(frame.file).read_bytes().splitlines()[frame.line - 1]
+    except (OSError, IndexError):
+        return None
+    code = shortened(line.decode("utf-8", "replace").strip(), _MAX_CODE_LENGTH)
+    return SourceLine(_relative(frame.file), frame.line, frame.approximate, code)

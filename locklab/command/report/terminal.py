@@ -1,0 +1,114 @@
+"""Render a report as text.
+
+In a pipe or a file, the verdict, facts and notes stay on one line each, so that grep finds them.
+The replay command is never wrapped, so that it can be copied.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import textwrap
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TextIO
+
+from locklab.command.report.content import Failure, Report
+from locklab.engine.model.formatting import shortened, strip_terminal_codes
+from locklab.engine.model.trace import Step
+
+_DEFAULT_WIDTH, _MIN_WIDTH = 96, 40
+_MAX_COMMAND_LENGTH, _MAX_REPLY_LENGTH = 240, 120
+#: SGR parameters.
+_BOLD, _FAINT, _CYAN = "1", "2", "36"
+_STATUS_COLOURS = {"FAILED": "1;31", "PASSED": "1;32", "UNDECIDED": "1;33"}
+_WORKER_COLOURS = "1;34", "1;35", "1;32", "1;33"
+
+
+@dataclass(frozen=True)
+class Style:
+    """The capabilities of an output stream. `width` is None unless it is a terminal."""
+
+    width: int | None = None
+    colour: bool = False
+
+    @classmethod
+    def of(cls, stream: TextIO | None) -> Style:
+        is_terminal = stream is not None and stream.isatty()
+        colour = os.environ.get("FORCE_COLOR") or (is_terminal and os.environ.get("TERM") != "dumb")
+        width = max(shutil.get_terminal_size().columns, _MIN_WIDTH) if is_terminal else None
+        return cls(width, bool(colour) and not os.environ.get("NO_COLOR"))
+
+    def paint(self, text: str, code: str) -> str:
+        return f"\x1b[{code}m{text}\x1b[0m" if self.colour and code else text
+
+    def fill(self, text: str, first: str = "", rest: str = "  ") -> str:
+        """Wrap the program's text, without letting it control the terminal or splitting a path."""
+        return textwrap.fill(
+            strip_terminal_codes(text),
+            self.width or _DEFAULT_WIDTH,
+            initial_indent=first,
+            subsequent_indent=rest,
+            break_on_hyphens=False,
+            break_long_words=False,
+        )
+
+    def fit(self, text: str) -> str:
+        """Wrap each line, but only on a terminal."""
+        return "\n".join(map(self.fill if self.width else strip_terminal_codes, text.split("\n")))
+
+    def labelled(self, text: str, code: str = _BOLD) -> str:
+        label, colon, rest = text.partition(":")
+        return self.paint(label + colon, code) + rest
+
+
+def as_text(report: Report, style: Style, all_steps: bool = False) -> str:
+    title = [style.labelled(style.fit(report.title), _STATUS_COLOURS[report.status])]
+    facts = [style.labelled(style.fit(fact)) for fact in report.facts]
+    notes = [style.fit(f"- {note}") for note in report.notes]
+    notes = notes and [style.labelled("Notes:"), *notes]
+    sections = [title, facts, notes]
+    if failure := report.failure:
+        cause = [style.labelled(style.fill(failure.cause))] if failure.cause else []
+        is_folded = not all_steps and not all(map(failure.is_relevant, failure.trace.steps))
+        replay = "Replay it (add --trace to see every step):" if is_folded else "Replay it:"
+        sections = [
+            title + cause,
+            list(step_lines(failure, style, all_steps)),
+            facts,
+            notes,
+            [style.labelled(replay), failure.trace.call],
+            [style.labelled(style.fill(line)) for line in failure.diagnosis.advice.lines],
+        ]
+    return "\n\n".join("\n".join(section) for section in sections if section)
+
+
+def step_lines(failure: Failure, style: Style, all_steps: bool) -> Iterator[str]:
+    """List the steps. Among all steps, an asterisk marks those that matter."""
+    trace = failure.trace
+    digits = len(str(len(trace.steps)))
+    indent = " " * (digits + 7)
+    colours = dict(zip(trace.worker_names, _WORKER_COLOURS, strict=False))
+    for row in failure.rows(all_steps):
+        if isinstance(row, str):
+            yield indent + style.paint(row, _FAINT)
+            continue
+        mark = "*" if all_steps and failure.is_relevant(row) else " "
+        label = f"{mark} {row.number:>{digits}}  {row.move!s:<2} "
+        text = style.fill(describe_step(row, all_steps), label, indent + "  ").removeprefix(label)
+        yield style.paint(label, colours.get(row.move.worker or "", _BOLD)) + text
+        for location, code in failure.source_lines(row):
+            line = style.fill(f"{location}  {code}", indent, indent + "  ")
+            yield line.replace(location, style.paint(location, _CYAN), 1)
+        yield from (style.fill(note, indent, indent + "  ") for note in row.notes)
+    if all_steps and trace.about_to:
+        yield style.fill(trace.about_to)
+
+
+def describe_step(step: Step, in_full: bool) -> str:
+    """Return the command and its reply."""
+    command, reply = step.command or step.spoken, step.reply
+    if not in_full:
+        command = shortened(command, _MAX_COMMAND_LENGTH)
+        reply = shortened(reply, _MAX_REPLY_LENGTH)
+    return f"{command} -> {reply}" if reply else command

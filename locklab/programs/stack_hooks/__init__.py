@@ -1,0 +1,1 @@
+"""Code that `call_stacks` loads into a program: sitecustomize for Python, and prepend.php."""
