@@ -37,7 +37,8 @@ def find_path(trees: Iterable[ReplyTree], worker: str, trace: Trace) -> Recorded
     for tree in trees:
         first: Node | None = tree.first
         while first is not None:
-            paths += _matches(RecordedPath((first,), {}, first.now_ms != start_ms), own)
+            if first.action:
+                paths += _matches(RecordedPath((first,), {}, first.now_ms != start_ms), own)
             first = first.previous
     return min(paths, key=lambda path: (path.mistimed, -len(path.nodes)), default=None)
 
@@ -47,17 +48,16 @@ def _matches(start: RecordedPath, expected: list[Exchange]) -> Iterator[Recorded
     while unfinished:
         nodes, steps, mistimed = path = unfinished.pop()
         node = nodes[-1]
-        if node.action is None:
-            continue
+        assert node.action
         if len(steps) == len(expected):
             yield path
         elif not isinstance(node.action.pending, Command):
-            unfinished += (path._replace(nodes=(*nodes, child)) for child in node.children)
+            unfinished += (path._replace(nodes=(*nodes, child)) for child in node.recorded_children)
         elif node.action.pending.argvs == (exchange := expected[len(steps)]).command.argvs:
             steps = steps | {node: exchange.sent.number}
             if len(steps) == len(expected):  # the last command may never get a reply
                 yield RecordedPath(nodes, steps, mistimed)
-            for child in node.children:
+            for child in node.recorded_children:
                 reply = child.reply if isinstance(child.reply, bytes) else None
                 if child.action and reply == exchange.reply:
                     differs = child.action.clock_read and child.now_ms != exchange.completed.at_ms

@@ -55,8 +55,8 @@ class Node:
         return self.parent.reply_count + 1 if self.parent is not None and has_reply else 0
 
     @property
-    def children(self) -> list[Node]:
-        return list(self._children.values())
+    def recorded_children(self) -> list[Node]:
+        return [child for child in self._children.values() if child.action is not None]
 
     def path(self) -> list[Step]:
         """Return the steps from the program's start to this node."""

@@ -299,5 +299,6 @@ def test_a_clock_that_decides_nothing_adds_no_schedules(explored, php):
     counts = []
     for code in (LOCK, f"$begun = microtime(true); {LOCK}"):
         php(code)
-        counts.append(explored("--check", "mutual-exclusion")[0].out.splitlines()[2])
+        result = json.loads(explored("--check", "mutual-exclusion", "--json")[0].out)
+        counts.append(result["schedules"])
     assert counts[0] == counts[1]

@@ -99,7 +99,8 @@ def test_using_another_database_is_undecided(explored):
 def test_a_rule_can_be_a_line_of_sql(explored):
     rule = "SELECT * FROM account WHERE balance > 40"
     said, code = explored(READ_THEN_WRITE % "", "--check", rule)
-    found = "the query returns the row (1, 70) at the end.\nShortest failing schedule: A B B A"
+    assert said.startswith("FAILED: the query returns the row (1, 70) at the end.\nLost update:")
+    found = "Shortest failing schedule: A B B A"
     assert (
         f"{found}\nInvariant: This query returns no rows at the end: {rule}" in said and code == 1
     )

@@ -22,6 +22,7 @@ from locklab.engine.model.trace import Trace
 
 #: How many steps of each worker to show for a violation without a recognized cause.
 _STEPS_PER_WORKER = 4
+_LOCK_NAME = re.compile(r"(?i)(?<![a-z])(lock|mutex|lease)")
 _IF_ABSENT = re.compile(rb"""(?i)(^|['"])(NX|SETNX|EXISTS)(['"]|$)""")
 
 
@@ -88,15 +89,17 @@ def _expired_lease(
             if each.is_write and each.target == first.target
             if each.target not in each.exchange.sent.transition.after
         ]
-        is_lock = releases or _steps_with(trace, "enter") or "lock" in first.target.lower()
+        is_lock = releases or _steps_with(trace, "enter") or _LOCK_NAME.search(first.target)
         turns = (turn for step in trace.steps[:expiry] for turn in step.transition.turns)
         if not is_lock or any(turn.ended and turn.worker == first.worker for turn in turns):
             continue
-        steps = {first.step, second.step, *(race.steps if race else (op.step for op in late[:1]))}
+        steps = {first.step, second.step, *(race.steps if race else ())}
+        steps.update(each.step for each in late[:1])
         advice = race.advice if race and race.anomaly else Advice.FENCING
         checks_release = only_the_owner_releases.name in str(trace.rule)
         if checks_release and releases and releases[-1].step == len(trace.steps):
-            steps, advice = steps | {len(trace.steps)}, Advice.SAFE_LOCK
+            steps.update(each.step for each in accesses if each.target == first.target)
+            advice = Advice.SAFE_LOCK
         return Diagnosis(
             steps,
             advice,

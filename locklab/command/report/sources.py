@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import re
 from collections.abc import Iterable, Mapping, Set
+from functools import lru_cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -49,14 +50,17 @@ def locate(
         for name, worker in workers.items():
             if isinstance(worker, ExternalWorker):
                 stacks.update(capture(worker, name, trace, sorted(important)))
+    distinct = dict.fromkeys(stacks.values())
     conflicting = [stack for number, stack in stacks.items() if number in important]
     return {
-        number: list(filter(None, map(_read, select_frames(stack, conflicting))))
+        number: list(filter(None, map(_read, select_frames(stack, distinct, conflicting))))
         for number, stack in stacks.items()
     }
 
 
-def select_frames(stack: Stack, others: Iterable[Stack]) -> list[Frame]:
+def select_frames(
+    stack: Stack, others: Iterable[Stack], conflicting: Iterable[Stack]
+) -> list[Frame]:
     """Return the innermost frame of the user's code, and a second frame if that says too little.
 
     It does if the stack of another step has the same frame. The line then either calls a library
@@ -65,16 +69,17 @@ def select_frames(stack: Stack, others: Iterable[Stack]) -> list[Frame]:
     library, own = _split(stack)
     if not own or (library and _WORDPRESS.search(library[0].file)):
         return library[:1] + own[:1]
-    for other_library, other_own in map(_split, others):
-        if other_own[:1] != own[:1]:
-            continue
-        if callers := [frame for frame in own if frame not in other_own]:
-            return [own[0], callers[0]]
-        if other_library[:1] != library[:1]:
+    for other_library, other_own in map(_split, conflicting):
+        if other_own == own and other_library[:1] != library[:1]:
             return library[:1] + own[:1]
+    for _, other_own in map(_split, others):
+        callers = [frame for frame in own if frame not in other_own]
+        if callers and other_own[:1] == own[:1]:
+            return [own[0], callers[0]]
     return own[:1]
 
 
+@lru_cache(maxsize=1024)
 def _split(stack: Stack) -> tuple[list[Frame], list[Frame]]:
     """Return the library frames that the user's code called last, and the user's own frames."""
     frames = [frame for frame in stack if not _DATA_LAYER.search(frame.file)]

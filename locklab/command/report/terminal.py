@@ -35,9 +35,9 @@ class Style:
     @classmethod
     def of(cls, stream: TextIO | None) -> Style:
         is_terminal = stream is not None and stream.isatty()
-        colour = os.environ.get("FORCE_COLOR") or (is_terminal and os.environ.get("TERM") != "dumb")
+        colour = is_terminal and os.environ.get("TERM") != "dumb"
         width = max(shutil.get_terminal_size().columns, _MIN_WIDTH) if is_terminal else None
-        return cls(width, bool(colour) and not os.environ.get("NO_COLOR"))
+        return cls(width, colour and not os.environ.get("NO_COLOR"))
 
     def paint(self, text: str, code: str) -> str:
         return f"\x1b[{code}m{text}\x1b[0m" if self.colour and code else text
