@@ -125,11 +125,15 @@ def test_a_symbolic_link_is_followed_and_kept(run):
     assert Path("link.md").is_symlink() and not Path("reports/report.md").exists()
 
 
+def replay_words(report):
+    return shlex.split(report.partition("Replay it")[2].splitlines()[1])
+
+
 def test_user_text_that_looks_like_an_option_is_unchanged(run):
     options = [VIOLATED, "--set", "deadline=5", "--set", "note=workers=4", "--set=u=x://a:b@c"]
-    *report, replay = run(*options)[1].out.splitlines()
-    assert "workers=4" in "".join(report)
-    assert shlex.split(replay)[2:-3] == options
+    report = run(*options, "--trace")[1].out
+    assert "workers=4" in report.partition("Replay it")[0]
+    assert replay_words(report)[2:-3] == options
 
 
 def test_advice_names_flags_only_on_the_command_line(run):
@@ -145,7 +149,7 @@ def test_a_saved_script_has_no_output_options(run, options):
 
 def test_the_replay_line_keeps_the_workers_own_options(run):
     program = ["--", "job", "--save", "x", "--json"]
-    replay = shlex.split(run(VIOLATED, program=program)[1].out.splitlines()[-1])
+    replay = replay_words(run(VIOLATED, program=program)[1].out)
     assert replay[3] == "--replay" and replay[5:] == program
 
 

@@ -40,9 +40,9 @@ def blind_writes(me):
 
 
 def overwrite(me):
-    [(stock,)] = me.shared.db.execute("SELECT stock FROM item WHERE id = ?", [1]).rows
-    me.shared.db.execute("SELECT stock FROM item WHERE id = ?", [2])  # another row
-    me.shared.db.execute("UPDATE item SET stock = ? WHERE id = 1", [stock + 1])
+    [(stock,)] = me.shared.db.execute("SELECT stock FROM item WHERE id = ?", 1).rows
+    me.shared.db.execute("SELECT stock FROM item WHERE id = ?", 2)  # another row
+    me.shared.db.execute("UPDATE item SET stock = ? WHERE id = 1", stock + 1)
 
 
 def check_then(query, expected, write):

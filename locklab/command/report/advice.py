@@ -68,8 +68,11 @@ class Advice(enum.Enum):
     CHECKLIST = "", "10-decide", ""
 
     def __init__(self, pattern: str, notebook: str, summary: str) -> None:
-        self.pattern, self.summary = pattern, summary
-        self.chapter = f"notebooks/{notebook}.ipynb"
+        self.pattern, self._notebook, self.summary = pattern, notebook, summary
+
+    @property
+    def chapter(self) -> str:
+        return f"notebooks/{self._notebook}.ipynb"
 
     @property
     def lines(self) -> list[str]:
