@@ -41,6 +41,7 @@ opcache.enable = 0
 #: For each protocol, a reply that lets the client's call return without an exception.
 _EMPTY_REPLIES = {
     "redis": b"$-1\r\n",
+    "http": b"HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n",
     "mysql": b"\x07\0\0\x01\0\0\0\x02\0\0\0",  # OK_Packet
     "postgresql": b"C\0\0\0\x0dUPDATE 0\0Z\0\0\0\x05I",  # CommandComplete, ReadyForQuery
 }
@@ -156,8 +157,10 @@ class _Run:
             return stack
         connection = self._controller.awaited_connection
         if connection is not None:
-            is_sql = connection in self._controller.run.sql_connections
-            connection.sendall(_EMPTY_REPLIES[sql_protocol if is_sql else "redis"])
+            run = self._controller.run
+            protocol = sql_protocol if connection in run.sql_connections else "redis"
+            is_http = connection in run.http_connections
+            connection.sendall(_EMPTY_REPLIES["http" if is_http else protocol])
         return self._await_stack() or ()
 
     def _signal(self) -> Stack | None:
@@ -187,7 +190,8 @@ class _Run:
                 stack = tuple(Frame(*frame) for frame in entry["frames"])
         if not stack:
             return stack
-        if len(self.hooks) > 1 or self._path.mistimed:
+        is_parallel = any(node.action and node.action.parallel_reads for node in self._path.nodes)
+        if len(self.hooks) > 1 or is_parallel or self._path.mistimed:
             return _approximate(stack)
         if self.hooks[0]["language"] == "php" and not self._extended_info:
             return _approximate(stack[:1]) + stack[1:]
