@@ -12,6 +12,7 @@ import re
 import sys
 import traceback
 from collections import Counter
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, NoReturn
@@ -21,7 +22,14 @@ from locklab.command.database import NAME
 from locklab.command.http_stubs import find_stub_doubt, load_stubs
 from locklab.command.initial_state import InitialState, has_database
 from locklab.command.invariants import parse_invariant, with_ignored
-from locklab.command.result import EXIT_NOT_RUN, FORMATS, Result, render_exploration, render_replay
+from locklab.command.result import (
+    EXIT_NOT_RUN,
+    FORMATS,
+    Result,
+    render_exploration,
+    render_preview,
+    render_replay,
+)
 from locklab.command.signals import interrupt_on_termination
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import serializable_outcome
@@ -29,6 +37,7 @@ from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.option_names import using_flags
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.program import faults_in
+from locklab.engine.progress import ProgressDisplay
 from locklab.engine.replay import replay
 from locklab.engine.report import Exploration
 from locklab.engine.runtime import time_limit
@@ -107,16 +116,18 @@ def _search_or_replay(args: argparse.Namespace) -> Result:
         return render_replay(
             replay(**program, schedule=args.replay, check=invariants, partial=True), workers
         )
-    exploration = explore(
-        **program,
-        check=invariants,
-        pauses=args.pauses,
-        faults=Counter(faults_in(args.faults)),
-        moves_max=args.moves,
-        seconds_max=args.seconds,
-        counting_s=COUNTING_S,
-        first=args.first,
-    )
+    with closing(ProgressDisplay(render_preview)) as progress:
+        exploration = explore(
+            **program,
+            check=invariants,
+            pauses=args.pauses,
+            faults=Counter(faults_in(args.faults)),
+            moves_max=args.moves,
+            seconds_max=args.seconds,
+            counting_s=COUNTING_S,
+            first=args.first,
+            progress=progress,
+        )
     if exploration.probe_doubt is None:
         exploration = replace(exploration, probe_doubt=find_stub_doubt(stubs, invariants))
     return render_exploration(

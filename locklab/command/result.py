@@ -86,6 +86,13 @@ class Result:
         return FORMATS[suffix](trace)
 
 
+def render_preview(trace: Trace) -> str:
+    """Render an early counterexample. Its source lines are captured only after the search."""
+    facts = [f"Failing schedule: {trace.schedule}"]
+    report = Report("FAILED", f"{trace.broken}.", facts, failure=Failure.of(trace, {}))
+    return as_text(report, Style.of(sys.stderr), is_final=False)
+
+
 def render_replay(trace: Trace, workers: Mapping[str, Any] | None = None) -> Result:
     """Render a single schedule. If it fails, `workers` run again to find the source lines."""
     trace = replace(trace, call=_replay_command(trace))

@@ -27,10 +27,9 @@ from locklab.engine.model.errors import LabkitBug, NotModelled
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.model.verdict import Coverage, Stop, StopReason
 from locklab.engine.program import Program
-from locklab.engine.progress import INITIAL_DELAY_S, ProgressDisplay, cpu_clock
+from locklab.engine.progress import INITIAL_DELAY_S, ProgressDisplay, cpu_clock, plain_preview
 from locklab.engine.replay import Execution
 from locklab.engine.report import Bounds, Exploration
-from locklab.engine.result_html import FAILED
 from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.breadth_first import Layers, best_schedule
@@ -352,10 +351,9 @@ class BoundedSearch:
         if schedule is not None and schedule != self._previewed:
             trace = trace_of(Execution(self._program, self._space), schedule)
             self._previewed = schedule
-            self._preview_text = (
-                f"{FAILED.word}: {trace.broken}.\nFailing schedule: {schedule}\n{trace}\n"
-                f"{_STILL_COUNTING}\n"
-            )
+            display = self._progress
+            preview = display.preview if isinstance(display, ProgressDisplay) else plain_preview
+            self._preview_text = f"{preview(trace)}\n{_STILL_COUNTING}\n"
         return self._preview_text
 
     def _record_shortest(self, depth: int, layer: Iterable[State]) -> None:

@@ -15,6 +15,9 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+from locklab.engine.model.trace import Trace
+from locklab.engine.result_html import FAILED
+
 #: Short searches display no progress, because it cannot be erased from a log afterwards.
 INITIAL_DELAY_S = 3.0
 _EMPTY_OUTPUT = {"text/plain": "", "text/html": ""}
@@ -29,15 +32,22 @@ def cpu_clock() -> float:
     return sum(os.times()[:4])  # user, system, children_user, children_system
 
 
+def plain_preview(trace: Trace) -> str:
+    """Describe an early counterexample with its complete trace."""
+    return f"{FAILED.word}: {trace.broken}.\nFailing schedule: {trace.schedule}\n{trace}"
+
+
 class ProgressDisplay:
     """The default `progress` callback of `explore`.
 
     Attributes:
+        preview: describes an early counterexample.
         initial_delay_s: how long a search should run before its first message.
         clock: measures that delay. It is wall-clock time on a terminal, where a user is waiting.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, preview: Callable[[Trace], str] = plain_preview) -> None:
+        self.preview = preview
         self._header = ""
         self._display: Any = None
         self._on_terminal = sys.stderr is not None and sys.stderr.isatty()

@@ -10,7 +10,7 @@ from locklab.command.report import documents
 from locklab.command.report.advice import Advice
 from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.terminal import Style
-from locklab.command.result import render_exploration, render_replay
+from locklab.command.result import render_exploration, render_preview, render_replay
 from locklab.stores import sqlite
 from tests.project.source import ROOT
 
@@ -92,6 +92,11 @@ def test_other_steps_are_folded_unless_requested():
     folded, full = result.text(Style()), result.text(Style(), all_steps=True)
     assert "... 4 steps of A and B" in folded and "GET seen" not in folded
     assert "  1  A  GET seen" in full and "* 5  A  GET n" in full
+
+
+def test_an_early_counterexample_is_explained_and_folded():
+    preview = render_preview(lost_update().trace)
+    assert "Lost update" in preview and "GET seen" not in preview and "Pattern" not in preview
 
 
 def test_colour_does_not_affect_wrapping():

@@ -61,7 +61,8 @@ class Advice(enum.Enum):
     IDEMPOTENCY = (
         "idempotency_key",
         "07-handle-an-unknown-answer",
-        "Send the same key with every attempt, to a service that deduplicates requests by it.",
+        "Every worker and every retry must send the same key for one operation, and the service "
+        "must deduplicate requests by that key.",
     )
     UNKNOWN_OUTCOME = "", "07-handle-an-unknown-answer", ""
     SERVER_FAILURE = "", "08-lose-the-lock-server", ""

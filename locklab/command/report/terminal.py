@@ -62,7 +62,8 @@ class Style:
         return self.paint(label + colon, code) + rest
 
 
-def as_text(report: Report, style: Style, all_steps: bool = False) -> str:
+def as_text(report: Report, style: Style, all_steps: bool = False, is_final: bool = True) -> str:
+    """Render a report. Only the final one ends with the replay command and the advice."""
     title = [style.labelled(style.fit(report.title), _STATUS_COLOURS[report.status])]
     facts = [style.labelled(style.fit(fact)) for fact in report.facts]
     notes = [style.fit(f"- {note}") for note in report.notes]
@@ -72,14 +73,10 @@ def as_text(report: Report, style: Style, all_steps: bool = False) -> str:
         cause = [style.labelled(style.fill(failure.cause))] if failure.cause else []
         is_folded = not all_steps and not all(map(failure.is_relevant, failure.trace.steps))
         replay = "Replay it (add --trace to see every step):" if is_folded else "Replay it:"
-        sections = [
-            title + cause,
-            list(step_lines(failure, style, all_steps)),
-            facts,
-            notes,
-            [style.labelled(replay), failure.trace.call],
-            [style.labelled(style.fill(line)) for line in failure.diagnosis.advice.lines],
-        ]
+        sections = [title + cause, list(step_lines(failure, style, all_steps)), facts, notes]
+        if is_final:
+            advice = [style.labelled(style.fill(line)) for line in failure.diagnosis.advice.lines]
+            sections += [style.labelled(replay), failure.trace.call], advice
     return "\n\n".join("\n".join(section) for section in sections if section)
 
 
