@@ -47,22 +47,22 @@ class CommittedData:
     """The data of one loaded schema. Every statement must be passed to `track` before it runs.
 
     Args:
-        superuser: whether foreign keys can be disabled. If not, restoring a table also restores
+        privileged: whether foreign keys can be disabled. If not, restoring a table also restores
             those that refer to it.
 
     Attributes:
         row_versions: an estimate of the rows written since the tables were last truncated.
     """
 
-    def __init__(self, session: Backend, catalog: Catalog, *, superuser: bool) -> None:
-        self._session, self._catalog, self._superuser = session, catalog, superuser
+    def __init__(self, session: Backend, catalog: Catalog, *, privileged: bool) -> None:
+        self._session, self._catalog, self._privileged = session, catalog, privileged
         self.row_versions = 0
         self._written: set[str] = set()
         self._advanced: set[str] = set()
         tables, counters = self._select(catalog.tables, [*catalog.sequences])
         baseline = Baseline(tables.values())
         self.initial = self._restored = Committed(baseline.tables, (*counters.values(),), baseline)
-        if superuser:
+        if privileged:
             self._reset_statistics(catalog.tables)
 
     def track(self, statement: Statement) -> None:
@@ -109,7 +109,7 @@ class CommittedData:
     def _replace_rows(self, committed: Committed) -> list[str]:
         """Return the statements that restore the rows, after reclaiming space if that is due."""
         related = self._layouts(self._catalog.with_referencing(self._written))
-        layouts = self._layouts(self._written) if self._superuser else related
+        layouts = self._layouts(self._written) if self._privileged else related
         sql = _combined(f"DELETE FROM {layout.source}" for layout in layouts)
         if layouts and self.row_versions >= _MAX_ROW_VERSIONS:
             if layouts == related:
@@ -126,17 +126,13 @@ class CommittedData:
         return sql + _combined(_insert(table, layout) for table, layout in filled)
 
     def _write(self, statements: list[str]) -> None:
-        no_triggers = ["SET LOCAL session_replication_role = replica"] * self._superuser
+        no_triggers = ["SET LOCAL session_replication_role = replica"] * self._privileged
         self._session.run_sql("; ".join([DISABLE_GUARDS, *no_triggers, *statements]))
 
     def _reset_statistics(self, layouts: Sequence[Layout]) -> None:
         """Forget the tables' sizes, as TRUNCATE does, so that query plans stay the same."""
         names = ", ".join(literal(layout.qualified_name) for layout in layouts)
-        self._session.run_sql(
-            "UPDATE pg_class SET reltuples = -1, relpages = 0 WHERE reltuples >= 0 AND oid IN ("
-            f"SELECT coalesce(relid, name) FROM unnest(ARRAY[{names}]::regclass[]) name "
-            "LEFT JOIN pg_partition_tree(name) ON true)"
-        )
+        self._session.run_sql(f"SELECT labkit_reset_statistics(ARRAY[{names}]::regclass[])")
 
     def _layouts(self, names: set[str]) -> list[Layout]:
         return [layout for layout in self._catalog.tables if layout.bare_name in names]

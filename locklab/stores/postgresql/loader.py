@@ -8,6 +8,7 @@ from functools import partial
 from locklab.engine.model.errors import LabkitError, NotModelled, SchemaError
 from locklab.sql import POSTGRESQL, Statement, outline
 from locklab.sql.script import ScriptStatement, describe
+from locklab.sql.statement import literal
 from locklab.stores.atomicity import WRITE_VERBS
 from locklab.stores.load_progress import notify, with_progress
 from locklab.stores.migration import Migration, Recorder
@@ -17,17 +18,18 @@ from locklab.stores.postgresql.clock import CREATE_CLOCK_FUNCTIONS, with_clock
 from locklab.stores.postgresql.dialect import reject_nondeterministic, reject_side_effects
 from locklab.stores.postgresql.generated_ids import UUID_FUNCTIONS, create_id_functions, with_uuids
 from locklab.stores.postgresql.migration import MigrationConnection
+from locklab.stores.postgresql.private_database import PRIVILEGED_EXTENSIONS
 from locklab.stores.postgresql.scratch import Scratch
 from locklab.stores.postgresql.server import URL, PostgresServer
 from locklab.stores.postgresql.stored_code import CREATE_GUARDS
 
-#: These objects belong to no schema, so they are dropped only if the database is ours.
-_DROP_EVENT_TRIGGERS = """
-SELECT format('DROP EVENT TRIGGER %I', evtname) FROM pg_event_trigger WHERE '{schema}' = 'public'
-"""
+#: Extensions belong to no schema, so they are dropped only if the database is ours.
 _DROP_EXTENSIONS = """
 SELECT format('DROP EXTENSION IF EXISTS %I CASCADE', extname) FROM pg_extension
 WHERE extname <> 'plpgsql' AND '{schema}' = 'public'
+"""
+_DROP_FOREIGN_SERVERS = """
+SELECT format('DROP SERVER %I CASCADE', srvname) FROM pg_foreign_server WHERE '{schema}' = 'public'
 """
 _DROP_SCHEMAS = "SELECT format('DROP SCHEMA %s CASCADE', oid::regnamespace) FROM ({schemas}) ours"
 #: Values that a connection has preallocated cannot be restored.
@@ -39,6 +41,10 @@ _CONFINED = (
     f"With {URL}, SQL can only change Lock Lab's scratch tables. Functions, triggers, extensions "
     f"and further schemas need an account with CREATEROLE and CREATEDB. Unset {URL} to use a "
     "private server, or remove the schema name or the statement."
+)
+_UNPRIVILEGED = (
+    "Lock Lab does not load SQL as a superuser, who could run programs and access files. "
+    "Remove the statement from a copy of the schema."
 )
 
 
@@ -55,7 +61,7 @@ class Loader:
 
     def load(self, statements: Sequence[str], login: PostgresServer, database: str) -> None:
         """Replace the workspace's contents. Raise `SchemaError` if a statement fails."""
-        self._run_generated(_DROP_EVENT_TRIGGERS, _DROP_EXTENSIONS, _DROP_SCHEMAS)
+        self._run_generated(_DROP_EXTENSIONS, _DROP_FOREIGN_SERVERS, _DROP_SCHEMAS)
         self._create_schema()
         script = None
         for number, sql in enumerate(with_progress(statements), start=1):
@@ -76,7 +82,7 @@ class Loader:
                 raise SchemaError("postgres()", problem) from error
         if not self._session.idle:
             raise SchemaError("postgres()", "its statements leave a transaction open. Add COMMIT.")
-        self._run_generated(_DROP_EVENT_TRIGGERS, _DISABLE_SEQUENCE_CACHES)
+        self._run_generated(_DISABLE_SEQUENCE_CACHES)
 
     def _migrate(self, migration: Migration, login: PostgresServer, database: str) -> None:
         if self._scratch and not self._scratch.is_isolated:
@@ -136,6 +142,10 @@ class Loader:
             self._execute(self._redirected(statement))
 
     def _redirected(self, statement: Statement) -> str:
+        if not self._scratch and (
+            call := _switch_all_triggers(statement) or _install_extension(statement)
+        ):
+            return "DO " + literal(f"BEGIN PERFORM {call}; END")
         if statement.starts_with("function", "or replace function", at=1):
             return statement.text  # It may define a function that has one of the names.
         if statement.functions & UUID_FUNCTIONS.keys():
@@ -159,7 +169,7 @@ class Loader:
         if in_transaction:
             self._session.run_sql("SAVEPOINT labkit_extension")
         try:
-            self._execute(statement.text)
+            self._execute(self._redirected(statement))
         except QueryError as error:
             if in_transaction:
                 self._session.run_sql("ROLLBACK TO labkit_extension")
@@ -169,8 +179,8 @@ class Loader:
             notify(f"Continuing without the extension {name}: {error.message}.{note}")
 
     def _advice(self, error: QueryError) -> str:
-        if self._scratch and str(error).startswith("InsufficientPrivilege"):
-            return f" {_CONFINED}"
+        if str(error).startswith("InsufficientPrivilege"):
+            return f" {_CONFINED if self._scratch else _UNPRIVILEGED}"
         if self._missing_extensions and str(error).startswith(("Undefined", "InvalidSchemaName")):
             return (
                 " It may need an extension that could not be created: "
@@ -179,6 +189,30 @@ class Loader:
                 "using an account with CREATEROLE and CREATEDB."
             )
         return ""
+
+
+def _switch_all_triggers(statement: Statement) -> str | None:
+    """Translate the statements of `pg_dump --disable-triggers`, which need a superuser."""
+    action = len(statement.tokens) - 3
+    if (
+        not statement.starts_with("alter table")
+        or not statement.starts_with("enable trigger all", "disable trigger all", at=action)
+        or statement.contains(",", ";", "if exists", "only")
+    ):
+        return None
+    table = "".join(token.text for token in statement.tokens[2:action])
+    return f"labkit_enable_triggers({literal(table)}, {statement.words[action] == 'enable'})"
+
+
+def _install_extension(create: Statement) -> str | None:
+    """Translate a CREATE EXTENSION that needs a superuser."""
+    is_extension = create.starts_with("create extension") and not create.contains(";")
+    if not is_extension or _object_name(create) not in PRIVILEGED_EXTENSIONS:
+        return None
+    schema = "current_schema()"
+    if "schema" in create.words[:-1]:
+        schema = literal(create.tokens[create.words.index("schema") + 1].name)
+    return f"labkit_create_extension({literal(_object_name(create))}, {schema})"
 
 
 def _object_name(create: Statement) -> str:

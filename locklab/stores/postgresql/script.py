@@ -13,6 +13,7 @@ from locklab.stores.postgresql.settings import setting_of
 _ADMINISTRATION = (
     *("comment on", "security label", "grant", "revoke", "alter default privileges"),
     *("reassign owned", "alter system"),
+    *("create event trigger", "alter event trigger", "drop event trigger"),
     *(
         f"{verb} {kind}"
         for verb in ("create", "alter", "drop")
@@ -43,6 +44,8 @@ def _warning(statement: Statement) -> str:
     """Explain an omission that can change what workers see, or return ""."""
     if statement.starts_with("create policy"):
         return "row-level security is not applied, because workers connect as the tables' owner."
+    if statement.starts_with("create event trigger"):
+        return "event triggers are skipped, because only a superuser can create them."
     if statement.starts_with("alter role", "alter user", "alter system") and statement.contains(
         "set"
     ):

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import atexit
 import contextlib
-import itertools
 import signal
 from collections.abc import Sequence
 from functools import partial
@@ -26,6 +25,10 @@ from locklab.stores.postgresql.generated_ids import UUID_COUNTER
 from locklab.stores.postgresql.loader import Loader
 from locklab.stores.postgresql.metadata import MetadataConnection
 from locklab.stores.postgresql.passthrough import PassthroughBackend
+from locklab.stores.postgresql.private_database import (
+    can_disable_foreign_keys,
+    create_private_database,
+)
 from locklab.stores.postgresql.scratch import Scratch
 from locklab.stores.postgresql.server import URL, PostgresServer, database_server
 from locklab.stores.postgresql.stored_code import StoredCode
@@ -43,7 +46,6 @@ SELECT format('CREATE TRIGGER labkit_stop BEFORE INSERT OR UPDATE OR DELETE ON %
     'FOR EACH STATEMENT EXECUTE FUNCTION labkit_stop()', oid::regclass)
 FROM pg_class WHERE relkind IN ('r', 'p') AND relnamespace IN ({schemas})
 """
-_DATABASE_NUMBERS = itertools.count(1)  # gives reproducible names on a private server
 
 
 class Workspace:
@@ -72,10 +74,8 @@ class Workspace:
             self._login, self.schema = self._scratch.login, self._scratch.schema
             self._database = self._scratch.database
         else:  # Advisory locks belong to a database, so each workspace gets its own.
-            self._login, self.schema = server, "public"
-            self._database = f"labkit_{next(_DATABASE_NUMBERS):012x}"
-            with contextlib.closing(Backend(server, "", "public")) as connection:
-                connection.run_sql(f"CREATE DATABASE {self._database}")
+            self._login, self._database = create_private_database(server)
+            self.schema = "public"
         self._admin = Backend(self._login, self._database, self.schema)
         self._may_hold_table_locks = False
         self._stopped: set[int] = set()
@@ -199,7 +199,9 @@ class Workspace:
         self.stored_code = StoredCode(self._admin, self.schema, self.catalog)
         triggers = [sql for (sql,) in query_catalog(self._admin, _STOP_TRIGGERS, self.schema)]
         self.run_sql("; ".join([set_clock(0, 0), _STOP_FUNCTION, *triggers]))
-        self._data = CommittedData(self._admin, self.catalog, superuser=self._scratch is None)
+        self._data = CommittedData(
+            self._admin, self.catalog, privileged=can_disable_foreign_keys(self.server)
+        )
         self.initial = self.current = self._data.initial
         self.statements, self._loaded_at_s = tuple(statements), start_s()
 

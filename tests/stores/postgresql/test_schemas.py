@@ -156,3 +156,44 @@ def test_table_locks_and_isolation_levels_take_effect(preamble, outcomes):
         check=lambda lab: seen.add(lab.shared.db.execute("SELECT n FROM n").value),
     )
     assert seen - {0, 3} == outcomes  # The checker also tries no workers, and a third one.
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "COPY (SELECT 1) TO PROGRAM 'touch {}'",
+        "COPY (SELECT 1) TO '{}'",
+        "RESET SESSION AUTHORIZATION; RESET ROLE; COPY (SELECT 1) TO '{}'",
+    ],
+)
+def test_a_schema_cannot_run_programs_or_write_files(code, tmp_path):
+    # The message shows that the server's privilege check failed, not the file system's.
+    with pytest.raises(LabkitError, match=r"line 1.* to COPY to.*as a superuser"):
+        shop(f"DO $$ BEGIN {code.format(tmp_path / 'marker')}; END $$").store()
+    assert not (tmp_path / "marker").exists()
+
+
+def test_restores_and_workers_do_not_run_a_schemas_code_as_a_superuser():
+    check = "CHECK (current_setting('is_superuser') = 'off')"
+    store = shop(f"CREATE TABLE t (n int {check}); INSERT INTO t VALUES (1)").store()
+    start = store.snapshot()
+    run(store, "UPDATE t SET n = 2")
+    store.restore(start)
+    assert len(run(store, "SELECT n FROM t WHERE n = 1")) == 1
+
+
+def test_harmless_statements_that_need_a_superuser_still_load():
+    store = shop("""
+        CREATE EXTENSION earthdistance WITH SCHEMA public CASCADE;
+        CREATE EXTENSION postgres_fdw;
+        CREATE SERVER archive FOREIGN DATA WRAPPER postgres_fdw;
+        CREATE FOREIGN TABLE old_place (id int) SERVER archive;
+        CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit();
+        CREATE TABLE place (id int PRIMARY KEY, parent int REFERENCES place, location earth);
+        ALTER TABLE public.place DISABLE TRIGGER ALL;
+        INSERT INTO place VALUES (1, 2);
+        INSERT INTO place VALUES (2, 1);
+        ALTER TABLE public.place ENABLE TRIGGER ALL;
+    """).store()
+    with pytest.raises(RuntimeError, match="ForeignKeyViolation"):
+        run(store, "INSERT INTO place VALUES (3, 4)")
