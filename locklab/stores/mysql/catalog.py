@@ -167,7 +167,7 @@ def _read_scope(session: Backend, layouts: Sequence[Layout]) -> WriteScope:
             if rule not in ("RESTRICT", "NO ACTION"):
                 paths[parent.lower()].add(child.lower())
     for name, definition in views:
-        scope.views[name.lower()] |= outline(definition, MYSQL).names
+        scope.parts[name.lower()] |= outline(definition, MYSQL).names
         if not definition:  # the account may not read it
             scope.opaque.add(name.lower())
     for layout in layouts:

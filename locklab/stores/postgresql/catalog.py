@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import json
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from locklab.sql import Statement
-from locklab.stores.atomicity import WRITE_VERBS
 from locklab.stores.postgresql.backend import Backend
 from locklab.stores.rows import Table
+from locklab.stores.write_scope import WriteScope, reachable
 
 _TABLES = """
 SELECT n.nspname, c.relname, c.relkind = 'p', c.relkind = 'r' AND c.relhassubclass,
@@ -54,7 +54,8 @@ WHERE a.relkind IN ('r', 'p', 'v') AND a.relnamespace IN ({schemas})
 """
 #: Any column can change a generated key.
 _FOREIGN_KEYS = """
-SELECT parent.relname, child.relname, ARRAY[confupdtype, confdeltype] && '{{c,n,d}}',
+SELECT parent.relname, child.relname, confupdtype IN ('c', 'n', 'd'),
+    confdeltype IN ('c', 'n', 'd'),
     ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = confrelid AND (attnum = ANY (confkey)
         OR EXISTS (SELECT FROM pg_attribute
             WHERE attrelid = confrelid AND attnum = ANY (confkey) AND attgenerated <> '')))
@@ -121,16 +122,19 @@ class Catalog:
             name: {table.lower() for table in tables}
             for name, tables in query_catalog(session, _SEQUENCES, schema)
         }
-        self._parts: dict[str, set[str]] = defaultdict(set)
+        self._scope = WriteScope(self._lockable)
         for whole, part in query_catalog(session, _PARTS, schema):
-            self._parts[whole.lower()].add(part.lower())
+            self._scope.parts[whole.lower()].add(part.lower())
         self._referencing: dict[str, set[str]] = defaultdict(set)
-        self._cascades: dict[str, set[str]] = defaultdict(set)
         self._referenced_columns: dict[str, set[str]] = defaultdict(set)
-        for parent, child, cascades, columns in query_catalog(session, _FOREIGN_KEYS, schema):
+        for parent, child, updates, deletes, columns in query_catalog(
+            session, _FOREIGN_KEYS, schema
+        ):
             self._referencing[parent.lower()].add(child.lower())
-            if cascades:
-                self._cascades[parent.lower()].add(child.lower())
+            if deletes:
+                self._scope.on_delete[parent.lower()].add(child.lower())
+            if updates:
+                self._scope.on_update[parent.lower()].add(child.lower())
                 self._referenced_columns[parent.lower()].update(map(str.lower, columns))
 
     def _add_tables(self, rows: list[list[Any]], default_schema: str) -> None:
@@ -155,27 +159,27 @@ class Catalog:
     def used_by(self, statement: Statement) -> set[str]:
         """The relations that a statement refers to, directly or through views and partitions."""
         access = statement.access
-        return _closure(statement.names if access.problem else access.tables, self._parts)
+        return reachable(statement.names if access.problem else access.tables, self._scope.parts)
 
-    def written_by(self, statement: Statement) -> set[str]:
-        """The tables that a statement may change, including those reached by cascading actions."""
-        if statement.verb not in {*WRITE_VERBS, "EXPLAIN"}:
-            return set()
-        access = statement.access
-        targets = statement.names if access.problem else access.tables_written
-        cascades = statement.contains("update", "delete")
-        if access.operation == "UPDATE" and not access.compound:
-            cascades = any(
-                name in self._parts or access.assigned_columns & self._referenced_columns[name]
-                for name in targets
-            )
-        return _closure(targets, self._parts, self._cascades if cascades else {})
+    def writes(self, statement: Statement) -> frozenset[str]:
+        """The relations that a statement may change."""
+        return self._scope.of(statement, may_change_keys=not self._keeps_keys(statement))
+
+    def _keeps_keys(self, statement: Statement) -> bool:
+        """Whether it is an UPDATE that cannot set off a foreign key action."""
+        if statement.verb != "UPDATE" or statement.access.problem or statement.access.compound:
+            return False
+        columns = statement.access.assigned_columns
+        return not any(
+            name in self._scope.parts or columns & self._referenced_columns[name]
+            for name in statement.access.tables_written
+        )
 
     def advanced_by(self, statement: Statement) -> list[str]:
         """The sequences that a statement may change."""
         if statement.functions & {"nextval", "setval"}:
             return [*self.sequences]
-        written = self.written_by(statement) if statement.contains("insert", "default") else None
+        written = self.writes(statement) if statement.contains("insert", "default") else None
         if not written:
             return []
         # The catalogs do not record every use of a sequence, such as nextval('name'::text).
@@ -183,12 +187,15 @@ class Catalog:
 
     def with_referencing(self, names: Iterable[str]) -> set[str]:
         """Add the tables whose foreign keys refer to these, directly or indirectly."""
-        return _closure(names, self._parts, self._referencing)
+        return reachable(names, self._scope.parts, self._referencing)
 
     def read_locks(self, statement: Statement) -> set[str] | None:
         """The qualified names of the tables that a query locks, or None if that is uncertain."""
         matches = [self._lockable.get(name, []) for name in statement.access.tables]
-        if any(len(names) > 1 for names in matches) or statement.access.tables & self._parts.keys():
+        if (
+            any(len(names) > 1 for names in matches)
+            or statement.access.tables & self._scope.parts.keys()
+        ):
             return None
         return {name for names in matches for name in names}
 
@@ -196,15 +203,4 @@ class Catalog:
         """The names under which a statement can find at most one row."""
         pairs = zip(self.tables, tables, strict=True)
         larger = {layout.bare_name for layout, table in pairs if len(table.rows) > 1}
-        return self.keys.keys() - larger - self._parts.keys()
-
-
-def _closure(names: Iterable[str], *graphs: Mapping[str, set[str]]) -> set[str]:
-    found = set(names)
-    pending = [*found]
-    while pending:
-        name = pending.pop()
-        new = {other for graph in graphs for other in graph.get(name, ())} - found
-        found |= new
-        pending += new
-    return found
+        return self.keys.keys() - larger - self._scope.parts.keys()

@@ -66,7 +66,7 @@ class CommittedData:
             self._reset_statistics(catalog.tables)
 
     def track(self, statement: Statement) -> None:
-        self._written |= self._catalog.written_by(statement)
+        self._written |= self._catalog.writes(statement)
         self._advanced.update(self._catalog.advanced_by(statement))
         if statement.functions & UUID_FUNCTIONS.keys():
             self._advanced.update(name for name in self._catalog.sequences if UUID_COUNTER in name)

@@ -120,7 +120,7 @@ class StoredCode:
 
     def reads_clock(self, statement: Statement) -> bool:
         """Whether a statement may read the time through a default, a constraint or a view."""
-        written = self._catalog.written_by(statement)
+        written = self._catalog.writes(statement)
         return bool(
             written & self._clock_on_write
             or (written & self._clock_in_default and statement.contains("insert", "default"))
