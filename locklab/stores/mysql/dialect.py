@@ -163,7 +163,12 @@ def reject_unsupported(statement: Statement, *, has_clock: bool = False) -> None
             "COMMITTED', lock_wait_timeout_ms=5000)"
         )
     elif verb in ("LOCK", "UNLOCK"):
-        reason = f"{verb} is not modelled: use SELECT ... FOR UPDATE or GET_LOCK()"
+        reason = (
+            f"{verb} is not modelled, so code that uses LOCK TABLES cannot be checked. To protect "
+            "existing InnoDB rows, use SELECT ... FOR UPDATE in a transaction. To prevent "
+            "duplicates, add a unique index. Otherwise, make every writer acquire the same "
+            "GET_LOCK(), check that it returns 1, and release it after committing"
+        )
     elif verb in DDL_VERBS and statement.starts_with("sequence", "or replace sequence", at=1):
         reason = "a sequence must be defined in the schema"
     elif verb in DDL_VERBS and statement.starts_with("temporary", "or replace temporary", at=1):
