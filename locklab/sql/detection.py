@@ -15,6 +15,8 @@ _POSTGRESQL_PHRASES = (
     *("from stdin", "as identity", "on conflict", "plpgsql", "gen_random_uuid (", "[ ]"),
     *("\\ i", "\\ ir", "\\ connect", "\\ set", "create table ?", "create table if not exists ?"),
     *("nextval ( ?", "comment on table", "comment on column", "materialized view", "deferrable"),
+    *("tsvector", "smallserial", "using gin", "using gist", "using brin", "index concurrently"),
+    *("returns trigger", "returns setof", "returns void", ") inherits (", "unlogged table"),
 )
 
 

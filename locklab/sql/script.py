@@ -176,12 +176,16 @@ class Scanner:
             return -1
         return self._text.find(self._delimiter, token.start, token.end + len(self._delimiter) - 1)
 
+    def _is_line_continuation(self, token: Token) -> bool:
+        """The mysql client discards a backslash at the end of a line."""
+        return self._is_mysql and self._text.startswith(("\\\n", "\\\r\n"), token.start)
+
     def _until_delimiter(self) -> str:
         text, delimiter, start = self._text, self._delimiter, self._position
         parts: list[str] = []
         is_incomplete = False
         for token in self._tokens():
-            if token.kind is Kind.COMMENT:
+            if token.kind is Kind.COMMENT or self._is_line_continuation(token):
                 if _MIGRATION_SECTION.fullmatch(token.text.strip()):
                     self._advance(token.start)
                     return " ".join([*parts, text[start : token.start]]).strip()

@@ -41,6 +41,8 @@ def list_files(path: Path) -> list[Path]:
         if skipped:
             more = f" and {len(skipped) - 1} more" if len(skipped) > 1 else ""
             notify(f"{path}: skipped {kind}: {min(skipped)}{more}.")
+    if all(name.endswith("/migration.sql") for name in up):  # Prisma sorts its folders as text.
+        return [path / name for name in sorted(up, key=lambda name: name.split("/"))]
     return [path / name for name in sorted(up, key=lambda name: [*map(_order, name.split("/"))])]
 
 

@@ -12,7 +12,7 @@ from locklab.engine.model.errors import LabkitError
 from locklab.sql import MYSQL, POSTGRESQL, Statement
 from locklab.sql.script import Scanner, ScriptError, ScriptStatement
 from locklab.sql.tokens import Dialect
-from locklab.stores.load_progress import with_progress
+from locklab.stores.load_progress import notify, with_progress
 from locklab.stores.postgresql.script import relevant_statements
 from locklab.stores.single_database import for_scratch_database
 from locklab.stores.sql_files import FileReader
@@ -96,9 +96,9 @@ def _client_command(
     command = sql.split()[0].lower()
     argument = sql[len(command) :].strip().strip("'\"")
     if command in _INCLUDES[sql.dialect.name]:
-        path = Path(argument).expanduser()
-        if command in _RELATIVE_INCLUDES or not path.exists():
-            path = Path(sql.file).parent / path
+        path = _find_include(
+            Path(argument).expanduser(), sql, relative=command in _RELATIVE_INCLUDES
+        )
         yield from _include(path, sql, files, reader)
     elif command in (r"\c", r"\connect") and sql.dialect == POSTGRESQL and argument:
         name = argument.rpartition("dbname=")[2].partition(" ")[0].strip("'\"")
@@ -113,6 +113,16 @@ def _client_command(
             f'{sql.location}: the client command "{sql}" is not supported. Replace it with SQL, '
             "or load the file yourself and pass a dump of the result."
         )
+
+
+def _find_include(path: Path, sql: ScriptStatement, *, relative: bool) -> Path:
+    """An absolute path may be valid only elsewhere, such as inside a container."""
+    folder = Path(sql.file).parent
+    sibling = folder / path.name
+    if path.is_absolute() and not path.exists() and sibling.is_file() and sibling != Path(sql.file):
+        notify(f"{sql.location}: {path} does not exist, so {sibling} is included instead.")
+        return sibling
+    return folder / path if relative or not path.exists() else path
 
 
 def _include(

@@ -33,6 +33,7 @@ def read(tmp_path, monkeypatch):
     [
         (f"DELIMITER $$\n{TRIGGER}$$\ndelimiter ;\nDO '$$'", [TRIGGER, "DO '$$'"]),
         ("DELIMITER //\nUNLOCK TABLES; DO 1//", ["UNLOCK TABLES; DO 1"]),
+        ("DO 1,\\\n2,\\\r\n\\N", ["DO 1, \n2, \r\n\\N"]),
         (f"{TRIGGER}; DO 2", [TRIGGER, "DO 2"]),
         ("/*M!999999\\- enable the sandbox mode */\n--it's\nuse shop\nDO 1--1", ["DO 1--1"]),
         ("-- migrate:up\nDO 1\n-- migrate:down\nDROP TABLE t;", ["DO 1"]),
@@ -63,6 +64,21 @@ def test_migrations_are_sorted_by_version_without_down_migrations(read):
     others = ["U1__a.sql", "2/down.sql", "3_down.sql", "4.down.sql", "._1.sql"]
     statements = read({f"m/{name}": "DO 1" for name in up + others}, "m")
     assert [Path(sql.file) for sql in statements] == [Path("m", name) for name in up]
+
+
+def test_prisma_migrations_are_sorted_as_text(read):
+    files = {"m/20250301120000_a/migration.sql": "DO 1", "m/20250302_b/migration.sql": "DO 2"}
+    assert read(files, "m") == ("DO 1", "DO 2")
+
+
+def test_a_missing_absolute_include_is_found_beside_the_file(read, tmp_path, capsys):
+    assert read({"d/a": f"source {tmp_path}/absent/b", "d/b": "DO 1"}, "d/a") == ("DO 1",)
+    assert "is included instead" in capsys.readouterr().err
+
+
+def test_plpgsql_is_not_installed_again(read):
+    script = "CREATE LANGUAGE plpgsql; CREATE PROCEDURAL LANGUAGE 'plpgsql'; CREATE LANGUAGE plperl"
+    assert read({"a": script}) == ("CREATE LANGUAGE plperl",)
 
 
 @pytest.mark.parametrize(("dialect", "line"), [("mysql", "source b;"), ("postgresql", r"\ir 'b'")])
@@ -110,6 +126,7 @@ def test_slow_work_reports_progress(read, monkeypatch, capsys):
         ("-- MySQL dump 10.13\n-- Server version\t5.5.5-10.11.2-MariaDB", "mariadb"),
         ("-- Server version: 8.4.0", "mysql"),
         ("CREATE TABLE t (a TEXT) COLLATE=utf8mb4_0900_ai_ci", "mysql"),
+        ("CREATE INDEX i ON t USING gin (a)", "postgresql"),
         ('CREATE TABLE "t" (a INT)', "postgresql"),
         ("CREATE TABLE t (id SERIAL, a TEXT DEFAULT 'jsonb') -- bytea", None),
     ],

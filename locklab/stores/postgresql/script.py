@@ -67,4 +67,11 @@ def _is_administration(statement: Statement) -> bool:
     if statement.verb == "ALTER" and statement.words[-3:-1] == ("owner", "to"):
         has_other_actions = statement.starts_with("alter table") and statement.contains(",")
         return not has_other_actions and not statement.contains("rename")
-    return statement.starts_with(*_ADMINISTRATION)
+    return statement.starts_with(*_ADMINISTRATION) or _installs_plpgsql(statement)
+
+
+def _installs_plpgsql(statement: Statement) -> bool:
+    """Older schemas install PL/pgSQL, which every database now has."""
+    optional = ("or", "replace", "trusted", "procedural")
+    words = [token.text.strip("'\"").lower() for token in statement.tokens[:7]]
+    return [word for word in words if word not in optional][:3] == ["create", "language", "plpgsql"]
