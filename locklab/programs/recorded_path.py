@@ -60,5 +60,7 @@ def _matches(start: RecordedPath, expected: list[Exchange]) -> Iterator[Recorded
             for child in node.recorded_children:
                 reply = child.reply if isinstance(child.reply, bytes) else None
                 if child.action and reply == exchange.reply:
-                    differs = child.action.clock_read and child.now_ms != exchange.completed.at_ms
+                    # For a lost reply, the trace does not pair the timeout with the command.
+                    is_timed = reply is not None and child.action.clock_read
+                    differs = is_timed and child.now_ms != exchange.completed.at_ms
                     unfinished.append(RecordedPath((*nodes, child), steps, mistimed + differs))
