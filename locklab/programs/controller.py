@@ -9,6 +9,7 @@ Socket I/O takes real time, so it runs in a separate greenlet, outside the worke
 
 from __future__ import annotations
 
+import contextlib
 import math
 import signal
 import socket
@@ -42,7 +43,7 @@ from locklab.engine.runtime import time_limit
 from locklab.programs import clock
 from locklab.programs.capture import time_limited
 from locklab.programs.child_process import ChildProcess
-from locklab.programs.http_proxy import HttpProxy
+from locklab.programs.http_proxy import HttpProxy, TimedOutInPause
 from locklab.programs.markers import MarkerEvent, parse_events
 from locklab.programs.parallel_reads import is_read
 from locklab.programs.random_values import ValueMap
@@ -182,6 +183,7 @@ class Controller:
         value_map: translates this run's tokens, timestamps and process ID.
         reset_on_loss: whether a lost reply resets the connection instead of causing a timeout.
         make_sql_proxy: creates the proxy for a new SQL connection.
+        http_timeouts: shared by all runs; see `_advance_clock_for_http`.
     """
 
     def __init__(
@@ -192,8 +194,10 @@ class Controller:
         reset_on_loss: bool,
         make_sql_proxy: Callable[[SendCommand, str], ConnectionProxy] | None = None,
         redis_version: str = REDIS_7,
+        http_timeouts: set[tuple[str, int]] | None = None,
     ) -> None:
         self.name = name
+        self._http_timeouts = set() if http_timeouts is None else http_timeouts
         self.run = run
         self.value_map = value_map
         self._reset_on_loss = reset_on_loss
@@ -221,7 +225,10 @@ class Controller:
     def resume(self, reply: Reply, now_ms: int) -> Action:
         """Deliver a reply at virtual time `now_ms` and return the program's next action."""
         self._now_ms = now_ms
-        if self.run.clock is not None and self._greenlet:  # the initial time was set at startup
+        awaits_http = self._awaiting_reply in self.run.http_connections and self._timer_ms is None
+        if self.run.clock is not None and awaits_http and isinstance(reply, bytes):
+            self._advance_clock_for_http(self.run.clock)
+        elif self.run.clock is not None and self._greenlet:  # the initial time was set at startup
             timer_ms = self._timer_ms if isinstance(reply, bytes) else None
             self._timer_fired = timer_ms is not None and timer_ms < now_ms
             self.run.clock.set(timer_ms if self._timer_fired and timer_ms is not None else now_ms)
@@ -455,6 +462,33 @@ class Controller:
         assert isinstance(reply, bytes | Lost)
         self._record_waiting(command, self._current_connection)
         return self.value_map.translate_reply(reply) if isinstance(reply, bytes) else reply
+
+    def _advance_clock_for_http(self, virtual: clock.Clock) -> None:
+        """Let a pause end before an HTTP response, unless the client would time out.
+
+        A suspended request counts as sent after the pause, but libcurl measures its timeout on
+        the clock. Waking the client shows whether it gives up. If so, the run is repeated, and
+        the program notices the pause only at its next step.
+        """
+        connection, pause_ms = self._awaiting_reply, self._now_ms - virtual.now_ms
+        assert connection is not None
+        proxy = self._proxies[connection]
+        assert isinstance(proxy, HttpProxy)
+        if (proxy.session, pause_ms) in self._http_timeouts:
+            return
+        virtual.set(self._now_ms)
+        if pause_ms <= 0:
+            return
+        deadline = time.monotonic() + _BLOCK_TIMEOUT_S
+        with contextlib.suppress(ConnectionError):
+            connection.sendall(proxy.take_first_byte())
+            while self.run.awaits_reply(connection):
+                if (self.run.current_wait() and self.run.is_idle()) or time.monotonic() > deadline:
+                    return
+                time.sleep(_POLL_INTERVALS_S[0])
+        self._http_timeouts.add((proxy.session, pause_ms))
+        self.terminate()
+        raise TimedOutInPause
 
     def _check_overlap(self, command: Command, connection: socket.socket) -> None:
         """Examine the commands that ran while this one was waiting. Only reads may overlap."""

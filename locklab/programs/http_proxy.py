@@ -29,6 +29,10 @@ def stub_environment(ports: Mapping[str, int], inherited: Mapping[str, str]) -> 
     return environment
 
 
+class TimedOutInPause(Exception):
+    """A client counted a pause against its timeout, so its run must be repeated."""
+
+
 class HttpProxy:
     """Serves one connection to the stub in the environment variable `receiver`."""
 
@@ -36,9 +40,15 @@ class HttpProxy:
     _head: h11.Request
 
     def __init__(self, ask: SendCommand, session: str, receiver: str, stub: HttpStub) -> None:
-        self._ask, self._session, self._receiver, self._stub = ask, session, receiver, stub
+        self._ask, self.session, self._receiver, self._stub = ask, session, receiver, stub
         self._connection = h11.Connection(h11.SERVER)
         self._body = bytearray()
+        self._sent_count = 0
+
+    def take_first_byte(self) -> bytes:
+        """Return the start of any response, which `respond` then omits."""
+        self._sent_count = 1
+        return b"H"
 
     def feed(self, data: bytes) -> None:
         if data:  # h11 would take empty data for the end of the stream
@@ -61,7 +71,7 @@ class HttpProxy:
                 elif isinstance(event, h11.Data):
                     self._body += event.data
                 else:
-                    return self._exchange()
+                    return self._exchange()[self._sent_count :]
         except h11.RemoteProtocolError as error:
             raise NotModelled(
                 f"The program sent an invalid request to {self._receiver} ({error}). The stub "
@@ -81,7 +91,7 @@ class HttpProxy:
         return HttpRequest(self._head.method, self._head.target, key, body)
 
     def _exchange(self) -> bytes:
-        reply = self._ask(self._request().command(self._receiver, self._session))
+        reply = self._ask(self._request().command(self._receiver, self.session))
         if isinstance(reply, Lost):
             raise ConnectionError
         self.closed = True

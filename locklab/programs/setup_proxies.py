@@ -9,7 +9,7 @@ from pymysql.constants import COMMAND
 from locklab.engine.model.commands import SendCommand
 from locklab.programs import mysql_proxy, postgresql_proxy
 from locklab.sql import Statement, outline
-from locklab.sql.script import split
+from locklab.sql.script import Scanner
 from locklab.stores.migration import Recorder
 from locklab.stores.mysql import protocol
 from locklab.stores.mysql.protocol import Packets
@@ -24,7 +24,7 @@ class MySQLProxy(mysql_proxy.Proxy):
     def _run(self, sql: str, values: tuple[Any, ...], client: Any) -> Packets:
         statement = outline(sql, client.dialect)
         if self._multi_statements and not client.prepared and statement.contains(";"):
-            parts = [outline(part, client.dialect) for part in split(sql, client.dialect)]
+            parts = [outline(part.text, client.dialect) for part in Scanner(sql, client.dialect)]
             if len(parts) > 1:
                 return self._run_batch(parts, client)
         if statement.verb == "USE":

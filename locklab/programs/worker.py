@@ -33,6 +33,7 @@ from locklab.programs.closing_output import ClosingOutput
 from locklab.programs.command_line import parse_command
 from locklab.programs.controller import Action, ConnectionProxy, Controller
 from locklab.programs.endpoints import Endpoint, parse_endpoints
+from locklab.programs.http_proxy import TimedOutInPause
 from locklab.programs.loaded_files import LoadedFiles
 from locklab.programs.parallel_reads import ParallelReads
 from locklab.programs.policy import Policy
@@ -93,6 +94,7 @@ class ExternalWorker:
         self.has_database = bool(database)
         self._policy = Policy(allowed, self.has_database, ignored_files)
         self._seed, self._http = seed, http
+        self._http_timeouts: set[tuple[str, int]] = set()
         self._parallel_reads, self._listed_clients = ParallelReads(), False
         self._redis_version = REDIS_7
         self._random_sources: list[RandomSource] = []
@@ -247,6 +249,8 @@ class ExternalWorker:
         except NameCollision:  # the recorded actions stay valid, since their tokens are mapped
             self._seed = None
             return self._action_at(tree, node)
+        except TimedOutInPause:
+            return self._action_at(tree, node)
         except LabkitError:
             raise
         except Exception as error:  # a bug in the checker must not be blamed on the program
@@ -292,6 +296,7 @@ class ExternalWorker:
             self._reset_on_loss,
             make_sql_proxy,
             redis_version=self._redis_version,
+            http_timeouts=self._http_timeouts,
         )
 
     def _make_sql_proxy(self, ask: SendCommand, session: str) -> ConnectionProxy:

@@ -51,6 +51,15 @@ def checkout_script(*, fixed):
 
 
 @pytest.mark.needs("php")
+def test_key_derived_from_the_order_prevents_the_double_charge(capsys):
+    (path,) = (path for path in NOTEBOOKS if path.name.startswith("09-"))
+    script = re.search(r'(?s)CHARGE = """(.*?)"""', "\n".join(sources(path, "code")))[1]
+    fixed = script.replace("bin2hex(random_bytes(16))", "'order-1042'")
+    check_php(fixed, "--http PAYMENT_URL=charge.json", files={"charge.json": '{"id": "ch_1"}'})
+    assert "PASSED" in capsys.readouterr().out
+
+
+@pytest.mark.needs("php")
 @pytest.mark.parametrize(
     ("before", "work", "expected"),
     [

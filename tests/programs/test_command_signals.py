@@ -10,7 +10,7 @@ import sys
 import pytest
 
 from locklab.__main__ import main
-from locklab.command import explore
+from locklab.command import initial_state
 from locklab.command.signals import interrupt_on_termination
 from locklab.engine.runtime import time_limit
 from locklab.programs.child_process import defer_sigint
@@ -40,7 +40,7 @@ def while_loading(request, monkeypatch, tmp_path):
     """Run the command with `action` in place of one phase of loading; return the exit code."""
     schema = tmp_path / "schema.sql"
     schema.write_text("CREATE TABLE item (id INT PRIMARY KEY);")
-    phase = (explore, "load_database") if "dump" in request.param else (mariadb, "store")
+    phase = (initial_state, "load_database") if "dump" in request.param else (mariadb, "store")
 
     def run(action, *options):
         monkeypatch.setattr(*phase, lambda *_: action())

@@ -75,6 +75,17 @@ def test_check_then_charge(php, call, verdict):
     assert explore(worker, setup=setup, check=serializable_outcome, faults="?").verdict == verdict
 
 
+@pytest.mark.needs("curl", "virtual-time")
+@pytest.mark.parametrize(("pause_ms", "seconds_seen"), [(10_000, 10), (40_000, 0)])
+def test_pause_does_not_make_curl_time_out(pause_ms, seconds_seen):
+    stubs, setup = services("PAY")
+    script = "curl -s -m 30 -d a $PAY && date '+labkit: returned %S'"
+    worker = {"A": process(["sh", "-c", script], http=stubs)}
+    assert f"A returned {seconds_seen}" in str(
+        replay(worker, "t A", setup=setup, deadline=pause_ms)
+    )
+
+
 def test_idempotency_keys_are_separate_for_each_receiver():
     request = HttpRequest(b"POST", b"/", b"k", b"")
     assert len({request.command(name, "A1").effect["idempotency_key"] for name in "XY"}) == 2

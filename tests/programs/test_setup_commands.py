@@ -79,6 +79,14 @@ def test_reloading_replays_the_statements_with_the_same_ids(tmp_path, monkeypatc
     assert (tmp_path / "runs").read_text() == "x"
 
 
+@pytest.mark.needs("mariadb")
+def test_trigger_created_by_the_setup_is_not_overlooked(tmp_path):
+    trigger = "CREATE TRIGGER refill BEFORE UPDATE ON item FOR EACH ROW BEGIN DO 1; END"
+    setup = f"{DATABASE}{MIGRATE} $db->exec('{trigger}');"
+    result = explore(tmp_path, setup, DATABASE + SELL, "--dialect", "mariadb", "--set", "stock=1")
+    assert result["verdict"] == "undecided" and "refill" in json.dumps(result), result
+
+
 def test_failed_setup_shows_its_output(tmp_path):
     result = explore(tmp_path, 'echo "no such seeder", str_repeat("\nframe", 20); exit(4);', "")
     assert result["exit_code"] == 3
