@@ -79,6 +79,7 @@ def add_to(parser: argparse.ArgumentParser) -> None:
     parser.description = _DESCRIPTION
     parser.epilog = _EPILOG
     _add_worker_options(parser)
+    _add_external_options(parser)
     _add_data_options(parser)
     _add_search_options(parser)
     _add_limit_options(parser)
@@ -108,6 +109,29 @@ def _add_worker_options(parser: argparse.ArgumentParser) -> None:
         help="one capital letter per worker, such as ABC for three workers (default: %(default)s)",
     )
     group.add_argument(
+        "--seed",
+        type=_seed,
+        default=0,
+        metavar="N",
+        help="seed for the workers' random values, or 'none' for no seeding (default: %(default)s)",
+    )
+    group.add_argument(
+        "--start",
+        metavar="TIME",
+        help="when the virtual clock starts, as an ISO 8601 date (UTC) or a Unix time "
+        "(default: just after the creation and due times in the initial data)",
+    )
+    group.add_argument(
+        "--real-time",
+        action="store_true",
+        help="run the program on the real clock instead of virtual time; this can miss bugs in "
+        "code that reads the clock",
+    )
+
+
+def _add_external_options(parser: argparse.ArgumentParser) -> None:
+    group = parser.add_argument_group("external services and files")
+    group.add_argument(
         "--http",
         action="append",
         default=[],
@@ -131,25 +155,6 @@ def _add_worker_options(parser: argparse.ArgumentParser) -> None:
         metavar="PATTERN",
         help="a file or directory that the program changes, but that cannot affect any worker, "
         "such as 'exports/*.pdf' (repeatable)",
-    )
-    group.add_argument(
-        "--seed",
-        type=_seed,
-        default=0,
-        metavar="N",
-        help="seed for the workers' random values, or 'none' for no seeding (default: %(default)s)",
-    )
-    group.add_argument(
-        "--start",
-        metavar="TIME",
-        help="when the virtual clock starts, as an ISO 8601 date (UTC) or a Unix time "
-        "(default: just after the creation and due times in the initial data)",
-    )
-    group.add_argument(
-        "--real-time",
-        action="store_true",
-        help="run the program on the real clock instead of virtual time; this can miss bugs in "
-        "code that reads the clock",
     )
 
 
