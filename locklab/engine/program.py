@@ -77,7 +77,7 @@ class Program:
         self.lag = lag
         self.evict = evict
         self.deadline = _sorted_deadlines(deadline)
-        self._explicit_start_s = None if start is None else parse_start(start)
+        self.explicit_start_s = None if start is None else parse_start(start)
         self._discovery = Discovery(self.deadline)
         self.check = check
         self.checks = Checks(check)
@@ -121,8 +121,8 @@ class Program:
     @cached_property
     def start_s(self) -> int:
         """The Unix time at which the clock starts. Choosing it takes an extra run of the setup."""
-        if self._explicit_start_s is not None:
-            return self._explicit_start_s
+        if self.explicit_start_s is not None:
+            return self.explicit_start_s
         if self.setup is None or not self._external_programs:
             return EPOCH_S
         with starting_at(EPOCH_S), contextlib.closing(StoreStates()) as stores:
@@ -191,7 +191,7 @@ class Program:
         if self.deadline:
             is_single = len(self.deadline) == 1
             arguments.append(f"deadline={self.deadline[0] if is_single else self.deadline}")
-        if self.start_s != EPOCH_S or self._explicit_start_s:
+        if self.start_s != EPOCH_S or self.explicit_start_s:
             options["start"] = f'"{format_start(self.start_s)}"'
         arguments += [f"{name}={value}" for name, value in options.items() if value]
         line = f"{function}({', '.join(arguments)})"

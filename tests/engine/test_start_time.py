@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from locklab import LabkitError, explore, replay
+from locklab import LabkitError, explore, replay, serializable
 from locklab.engine.model.start_time import choose_start
 from locklab.engine.model.timestamps import DAY_S, EPOCH_S, start_s
 from locklab.stores.rows import Table, row_contents
@@ -22,6 +22,8 @@ SEEDED = 1_900_000_000  # 2030-03-17 17:46:40
         ({"created_at": SEEDED, "departs_at": SEEDED + 9 * DAY_S}, SEEDED + 1),
         ({"payload": f'{{"pushedAt":{SEEDED},"retryUntil":{SEEDED + 60}}}'}, SEEDED + 1),
         ({"expires_at": SEEDED, "phone": SEEDED, "due": "9999-12-31 00:00:00"}, EPOCH_S),
+        ({"expires_at": SEEDED, "departs_at": SEEDED + DAY_S}, EPOCH_S),
+        ({"validade": SEEDED, "departs_at": SEEDED + DAY_S}, EPOCH_S),
         ({"created_at": "2019-05-01 10:00:00"}, EPOCH_S),
     ],
 )
@@ -56,3 +58,16 @@ def test_a_pause_is_claimed_only_if_there_was_a_deadline_to_reach(key, claim):
     )
     assert result.start_time_s == EPOCH_S
     assert f"2 workers, {claim}," in str(result)
+
+
+@pytest.mark.parametrize("due", ["2030-03-17 17:46:40", "2030-03-17"])
+def test_work_that_is_not_due_yet_is_found_whatever_its_name(due):
+    def worker(me):
+        me.redis.incr("runs")
+        if me.redis.get("vencimento") < str(datetime.datetime.now(datetime.UTC)):
+            me.redis.set("paid", int(me.redis.get("paid") or 0) + 1)
+
+    options = {"setup": lambda lab: lab.redis.set("vencimento", due), "check": serializable}
+    advice = explore(worker, **options).cause.retry_with
+    assert explore(worker, **options, **advice).counterexample
+    assert not explore(worker, **options, start=EPOCH_S).undecided

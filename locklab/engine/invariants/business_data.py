@@ -15,6 +15,7 @@ from locklab.engine.invariants.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.comparison.records import Kind, Record
 from locklab.engine.invariants.data_access import Write
 from locklab.engine.invariants.exclusions import SerialCheck
+from locklab.engine.invariants.incidental import printed_error, substantial_writes
 from locklab.engine.invariants.vacuity import Evidence, KeyScope
 from locklab.engine.model.transitions import matches
 from locklab.engine.model.verdict import Doubt, Reason
@@ -25,7 +26,7 @@ _REACH_HINT = (
     "early."
 )
 _OTHER_INVARIANT_HINT = (
-    "To test a lock or queue itself, choose an invariant about it, such as mutual exclusion or a "
+    "To test that data itself, choose an invariant about it, such as mutual exclusion or a "
     "check of the final state."
 )
 
@@ -64,18 +65,26 @@ class BusinessData(DataNeed):
         data = evidence.data
         if "effect" in evidence.events:
             return
-        changed = _business(invariant, data.writes_except_locking())
+        if error := printed_error(data):
+            cause = f'each worker prints an error, even when it runs alone: "{error}"'
+            yield _doubt(cause, "Fix it or, if it is expected, use a check of the final state.")
+        changed = _business(invariant, substantial_writes(data))
         tables = (
             Write(Record(Kind.ROW, f"{store}.{table}", "", ()), "")
             for table, store in data.queried.items()
             if table in evidence.tables
         )
         queried = set(map(_table, _business(invariant, tables))) - set(map(_table, data.writes()))
-        if queried and queried.isdisjoint(data.found) and not any(map(_table, changed)):
+        # A table that is only appended to, and never read, may be a log under any name.
+        worked_on = [write for write in changed if write.old or _table(write) in data.read]
+        if queried and queried.isdisjoint(data.found) and not any(map(_table, worked_on)):
             yield _doubt(f"no worker found or changed a row in {_listed(queried)}")
         elif not changed:
             names = _listed(_names(data.writes()) or data.changed_names)
-            cause = f"the workers changed only locks, bookkeeping or ignored data ({names})"
+            cause = (
+                "the workers changed only locks, logs, queues, cache fills, heartbeats, "
+                f"failure records or ignored data ({names})"
+            )
             yield _doubt(cause, f"{_REACH_HINT} {_OTHER_INVARIANT_HINT}")
 
 
@@ -123,7 +132,7 @@ def _not_ignored(invariant: KeyScope, writes: Iterable[Write]) -> Iterator[Write
     check = getattr(invariant, "make_final_check", None)
     ignored = Ignored(check.ignored if isinstance(check, SerialCheck) else (), set())
     for write in writes:
-        if not (ignored.covers(write.record) or ignored.covers_column(*write)):
+        if not (ignored.covers(write.record) or ignored.covers_column(write.record, write.column)):
             yield write
 
 

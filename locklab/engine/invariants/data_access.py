@@ -7,11 +7,12 @@ key with a TTL on condition that the key does not exist.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from locklab.engine.invariants.comparison.records import Record, delta
 from locklab.engine.invariants.ownership import delivered_replies
+from locklab.engine.invariants.serializability import SoloRun
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import differences, scan
 from locklab.engine.model.store import Contents, frozen
@@ -22,10 +23,14 @@ _IF_ABSENT = re.compile(rb"""(?i)(^|['"])(NX|[HM]?SETNX|EXISTS)(['"]|$)""")
 
 
 class Write(NamedTuple):
-    """A committed change. `column` is "" unless an existing row was updated."""
+    """A committed change. `column` is "" unless an existing row was updated.
+
+    `old` is the previous record: None for an insertion, and `record` itself for a deletion.
+    """
 
     record: Record
     column: str
+    old: Record | None = None
 
     @property
     def target(self) -> tuple[str, str]:
@@ -38,14 +43,20 @@ class DataAccess:
 
     Attributes:
         queried: the tables that statements referred to, each with its store.
+        read: the tables that statements read, other than to write them.
         found: the tables in which a query found rows.
         solo_writes: the net changes of each worker when it runs alone.
+        solo_output: the closing lines of each of those runs.
+        solo_end_ms: the time of the latest step in those runs.
     """
 
     def __init__(self) -> None:
         self.queried: dict[str, str] = {}
+        self.read: set[str] = set()
         self.found: set[str] = set()
         self.solo_writes: list[list[Write]] = []
+        self.solo_output: list[tuple[str, ...]] = []
+        self.solo_end_ms = 0
         self._changes: dict[tuple[str, bool, Any], tuple[Contents, Contents]] = {}
         self._expiring: set[str] = set()
         self._touched_alone: set[tuple[str, str]] = set()
@@ -70,6 +81,7 @@ class DataAccess:
     def _record_query(self, command: Command, reply: bytes, contents: Contents) -> None:
         if command.statement is None:
             return
+        self.read |= command.statement.access.tables_read
         has_rows = reply.startswith(b"*") and not reply.startswith(b"*0")
         for table in command.statement.access.tables - self.found:
             self.queried[table] = command.store
@@ -78,10 +90,14 @@ class DataAccess:
             if has_rows and _has_row(contents, prefix):
                 self.found.add(table)
 
-    def record_solo_run(self, steps: Iterable[Transition], start: Contents, end: Contents) -> None:
-        self.solo_writes.append(list(_writes(start, end)))
-        for step in steps:
-            self._touched_alone.update(write.target for write in _writes(step.before, step.after))
+    def record_solo_run(self, run: SoloRun, start: Contents, end: Contents) -> None:
+        self.solo_writes.append(list(writes_between(start, end)))
+        self.solo_output.append(run.ended.output)
+        for step in run.steps:
+            self.solo_end_ms = max(self.solo_end_ms, step.at_ms)
+            self._touched_alone.update(
+                write.target for write in writes_between(step.before, step.after)
+            )
 
     @property
     def changed_names(self) -> set[str]:
@@ -90,7 +106,7 @@ class DataAccess:
 
     def writes(self) -> Iterator[Write]:
         for before, after in self._changes.values():
-            yield from _writes(before, after)
+            yield from writes_between(before, after)
 
     def writes_except_locking(self) -> Iterator[Write]:
         lasting = {write.target for writes in self.solo_writes for write in writes}
@@ -98,7 +114,9 @@ class DataAccess:
         leases = {name for name, acquires, _ in self._changes if acquires} & self._expiring
         for (name, _, _), (before, after) in self._changes.items():
             if name not in leases or (before and after):
-                yield from (write for write in _writes(before, after) if write.target not in undone)
+                yield from (
+                    write for write in writes_between(before, after) if write.target not in undone
+                )
 
 
 def _has_row(contents: Contents, prefix: str) -> bool:
@@ -106,15 +124,19 @@ def _has_row(contents: Contents, prefix: str) -> bool:
     return any(name.lower().startswith(prefix) for name, _ in entries)
 
 
-def _writes(before: Contents, after: Contents) -> Iterator[Write]:
+def writes_between(before: Contents, after: Contents) -> Iterator[Write]:
     """Yield the changes of values. A new TTL alone is not one."""
     added, removed = ({record.location: record for record in side} for side in delta(before, after))
     for location, record in (removed | added).items():
         if location in added and location in removed:
-            old = removed[location].cells
+            old = removed[location]
             if record.table:
-                yield from (Write(record, cell.column) for cell in record.cells if cell not in old)
-            elif record.cells != old:
-                yield Write(record, "")
+                yield from (
+                    Write(record, cell.column, old)
+                    for cell in record.cells
+                    if cell not in old.cells
+                )
+            elif record.cells != old.cells:
+                yield Write(record, "", old)
         else:
-            yield Write(record, "")
+            yield Write(record, "", removed.get(location))

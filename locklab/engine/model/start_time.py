@@ -38,6 +38,7 @@ _SUPPORTED_S = range(10**9, 2**31)
 #: The field name before a value in JSON, PHP's serialize() or a hash.
 _FIELD_NAME = re.compile(r"([A-Za-z_]{3,})[^A-Za-z]*(?:[a-z][^A-Za-z]+)?$")
 _FIELD_NAME_MAX = 60
+_PLAIN_DATE = re.compile(r"20[0-9]{2}-[01][0-9]-[0-3][0-9](?![T ]?[0-9])")
 _WORD_BREAK = re.compile(r"[^A-Za-z]+|(?<=[a-z])(?=[A-Z])")
 
 
@@ -48,6 +49,7 @@ class Role(Enum):
     DUE = r"\b(due|available|scheduled?|delayed|next|run|send|retry|execute|valid from)\b"
     HISTORY = r"\b(created|updated|modified|last|timestamp|heartbeat|(\w+ed|sent|paid) (at|on))\b"
     OTHER = r"\b(at|time|date)\b"
+    UNKNOWN = ""
 
 
 class SeedTimestamp(NamedTuple):
@@ -59,7 +61,7 @@ class SeedTimestamp(NamedTuple):
 
 
 def future_timestamps(contents: Contents) -> Iterator[SeedTimestamp]:
-    """Yield the timestamps after the current start time whose role can be inferred."""
+    """Yield the timestamps after the current start time."""
     for name, key in scan(contents, lambda page: latest_ms(page) > 0):
         for column, text in _columns(name, key):
             yield from _future_in(name, column, text)
@@ -70,8 +72,8 @@ def _future_in(name: str, column: str, text: str) -> Iterator[SeedTimestamp]:
         if not 0 < match.ms < UNIX_TIME_RANGE_S * 1_000:
             continue
         field = _FIELD_NAME.search(text, max(match.start - _FIELD_NAME_MAX, 0), match.start)
-        if role := _role(field[1] if field else "") or _role(column):
-            yield SeedTimestamp(name, role, match.ms)
+        role = _role(field[1] if field else "")
+        yield SeedTimestamp(name, _role(column) if role is Role.UNKNOWN else role, match.ms)
 
 
 def _candidates(contents: Contents) -> Iterator[SeedTimestamp]:
@@ -100,9 +102,9 @@ def _columns(name: str, key: Key) -> Iterator[tuple[str, str]]:
 
 
 @functools.lru_cache(maxsize=1024)
-def _role(name: str) -> Role | None:
+def _role(name: str) -> Role:
     words = _WORD_BREAK.sub(" ", name).lower()
-    return next((role for role in Role if re.search(role.value, words)), None)
+    return next(role for role in Role if re.search(role.value, words))
 
 
 def choose_start(contents: Contents) -> int:
@@ -111,7 +113,11 @@ def choose_start(contents: Contents) -> int:
     for _, role, ms in _candidates(contents):
         if (seconds := start_s() + ms // 1_000) + YEAR_S in _SUPPORTED_S:  # later means "never"
             times[role].append(seconds)
-    due, other = times[Role.DUE], times[Role.OTHER]
+    # A vague name does not justify starting after something that may be an expiry.
+    history_end = max(times[Role.HISTORY], default=0)
+    ends = (end for end in times[Role.EXPIRY] + times[Role.UNKNOWN] if end > history_end)
+    first_end = min(ends, default=_SUPPORTED_S.stop)
+    due, other = times[Role.DUE], [seconds for seconds in times[Role.OTHER] if seconds <= first_end]
     seeded_at = max(times[Role.HISTORY], default=min(due + other, default=None))
     if seeded_at is None:
         return start_s()
@@ -119,6 +125,20 @@ def choose_start(contents: Contents) -> int:
     limit = min([seeded_at + YEAR_S, *(end for end in times[Role.EXPIRY] if end > seeded_at)])
     latest = max([seeded_at, *(seconds for seconds in due if seconds < limit)])
     return min(latest + 1, limit - 1)
+
+
+def later_starts(contents: Contents) -> list[int]:
+    """Return Unix times just after the first two and the last of the future times in the data."""
+    layered = layers(contents)
+    texts = [page.text for page in layered.pages]
+    texts += (as_text(frozen(key.value)) for key in layered.overlay.values())
+    days = {day for text in texts for day in _PLAIN_DATE.findall(text)}
+    times = {timestamp.ms for timestamp in _candidates(contents)}
+    for midnight in find_timestamps(", ".join(f"{day} 00:00" for day in days)):
+        times |= {midnight.ms, midnight.ms + DAY_S * 1_000}
+    starts = {start_s() + ms // 1_000 + 1 for ms in times if ms > 0}
+    usable = sorted(start for start in starts if start + YEAR_S in _SUPPORTED_S)
+    return usable[:2] + usable[2:][-1:]
 
 
 def parse_start(start: Start) -> int:

@@ -127,6 +127,7 @@ class Reason(StrEnum):
     # An invariant holds vacuously.
     NO_DATA_CHANGED = auto()
     DATA_NOT_REACHED = auto()
+    WORK_NOT_DUE = auto()
     EVERYTHING_IGNORED = auto()
     KEY_OPERATION_MISSING = auto()
     EVENT_MISSING = auto()
@@ -187,7 +188,7 @@ class Doubt:
         return self.describe()
 
 
-_QUOTED_OPTIONS = {"faults", "workers"}
+_QUOTED_OPTIONS = {"faults", "start", "workers"}
 _VACUOUS = "The invariant was not exercised: "
 _DATA_ONLY = "If that is intended, check the invariant serializable, which compares only the data."
 _MESSAGES = {
@@ -274,6 +275,10 @@ _MESSAGES = {
         "The data differs from a serial run only in what looks like a log, a queue or a cache "
         "({data}): {difference}.{advice}"
     ),
+    Reason.WORK_NOT_DUE: (
+        "Some work was not due, so it was not tested. At {time}, worker {worker} also changes "
+        "{data}.{advice}"
+    ),
     Reason.DATA_NOT_REACHED: _VACUOUS + "{cause}.",
     Reason.KEY_OPERATION_MISSING: _VACUOUS + "no worker {operation} {target}.",
     Reason.EVENT_MISSING: (
@@ -322,7 +327,11 @@ _MESSAGES = {
 #: The text for {advice} in a message. Its placeholder receives the options in `retry_with`.
 _ADVICE = {
     Reason.SHARED_FILE: " If a file cannot affect any worker, exclude it: {}.",
-    Reason.BOOKKEEPING_DIFFERS: " If such differences are harmless, add {} and run it again.",
+    Reason.BOOKKEEPING_DIFFERS: (
+        " Ignoring this data also hides any bug in it, such as a stale cache entry or a lost job. "
+        "Only if your application is correct whatever it contains, add {} and run it again."
+    ),
+    Reason.WORK_NOT_DUE: " Make that work due in the initial data, or set the start time: {}.",
     Reason.UNSIMULATED_RESOURCE: " If one of them is its database, give it a private copy with {}",
     Reason.NO_CRASH: " (add {})",
     Reason.TIME_NEVER_PASSED: " Specify a time that the clock can advance to: {} (ms).",

@@ -6,6 +6,7 @@ The probes are heuristics: finding no doubt proves nothing beyond the bounds of 
     probes             runs the probes in order of priority
     failing_workers    workers that always raise an exception
     ignored_failures   rejected writes that a worker treats as successful
+    later_work         work that is not due at the start time
     long_pauses        violations that need a longer pause or a late reply
     real_clock         programs that use a clock that the checker does not control
     extra_worker       violations that need one more worker

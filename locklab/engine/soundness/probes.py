@@ -22,6 +22,7 @@ from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import StateSpace
 from locklab.engine.soundness import extra_worker, failing_workers, long_pauses, real_clock
 from locklab.engine.soundness.ignored_failures import find_ignored_failure
+from locklab.engine.soundness.later_work import find_later_work
 
 _EXAMPLE_DEADLINE_MS = 10_001  # just after a ten-second lease expires
 
@@ -42,6 +43,7 @@ class Probes:
         max_steps: the limit on the length of a schedule.
         states: the number of states that the search visited.
         work_completed: whether a worker completed its work in any schedule.
+        explicit_start: whether the user chose the start time.
     """
 
     space: StateSpace
@@ -51,6 +53,7 @@ class Probes:
     max_steps: int
     states: int
     work_completed: bool
+    explicit_start: bool
 
     def pauses_too_short(self) -> bool:
         """Whether an invariant needs a lease to expire, but another timer always came first."""
@@ -95,7 +98,7 @@ class Probes:
         for worker in self.space.worker_names:
             if run := serial.run_alone(worker, serial.start):
                 start, end = serial.contents(serial.start), serial.contents(run.store_state)
-                self.evidence.data.record_solo_run(run.steps, start, end)
+                self.evidence.data.record_solo_run(run, start, end)
 
     def _needs(self) -> list[tuple[KeyScope, Need]]:
         return [(check, need) for check in self.checks.all for need in vacuity.needs_of(check)]
@@ -123,6 +126,8 @@ class Probes:
         if not self.work_completed:
             yield Doubt(Reason.NO_WORK_COMPLETED)
         yield self.checks.doubt
+        if active and evidence.tracks_data and not self.explicit_start:
+            yield find_later_work(SerialExecutions(self.space), evidence)
         for check, need in self._needs():
             yield from self._check_need(check, need, active=active)
 

@@ -304,3 +304,13 @@ def test_matching_agrees_with_brute_force():
             for names in itertools.permutations(range(5))
         )
         assert any(unmatched(items(left), items(right), Renaming(0))) != isomorphic
+
+
+def test_a_cache_entry_that_escapes_invalidation_is_a_violation():
+    def store(me):
+        me.redis.pipeline().sadd("cache:tag", "cache:tea").set("cache:tea", 5).execute()
+
+    def flush(me):
+        me.redis.delete("cache:tag", *me.redis.smembers("cache:tag"))
+
+    assert run({"A": store, "B": flush}).counterexample

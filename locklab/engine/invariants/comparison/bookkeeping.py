@@ -8,19 +8,21 @@ kind of difference must be harmless too:
 * A history may be a log or a ledger. Its entries may be reordered or reworded, and it may have one
   that no serial run has. It may not lose or duplicate an entry, or differ only in a number.
 * A queue may have a job that no serial run has, such as a retry. It may not lose or duplicate one.
-* A cache may lack an entry, or have an extra one on whose value the serial runs agree.
+* A cache may lack an entry, or have an extra one on whose value the serial runs agree, unless a
+  worker invalidates that entry.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Container, Iterable, Sequence
 
 from locklab.engine.invariants.comparison.atoms import split
 from locklab.engine.invariants.comparison.differences import Difference
 from locklab.engine.invariants.comparison.ignored import pattern_for
 from locklab.engine.invariants.comparison.matching import Item
 from locklab.engine.invariants.comparison.records import Kind, Record
+from locklab.engine.invariants.ownership import Location
 
 _LOGS = {"log", "logs", "audit", "audits", "telescope", "watchdog"}
 _HISTORIES = {"history", "histories", "activity", "activities"}
@@ -36,6 +38,11 @@ def is_bookkeeping(record: Record) -> bool:
     return not (_LOCKS | _FAILURES | collections).isdisjoint(record.words)
 
 
+def is_cache(record: Record) -> bool:
+    """Whether the name is that of a cache."""
+    return not _CACHES.isdisjoint(record.words)
+
+
 def is_failed_job(record: Record) -> bool:
     """Whether the name is that of a framework's list of failed jobs."""
     return "failed" in record.words and not {"job", *_QUEUES}.isdisjoint(record.words)
@@ -47,10 +54,13 @@ class Bookkeeping:
     Args:
         serial: the records that the serial runs of all workers leave behind.
         item: converts a record to the form in which it is compared.
+        freed: the locations that a worker deletes in some serial run.
     """
 
-    def __init__(self, serial: Sequence[Record], item: Callable[[Record], Item]) -> None:
-        self._item = item
+    def __init__(
+        self, serial: Sequence[Record], item: Callable[[Record], Item], freed: Container[Location]
+    ) -> None:
+        self._item, self._freed = item, freed
         self._serial = [item(record) for record in serial]
 
     def patterns(self, differences: Iterable[Difference]) -> dict[str, Difference]:
@@ -75,7 +85,7 @@ class Bookkeeping:
                 )
             if words & _QUEUES:
                 return self._only_adds_unusual_entries(difference)
-        return bool(words & _CACHES) and self._is_cache_fill(difference)
+        return is_cache(difference.record) and self._is_cache_fill(difference)
 
     def _is_log_entry(self, difference: Difference) -> bool:
         record = difference.record
@@ -111,6 +121,8 @@ class Bookkeeping:
     def _is_cache_fill(self, difference: Difference) -> bool:
         if difference.actual is None:
             return difference.record.kind is not Kind.MEMBER
+        if difference.actual.location in self._freed:
+            return False
         values = {
             item.whole.shape
             for item in self._serial

@@ -87,7 +87,9 @@ class Comparison:
         ids = set[Symbol]().union(*map(self._new_ids, [actual, *results]))
         records = [record for state in results for record in self._changed(state, actual)]
         elapsed_ms = self._serial.now_ms(actual)
-        bookkeeping = Bookkeeping(records, lambda record: self._item(record, ids, elapsed_ms))
+        bookkeeping = Bookkeeping(
+            records, lambda record: self._item(record, ids, elapsed_ms), self._serial.freed
+        )
         found = (bookkeeping.patterns(self.differences(actual, state)) for state in results)
         return {tuple(sorted(each)): each[min(each)] for each in found if each}
 

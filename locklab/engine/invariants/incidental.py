@@ -1,0 +1,81 @@
+"""Recognize what a job writes or prints even if it does not get to its work.
+
+These are guesses, so they only withhold evidence for "holds". The data is still compared.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from locklab.engine.invariants.comparison.atoms import DAY_MS, split
+from locklab.engine.invariants.comparison.bookkeeping import is_cache
+from locklab.engine.invariants.comparison.records import Kind, Record
+from locklab.engine.invariants.data_access import DataAccess, Write
+
+_ERROR_MESSAGE = re.compile(
+    r"\w(Exception|Error): |SQLSTATE\[|\bERROR[:\]]|(?i:^(\w+ )?(error|exception|failed): +[a-z])"
+)
+_FAILED_STATUS = re.compile(r"fail(ed|ure)?|error(ed)?", re.IGNORECASE)
+
+
+def printed_error(data: DataAccess) -> str | None:
+    """Return an error message if every worker prints one when it runs alone."""
+    errors = [next(filter(_ERROR_MESSAGE.search, lines), None) for lines in data.solo_output]
+    return errors[0] if errors and all(errors) else None
+
+
+def substantial_writes(data: DataAccess) -> Iterator[Write]:
+    """Yield the writes other than locking, cache fills, heartbeats and records of a failure."""
+    alone = [write for writes in data.solo_writes for write in writes]
+    failed = {write.record.location[0] for write in alone if _records_failure(write)}
+    heartbeats = {write.target for write in alone if _is_heartbeat(write, data)}
+    heartbeats -= {write.target for write in alone if not _is_heartbeat(write, data)}
+    modified = {write.record.location for write in data.writes() if write.old}
+    for write in data.writes_except_locking():
+        location = write.record.location
+        is_fill = location not in modified and _is_cached(write.record, data)
+        if not (is_fill or location[0] in failed or write.target in heartbeats):
+            yield write
+
+
+def _is_cached(record: Record, data: DataAccess) -> bool:
+    """Whether this is named like a cache, or is an expiring value that all workers agree on."""
+    is_temporary = record.kind is Kind.VALUE and record.expires_at_ms is not None
+    solo_values = [
+        {(write.record.location, write.record.cells) for write in writes}
+        for writes in data.solo_writes
+    ]
+    agreed = set.intersection(*solo_values) if solo_values else set()
+    return is_cache(record) or (is_temporary and (record.location, record.cells) in agreed)
+
+
+def _records_failure(write: Write) -> bool:
+    old_cells = write.old.cells if write.old else ()
+    texts = (cell.text or "" for cell in write.record.cells if cell not in old_cells)
+    return any(_FAILED_STATUS.fullmatch(text) or _ERROR_MESSAGE.search(text) for text in texts)
+
+
+def _is_heartbeat(write: Write, data: DataAccess) -> bool:
+    """Whether only the current time is stored. Filling in a NULL, as in `paid_at`, is work."""
+    stored_ms = _time_ms(write.record, write.column)
+    if stored_ms is None or not 0 <= stored_ms <= data.solo_end_ms:
+        return False
+    if write.old or write.record.kind is not Kind.VALUE:
+        return moves_timestamp(write)
+    is_shared = all(write.target in {each.target for each in run} for run in data.solo_writes)
+    return is_shared or write.record.expires_at_ms is not None
+
+
+def moves_timestamp(write: Write) -> bool:
+    """Whether a write replaces one timestamp by another."""
+    if write.old is None or write.old == write.record:
+        return False
+    return all(_time_ms(record, write.column) is not None for record in (write.old, write.record))
+
+
+def _time_ms(record: Record, column: str) -> int | None:
+    """Return the value of a column if it is nothing but a timestamp with a time of day."""
+    parts = split(dict(record.cells).get(column) or "")
+    timestamp = parts.atoms[0].timestamp if parts.template.strip("'\"") == "#" else None
+    return timestamp.ms if timestamp and timestamp.resolution_ms < DAY_MS else None
