@@ -276,7 +276,7 @@ _MESSAGES = {
         "({data}): {difference}.{advice}"
     ),
     Reason.WORK_NOT_DUE: (
-        "Some work was not due, so it was not tested. At {time}, worker {worker} also changes "
+        "Some work is not due at the start time. At {time}, worker {worker} also changes "
         "{data}.{advice}"
     ),
     Reason.DATA_NOT_REACHED: _VACUOUS + "{cause}.",

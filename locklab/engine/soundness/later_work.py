@@ -1,7 +1,10 @@
-"""Detect work that no schedule reached because it is not due at the start time.
+"""Detect work that is not due at the start time.
 
 The start time is chosen by the names of columns and keys, which may be in any language. This probe
 relies on behavior instead: it runs each worker alone after a few of the times in the initial data.
+
+Reaching the work after a pause is not enough. A lost update then looks like a serial run in which
+one of the workers came too early.
 """
 
 from __future__ import annotations
@@ -14,7 +17,6 @@ from locklab.engine.invariants.comparison.ignored import pattern_for
 from locklab.engine.invariants.data_access import Write, writes_between
 from locklab.engine.invariants.incidental import moves_timestamp
 from locklab.engine.invariants.serializability import SerialExecutions
-from locklab.engine.invariants.vacuity import Evidence
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.start_time import format_start, later_starts
 from locklab.engine.model.timestamps import start_s
@@ -25,13 +27,14 @@ _EFFECT = "an external system"
 _NUMBERS = re.compile(r"[0-9*]+")
 
 
-def find_later_work(serial: SerialExecutions, evidence: Evidence) -> Doubt | None:
+def find_later_work(serial: SerialExecutions) -> Doubt | None:
     """Report a worker that does more if it starts later. One that does less has met an expiry."""
-    reached = _targets(evidence.data.writes(), evidence.events)
     for start in later_starts(serial.contents(serial.start)):
-        for worker in sorted(serial.worker_names):
+        now = {worker: _work(serial, worker, 0) for worker in sorted(serial.worker_names)}
+        reached = set[str]().union(*now.values())
+        for worker in now:
             later = _work(serial, worker, (start - start_s()) * 1_000)
-            if later - reached and later >= _work(serial, worker, 0):
+            if later - reached and later >= now[worker]:
                 time = format_start(start)
                 details = {"worker": worker, "data": min(later - reached), "time": time}
                 return Doubt(Reason.WORK_NOT_DUE, details, retry_with={"start": time})

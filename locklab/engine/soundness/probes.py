@@ -127,7 +127,7 @@ class Probes:
             yield Doubt(Reason.NO_WORK_COMPLETED)
         yield self.checks.doubt
         if active and evidence.tracks_data and not self.explicit_start:
-            yield find_later_work(SerialExecutions(self.space), evidence)
+            yield find_later_work(SerialExecutions(self.space))
         for check, need in self._needs():
             yield from self._check_need(check, need, active=active)
 

@@ -17,7 +17,7 @@ def explore_catching(action):
     def worker(me):
         with contextlib.suppress(Exception):
             action(me)
-        me.shared.db.execute("INSERT INTO item VALUES (?)", (ord(me.name),))
+        me.shared.db.execute(f"INSERT INTO item VALUES ({ord(me.name)})")
 
     return explore(worker, setup=setup, check=serializable)
 
