@@ -37,7 +37,7 @@ class CheckWithExclusions:
         self._definition, self._space = definition, space
         self.matched: set[str] = set()
         self._prepared = functools.cache(self._prepare)
-        self._always_idle = not space.has_external_worker
+        self._always_idle = space.allows_pauses and not space.has_external_worker
         self._vacuity = None
         patterns = definition.ignored
         if patterns and all(map(self._ignores_everything, (self._always_idle, True))):

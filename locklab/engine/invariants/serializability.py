@@ -95,7 +95,7 @@ class SerialExecutions:
         self.start: int = space.start[STORE_STATE]
         self.freed: set[Location] = set()
         self.ids = GeneratedIds()
-        self._results: Callable[[frozenset[str], bool], frozenset[SerialResult]] = functools.cache(
+        self._results: Callable[[frozenset[str]], frozenset[SerialResult]] = functools.cache(
             self._run_all_orders
         )
         self.run_alone: Callable[[str, int], SoloRun | None] = functools.cache(
@@ -116,19 +116,15 @@ class SerialExecutions:
         """Return the final store states of all serial orders of these workers.
 
         Args:
-            max_idle_ms: the total time that may pass between workers. By default, it is unlimited
-                if the search allows pauses, and otherwise 0.
+            max_idle_ms: the total time that may pass between workers.
         """
         return {result.store_state for result in self.results(worker_names, max_idle_ms)}
 
     def results(self, workers: frozenset[str], max_idle_ms: float = math.inf) -> list[SerialResult]:
         """Return the serial executions behind `final_states`."""
-        # Idle time requires deadline discovery, which runs each worker several more times.
-        may_idle = self.space.allows_pauses if math.isinf(max_idle_ms) else max_idle_ms > 0
-        results = self._results(workers, may_idle)
-        return [result for result in results if result.idle_ms <= max_idle_ms]
+        return [result for result in self._results(workers) if result.idle_ms <= max_idle_ms]
 
-    def _run_all_orders(self, workers: frozenset[str], may_idle: bool) -> frozenset[SerialResult]:
+    def _run_all_orders(self, workers: frozenset[str]) -> frozenset[SerialResult]:
         if len(workers) > _MAX_WORKERS:
             raise LabkitError(
                 "The serializability check runs the workers one at a time in every sequence, so "
@@ -139,8 +135,8 @@ class SerialExecutions:
         return frozenset(
             SerialResult(run.store_state, later.idle_ms, (*before.runs, run))
             for last in workers
-            for before in self._results(workers - {last}, may_idle)
-            for later in (self._after_each_expiry(before) if may_idle else [before])
+            for before in self._results(workers - {last})
+            for later in self._after_each_expiry(before)
             if (run := self.run_alone(last, later.store_state)) is not None
         )
 

@@ -1,8 +1,10 @@
 """Which differences from a serial result are violations, doubts or harmless."""
 
+import contextlib
 import hashlib
 import itertools
 import random
+import sqlite3
 import time
 import uuid
 
@@ -165,6 +167,20 @@ def ledger(me):
     me.redis.incrby("sold", 2)
 
 
+def log_the_start(me):
+    me.shared.db.execute("INSERT INTO log VALUES (NULL, 'started')")
+    return when_busy(lambda me: None)(me)
+
+
+def register(me):
+    db = me.shared.db
+    if not db.execute("SELECT id FROM orders").rows:
+        with contextlib.suppress(sqlite3.IntegrityError):
+            db.execute("INSERT INTO orders VALUES (7, ?)", me.name)
+            return
+    raise ValueError("already registered")
+
+
 PAUSE = {"pauses": 1, "deadline": 10_000}
 
 
@@ -177,6 +193,7 @@ PAUSE = {"pauses": 1, "deadline": 10_000}
         (activate, PAUSE),
         (random_etag, {}),
         (hashed_id, {}),
+        (register, {"check": serializable_outcome}),
         (stamp_days, {"pauses": 1, "deadline": 86_400_000}),
         (numbered_from_a_row, {}),
         (lock_row, {"faults": "!"}),
@@ -260,6 +277,7 @@ def test_a_lost_ttl_is_a_violation():
     ("worker", "pattern"),
     [
         (when_busy(log_in_transaction), "log"),
+        (log_the_start, "log"),
         (when_busy(lambda me: me.redis.rpush("activity", "busy")), "activity"),
         (when_busy(lambda me: me.redis.rpush("queue:retry", me.name)), "queue:retry"),
         (once(lambda me: me.redis.set(f"cache:{me.token()}", "tea")), "cache:*"),

@@ -43,6 +43,11 @@ def is_cache(record: Record) -> bool:
     return not _CACHES.isdisjoint(record.words)
 
 
+def is_log(record: Record) -> bool:
+    """Whether the name is that of a log or a history."""
+    return record.kind is not Kind.VALUE and not (_LOGS | _HISTORIES).isdisjoint(record.words)
+
+
 def is_failed_job(record: Record) -> bool:
     """Whether the name is that of a framework's list of failed jobs."""
     return "failed" in record.words and not {"job", *_QUEUES}.isdisjoint(record.words)

@@ -14,9 +14,9 @@ from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from locklab.engine.invariants.comparison.atoms import DAY, TOKEN, Atom, split
-from locklab.engine.invariants.comparison.bookkeeping import Bookkeeping
+from locklab.engine.invariants.comparison.bookkeeping import Bookkeeping, is_log
 from locklab.engine.invariants.comparison.differences import Difference, explain
-from locklab.engine.invariants.comparison.ignored import Ignored
+from locklab.engine.invariants.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.comparison.matching import Item, Renaming, Symbol, Term, unmatched
 from locklab.engine.invariants.comparison.records import Kind, Record, delta, output, records_of
 from locklab.engine.invariants.comparison.references import Place, References
@@ -90,8 +90,30 @@ class Comparison:
         bookkeeping = Bookkeeping(
             records, lambda record: self._item(record, ids, elapsed_ms), self._serial.freed
         )
-        found = (bookkeeping.patterns(self.differences(actual, state)) for state in results)
+        found, logs = [], self._logs_without_a_worker(actual)
+        for state in results:
+            differences = self.differences(actual, state)
+            harmless = bookkeeping.patterns(differences)
+            equal = logs.keys() - {pattern_for(each.record) for each in differences}
+            found += [harmless, harmless | {pattern: logs[pattern] for pattern in equal}]
         return {tuple(sorted(each)): each[min(each)] for each in found if each}
+
+    def _logs_without_a_worker(self, actual: int) -> dict[str, Difference]:
+        """Return, by pattern, how logs differ from the closest serial result that omits a worker.
+
+        An entry such as "job started" is in every complete run too, but it keeps a worker that was
+        then refused from being omitted.
+        """
+        serial, workers = self._serial, self._serial.worker_names
+        if not any(map(is_log, self._delta(actual).added)):
+            return {}
+        partial = [
+            self.differences(actual, state)
+            for worker in sorted(workers)
+            for state in sorted(serial.final_states(workers - {worker}, serial.now_ms(actual)))
+        ]
+        closest = min(partial, key=len, default=[])
+        return {pattern_for(each.record): each for each in closest if is_log(each.record)}
 
     def ignores(self, store_state: int, change: Change) -> bool:
         """Whether the patterns exclude all of the row, key, member or tables that were written."""

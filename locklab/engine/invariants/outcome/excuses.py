@@ -31,6 +31,7 @@ class Excuses:
         self._claims: set[Location] = set()
         #: (worker, how it ended, failure) for failures that occur even without concurrency.
         self._serial_failures: set[tuple[str, str, tuple[str, Request] | None]] = set()
+        self._serial_endings: set[tuple[str, str]] = set()
         self._writers: set[str] = set()
         self._written: set[Location] = set()
         for run in {run for result in serial.results(serial.worker_names) for run in result.runs}:
@@ -39,6 +40,7 @@ class Excuses:
             self._written.update(writes)
             if writes or any(event.name == "effect" for event in run.events):
                 self._writers.add(run.worker)
+            self._serial_endings.add((run.worker, str(run.ended)))
             self._serial_failures.add((run.worker, run.ended.how, _conflicts_in(run).failure))
         #: Requests that change nothing even without other workers, such as an idle cleanup.
         self._routine = {
@@ -59,6 +61,8 @@ class Excuses:
             return None
         if (worker, RAISED, failure) in self._serial_failures:
             return None
+        if failure[0] == DUPLICATE_KEY and (worker, str(ended)) in self._serial_endings:
+            return None  # it handled the error, and ended exactly as if it had found the row
         return (
             f"worker {worker} failed after {failure[0]} ({failure[1]}), which would not happen if "
             "the workers ran one at a time"
