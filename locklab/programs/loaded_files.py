@@ -10,8 +10,9 @@ import os
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
+from locklab.programs.php_settings import with_ini_folder
+
 LIST_NAME = "locklab-loaded-files"
-_SCAN_PATH = "PHP_INI_SCAN_DIR"
 _SETTINGS = """\
 locklab.own_prepend_file = "${auto_prepend_file}"
 auto_prepend_file = "${LABKIT_PREPEND_FILE}"
@@ -48,12 +49,7 @@ class LoadedFiles:
     def added_to(self, environment: Mapping[str, str]) -> dict[str, str]:
         """Return a program's environment variables with those that turn the recording on."""
         assert self._folder is not None
-        own = {**os.environ, **environment}.get(_SCAN_PATH)
-        # An empty entry stands for PHP's default directory, but an empty variable disables it.
-        entries = [] if own == "" else [own or ""]
-        return {
-            **environment,
-            _SCAN_PATH: os.pathsep.join([*entries, str(self._folder)]),
+        return with_ini_folder(environment, self._folder) | {
             "LABKIT_PREPEND_FILE": str(self._folder / "prepend.php"),
         }
 

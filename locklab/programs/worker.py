@@ -36,6 +36,7 @@ from locklab.programs.endpoints import Endpoint, parse_endpoints
 from locklab.programs.http_proxy import TimedOutInPause
 from locklab.programs.loaded_files import LoadedFiles
 from locklab.programs.parallel_reads import ParallelReads
+from locklab.programs.php_settings import with_opcache
 from locklab.programs.policy import Policy
 from locklab.programs.random_values import ValueMap
 from locklab.programs.reaper import run_folder
@@ -264,7 +265,8 @@ class ExternalWorker:
             self._random_sources.append(randomness)
         try:
             self.real_clock_reason = clock.real_clock_reason(self._command[0], self._real_time)
-            environment = self._environment
+            virtual_s = None if self.real_clock_reason else start_s() + now_ms // 1000
+            environment = with_opcache(self._environment, self._folder, virtual_s)
             if self.real_clock_reason:
                 environment = self._loaded.added_to(environment)
             with defer_sigint():

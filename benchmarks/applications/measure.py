@@ -1,0 +1,115 @@
+"""Measures one `locklab explore` command against one plain run of its worker. Requires Linux.
+
+The other scripts in this folder install an application and call `report` for each scenario.
+
+runs: starts of the program until the verdict. Finding the source lines takes a few more.
+CPU: user and system time of the whole command, including the workers and the database server.
+ratio: that time divided by the CPU time of one worker process on a real server, without OPcache.
+memory: the peak of the summed proportional set size (PSS) of the same processes.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import resource
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import psutil
+
+ROOT = Path(__file__).resolve().parents[2]
+PLAIN_RUNS = 5
+SAMPLE_INTERVAL_S = 0.25
+
+
+@dataclass(frozen=True)
+class Measurement:
+    """The JSON result of a search, and what it cost."""
+
+    result: dict[str, Any]
+    cpu_s: float
+    elapsed_s: float
+    peak_mb: float
+
+
+def children_cpu_s() -> float:
+    """Return the CPU time of all descendants that have exited."""
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+def plain_cpu_s(
+    command: Sequence[str],
+    folder: Path,
+    environment: Mapping[str, str],
+    reset: Callable[[], object],
+) -> float:
+    """Return a worker's median CPU time without the checker. `reset` restores its data."""
+    if command[0] == "php":
+        command = ["php", "-d", "opcache.enable_cli=0", *command[1:]]
+    times = []
+    for _ in range(PLAIN_RUNS):
+        reset()
+        before = children_cpu_s()
+        subprocess.check_output(command, cwd=folder, env=os.environ | environment)
+        times.append(children_cpu_s() - before)
+    return statistics.median(times)
+
+
+def explore(arguments: Sequence[str], folder: Path, seconds: int = 120) -> Measurement:
+    """Run `locklab explore` in a folder."""
+    command = [sys.executable, "-m", "locklab", "explore", *arguments]
+    return measure([*command, "--json", f"--seconds={seconds}"], folder)
+
+
+def measure(command: Sequence[str], folder: Path) -> Measurement:
+    """Run a command that prints JSON."""
+    environment = os.environ | {"PYTHONPATH": str(ROOT)}
+    before, started, peak_mb = children_cpu_s(), time.monotonic(), 0.0
+    with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
+        process = psutil.Popen(command, cwd=folder, env=environment, stdout=output, stderr=errors)
+        while process.poll() is None:
+            peak_mb = max(peak_mb, _memory_mb(process))
+            time.sleep(SAMPLE_INTERVAL_S)
+        output.seek(0)
+        errors.seek(0)
+        text = output.read()
+        if process.returncode not in (0, 1, 2) or not text:
+            sys.exit(f"{command} failed:\n{text}{errors.read()}")
+    elapsed_s = time.monotonic() - started
+    return Measurement(json.loads(text), children_cpu_s() - before, elapsed_s, peak_mb)
+
+
+def _memory_mb(root: psutil.Process) -> float:
+    total = 0
+    for process in (root, *root.children(recursive=True)):
+        with contextlib.suppress(psutil.Error):
+            total += process.memory_full_info().pss
+    return total / 2**20
+
+
+def report(name: str, search: Measurement, plain_s: float) -> None:
+    """Print a scenario's figures, and the source lines of its conflicting steps."""
+    result = search.result
+    print(
+        f"{name}: {result['verdict']}, {result['program_runs']} runs, "
+        f"CPU {search.cpu_s:.1f} s, plain {plain_s:.3f} s, ratio {search.cpu_s / plain_s:.0f}, "
+        f"{search.peak_mb:.0f} MB, elapsed {search.elapsed_s:.0f} s"
+    )
+    if result["warning"]:
+        print(f"    {result['warning']}")
+    if failure := result["counterexample"]:
+        steps = [failure["steps"][number - 1] for number in failure["conflicting_steps"]]
+        sources = [source for step in steps for source in step["source"]]
+        for line in dict.fromkeys("{file}:{line}  {code}".format(**each) for each in sources):
+            print(f"    {line[:160]}")
+    sys.stdout.flush()

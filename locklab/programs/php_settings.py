@@ -1,0 +1,55 @@
+"""Add ini settings to PHP programs, and let their runs share compiled code.
+
+The settings travel in the environment, so they also reach PHP behind a wrapper script. Other
+programs ignore them, as does PHP without the OPcache extension.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Mapping
+from pathlib import Path
+
+CACHE_NAME = "locklab-opcache"
+_SCAN_PATH = "PHP_INI_SCAN_DIR"
+_MIN_AGE_S = 2  # OPcache's default
+#: Without the optimizer, and with comments and warnings, cached code behaves like uncached code.
+_OPCACHE_SETTINGS = """\
+opcache.enable_cli = 1
+opcache.file_cache = "${LABKIT_OPCACHE}"
+opcache.file_cache_only = 1
+opcache.file_cache_consistency_checks = 1
+opcache.file_update_protection = ${LABKIT_OPCACHE_MIN_AGE}
+opcache.validate_timestamps = 1
+opcache.optimization_level = 0
+opcache.save_comments = 1
+opcache.record_warnings = 1
+"""
+
+
+def with_ini_folder(environment: Mapping[str, str], folder: Path) -> dict[str, str]:
+    """Return environment variables with which PHP reads the folder's ini files after its own."""
+    own = environment.get(_SCAN_PATH, os.environ.get(_SCAN_PATH))
+    # An empty entry stands for PHP's default directory, but an empty variable disables it.
+    entries = [] if own == "" else [own or ""]
+    return {**environment, _SCAN_PATH: os.pathsep.join([*entries, str(folder)])}
+
+
+def with_opcache(
+    environment: Mapping[str, str], folder: Path, virtual_s: int | None
+) -> dict[str, str]:
+    """Return environment variables that turn on a file cache inside a private folder.
+
+    OPcache compares modification times in whole seconds, so it must not cache a file that has just
+    been written. It measures a file's age on the program's clock, which starts at `virtual_s`.
+    """
+    cache = folder / CACHE_NAME
+    if not cache.exists():
+        cache.mkdir()
+        (cache / "opcache.ini").write_text(_OPCACHE_SETTINGS)
+    offset_s = 0 if virtual_s is None else virtual_s - int(time.time())
+    return with_ini_folder(environment, cache) | {
+        "LABKIT_OPCACHE": str(cache),
+        "LABKIT_OPCACHE_MIN_AGE": str(offset_s + _MIN_AGE_S or 1),  # 0 would disable the check
+    }
