@@ -196,7 +196,7 @@ class Exploration:
     server_notices: tuple[str, ...] = ()
     coverage: Coverage | None = None
     reads_reduced: bool = False
-    program_runs: int = 0
+    program_runs: int = field(default=0, compare=False)  # a repeated search needs fewer
 
     @property
     def worked(self) -> int:

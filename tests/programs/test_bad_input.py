@@ -82,9 +82,9 @@ def test_a_run_ends_in_time_whatever_the_program_does(php, monkeypatch):
     monkeypatch.setattr(time_limit, "_clock", lambda: 0)
     receive = controller.ChildProcess.receive
 
-    def receive_until_it_loops(run, seconds):
+    def receive_until_it_loops(run, *arguments):
         """Time runs out once the program is in its loop, however long it takes to start."""
-        received = receive(run, seconds)
+        received = receive(run, *arguments)
         if "looping" in run.last_lines:
             monkeypatch.setattr(time_limit, "_clock", lambda: 31)
         return received
