@@ -1,23 +1,23 @@
 name: Lock Lab
-description: Run your worker in every order of its Redis commands and SQL statements, with a picture of the one that breaks.
+description: Find race conditions by checking the interleavings of your program's Redis commands and SQL statements.
 branding:
   icon: lock
   color: blue
 inputs:
   worker:
-    description: the program, as you would type it, such as "php worker.php"
+    description: Command that runs one worker, such as "php worker.php"
     required: true
   sql:
-    description: a file that makes the tables of its database and fills them, such as schema.sql
+    description: SQL file with the schema and initial rows, such as schema.sql
     default: ""
   options:
-    description: more options of `locklab explore`, such as "--check mutual-exclusion --pauses 0"
+    description: Additional options for `locklab explore`, such as "--check mutual-exclusion --pauses 0"
     default: ""
 runs:
   using: composite
   steps:
     - shell: bash
-      # In the environment, so that what is written there stays text.
+      # Inputs are passed as environment variables to prevent shell injection.
       env:
         WORKER: ${{ inputs.worker }}
         SQL: ${{ inputs.sql }}
@@ -28,5 +28,5 @@ runs:
       with:
         name: lock-lab
         path: ${{ runner.temp }}/lock-lab
-        # Another job of the same run may have failed as well: with two versions of PHP, for example.
+        # In a matrix build, another failed job may have uploaded an artifact with this name.
         overwrite: true

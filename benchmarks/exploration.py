@@ -118,7 +118,7 @@ Key = tuple  # (value, last ms before expiry or None)
 
 
 def command(name: str, replies: Replies) -> tuple | None:
-    """What a worker does next; None when it has ended."""
+    """Return a worker's next command, or None if it has finished."""
     if replies and replies[0] is not None:
         return None  # it found the lock taken
     match len(replies):
@@ -137,19 +137,19 @@ def command(name: str, replies: Replies) -> tuple | None:
     return None
 
 
-def execute(store: dict[str, Key], now_ms: int, words: tuple) -> object:
+def execute(store: dict[str, Key], now_ms: int, argv: tuple) -> object:
     """Apply a command to `store` and return the reply."""
-    verb, key = words[:2]
+    verb, key = argv[:2]
     match verb:
         case "GET":
             return store[key][0] if key in store else None
         case "SET":
-            store[key] = (words[2], None)
+            store[key] = (argv[2], None)
             return "OK"
         case "PEXPIRE":
             if key not in store:
                 return 0
-            store[key] = (store[key][0], now_ms + words[2])
+            store[key] = (store[key][0], now_ms + argv[2])
             return 1
         case "DEL":
             return 0 if store.pop(key, None) is None else 1
@@ -183,11 +183,11 @@ class Model:
         now_ms, contents, pauses, workers = state
         can_run = False
         for index, replies in enumerate(workers):
-            words = command(self.names[index], replies)
-            if words is not None:
+            argv = command(self.names[index], replies)
+            if argv is not None:
                 can_run = True
                 store = dict(contents)
-                received = (*replies, execute(store, now_ms, words))
+                received = (*replies, execute(store, now_ms, argv))
                 after = (*workers[:index], received, *workers[index + 1 :])
                 yield now_ms, frozenset(store.items()), pauses, after
         ends = [last for _, (_, last) in contents if last is not None]

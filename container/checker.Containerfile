@@ -1,5 +1,4 @@
-# `locklab` alone, with PHP: for a team that wants to check a lock and install nothing. README.md, in
-# this folder, says how it is built and used.
+# The checker with PHP and database servers, without Jupyter. See README.md in this folder.
 FROM debian:13-slim
 RUN apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends \

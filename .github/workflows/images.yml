@@ -1,5 +1,5 @@
-# Once a week the images are really built, and the notebooks run inside: what Binder will do with
-# today's conda packages, and the container for a class without internet.
+# Builds and tests the Binder, offline workbook and checker images. It runs weekly, because Binder
+# resolves its conda packages on every build and can break without a change to this repository.
 name: images
 
 on:
@@ -37,8 +37,7 @@ jobs:
       - run: docker run --rm --network none lock-lab python -m labkit
       - run: docker run --rm --network none lock-lab pytest --nbval notebooks
 
-  # `locklab` with PHP: tried with the lock on the README's first screen, then offered to all who
-  # have the repository's address.
+  # Smoke-test the checker image on a PHP example before the next job publishes it.
   checker:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -58,7 +57,7 @@ jobs:
     needs: checker
     runs-on: ubuntu-24.04
     timeout-minutes: 15
-    # Runs nothing of this repository: the only job that may write, and only images.
+    # This is a separate job so that no repository code runs with write permission.
     permissions:
       packages: write
     steps:
@@ -67,11 +66,11 @@ jobs:
           name: checker
       - env:
           TOKEN: ${{ github.token }}
-          WHO: ${{ github.actor }}
+          ACTOR: ${{ github.actor }}
           REPOSITORY: ${{ github.repository }}
         run: |
           image="ghcr.io/${REPOSITORY,,}"
           docker load --input checker.tar.gz
           docker tag lock-lab-checker "$image"
-          docker login ghcr.io --username "$WHO" --password-stdin <<<"$TOKEN"
+          docker login ghcr.io --username "$ACTOR" --password-stdin <<<"$TOKEN"
           docker push "$image"

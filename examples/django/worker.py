@@ -1,6 +1,6 @@
-"""One request, or one task: python3 worker.py buy, python3 worker.py task
+"""Run one request (`python3 worker.py buy`) or one Celery task (`python3 worker.py task`).
 
-In your own project, `django.setup()` with your settings is all that is needed before.
+In your own project, call `django.setup()` with your settings, then call the view or task.
 """
 
 import os
@@ -25,11 +25,11 @@ settings.configure(
 )
 django.setup()
 
-from shop import tasks, views  # noqa: E402 (they need the settings)
+from shop import tasks, views  # noqa: E402 (Django must be configured first)
 
 
 def work_on_a_task():
-    """What `celery worker` does with the next message, without its pools and its events."""
+    """Run the next queued task in this process, without starting a Celery worker."""
     with tasks.app.connection_for_read() as connection:
         message = connection.default_channel.basic_get("celery", no_ack=True)
     if message is not None:

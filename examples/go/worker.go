@@ -1,4 +1,4 @@
-// A lock of your own in Go, with redigo: go mod init worker && go mod tidy && go build worker.go
+// A Redis lock using redigo. Build: go mod init worker && go mod tidy && go build worker.go
 package main
 
 import (
@@ -26,10 +26,10 @@ func main() {
 	token := hex.EncodeToString(random)
 	_, err = redis.String(conn.Do("SET", "invoices", token, "NX", "PX", 30000))
 	if err == redis.ErrNil {
-		return // somebody else has it
+		return // another worker holds the lock
 	}
 	if err != nil {
-		log.Fatal(err) // nobody knows who has it
+		log.Fatal(err) // the SET may or may not have been executed
 	}
 	fmt.Println("labkit: enter")
 	if err := withdraw(conn, 30); err != nil {

@@ -1,4 +1,4 @@
-/* A lock of your own, with node-redis: npm install */
+/* A Redis lock using node-redis. Setup: npm install */
 const { createClient } = require('redis');
 const { randomUUID } = require('node:crypto');
 

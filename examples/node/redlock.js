@@ -1,4 +1,4 @@
-/* Redlock 4 with one server, with ioredis: npm install */
+/* Redlock 4 on a single server, using ioredis. Setup: npm install */
 const Redis = require('ioredis');
 const Redlock = require('redlock');
 

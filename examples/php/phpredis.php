@@ -1,5 +1,5 @@
 <?php
-/** A lock of your own, with phpredis. It looks before it deletes, and that is its mistake. */
+/** A Redis lock using phpredis. Bug: the owner check (GET) and the release (DEL) are not atomic. */
 $redis = new Redis();
 $redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'), 1.0, null, 0, 2.5);
 $token = bin2hex(random_bytes(16));

@@ -1,5 +1,5 @@
 <?php
-/** A lock of your own, with Predis: composer require predis/predis */
+/** A Redis lock using Predis. Setup: composer require predis/predis */
 require getenv('AUTOLOAD') ?: 'vendor/autoload.php';
 
 $redis = new Predis\Client(getenv('REDIS_URL') . '?read_write_timeout=2.5');

@@ -1,8 +1,8 @@
-# A lock of your own in Ruby: gem install redis
+# A Redis lock using redis-rb. Setup: gem install redis
 require 'redis'
 require 'securerandom'
 
-$stdout.sync = true # a line counts when it is written, not at the end
+$stdout.sync = true # disable buffering, so that Lock Lab sees each marker immediately
 RELEASE = 'if redis.call("GET", KEYS[1]) == ARGV[1] then return redis.call("DEL", KEYS[1]) end return 0'
 
 redis = Redis.new(url: ENV['REDIS_URL'])

@@ -1,5 +1,5 @@
 <?php
-/** Pays an order back, also if its message is delivered twice: so a lock is taken. */
+/** Refunds an order. The lock is meant to prevent a second refund if the message is redelivered. */
 use Doctrine\DBAL\Connection;
 use Symfony\Component\Lock\LockFactory;
 use Symfony\Component\Messenger\Attribute\AsMessageHandler;
@@ -20,9 +20,9 @@ final class RefundHandler
         }
         $lock = $this->locks->createLock("refund-{$message->orderId}", 30);
         if (!$lock->acquire()) {
-            throw new RecoverableMessageHandlingException('Somebody else is at it.'); // Messenger asks again
+            throw new RecoverableMessageHandlingException('Refund in progress.'); // Messenger retries
         }
-        // $order was read before the lock was there: by now it may be refunded.
+        // Bug: $order was read before acquiring the lock, so another worker may have refunded it.
         $this->db->executeStatement(
             'UPDATE customers SET credit = credit + 30 WHERE id = ?', [$order['customer_id']],
         );

@@ -1,5 +1,5 @@
 <?php
-/** The same, repaired: who marks the order pays it back, and both are written, or neither. */
+/** Fix: a conditional UPDATE claims the refund, in the same transaction as the credit. */
 use Doctrine\DBAL\Connection;
 use Symfony\Component\Messenger\Attribute\AsMessageHandler;
 

@@ -2,7 +2,7 @@
 /**
  * Handles one message, as messenger:consume does: php worker.php RefundHandler
  *
- * For a handler of your own, let your application make it:
+ * To check your own handler, boot the kernel and get the handler from the service container:
  *
  *     require 'vendor/autoload.php';
  *     $kernel = new App\Kernel('test', false);
@@ -32,8 +32,8 @@ final class Refund
 
 $redis = new Redis();
 $redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'), 1.0, null, 0, 2.5);
-$address = (new DsnParser(['mysql' => 'pdo_mysql']))->parse(getenv('DATABASE_URL'));
-$db = DriverManager::getConnection($address);
+$params = (new DsnParser(['mysql' => 'pdo_mysql']))->parse(getenv('DATABASE_URL'));
+$db = DriverManager::getConnection($params);
 
 $handler = new $argv[1]($db, new LockFactory(new RedisStore($redis)));
 $bus = new MessageBus([new HandleMessageMiddleware(new HandlersLocator([Refund::class => [$handler]]))]);

@@ -1,4 +1,4 @@
-"""docs/facts.toml: each statement stands where it says, and each test that it names is there."""
+"""Check that the quotes and tests cited in docs/facts.toml exist."""
 
 import ast
 import json
@@ -15,11 +15,11 @@ FACTS = tomllib.loads((ROOT / "docs" / "facts.toml").read_text("utf-8"))["fact"]
 
 @cache
 def text_of(file):
-    """The words of a file, without what only breaks its lines."""
+    """Return a file's text with wrapped strings and comments joined."""
     text = (ROOT / file).read_text("utf-8")
     if file.endswith(".ipynb"):
         text = "".join("".join(cell["source"]) for cell in json.loads(text)["cells"])
-    text = re.sub(r'"\s*\n\s*f?"', "", text)  # one string of Python on two lines
+    text = re.sub(r'"\s*\n\s*f?"', "", text)  # implicit string concatenation
     return re.sub(r"\s+(?:(?://|#:?) )?", " ", text)
 
 
@@ -35,10 +35,10 @@ def known_tests():
     }
 
 
-@pytest.mark.parametrize("fact", FACTS, ids=lambda fact: fact["says"][:50])
-def test_a_fact_stands_where_it_says_and_was_seen(fact):
-    assert fact.keys() == {"says", "stands", "words", "version", "seen", "changes"}
-    for file in fact["stands"]:
-        assert fact["words"] in text_of(file), f"{file} does not say: {fact['words']}"
-    how, _, where = fact["seen"].partition(": ")
+@pytest.mark.parametrize("fact", FACTS, ids=lambda fact: fact["claim"][:50])
+def test_claim_has_its_quote_and_evidence(fact):
+    assert fact.keys() == {"claim", "files", "quote", "version", "evidence", "invalidated_by"}
+    for file in fact["files"]:
+        assert fact["quote"] in text_of(file), f"{file} does not contain: {fact['quote']}"
+    how, _, where = fact["evidence"].partition(": ")
     assert how == "read" or (how == "run" and where in known_tests())

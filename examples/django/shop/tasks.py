@@ -9,7 +9,7 @@ app = Celery("shop", broker=os.environ["REDIS_URL"])
 
 @app.task
 def confirm(order_id):
-    """Write to the customer, and note that it was done."""
+    """Send the order confirmation and mark the order as confirmed."""
     order = Order.objects.get(pk=order_id)
     print(f"labkit: effect confirmation of order {order_id}", flush=True)
     order.confirmed = True

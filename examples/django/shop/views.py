@@ -7,7 +7,7 @@ from shop.tasks import confirm
 
 @transaction.atomic
 def buy(request):
-    """The task is in the queue before the order is in the database."""
+    """Bug: the task is queued before the commit, so it may not find the order."""
     order = Order.objects.create(item=request.POST["item"])
     confirm.delay(order.pk)
     return HttpResponse(status=201)
@@ -15,7 +15,7 @@ def buy(request):
 
 @transaction.atomic
 def buy_then_confirm(request):
-    """The same, repaired: the task is sent after the commit."""
+    """Fix: queue the task only after the transaction has committed."""
     order = Order.objects.create(item=request.POST["item"])
     transaction.on_commit(lambda: confirm.delay(order.pk))
     return HttpResponse(status=201)
