@@ -133,6 +133,7 @@ class ReplyTree:
             recorded = node.previous.action if node.previous is not None else None
             if recorded is not None and _reconcile(recorded, action, controller.value_map) is None:
                 node.action = recorded
+                node.value_count = (node.previous or node).value_count
             elif controller.value_map.possibly_random(action.values) <= self._constants:
                 node.action = action
             else:

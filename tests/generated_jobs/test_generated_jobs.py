@@ -29,3 +29,12 @@ def test_only_advice_that_preserves_the_label_is_followed():
 def test_verdict_matches_the_known_answer(pattern, buggy, tmp_path):
     result = check(generate(1, 2 * list(PATTERNS).index(pattern) + buggy), tmp_path)
     assert result.grade == "right", result.report
+
+
+@pytest.mark.slow
+@pytest.mark.needs("php", "mariadb", "virtual-time")
+def test_a_second_unseeded_token_keeps_its_number_when_a_violation_is_confirmed(tmp_path):
+    job = generate(2, 91)
+    assert job.files["job.php"].count("uniqid(") == 2
+    result = check(job, tmp_path)
+    assert result.verdicts == ["violated"], result.report
