@@ -101,7 +101,7 @@ JOBS = {
         "if the workers ran one at a time",
     ),
 }
-(JOB_LINES,) = (text for _, text in blocks_of("docs/databases.md") if "RefundHandler" in text)
+(JOB_LINES,) = (text for _, text in blocks_of("examples/README.md") if "RefundHandler" in text)
 
 
 @pytest.mark.needs("php", "django", "mariadb")

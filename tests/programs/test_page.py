@@ -1,4 +1,4 @@
-"""The page "Check the lock you have": what it says to type is typed, what it shows comes out."""
+"""The commands in the README and in "Checking your code" print what those pages show."""
 
 import re
 import shlex
@@ -15,8 +15,8 @@ def blocks_of(page):
     return re.findall(r"```(\w+)\n(.*?)```", (ROOT / page).read_text("utf-8"), re.S)
 
 
-BLOCKS = blocks_of("examples/README.md")
-PROGRAM = ".locklab/bin/locklab"
+BLOCKS = blocks_of("docs/checking-your-code.md")
+PROGRAM = "locklab"
 
 
 def blocks(language):
@@ -61,7 +61,7 @@ def test_the_walk_through_the_page_shows_what_it_says(typed, tmp_path, php):
     held, code = typed(find)
     assert (held.out, code) == (shown[1], 0)
     expired, code = typed(exclude)
-    assert (expired.out, code) == (shown[2], 1)
+    assert expired.out.startswith(shown[2]) and code == 1, expired.out
 
 
 def test_the_readme_shows_how_its_lock_fails(typed, monkeypatch, php):

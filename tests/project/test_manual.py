@@ -1,0 +1,80 @@
+"""The manual's reference pages are complete, and its Python examples run."""
+
+import argparse
+import doctest
+import re
+
+import pytest
+
+from locklab import explore, serializable
+from locklab.command.commands import COMMANDS
+from locklab.command.invariants import INVARIANTS, parse_invariant
+from locklab.command.result import render_exploration
+from locklab.engine.model.verdict import Reason, StopReason, Verdict
+from locklab.programs.markers import EVENTS
+from tests.project.source import ROOT
+
+DOCS = ROOT / "docs"
+FLAG = r"--[a-z][a-z-]+"
+
+
+def section(page, heading):
+    return (DOCS / page).read_text("utf-8").split(f"\n## {heading}\n")[1].split("\n## ")[0]
+
+
+def code_spans(text):
+    return set(re.findall(r"`([^`]+)`", text))
+
+
+def entries(page, heading):
+    """Return the code spans in the first column of a section's tables."""
+    return code_spans(" ".join(re.findall(r"(?m)^\| ([^|]+)", section(page, heading))))
+
+
+def test_the_contents_list_every_page():
+    linked = re.findall(r"\]\(([\w-]+\.md)\)", (DOCS / "README.md").read_text("utf-8"))
+    assert {page.name for page in DOCS.glob("*.md")} <= {"README.md", *linked}
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+def test_every_command_is_listed_with_exactly_its_options(command):
+    (usage,) = (
+        entry for entry in entries("command-line.md", "Commands") if command in entry.split()
+    )
+    documented = {
+        "explore": entries("command-line.md", "Options"),
+        "decide": entries("checklist.md", "Using it"),
+    }.get(command, [usage])
+    parser = argparse.ArgumentParser(add_help=False)
+    COMMANDS[command][2](parser)
+    flags = re.findall(rf"(?m)^  ({FLAG})(?: \S+)?(?:  |$)", parser.format_help())
+    assert set(re.findall(FLAG, " ".join(documented))) == set(flags)
+
+
+def test_every_invariant_is_listed_and_valid():
+    documented = entries("verdicts.md", "Invariants")
+    assert set(INVARIANTS) <= documented
+    for text in documented:
+        parse_invariant(text)
+
+
+def test_every_verdict_reason_and_marker_is_listed():
+    assert entries("verdicts.md", "Verdicts") == set(Verdict)
+    assert entries("verdicts.md", 'Reasons for "undecided"') == set(Reason)
+    assert {line.split()[1] for line in entries("verdicts.md", "Markers")} == set(EVENTS)
+
+
+def test_every_json_field_is_listed():
+    def increment(me):
+        me.redis.set("n", int(me.redis.get("n") or 0) + 1)
+
+    data = render_exploration(explore(increment, check=serializable)).data
+    failure = data["counterexample"]
+    assert entries("command-line.md", "JSON output") == {"exit_code", *data, *failure}
+    mentioned = code_spans(section("command-line.md", "JSON output"))
+    assert {*failure["steps"][0], *StopReason} <= mentioned
+
+
+def test_the_python_examples_print_what_the_page_shows():
+    result = doctest.testfile(str(DOCS / "python-api.md"), module_relative=False, encoding="utf-8")
+    assert result.attempted and not result.failed
