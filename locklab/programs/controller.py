@@ -224,6 +224,9 @@ class Controller:
 
     def resume(self, reply: Reply, now_ms: int) -> Action:
         """Deliver a reply at virtual time `now_ms` and return the program's next action."""
+        if self.run.clock is not None and now_ms < self._now_ms:
+            # Steps that read no clock are shared with schedules in which they ran later.
+            self.run.clock.now_ms = now_ms
         self._now_ms = now_ms
         awaits_http = self._awaiting_reply in self.run.http_connections and self._timer_ms is None
         if self.run.clock is not None and awaits_http and isinstance(reply, bytes):
