@@ -125,11 +125,11 @@ def case(chosen: argparse.Namespace) -> int:
 
     try:
         example = faults.named(chosen.name)
-        wrong, right = example.explore(example.buggy), example.explore(example.fixed)
+        buggy, fixed = example.explore(example.buggy), example.explore(example.fixed)
     except LabkitError as error:  # unknown case, or its server is unavailable
         print(error)
         return 1
-    print(example, wrong, "Repaired:", right, sep="\n\n")
+    print(example, buggy, "With the fix:", fixed, sep="\n\n")
     return 0
 
 

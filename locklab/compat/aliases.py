@@ -76,6 +76,13 @@ MOVED = {
     "locklab.site.taught": "locklab.site.chapters",
     "locklab.faults.audit.card": "locklab.faults.audit.report",
     "locklab.faults.audit.bringing": "locklab.faults.audit.adapters",
+    "locklab.faults.cases.enforcing": "locklab.faults.cases.enforcement",
+    "locklab.faults.cases.forgetting": "locklab.faults.cases.lock_loss",
+    "locklab.faults.cases.helpers": "locklab.faults.cases.renewal_threads",
+    "locklab.faults.cases.losing": "locklab.faults.cases.lease_loss",
+    "locklab.faults.cases.paying": "locklab.faults.cases.external_calls",
+    "locklab.faults.cases.recorded": "locklab.faults.cases.idempotency",
+    "locklab.faults.cases.unanswered": "locklab.faults.cases.timeouts",
     "locklab.engine.bytecode": "locklab.engine.reduction.bytecode",
     "locklab.engine.checks": "locklab.engine.invariants.checks",
     "locklab.engine.commands": "locklab.engine.model.commands",
@@ -234,17 +241,43 @@ MOVED_NAMES = {
         "card_of": "locklab.faults.audit.report:audit_worker",
     },
     "locklab.faults.cases.fencing": {
-        "raise_then_read": "locklab.faults.cases.fencing:advance_fence_then_read"
+        "counted_twice": "locklab.faults.cases.fencing:setup_duplicate_token",
+        "money_is_right": "locklab.faults.cases.fencing:balance_matches_withdrawals",
+        "taking": "locklab.faults.cases.fencing:withdrawal_worker",
+        "right": "locklab.faults.cases.fencing:fenced_worker",
+        "raise_then_read": "locklab.faults.cases.fencing:advance_fence_then_read",
     },
-    "locklab.faults.cases.forgetting": {
-        "numbered_by_the_database": "locklab.faults.cases.forgetting:database_fenced_worker"
+    "locklab.faults.cases.lock_loss": {
+        "numbered_by_the_database": "locklab.faults.cases.lock_loss:database_fenced_worker"
     },
     "locklab.faults.cases.mariadb": {
-        "looking_first": "locklab.faults.cases.mariadb:read_before_lock_worker"
+        "lost": "locklab.faults.cases.mariadb:count_lost_updates",
+        "looking_first": "locklab.faults.cases.mariadb:read_before_lock_worker",
     },
     "locklab.faults.cases.transactions": {
-        "patiently": "locklab.faults.cases.transactions:execute_with_retry"
+        "the_report_is_written": "locklab.faults.cases.transactions:report_is_written",
+        "patiently": "locklab.faults.cases.transactions:execute_with_retry",
     },
+    "locklab.faults.cases.enforcement": {
+        "look_then_pay": "locklab.faults.cases.enforcement:check_then_pay"
+    },
+    "locklab.faults.cases.renewal_threads": {
+        "Helper": "locklab.faults.cases.renewal_threads:RenewalThread"
+    },
+    "locklab.faults.cases.renewing": {
+        "right": "locklab.faults.cases.renewing:renew_with_owner_check",
+        "overwriting": "locklab.faults.cases.renewing:renew_with_set_xx",
+        "setting": "locklab.faults.cases.renewing:renew_with_set",
+    },
+    "locklab.faults.cases.tickets": {
+        "the_lock": "locklab.faults.cases.tickets:concert_lock",
+        "claiming": "locklab.faults.cases.tickets:reserving_buyer",
+        "tried": "locklab.faults.cases.tickets:describe_throughput",
+    },
+    "locklab.faults.audit.adapters": {"bring": "locklab.faults.audit.adapters:audit_lock"},
+    "locklab.servers.lossy_proxy": {"losing": "locklab.servers.lossy_proxy:drop_reply"},
+    "locklab.faults.audit": {"bring": "locklab.faults.audit:audit_lock"},
+    "locklab.servers": {"losing": "locklab.servers:drop_reply"},
     "locklab.faults.lease": {"Stay": "locklab.faults.lease:CriticalSection"},
     "locklab.faults.scorecard": {"Line": "locklab.faults.scorecard:CaseResult"},
     "locklab.faults.ways": {
@@ -382,6 +415,7 @@ RENAMED_MEMBERS = {
             "a_day_high": "expiries_per_day_high",
         }
     },
+    "locklab.ttl.files.entries": {"Entries": {"words": "raw_values"}},
     "locklab.ttl.files.durations": {
         "Durations": {"ask": "raise_if_unconfirmed", "doubts": "warnings"}
     },

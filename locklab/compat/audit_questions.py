@@ -1,4 +1,4 @@
-"""The released wording of the audit's questions, which `bring(...)[text]` still accepts."""
+"""The released wording of the audit's questions, which `audit_lock(...)[text]` still accepts."""
 
 #: Case name -> question.
 LEGACY_QUESTIONS = {

@@ -115,6 +115,10 @@ class _ForwardingLoader(SourceFileLoader):
         super().exec_module(module)
         forward_names(module, self.name)
         _forward_members(module)
+        if exports := vars(module).get("__all__"):  # `import *` must provide the old names too
+            for old, location in MOVED_NAMES.get(self.name, {}).items():
+                if location.partition(":")[2] in exports:
+                    exports.append(old)
 
 
 class _AliasLoader:

@@ -436,11 +436,11 @@ def _section_events(transition: Transition) -> Iterator[tuple[str, str]]:
 def command_keys(command: Command | None) -> set[str]:
     """Return a Redis command's keys: the KEYS of a script, otherwise the first argument."""
     keys: set[bytes] = set()
-    for words in command.argvs if command and command.store == "redis" else ():
-        if words[0].upper() in (b"EVAL", b"EVALSHA") and words[2].isdigit():
-            keys.update(words[3 : 3 + int(words[2])])
-        elif len(words) > 1 and words[0].upper() not in (b"PING", b"MULTI", b"EXEC"):
-            keys.add(words[1])
+    for argv in command.argvs if command and command.store == "redis" else ():
+        if argv[0].upper() in (b"EVAL", b"EVALSHA") and argv[2].isdigit():
+            keys.update(argv[3 : 3 + int(argv[2])])
+        elif len(argv) > 1 and argv[0].upper() not in (b"PING", b"MULTI", b"EXEC"):
+            keys.add(argv[1])
     return {key.decode("utf-8", "backslashreplace") for key in keys}
 
 

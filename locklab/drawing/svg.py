@@ -125,9 +125,9 @@ def read_asset(name: str) -> str:
     return (Path(__file__).parent / name).read_text("utf-8")
 
 
-def hatch(name: str, index: int, letter: str) -> str:
+def hatch(name: str, index: int, worker: str) -> str:
     """Return the fill pattern of worker number `index` in the picture with ID `name`."""
-    lines = path(HATCHES[index % len(HATCHES)], f"thin w{letter}")
+    lines = path(HATCHES[index % len(HATCHES)], f"thin w{worker}")
     return element(
-        "pattern", lines, id=f"{name}-{letter}", width=8, height=8, patternUnits="userSpaceOnUse"
+        "pattern", lines, id=f"{name}-{worker}", width=8, height=8, patternUnits="userSpaceOnUse"
     )

@@ -331,14 +331,14 @@ def _raises_after_release(transition: Transition) -> bool:
 
 
 lock_contended = _on_reply(
-    "a second worker was refused the lock",
+    "a second worker found the lock busy",
     lambda command, reply: found_lock_held(command.argvs[-1], reply),
 )
-late_release = _on_reply("a late owner's release was refused", _is_rejected_release)
+late_release = _on_reply("a stale holder's release was rejected", _is_rejected_release)
 crashed_holding = Danger(
     "a worker crashed while it held the lock", _crashes_holding, _track_lock_owners
 )
-overrun = Danger("a lease ended before its holder had released it", _lease_expires)
-late_write = event_occurred("a write that came too late was refused", "refused")
+overrun = Danger("a lease expired before its holder had released it", _lease_expires)
+late_write = event_occurred("a stale write was rejected", "refused")
 loss_detected = event_occurred("a holder learned that its lease was lost", "lost")
 body_raised = Danger("the work failed, and the lock was free afterwards", _raises_after_release)

@@ -61,7 +61,7 @@ class CaseResult:
             return self.error
         if self.exploration.counterexample:
             return (
-                f"breaks in {self.exploration.violating:,} of {self.exploration.schedules:,} "
+                f"fails in {self.exploration.violating:,} of {self.exploration.schedules:,} "
                 f"schedules: {self.summary}"
             )
         if not self.holds:

@@ -1,7 +1,7 @@
 """Compare nine database techniques ("ways") for paying out a voucher at most once.
 
 Each technique is model-checked with two workers and no pauses. The workers are defined in
-`cases.enforcing`, and "engine" means the database product.
+`cases.enforcement`, and "engine" means the database product.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from locklab.engine.replay import simulate
 from locklab.engine.report import Exploration
 from locklab.engine.runtime.handles import Lab
 from locklab.engine.search.state_space import Transition
-from locklab.faults.cases import enforcing
+from locklab.faults.cases import enforcement
 from locklab.faults.cases.transactions import database_was_locked, with_transaction_retry
 from locklab.faults.rules import event_occurred
 from locklab.faults.workers import Worker
@@ -32,37 +32,39 @@ ENGINES = {SQLITE: sqlite, POSTGRES: postgres, MARIADB: mariadb}
 #: names are public, because callers pass them to `nine_ways`.
 WAYS: dict[str, dict[str, Worker]] = {
     "a unique key": {
-        SQLITE: enforcing.unique_key,
-        POSTGRES: enforcing.unique_key,
-        MARIADB: enforcing.unique_key_mysql,
+        SQLITE: enforcement.unique_key,
+        POSTGRES: enforcement.unique_key,
+        MARIADB: enforcement.unique_key_mysql,
     },
-    "a condition in the statement": dict.fromkeys(ENGINES, enforcing.conditional_update),
+    "a condition in the statement": dict.fromkeys(ENGINES, enforcement.conditional_update),
     "a transaction": {
-        SQLITE: enforcing.transaction("BEGIN IMMEDIATE"),
-        **dict.fromkeys((POSTGRES, MARIADB), enforcing.transaction("BEGIN")),
+        SQLITE: enforcement.transaction("BEGIN IMMEDIATE"),
+        **dict.fromkeys((POSTGRES, MARIADB), enforcement.transaction("BEGIN")),
     },
     # Optimistic locking.
-    "a version": dict.fromkeys(ENGINES, enforcing.optimistic_locking),
-    "a row lock": dict.fromkeys((POSTGRES, MARIADB), enforcing.row_lock),
-    "an advisory lock": {POSTGRES: enforcing.advisory_lock, MARIADB: enforcing.named_lock},
+    "a version": dict.fromkeys(ENGINES, enforcement.optimistic_locking),
+    "a row lock": dict.fromkeys((POSTGRES, MARIADB), enforcement.row_lock),
+    "an advisory lock": {POSTGRES: enforcement.advisory_lock, MARIADB: enforcement.named_lock},
     # SERIALIZABLE isolation, retrying after a serialization failure.
     "serializable, and repeated": {
         # SQLite is always serializable.
-        SQLITE: with_transaction_retry(enforcing.look_then_pay, on="db"),
+        SQLITE: with_transaction_retry(enforcement.check_then_pay, on="db"),
         POSTGRES: with_transaction_retry(
-            enforcing.look_then_pay, "BEGIN ISOLATION LEVEL SERIALIZABLE", on="db"
+            enforcement.check_then_pay, "BEGIN ISOLATION LEVEL SERIALIZABLE", on="db"
         ),
-        MARIADB: enforcing.serializable,
+        MARIADB: enforcement.serializable,
     },
     "an idempotency record": {
-        SQLITE: enforcing.idempotency_record("BEGIN IMMEDIATE"),
-        POSTGRES: enforcing.idempotency_record("BEGIN"),
-        MARIADB: enforcing.idempotency_record_mysql,
+        SQLITE: enforcement.idempotency_record("BEGIN IMMEDIATE"),
+        POSTGRES: enforcement.idempotency_record("BEGIN"),
+        MARIADB: enforcement.idempotency_record_mysql,
     },
     "a job that one claims": {
-        SQLITE: enforcing.claimed_job(enforcing.NEXT_UNCLAIMED_JOB),
-        POSTGRES: enforcing.claimed_job(f"{enforcing.NEXT_UNCLAIMED_JOB} FOR UPDATE SKIP LOCKED"),
-        MARIADB: enforcing.claimed_job_mysql,
+        SQLITE: enforcement.claimed_job(enforcement.NEXT_UNCLAIMED_JOB),
+        POSTGRES: enforcement.claimed_job(
+            f"{enforcement.NEXT_UNCLAIMED_JOB} FOR UPDATE SKIP LOCKED"
+        ),
+        MARIADB: enforcement.claimed_job_mysql,
     },
 }
 
@@ -202,7 +204,7 @@ def nine_ways(mine: Sequence[str] = tuple(WAYS), *, engine: str = SQLITE) -> Tec
         raise LabkitError(f"Your list needs each of these once: {', '.join(WAYS)}.")
     lines = [_measure(name, worker, engine) for name, worker in ways(engine).items()]
     return TechniqueTable(
-        engine, _measure("(look, then pay)", enforcing.look_then_pay, engine), lines, mine
+        engine, _measure("(look, then pay)", enforcement.check_then_pay, engine), lines, mine
     )
 
 
@@ -215,7 +217,7 @@ class SideBySide:
     """
 
     def __init__(self) -> None:
-        baseline = {"(look, then pay)": enforcing.look_then_pay}
+        baseline = {"(look, then pay)": enforcement.check_then_pay}
         self.counts: dict[str, dict[str, Exploration]] = {name: {} for name in (*baseline, *WAYS)}
         self.missing: dict[str, str] = {}
         for engine in ENGINES:
@@ -245,14 +247,14 @@ class SideBySide:
 
 def _explore(worker: Worker, engine: str, *events: Danger) -> Exploration:
     def setup(lab: Lab) -> None:
-        enforcing.voucher(lab, ENGINES[engine])
+        enforcement.voucher(lab, ENGINES[engine])
 
-    return explore(worker, check=[enforcing.paid_once, *events], setup=setup, pauses=0)
+    return explore(worker, check=[enforcement.paid_once, *events], setup=setup, pauses=0)
 
 
 def _measure(name: str, worker: Worker, engine: str) -> Measurement:
     def setup(lab: Lab) -> None:
-        enforcing.voucher(lab, ENGINES[engine])
+        enforcement.voucher(lab, ENGINES[engine])
 
     uncontended = simulate(worker, workers="A", setup=setup)
     result = _explore(worker, engine, *COUNTED_EVENTS)

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from locklab.servers.launcher import available, running
     from locklab.servers.live_replay import replay_on
     from locklab.servers.lock_loss import lose_by_crash, lose_by_eviction, lose_by_failover
-    from locklab.servers.lossy_proxy import losing
+    from locklab.servers.lossy_proxy import drop_reply
     from locklab.servers.process_pause import late_write
     from locklab.servers.server import Server
     from locklab.servers.stress import race
@@ -45,7 +45,7 @@ _EXPORTS = {
     "lose_by_crash": ".lock_loss",
     "lose_by_eviction": ".lock_loss",
     "lose_by_failover": ".lock_loss",
-    "losing": ".lossy_proxy",
+    "drop_reply": ".lossy_proxy",
     "race": ".stress",
     "replay_on": ".live_replay",
     "running": ".launcher",
@@ -63,7 +63,7 @@ __all__ = [
     "lose_by_crash",
     "lose_by_eviction",
     "lose_by_failover",
-    "losing",
+    "drop_reply",
     "race",
     "replay_on",
     "running",

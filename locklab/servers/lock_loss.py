@@ -68,7 +68,7 @@ def _failover(old_primary: redis.Redis, new_primary: redis.Redis, timeout_ms: in
     yield "The replica takes over (REPLICAOF NO ONE)."
     yield f"B at the new primary:  SET lock B NX PX {LEASE_MS}  ->  {_acquire(new_primary, 'B')}"
     holders = [str(client.get("lock")) for client in (old_primary, new_primary)]
-    yield f"Whose lock is it? The old primary says {holders[0]}, the new one {holders[1]}."
+    yield f"The lock is held by {holders[0]} on the old primary and {holders[1]} on the new one."
 
 
 def _start_replication(replica: Server, port: bytes) -> None:

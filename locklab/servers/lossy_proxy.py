@@ -92,7 +92,7 @@ def _read_replies(server: socket.socket, count: int) -> bytes:
 
 
 @contextlib.contextmanager
-def losing(server: Server, command: str) -> Iterator[LossyProxy]:
+def drop_reply(server: Server, command: str) -> Iterator[LossyProxy]:
     """Run a proxy that drops the first successful reply to `command`, such as "SET".
 
     The proxy closes the connection instead of replying, so the client sees a network failure.

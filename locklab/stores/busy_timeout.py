@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-AT_ONCE, ALL_OF_IT = "at once", "after the whole time-out"
+AT_ONCE, ALL_OF_IT = "at once", "after the full timeout"
 
 
 def locked_out(begin: str, *, timeout_s: float = 1) -> str:

@@ -24,10 +24,6 @@ def line_that_shows_it_again(text):
     return re.search(r"^(replay|simulate)\(.*\)$", text, re.MULTILINE)[0]
 
 
-def other_account(lab):
-    lab.redis.set("balance", 50)
-
-
 MAPPING = {"A": without_lock, "C": lease}
 
 VIOLATED = [

@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from locklab.servers import losing, running
+from locklab.servers import drop_reply, running
 
 pytestmark = [pytest.mark.server, pytest.mark.needs("php")]
 
@@ -60,7 +60,7 @@ def said(server, tmp_path):
 
 
 def test_phpredis_throws_after_a_lost_answer_and_sends_nothing_again(said, server):
-    with losing(server, "SET") as line:
+    with drop_reply(server, "SET") as line:
         assert (
             said(
                 """
@@ -174,7 +174,7 @@ def test_laravel_throws_after_a_lost_answer_and_a_new_lock_is_refused_by_the_old
         try { $told = (new PhpRedisLock($redis, "lock", 10))->get(); }
         catch (RedisException $error) { $told = "thrown"; }
         echo json_encode($told);"""
-    with losing(server, "SET") as line:
+    with drop_reply(server, "SET") as line:
         assert said(LARAVEL, take, line=line) == "thrown"
     assert line.answers == ["OK"]
     assert said(LARAVEL, take) is False

@@ -119,7 +119,7 @@ def test_a_custom_case_can_check_any_worker():
 def test_passing_report_counts_schedules_that_meet_the_coverage_condition():
     result = str(CASES["late-delete"].explore(correct_worker))
     assert "no failing schedule among 84" in result
-    assert "In 78 schedules a late owner's release was refused" in result
+    assert "In 78 schedules a stale holder's release was rejected" in result
 
 
 def test_counterexample_names_the_masked_error():
@@ -137,7 +137,7 @@ def test_classes_and_cases_are_looked_up_by_name():
 
 def test_case_command_shows_the_bug_and_the_fix(capsys):
     assert main(["case", "look-then-take"]) == 0
-    wrong, correct_worker = capsys.readouterr().out.split("Repaired:")
+    wrong, correct_worker = capsys.readouterr().out.split("With the fix:")
     assert "FAILED: A and B are both in the critical section." in wrong
     assert "Shortest failing schedule: A B B A\n" in wrong
     assert "holds within bounds" in correct_worker

@@ -3,7 +3,7 @@
 import pytest
 
 from locklab import explore
-from locklab.faults.cases.losing import loss_is_reported
+from locklab.faults.cases.lease_loss import loss_is_reported
 from locklab.faults.rules import (
     holder_is_not_refused,
     no_false_alarm,

@@ -40,7 +40,7 @@ def test_a_plain_delete_holds_in_three_of_the_four_first_cases():
     assert [line.case.name for line in card.results] == list(DEFAULT_CASES)
     assert [line.summary for line in card.results] == ["holds", "holds", "holds", "A A t B A"]
     assert str(card).splitlines()[-2:] == [
-        "late-delete       breaks in 14 of 44 schedules: A A t B A",
+        "late-delete       fails in 14 of 44 schedules: A A t B A",
         "3 of 4 cases hold. In a normal run, the work is always done and the lock is free "
         "afterwards.",
     ]
@@ -48,8 +48,8 @@ def test_a_plain_delete_holds_in_three_of_the_four_first_cases():
 
 def test_each_line_says_in_how_many_schedules_there_was_danger():
     lines = [line.details for line in score(correct_worker).results]
-    assert lines[0].endswith("in 4 of them a second worker was refused the lock")
-    assert lines[-1].endswith("in 78 of them a late owner's release was refused")
+    assert lines[0].endswith("in 4 of them a second worker found the lock busy")
+    assert lines[-1].endswith("in 78 of them a stale holder's release was rejected")
 
 
 @pytest.mark.parametrize(
@@ -62,7 +62,7 @@ def test_each_line_says_in_how_many_schedules_there_was_danger():
 )
 def test_a_refusal_counts_as_danger_in_any_form_of_the_command(take_it):
     card = score(taking(take_it, lambda redis, token: redis.delete("lock")), ["look-then-take"])
-    assert "in 4 of them a second worker was refused the lock" in card.results[0].details
+    assert "in 4 of them a second worker found the lock busy" in card.results[0].details
 
 
 @pytest.mark.parametrize(
@@ -114,7 +114,7 @@ def test_a_release_that_does_not_work_is_remarked(release, remark):
 
 def test_a_watched_release_is_in_danger_as_well():
     card = score(watch_release_worker(), ["late-delete"])
-    assert "in 22 of them a late owner's release was refused" in card.results[0].details
+    assert "in 22 of them a stale holder's release was rejected" in card.results[0].details
 
 
 def test_a_crash_counts_whatever_the_token_looks_like():

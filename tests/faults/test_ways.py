@@ -4,7 +4,7 @@ import pytest
 
 from locklab import LabkitError
 from locklab.faults.calling import ready_at_ms, run
-from locklab.faults.cases.mariadb import lost, read_before_lock_worker
+from locklab.faults.cases.mariadb import count_lost_updates, read_before_lock_worker
 from locklab.faults.nightly_report import nights
 from locklab.faults.ways import WAYS, SideBySide, nine_ways, ways
 from locklab.servers import databases
@@ -147,7 +147,7 @@ def test_three_databases_side_by_side():
 
 @pytest.mark.needs("mariadb")
 def test_a_lock_does_not_refresh_what_mariadb_shows_by_default():
-    assert [*lost(read_before_lock_worker()).values()] == [
+    assert [*count_lost_updates(read_before_lock_worker()).values()] == [
         "134 of 148",
         "0 of 148",
         "0 of 148",

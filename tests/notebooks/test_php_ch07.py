@@ -2,7 +2,7 @@
 
 import pytest
 
-from locklab.servers import losing
+from locklab.servers import drop_reply
 from tests.notebooks.contents import block
 
 pytestmark = pytest.mark.needs("php")
@@ -113,6 +113,6 @@ def test_lost_acquire_reply_is_recovered_only_by_the_owner(php, redis_server, bu
     """
     if busy:
         redis_server.client().set("lock", "other")
-    with losing(redis_server, "SET") as proxy:
+    with drop_reply(redis_server, "SET") as proxy:
         result = php(block("07", "function acquireOrRecover"), f"$port = {proxy.port};", code)
     assert result == ["unknown" if busy else True, None]

@@ -67,6 +67,12 @@ checkup.report, lazy.lazy, account.money_is_right, ladder.RUNGS, engine.decide, 
     assert result.returncode == 0, result.stderr
 
 
+def test_star_import_provides_renamed_exports():
+    names = {}
+    exec("from labkit.audit import *; from locklab.servers import *", names)
+    assert (names["bring"], names["losing"]) == (names["audit_lock"], names["drop_reply"])
+
+
 def test_a_command_function_runs_with_its_own_arguments(capsys):
     from labkit.__main__ import case, case_arguments
 

@@ -12,7 +12,7 @@ A at the primary:      SET lock A NX PX 60000  ->  OK
                        {:24}->  {}
 The replica takes over (REPLICAOF NO ONE).
 B at the new primary:  SET lock B NX PX 60000  ->  OK
-Whose lock is it? The old primary says A, the new one B."""
+The lock is held by A on the old primary and B on the new one."""
 
 
 @pytest.mark.parametrize(

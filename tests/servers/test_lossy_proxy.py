@@ -8,7 +8,7 @@ import redis
 
 from locklab import LabkitError
 from locklab.locks import Acquired, TokenAwareAcquire
-from locklab.servers import losing
+from locklab.servers import drop_reply
 
 
 def lock(client):
@@ -47,20 +47,20 @@ def empty(server):
     ],
 )
 def test_a_client_retries_automatically(server, call, command, told, answers):
-    with losing(server, command) as line, redis.Redis(port=line.port) as client:
+    with drop_reply(server, command) as line, redis.Redis(port=line.port) as client:
         assert call(client) == told
         assert line.answers == answers
 
 
 def test_a_retry_with_get_recognizes_its_own_lock(server):
-    with losing(server, "SET") as line, redis.Redis(port=line.port) as client:
+    with drop_reply(server, "SET") as line, redis.Redis(port=line.port) as client:
         assert knows_its_token(client)
         assert len(line.answers) == 2
 
 
 def test_a_client_created_from_a_url_does_not_retry(server):
     """Nor does one that is made with a pool: the retries are a setting of `Redis(...)` itself."""
-    with losing(server, "SET") as line, redis.Redis.from_url(line.url) as client:
+    with drop_reply(server, "SET") as line, redis.Redis.from_url(line.url) as client:
         with pytest.raises(redis.ConnectionError):
             takes(client)
         assert client.exists("lock")
@@ -70,7 +70,7 @@ def test_a_client_created_from_a_url_does_not_retry(server):
 def test_a_command_that_never_comes_is_an_error_that_names_those_that_came(server):
     with (
         pytest.raises(LabkitError, match="No reply to INCR was dropped: .* sent .*INCRBY"),
-        losing(server, "INCR") as line,
+        drop_reply(server, "INCR") as line,
         redis.Redis(port=line.port) as client,
     ):
         client.incr("visits")

@@ -13,8 +13,8 @@ from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import Danger, only_the_owner_releases
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.runtime.handles import Lab
-from locklab.faults.cases.helpers import waiter_acquires_lock
-from locklab.faults.cases.losing import polling_waiter
+from locklab.faults.cases.lease_loss import polling_waiter
+from locklab.faults.cases.renewal_threads import waiter_acquires_lock
 from locklab.faults.rules import (
     never_revived,
     only_the_owner_changes,

@@ -23,7 +23,7 @@ from locklab.engine.explore import explore
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.replay import replay
 from locklab.engine.runtime.handles import Lab
-from locklab.faults.cases.enforcing import voucher
+from locklab.faults.cases.enforcement import voucher
 from locklab.faults.cases.transactions import (
     check_before_transaction,
     setup_two_accounts,

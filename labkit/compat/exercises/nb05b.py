@@ -22,7 +22,7 @@ from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.runtime.handles import Lab
 from locklab.engine.search.state_space import Transition
 from locklab.faults.cases.acquiring import balance_matches_withdrawals, setup_bank
-from locklab.faults.cases.transactions import setup_report, the_report_is_written
+from locklab.faults.cases.transactions import report_is_written, setup_report
 from locklab.faults.cases.versions import compare_own_row, doctor_stays_on_call, setup_ward
 from locklab.faults.rules import lock_is_released, no_worker_raises
 from locklab.faults.workers import KEY, TTL_MS, Worker, release
@@ -171,11 +171,11 @@ def hand_it_on(worker: Any) -> Mark:
     criteria = [
         Criterion(
             "The report is never written.",
-            {"check": the_report_is_written, "setup": setup_report, "pauses": 0},
+            {"check": report_is_written, "setup": setup_report, "pauses": 0},
         ),
         Criterion(
             "After a crash, no worker takes over the report.",
-            {"check": the_report_is_written, "setup": setup_report, "pauses": 0, "faults": "!"},
+            {"check": report_is_written, "setup": setup_report, "pauses": 0, "faults": "!"},
         ),
         Criterion(
             "After a pause, a stale worker overwrites its successor's report.",

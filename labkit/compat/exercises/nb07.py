@@ -18,7 +18,7 @@ from locklab.engine.model.formatting import table
 from locklab.engine.replay import replay
 from locklab.engine.runtime.handles import Lab
 from locklab.faults import named
-from locklab.faults.cases.paying import ORDER, PAY, paid_at_most_once
+from locklab.faults.cases.external_calls import ORDER, PAY, paid_at_most_once
 from locklab.stores import ServiceTimeout, service, sqlite
 
 #: A's reply is lost and it times out. The name hides from the reader which message was lost.

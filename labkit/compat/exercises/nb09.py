@@ -13,7 +13,7 @@ from labkit.compat.services import CAUSES, SYSTEMS
 from labkit.exercises.marking import Criterion, Mark
 from locklab.engine.invariants.builtin import only_the_owner_releases
 from locklab.engine.model.errors import LabkitError
-from locklab.faults.audit import bring
+from locklab.faults.audit import audit_lock
 from locklab.faults.catalogue import named
 from locklab.faults.workers import KEY, correct_worker
 
@@ -67,7 +67,7 @@ def write_the_test(test: Callable[[Any], Any]) -> Mark:
 
 def survive_silence(acquire: Any, release: Any) -> Mark:
     """Grade exercise 3: a lock that still works if the reply to an acquisition is lost."""
-    audit = bring(acquire, release)
+    audit = audit_lock(acquire, release)
     if audit.scores.unscored_reason:
         return Mark(False, audit.scores.unscored_reason)
     failed = [

@@ -23,7 +23,10 @@ def _safe_fencing_check() -> str:
         label
         for label, withdraw in FENCING_CHECKS.items()
         if not explore(
-            fencing.taking(withdraw), check=fencing.money_is_right, setup=fencing.account, pauses=1
+            fencing.withdrawal_worker(withdraw),
+            check=fencing.balance_matches_withdrawals,
+            setup=fencing.account,
+            pauses=1,
         ).violating
     )
 

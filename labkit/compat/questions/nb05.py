@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from labkit.compat.questions.question import Question, invariant_holds
 from locklab.engine.explore import explore
-from locklab.faults.cases import enforcing
+from locklab.faults.cases import enforcement
 from locklab.faults.nightly_report import nights
 
 
@@ -18,12 +18,12 @@ def _double_click_outcome() -> str:
     def redeem_in_transaction(me: object) -> object:
         db = me.shared.db  # type: ignore[attr-defined]
         db.execute("BEGIN")
-        answer = enforcing.look_then_pay(me)
+        answer = enforcement.check_then_pay(me)
         db.execute("COMMIT")
         return answer
 
     result = explore(
-        redeem_in_transaction, check=enforcing.paid_once, setup=enforcing.voucher, pauses=0
+        redeem_in_transaction, check=enforcement.paid_once, setup=enforcement.voucher, pauses=0
     )
     return "twice" if result.violating else "error" if result.raised else "once"
 

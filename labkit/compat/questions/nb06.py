@@ -10,7 +10,13 @@ from labkit.compat.questions.question import Question
 from locklab.engine.explore import explore
 from locklab.faults.cases.database import charged_once, orders
 from locklab.faults.cases.jobs import CHARGES, POLICIES
-from locklab.faults.cases.tickets import claiming, last_seat, sell, sold_once, with_a_nightly_job
+from locklab.faults.cases.tickets import (
+    last_seat,
+    reserving_buyer,
+    sell,
+    sold_once,
+    with_a_nightly_job,
+)
 from locklab.faults.contention import contend
 
 
@@ -21,7 +27,7 @@ def _delays_unrelated_jobs() -> bool:
 
 
 def _sold_twice() -> bool:
-    workers = with_a_nightly_job(claiming(sell))
+    workers = with_a_nightly_job(reserving_buyer(sell))
     return bool(explore(workers, check=sold_once, setup=last_seat, pauses=1).violating)
 
 

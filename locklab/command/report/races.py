@@ -133,7 +133,7 @@ def _redis_operations(exchange: Exchange) -> Iterator[Operation]:
     if command.name in _READS:
         yield Operation(exchange, Request.of(command).target, False, number, where)
         return
-    overwrites = frozenset("" for words in command.argvs if words[0].upper() in _OVERWRITES)
+    overwrites = frozenset("" for argv in command.argvs if argv[0].upper() in _OVERWRITES)
     changed = {key for key, _ in changed_locations(transition)}
     for key in sorted(changed | transition.overwritten_keys):
         yield Operation(exchange, key, True, number, where, overwrites=overwrites)

@@ -110,18 +110,18 @@ class Stepper:
         steps = self.trace.steps
         return steps[-1].transition.after if steps else self.trace.start
 
-    def positions(self, letter: str) -> list[source.Position]:
+    def positions(self, worker: str) -> list[source.Position]:
         """A worker's own function, followed by the calls in which it is currently suspended.
 
         The worker is rerun on demand, so searches record nothing for this. Merged states have equal
         call stacks, so it does not matter which of them is rerun.
         """
         tree = self._space.reply_tree
-        if tree.is_external(letter):
+        if tree.is_external(worker):
             return []
-        node_id = self._node[0][WORKERS + self._space.worker_names.index(letter)]
+        node_id = self._node[0][WORKERS + self._space.worker_names.index(worker)]
         if node_id not in self._positions:
-            node, stack = tree.nodes[node_id], source.entry_point(tree.workers[letter])
+            node, stack = tree.nodes[node_id], source.entry_point(tree.workers[worker])
             if not node.ended:
                 # A worker that cannot be rerun has no marker. Its next step reports the reason.
                 with suppress(LabkitError), self._virtual_time(), tree.rerun(node) as process:

@@ -1,4 +1,4 @@
-"""Bring your own lock: wrap a user's lock functions or lock factory in a worker and audit it."""
+"""Wrap a user's lock functions or lock factory in a worker and audit it."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from locklab.faults.audit.report import AuditReport, audit_worker
 from locklab.faults.workers import Worker
 
 USAGE = (
-    "bring(acquire, release): acquire(redis) returns a token, or None if the lock is taken; "
-    "release(redis, token). Or bring(make): make(redis) returns an object with acquire() and "
-    "release(), such as redis.lock(...)."
+    "audit_lock(acquire, release): acquire(redis) returns a token, or None if the lock is busy, "
+    "and release(redis, token) releases it. Alternatively, call audit_lock(factory), where "
+    "factory(redis) returns an object with acquire() and release(), such as redis.lock(...)."
 )
 
 
-def bring(
+def audit_lock(
     acquire: Callable[..., Any],
     release: Callable[..., Any] | None = None,
     renew: Callable[..., Any] | None = None,

@@ -39,7 +39,7 @@ from locklab.stores import ConnectionLost, fenced_row, service, sqlite, versione
 
 fencing_invariants = [no_stale_write, tokens_never_decrease]
 #: The correct worker: it gets the lock and a fencing token atomically, and the row checks it.
-right = storage_writer("fenced")
+fenced_worker = storage_writer("fenced")
 
 
 def rows(lab: Lab) -> None:
@@ -192,7 +192,7 @@ def with_backup_restore(counter: int, *, row_first: bool = True) -> dict[str, Wo
         if row_first:
             me.redis.eval(RESTORE, 1, COUNTER, counter)
 
-    return {"A": right, "B": right, "R": restore}
+    return {"A": fenced_worker, "B": fenced_worker, "R": restore}
 
 
 FAILOVER = """\
@@ -207,8 +207,8 @@ def fail_over(me: Any) -> None:
     me.redis.eval(FAILOVER, 2, KEY, COUNTER)
 
 
-def counted_twice(lab: Lab) -> None:
-    """Set up two rows for a token issued twice: `fenced` rejects the repeat, `equal` accepts it."""
+def setup_duplicate_token(lab: Lab) -> None:
+    """Set up two rows: `fenced` rejects a duplicate fencing token, and `equal` accepts it."""
     lab.shared.fenced = fenced_row(100)
     lab.shared.equal = fenced_row(100, compare="<=")
 
@@ -261,7 +261,7 @@ def account(lab: Lab) -> None:
     lab.shared.versioned = versioned_row(100)
 
 
-def money_is_right(lab: Lab) -> str | None:
+def balance_matches_withdrawals(lab: Lab) -> str | None:
     """The balance has dropped by 30 for each successful withdrawal.
 
     A worker that crashed or raised an error may or may not have withdrawn.
@@ -275,7 +275,7 @@ def money_is_right(lab: Lab) -> str | None:
     return f"{withdrawals} workers took 30 each, and {balance} is left instead of {expected}"
 
 
-def taking(take: Callable[[Any, int], bool]) -> Worker:
+def withdrawal_worker(take: Callable[[Any, int], bool]) -> Worker:
     """Build a worker that withdraws 30 under a fenced lease.
 
     `take(shared, fence)` is one of the functions below. It performs the withdrawal and returns
@@ -409,7 +409,7 @@ CASES = (
         "F25",
         "the row stores the fencing token but never rejects a stale one",
         buggy=storage_writer("plain"),
-        fixed=right,
+        fixed=fenced_worker,
         setup=rows,
         check=fencing_invariants,
         danger=late_write,
@@ -426,7 +426,7 @@ CASES = (
         "F25",
         "the fencing token is checked in Python, and the check is out of date by the UPDATE",
         buggy=check_fence_then_write,
-        fixed=right,
+        fixed=fenced_worker,
         setup=rows,
         check=fencing_invariants,
         danger=late_write,
@@ -454,7 +454,7 @@ CASES = (
         "F25",
         "locking and INCR are separate, so a stale holder can get the higher fencing token",
         buggy=fenced_writer(lock_then_increment),
-        fixed=right,
+        fixed=fenced_worker,
         setup=rows,
         check=holder_is_not_refused,
         danger=late_write,
@@ -468,7 +468,7 @@ CASES = (
         "F25",
         "the counter is read after locking, so it may return the next holder's fencing token",
         buggy=fenced_writer(read_counter_after_lock),
-        fixed=right,
+        fixed=fenced_worker,
         setup=rows,
         check=no_shared_number,
         danger=late_write,
@@ -485,8 +485,8 @@ CASES = (
         "F25",
         "a failover reissues a fencing token, and `<=` accepts writes from both holders",
         buggy=with_failover(storage_writer("equal")),
-        fixed=with_failover(right),
-        setup=counted_twice,
+        fixed=with_failover(fenced_worker),
+        setup=setup_duplicate_token,
         workers="ABF",
         check=one_writer_per_token,
         danger=late_write,
@@ -530,40 +530,40 @@ CASES = (
         "checked-on-write-only",
         "F25",
         "only the write is fenced, so a stale write can land between the read and the write",
-        buggy=taking(check_on_write),
-        fixed=taking(advance_fence_then_read),
+        buggy=withdrawal_worker(check_on_write),
+        fixed=withdrawal_worker(advance_fence_then_read),
         setup=account,
-        check=[money_is_right, tokens_never_decrease],
+        check=[balance_matches_withdrawals, tokens_never_decrease],
         danger=late_write,
         counterexample="A A t B B A A B B",
         violation_counts=(54, 302),
         coverage_counts=(640, 1014),
         mutants={
-            "checked in the client": taking(check_in_the_client),
-            "reads before advancing the token": taking(read_then_advance_fence),
-            "overwrites the token without comparing": taking(overwrite_fence),
+            "checked in the client": withdrawal_worker(check_in_the_client),
+            "reads before advancing the token": withdrawal_worker(read_then_advance_fence),
+            "overwrites the token without comparing": withdrawal_worker(overwrite_fence),
         },
     ),
     Case(
         "no-version-compared",
         "F25",
         "the write checks the fencing token, but not whether the row has changed since the read",
-        buggy=taking(check_on_write),
-        fixed=taking(compare_and_set),
+        buggy=withdrawal_worker(check_on_write),
+        fixed=withdrawal_worker(compare_and_set),
         setup=account,
-        check=money_is_right,
+        check=balance_matches_withdrawals,
         danger=late_write,
         counterexample="A A t B B A A B B",
         violation_counts=(54, 302),
         coverage_counts=(108, 302),
-        mutants={"the version is read later": taking(read_version_after_value)},
+        mutants={"the version is read later": withdrawal_worker(read_version_after_value)},
     ),
     Case(
         "counter-expires",
         "F24",
         "the counter expires with the lock, so fencing tokens start again at 1",
         buggy=fenced_writer(acquire_with_script(ACQUIRE_WITH_EXPIRING_COUNTER)),
-        fixed=right,
+        fixed=fenced_worker,
         setup=rows,
         check=no_shared_number,
         danger=late_write,

@@ -263,7 +263,7 @@ CHARGES = {"no key": insert_always, "a key for each order": insert_once}
 
 
 def _duplicate_charge_case(
-    name: str, policy: str, text: str, shortest: str, broken: tuple[int, int]
+    name: str, policy: str, text: str, counterexample: str, counts: tuple[int, int]
 ) -> Case:
     """Build a case in which `policy` serializes two requests, but both still charge the order."""
     make_workers = POLICIES[policy]
@@ -278,9 +278,9 @@ def _duplicate_charge_case(
         pauses=0,
         check=charged_once,
         danger=duplicate_rejected,
-        counterexample=shortest,
-        violation_counts=broken,
-        coverage_counts=broken,
+        counterexample=counterexample,
+        violation_counts=counts,
+        coverage_counts=counts,
         mutants={"without a unique key": make_workers(insert_always)},
     )
 

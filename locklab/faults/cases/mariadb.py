@@ -50,7 +50,7 @@ def read_before_lock_worker(lock: str = "") -> Worker:
     return withdraw
 
 
-def lost(worker: Worker) -> dict[str, str]:
+def count_lost_updates(worker: Worker) -> dict[str, str]:
     """Count the schedules with a lost update, as "N of M" for each database and isolation level.
 
     SQLite has no row locks, so it runs a BEGIN IMMEDIATE withdrawal instead of `worker`.

@@ -11,7 +11,7 @@ from typing import Any
 from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
-from locklab.faults.cases.forgetting import flushed_while_held
+from locklab.faults.cases.lock_loss import flushed_while_held
 from locklab.faults.workers import KEY, TTL_MS, Worker
 from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import redis_server

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from locklab.faults.case import Case
-from locklab.faults.cases.fencing import account, money_is_right
+from locklab.faults.cases.fencing import account, balance_matches_withdrawals
 from locklab.faults.rules import (
     never_revived,
     on_reply,
@@ -59,15 +59,15 @@ def renew_with_script(source: str) -> Worker:
 
 
 #: The correct worker: it checks the owner and extends the TTL atomically.
-right = renew_with_script(COMPARE_AND_RENEW)
+renew_with_owner_check = renew_with_script(COMPARE_AND_RENEW)
 renew_with_pexpire = renewing_worker(lambda me, token: me.redis.pexpire(KEY, RENEWAL_TTL_MS))
 renew_by_reacquiring = renew_with_script(ACQUIRE_OR_EXTEND)
 #: Renews with SET XX, which overwrites another worker's lock.
-overwriting = renewing_worker(
+renew_with_set_xx = renewing_worker(
     lambda me, token: me.redis.set(KEY, token, xx=True, px=RENEWAL_TTL_MS)
 )
 #: Renews with a plain SET, which also recreates an expired lock.
-setting = renewing_worker(lambda me, token: me.redis.set(KEY, token, px=RENEWAL_TTL_MS))
+renew_with_set = renewing_worker(lambda me, token: me.redis.set(KEY, token, px=RENEWAL_TTL_MS))
 stale_renewal_rejected = on_reply("a stale holder's renewal was rejected", "EVAL", reply=0)
 
 
@@ -101,33 +101,36 @@ CASES = (
         "F05",
         "PEXPIRE without an owner check lets a stale holder extend the next holder's lock",
         buggy=renew_with_pexpire,
-        fixed=right,
+        fixed=renew_with_owner_check,
         check=only_the_owner_changes,
         danger=stale_renewal_rejected,
         counterexample="A A t B A",
         violation_counts=(170, 376),
         coverage_counts=(136, 146),
-        mutants={"without the owner check": renew_with_pexpire, "SET XX instead": overwriting},
+        mutants={
+            "without the owner check": renew_with_pexpire,
+            "SET XX instead": renew_with_set_xx,
+        },
     ),
     Case(
         "renewal-revives",
         "F05",
         "renewing with the acquire script recreates a lease that has already expired",
         buggy=renew_by_reacquiring,
-        fixed=right,
+        fixed=renew_with_owner_check,
         check=never_revived,
         danger=stale_renewal_rejected,
         counterexample="A A t A",
         violation_counts=(36, 154),
         coverage_counts=(136, 146),
-        mutants={"recreates a missing key": renew_by_reacquiring, "SET instead": setting},
+        mutants={"recreates a missing key": renew_by_reacquiring, "SET instead": renew_with_set},
     ),
     Case(
         "renewal-takes-over",
         "F05",
         "renewing with SET XX overwrites the current holder's token",
-        buggy=overwriting,
-        fixed=right,
+        buggy=renew_with_set_xx,
+        fixed=renew_with_owner_check,
         check=only_the_owner_changes,
         danger=stale_renewal_rejected,
         counterexample="A A t B A",
@@ -142,7 +145,7 @@ CASES = (
         buggy=reacquiring_worker(rereads=False),
         fixed=reacquiring_worker(rereads=True),
         setup=account,
-        check=[money_is_right, tokens_never_decrease],
+        check=[balance_matches_withdrawals, tokens_never_decrease],
         danger=stale_renewal_rejected,
         counterexample="A A A t A B B B B B B A A A A A",
         violation_counts=(384, 1746),

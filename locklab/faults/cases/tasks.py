@@ -17,7 +17,7 @@ from locklab.engine.invariants.builtin import Invariant, mutual_exclusion
 from locklab.engine.model.schedule import thread_name
 from locklab.engine.model.transitions import Transition
 from locklab.faults.case import Case
-from locklab.faults.cases.losing import polling_waiter
+from locklab.faults.cases.lease_loss import polling_waiter
 from locklab.faults.rules import late_release, lock_contended
 from locklab.faults.workers import KEY, TTL_MS, Worker
 

@@ -72,7 +72,7 @@ def sell(me: Any, seat: int) -> str:
 
 
 @contextlib.contextmanager
-def the_lock(me: Any) -> Iterator[None]:
+def concert_lock(me: Any) -> Iterator[None]:
     """Hold the concert's lock. If it is busy, block until the holder signals its release."""
     lock = CompareAndDelete(me.redis, "lock", ttl_ms=LEASE_MS, token=me.token)
     while not isinstance(acquisition := lock.acquire(), Acquired):
@@ -113,7 +113,7 @@ def confirm(me: Any, seat: int) -> str:
     return f"seat {seat}"
 
 
-def claiming(finish: Any) -> Worker:
+def reserving_buyer(finish: Any) -> Worker:
     """Build a buyer that claims a seat, pays, and calls `finish(me, seat)`."""
 
     def buyer(me: Any) -> str:
@@ -147,7 +147,7 @@ def sold_once(lab: Lab) -> str | None:
     return f"{duplicates.pop()} is sold twice" if duplicates else None
 
 
-def tried(buyer: Worker) -> str:
+def describe_throughput(buyer: Worker) -> str:
     """Simulate two concurrent buyers, and describe the longest lock hold and the total time."""
     trace = simulate(buyer, setup=setup_two_seats, check=sold_once)
     longest_hold_ms, locked_since = 0, None
@@ -172,8 +172,8 @@ CASES = (
         "sold-without-its-claim",
         "F08",
         "a claim is reassigned during a slow payment, and the seat is sold twice",
-        buggy=with_a_nightly_job(claiming(sell)),
-        fixed=with_a_nightly_job(claiming(confirm)),
+        buggy=with_a_nightly_job(reserving_buyer(sell)),
+        fixed=with_a_nightly_job(reserving_buyer(confirm)),
         setup=last_seat,
         workers="ABN",
         check=sold_once,
@@ -181,6 +181,6 @@ CASES = (
         counterexample="t A N B t B A",
         violation_counts=(5, 16),
         coverage_counts=(9, 16),
-        mutants={"without checking the claim": with_a_nightly_job(claiming(sell))},
+        mutants={"without checking the claim": with_a_nightly_job(reserving_buyer(sell))},
     ),
 )

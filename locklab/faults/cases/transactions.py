@@ -248,7 +248,7 @@ def setup_report(lab: Lab) -> None:
     )
 
 
-def the_report_is_written(lab: Lab) -> str | None:
+def report_is_written(lab: Lab) -> str | None:
     """The report is written if at least one worker survives."""
     written = lab.shared.bank.execute("SELECT text FROM report").value
     return None if written or not lab.returned else "the report was never written"
@@ -379,7 +379,7 @@ CASES = (
         setup=setup_report,
         pauses=0,
         faults="!",
-        check=the_report_is_written,
+        check=report_is_written,
         danger=claim_taken_over,
         counterexample="A A! B t B",
         violation_counts=(4, 24),

@@ -92,7 +92,7 @@ class LockStore:
         totals = f"{len(self.risks)} risk{'' if len(self.risks) == 1 else 's'}"
         totals += f", {unknown} unknown" if unknown else ""
         title = f"{self.name} at {self.address}: suitability for locks"
-        footer = f"{totals}. The server was only read, and not changed."
+        footer = f"{totals}. This check is read-only."
         return "\n\n".join([title, *map(str, self.findings), footer])
 
     __repr__ = __str__

@@ -261,9 +261,11 @@ def _read(
         entries = _extract_entries(lines, column, decimal, origin)
     entries = entries.without([leave_out] if isinstance(leave_out, str) else leave_out)
     entries = entries.without_totals()
-    if not entries.words:
+    if not entries.raw_values:
         raise _empty_error(origin)
-    numbers, have_units = parse_values(entries.words, entries.locate, decimal, unit or entries.unit)
+    numbers, have_units = parse_values(
+        entries.raw_values, entries.locate, decimal, unit or entries.unit
+    )
     effective_unit = "ms" if have_units else unit or entries.unit
     warnings = [*entries.warnings]
     if entries.title and unit is None:
@@ -275,7 +277,7 @@ def _read(
     if (
         inferred_minutes
         and has_ambiguous_min(entries.column)
-        and not all(map(has_unit, entries.words))
+        and not all(map(has_unit, entries.raw_values))
     ):
         warnings.append(
             f'Does "min" in the column name "{entries.column}" mean minutes or minimum? '

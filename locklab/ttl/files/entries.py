@@ -44,7 +44,7 @@ class Entries:
     """Candidate durations, still as text.
 
     Attributes:
-        words: the text of each value.
+        raw_values: the text of each value.
         lines: the line number of each value.
         origin: a short description of the source.
         column: the column name, or "" if there is none.
@@ -55,7 +55,7 @@ class Entries:
         notes: messages about skipped input.
     """
 
-    words: list[str]
+    raw_values: list[str]
     lines: list[int]
     origin: str
     column: str = ""
@@ -77,7 +77,7 @@ class Entries:
         kept = list(kept)
         return replace(
             self,
-            words=[self.words[n] for n in kept],
+            raw_values=[self.raw_values[n] for n in kept],
             lines=[self.lines[n] for n in kept],
             rows=[self.rows[n] for n in kept] if self.rows else (),
             warnings=(*self.warnings, *warnings),
@@ -89,16 +89,18 @@ class Entries:
         names = {"" if name == EMPTY else name for name in map(_normalize, left_out) if name}
         if not names:
             return self
-        rows: Sequence[list[str]] = self.rows or [[]] * len(self.words)
+        rows: Sequence[list[str]] = self.rows or [[]] * len(self.raw_values)
         row_labels = {name for name in names if name and not is_duration(name)}
         skipped = [
             n
-            for n, (word, row) in enumerate(zip(self.words, rows, strict=True))
-            if _normalize(word) in names or row_labels & {*map(_normalize, row)}
+            for n, (raw, row) in enumerate(zip(self.raw_values, rows, strict=True))
+            if _normalize(raw) in names or row_labels & {*map(_normalize, row)}
         ]
         listing = ", ".join(sorted(name or EMPTY for name in names))
-        note = f"Skipped {len(skipped):,} of {len(self.words):,} lines as requested ({listing})."
-        return self.select(sorted({*range(len(self.words))} - {*skipped}), notes=[note])
+        note = (
+            f"Skipped {len(skipped):,} of {len(self.raw_values):,} lines as requested ({listing})."
+        )
+        return self.select(sorted({*range(len(self.raw_values))} - {*skipped}), notes=[note])
 
     def without_totals(self) -> Entries:
         """Remove verified summary rows, and warn about rows that only have a summary label."""
@@ -108,24 +110,26 @@ class Entries:
         labeled = {n: label for n in sorted(edge_rows) if (label := _summary_label(self.rows[n]))}
         if not labeled or len(labeled) * 2 > len(self.rows):
             return self
-        others = self.select(n for n in range(len(self.words)) if n not in labeled)
+        others = self.select(n for n in range(len(self.raw_values)) if n not in labeled)
         notes, warnings, skipped = [], [], set()
         for n, (name, aggregate) in labeled.items():
-            line = f'Line {self.lines[n]:,} ("{name}", {self.words[n]})'
+            line = f'Line {self.lines[n]:,} ("{name}", {self.raw_values[n]})'
             if self._matches_aggregate(n, aggregate, others):
                 skipped.add(n)
                 notes.append(f"{line} was skipped because it summarizes the other rows.")
             else:
                 warnings.append(f'{line} is counted as a run. To skip it, set leave_out="{name}".')
-        kept = (n for n in range(len(self.words)) if n not in skipped)
+        kept = (n for n in range(len(self.raw_values)) if n not in skipped)
         return self.select(kept, notes=notes, warnings=warnings)
 
     def _matches_aggregate(self, index: int, aggregate: str, others: Entries) -> bool:
         """Whether a value equals the aggregate of the other values, allowing for rounding."""
         for decimal in ".,":
             with contextlib.suppress(LabkitError):  # parse errors are reported later
-                numbers, _ = parse_values(others.words, others.locate, decimal, self.unit)
-                (actual,), _ = parse_values([self.words[index]], self.locate, decimal, self.unit)
+                numbers, _ = parse_values(others.raw_values, others.locate, decimal, self.unit)
+                (actual,), _ = parse_values(
+                    [self.raw_values[index]], self.locate, decimal, self.unit
+                )
                 expected = _AGGREGATES[aggregate](numbers)
                 # Allow an error of 0.5%, and a mean that was rounded to an integer.
                 if abs(actual - expected) <= 0.005 * expected + 0.5 * (aggregate == "mean"):
@@ -133,8 +137,8 @@ class Entries:
         return False
 
 
-def _normalize(word: str) -> str:
-    return word.strip().casefold()
+def _normalize(raw: str) -> str:
+    return raw.strip().casefold()
 
 
 def _summary_label(row: list[str]) -> tuple[str, str] | None:

@@ -62,8 +62,8 @@ def parse_list(
     unit, title = header_unit([name], titles)
     source = f"{name} of {origin}" if name else origin
     if one_per_line:
-        words = [text.strip() for _, text in body]
-        return Entries(words, [n for n, _ in body], source, name, unit, title)
+        raw_values = [text.strip() for _, text in body]
+        return Entries(raw_values, [n for n, _ in body], source, name, unit, title)
     return Entries(
         [word for _, line in rows for word in line],
         [n for n, line in rows for _ in line],

@@ -56,9 +56,9 @@ def attach_units(text: str) -> str:
     return _BEFORE_UNIT.sub(lambda m: m[1] if m[1].lower() in SUFFIX_MS else m[0], text)
 
 
-def is_duration(word: str) -> bool:
+def is_duration(raw: str) -> bool:
     """Whether the text is a bare number or a duration in any supported format."""
-    return _parse_value(word) is not None
+    return _parse_value(raw) is not None
 
 
 def is_compound(text: str) -> bool:
@@ -66,15 +66,15 @@ def is_compound(text: str) -> bool:
     return _parse_compound(text) is not None
 
 
-def is_clock(word: str) -> bool:
+def is_clock(raw: str) -> bool:
     """Whether the text has the form 00:01:12 or 01:12."""
-    return _CLOCK.fullmatch(word) is not None
+    return _CLOCK.fullmatch(raw) is not None
 
 
-def has_unit(word: str) -> bool:
+def has_unit(raw: str) -> bool:
     """Whether the text is a duration with an explicit unit."""
-    parsed = _parse_value(word)
-    return parsed is not None and parsed[1] is not None and not is_clock(word)
+    parsed = _parse_value(raw)
+    return parsed is not None and parsed[1] is not None and not is_clock(raw)
 
 
 def decimal_separators(text: str) -> list[str]:
@@ -84,7 +84,7 @@ def decimal_separators(text: str) -> list[str]:
 
 
 def parse_values(
-    words: Sequence[str],
+    raw_values: Sequence[str],
     locate: Callable[[int], str],
     decimal: str | None = None,
     unit: str | None = None,
@@ -101,16 +101,16 @@ def parse_values(
     Raises:
         LabkitError: a value is invalid or ambiguous.
     """
-    text, factors = "\n".join(words), None
+    text, factors = "\n".join(raw_values), None
     if _NON_NUMERIC.search(text):
-        text, factors = _split_units(words, locate, unit)
+        text, factors = _split_units(raw_values, locate, unit)
     candidates = [decimal] if decimal else decimal_separators(text)
     if len(candidates) == 2 and re.search("[.,]", text):
         index = next(n for n, line in enumerate(text.split("\n")) if re.search("[.,]", line))
-        raise ambiguous_value_error(words[index], locate(index))
+        raise ambiguous_value_error(raw_values[index], locate(index))
     separator = candidates[0] if candidates else "."
     if ("," in text or separator == ",") and (invalid := _INVALID_LINE[separator].search(text)):
-        raise invalid_value_error(words, locate, text.count("\n", 0, invalid.start()))
+        raise invalid_value_error(raw_values, locate, text.count("\n", 0, invalid.start()))
     if "," in text or separator == ",":
         text = text.replace("." if separator == "," else ",", "").replace(",", ".")
     try:
@@ -118,36 +118,36 @@ def parse_values(
     except ValueError:
         invalid = _INVALID_LINE[separator].search(text)
         offset = invalid.start() if invalid else 0
-        raise invalid_value_error(words, locate, text.count("\n", 0, offset)) from None
+        raise invalid_value_error(raw_values, locate, text.count("\n", 0, offset)) from None
     if factors is None:
         return numbers, False
     return [number * ms for number, ms in zip(numbers, factors, strict=True)], True
 
 
 def _split_units(
-    words: Sequence[str], locate: Callable[[int], str], unit: str | None
+    raw_values: Sequence[str], locate: Callable[[int], str], unit: str | None
 ) -> tuple[str, Sequence[float] | None]:
     """Return the numbers, one per line, and their units in ms (None if no value has a unit)."""
     numbers: Sequence[str]
     factors: Sequence[float | None]
-    simple = _SIMPLE.findall("\n".join(words))
+    simple = _SIMPLE.findall("\n".join(raw_values))
     names = {name: SUFFIX_MS.get(name.lower()) for _, name in simple}
-    if len(simple) == len(words) and not any(name and not ms for name, ms in names.items()):
+    if len(simple) == len(raw_values) and not any(name and not ms for name, ms in names.items()):
         numbers, factors = [number for number, _ in simple], [names[name] for _, name in simple]
     else:
-        parsed = [_parse_value(word) for word in words]
+        parsed = [_parse_value(raw) for raw in raw_values]
         if None in parsed:
-            raise invalid_value_error(words, locate, parsed.index(None))
+            raise invalid_value_error(raw_values, locate, parsed.index(None))
         numbers, factors = zip(*filter(None, parsed), strict=True)
     if not any(factors) and not any(":" in number for number in numbers):
         return "\n".join(numbers), None
     if None in factors:
-        numbers, factors = _apply_default_unit(words, numbers, factors, locate, unit)
+        numbers, factors = _apply_default_unit(raw_values, numbers, factors, locate, unit)
     return "\n".join(numbers), [ms for ms in factors if ms is not None]
 
 
 def _apply_default_unit(
-    words: Sequence[str],
+    raw_values: Sequence[str],
     numbers: Sequence[str],
     factors: Sequence[float | None],
     locate: Callable[[int], str],
@@ -158,12 +158,12 @@ def _apply_default_unit(
     clock = next((n for n, number in enumerate(numbers) if ":" in number), None)
     if clock is not None and unit not in ("mm:ss", "hh:mm"):
         raise LabkitError(
-            f'{locate(clock)}, "{words[clock]}", could be minutes and seconds, or hours and '
+            f'{locate(clock)}, "{raw_values[clock]}", could be minutes and seconds, or hours and '
             'minutes. Set unit="mm:ss" or unit="hh:mm".'
         )
     if unit is None:
         raise LabkitError(
-            f'{locate(index)}, "{words[index]}", has no unit, but other values do. Add the '
+            f'{locate(index)}, "{raw_values[index]}", has no unit, but other values do. Add the '
             'missing units, or set a default with unit="ms" or unit="s".'
         )
     factors = [UNIT_MS[unit] if factor is None else factor for factor in factors]
@@ -171,23 +171,23 @@ def _apply_default_unit(
     return [str(int(p[0]) * 60 + int(p[1])) if len(p) > 1 else p[0] for p in parts], factors
 
 
-def _parse_value(word: str) -> tuple[str, float | None] | None:
+def _parse_value(raw: str) -> tuple[str, float | None] | None:
     """Split a duration into (number, unit in ms or None). Return None if it is invalid.
 
     A format with several fields is returned as ("1", total in ms). The ambiguous form "1:12" is
     returned unchanged, without a unit.
     """
-    match = _VALUE.fullmatch(word)
+    match = _VALUE.fullmatch(raw)
     if match and (not match[2] or match[2].lower() in SUFFIX_MS):
         return re.sub("[ \u00a0']", "", match[1]), SUFFIX_MS.get((match[2] or "").lower())
-    clock = _CLOCK.fullmatch(word)
+    clock = _CLOCK.fullmatch(raw)
     if clock and not clock[1] and not clock[4]:
-        return word, None
-    if clock or (clock := _ISO.fullmatch(word)):
+        return raw, None
+    if clock or (clock := _ISO.fullmatch(raw)):
         return "1", sum(
             _float(part) * ms for part, ms in zip(clock.groups("0"), _FIELD_MS, strict=False)
         )
-    return ("1", total_ms) if (total_ms := _parse_compound(word)) else None
+    return ("1", total_ms) if (total_ms := _parse_compound(raw)) else None
 
 
 def _parse_compound(text: str) -> float | None:
@@ -205,24 +205,24 @@ def _float(text: str) -> float:
     return float(text.replace(",", "."))
 
 
-def ambiguous_value_error(word: str, location: str) -> LabkitError:
+def ambiguous_value_error(raw: str, location: str) -> LabkitError:
     """Build the error for a value whose separators are ambiguous."""
     return LabkitError(
-        f'{location}, "{word[:40]}", can be read in two ways. Set the decimal separator '
+        f'{location}, "{raw[:40]}", can be read in two ways. Set the decimal separator '
         '(decimal="." or decimal=","), or put each value on a line of its own, as in '
         "1200.5. If these are columns, select the one with the durations (column=2)."
     )
 
 
 def invalid_value_error(
-    words: Sequence[str], locate: Callable[[int], str], index: int
+    raw_values: Sequence[str], locate: Callable[[int], str], index: int
 ) -> LabkitError:
     """Build the error for a value that is not a duration."""
-    word = words[index]
-    occurrences = sum(other == word for other in words)
+    raw = raw_values[index]
+    occurrences = sum(other == raw for other in raw_values)
     more = f" The same applies to {occurrences - 1:,} more." if occurrences > 1 else ""
     return LabkitError(
-        f'{locate(index)}, "{word[:40]}", is not a duration.{more} Use numbers such as '
+        f'{locate(index)}, "{raw[:40]}", is not a duration.{more} Use numbers such as '
         "300 280.5, or 300ms 1.2s. If the run was aborted, enter how long it had been "
         "running, because skipping slow runs makes a TTL too short."
     )

@@ -8,7 +8,7 @@ import redis as redis_py
 
 from locklab import LabkitError
 from locklab.faults import named
-from locklab.faults.audit import bring, stress_test
+from locklab.faults.audit import audit_lock, stress_test
 from locklab.locks import COMPARE_AND_DELETE, COMPARE_AND_RENEW
 
 #: The checks that even a correct lock of this kind fails.
@@ -79,19 +79,19 @@ def broken(card):
     ],
 )
 def test_each_fault_breaks_its_own_question(functions, breaks):
-    assert broken(bring(*functions)) == breaks
+    assert broken(audit_lock(*functions)) == breaks
 
 
 @pytest.mark.parametrize("wording", ["stale holder", "late owner"])
 def test_a_result_is_found_by_its_current_or_released_question(wording):
-    line = bring(take, lambda redis, _: redis.delete("lock"))[wording]
+    line = audit_lock(take, lambda redis, _: redis.delete("lock"))[wording]
     assert (line.summary, line.case.name) == ("A A t B A", "late-delete")
     with pytest.raises(KeyError, match="must match exactly one of: Can two workers"):
-        bring(take, free)["something else"]
+        audit_lock(take, free)["something else"]
 
 
 def test_the_badge_gives_the_bounds_and_never_says_safe(tmp_path):
-    card = bring(take, free)
+    card = audit_lock(take, free)
     text = card.badge(tmp_path / "lock.svg").read_text("utf-8")
     assert ET.fromstring(text).get("aria-label") == f"lock: {card.summary}"
     assert card.summary == "7 of 9 fault classes hold · 2 workers · 1 pause"
@@ -127,14 +127,14 @@ def sets_another_key(redis):
     ],
 )
 def test_what_is_no_lock_is_not_scored_and_says_why(functions, sentence):
-    card = bring(*functions)
+    card = audit_lock(*functions)
     assert str(card).startswith("Not scored.")
     assert sentence in str(card)
     assert card.summary == "not scored"
 
 
 def test_a_lock_with_its_own_client_is_not_scored(closed_port):
-    card = bring(lambda _: take(redis_py.Redis("127.0.0.1", closed_port)), free)
+    card = audit_lock(lambda _: take(redis_py.Redis("127.0.0.1", closed_port)), free)
     assert str(card).startswith("Not scored.")
     assert "ConnectionError" in str(card)
     assert card.summary == "not scored"
@@ -142,13 +142,15 @@ def test_a_lock_with_its_own_client_is_not_scored(closed_port):
 
 def test_a_loop_without_commands_is_ended(monkeypatch):
     monkeypatch.setattr("locklab.engine.runtime.process.BUSY_LOOP_LIMIT_S", 0.3)
-    assert "without sending a command" in str(bring(spins, free))
+    assert "without sending a command" in str(audit_lock(spins, free))
 
 
 @pytest.mark.parametrize("functions", [(3, free), (take, raises), (free, free), (take, free, 3)])
 def test_functions_that_cannot_be_called_are_refused_with_what_is_possible(functions):
-    with pytest.raises(LabkitError, match=r"cannot be called with \d arguments. bring\(acquire"):
-        bring(*functions)
+    with pytest.raises(
+        LabkitError, match=r"cannot be called with \d arguments. audit_lock\(acquire"
+    ):
+        audit_lock(*functions)
 
 
 def test_a_stress_test_is_green_where_exploration_fails():

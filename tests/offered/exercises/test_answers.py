@@ -10,7 +10,7 @@ import pytest
 import redis
 
 from labkit import exercises
-from locklab.faults.cases.helpers import Helper
+from locklab.faults.cases.renewal_threads import RenewalThread
 from locklab.faults.cases.transactions import patiently
 from locklab.locks import Acquired, FencedLease, OwnerCheckedRenewal
 from locklab.stores import ServiceTimeout
@@ -527,7 +527,7 @@ def leaves_a_stack_of_things_to_do(me):
         return "busy"
     with contextlib.ExitStack() as at_the_end:
         at_the_end.callback(lock.release, got.grant)
-        at_the_end.callback(Helper(lock, got.grant, daemon=False).stop)
+        at_the_end.callback(RenewalThread(lock, got.grant, daemon=False).stop)
         with me.critical_section():
             me.work(0.04)
             raise ValueError("no such account")

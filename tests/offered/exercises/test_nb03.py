@@ -4,7 +4,7 @@ import pytest
 
 from labkit.exercises import nb03
 from locklab import explore
-from locklab.faults.cases.helpers import Helper
+from locklab.faults.cases.renewal_threads import RenewalThread
 from locklab.locks import Acquired, FencedLease, Held, LeaseLost, OwnerCheckedRenewal
 
 pytestmark = pytest.mark.slow
@@ -50,7 +50,7 @@ def failing(after):
         got = lock.acquire()
         if not isinstance(got, Acquired):
             return "busy"
-        helper = Helper(lock, got.grant, daemon=False)
+        helper = RenewalThread(lock, got.grant, daemon=False)
         try:
             with me.critical_section():
                 me.work(0.04)
@@ -113,7 +113,7 @@ def with_a_daemon(me):
     got = lock.acquire()
     if not isinstance(got, Acquired):
         return "busy"
-    Helper(lock, got.grant, daemon=True)  # and the process lives on
+    RenewalThread(lock, got.grant, daemon=True)  # and the process lives on
     with me.critical_section():
         me.work(0.04)
         raise ValueError("no such account")

@@ -6,7 +6,7 @@ import pytest
 
 from labkit.exercises import nb05
 from locklab import explore
-from locklab.faults.cases import enforcing, transactions
+from locklab.faults.cases import enforcement, transactions
 from locklab.faults.cases.transactions import patiently
 
 pytestmark = pytest.mark.slow
@@ -25,10 +25,13 @@ def noted_twice(me):
     ("worker", "price"),
     [
         (noted_twice, "It costs 2 commands. There is a way with one."),
-        (enforcing.unique_key, "It costs one command. Nothing is cheaper."),
-        (enforcing.conditional_update, "It costs one command. Nothing is cheaper."),
-        (enforcing.optimistic_locking, "It costs 2 commands. There is a way with one."),
-        (enforcing.transaction("BEGIN IMMEDIATE"), "It costs 4 commands. There is a way with one."),
+        (enforcement.unique_key, "It costs one command. Nothing is cheaper."),
+        (enforcement.conditional_update, "It costs one command. Nothing is cheaper."),
+        (enforcement.optimistic_locking, "It costs 2 commands. There is a way with one."),
+        (
+            enforcement.transaction("BEGIN IMMEDIATE"),
+            "It costs 4 commands. There is a way with one.",
+        ),
     ],
 )
 def test_several_ways_are_right_and_have_their_price(worker, price):
@@ -48,7 +51,7 @@ def begins_too_late(me):
 
 def begins_early(me):
     me.shared.db.execute("BEGIN")
-    answer = enforcing.look_then_pay(me)
+    answer = enforcement.check_then_pay(me)
     me.shared.db.execute("COMMIT")
     return answer
 
@@ -66,7 +69,7 @@ def writes_over_it(me):
 def under_a_lease(me):
     if not me.redis.set("lock", me.token(), nx=True, px=100):
         return "busy"
-    return enforcing.look_then_pay(me)
+    return enforcement.check_then_pay(me)
 
 
 @pytest.mark.parametrize(

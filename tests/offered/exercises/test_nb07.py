@@ -4,7 +4,7 @@ import pytest
 
 from labkit.exercises import nb07
 from locklab import explore
-from locklab.faults.cases.paying import paid_at_most_once
+from locklab.faults.cases.external_calls import paid_at_most_once
 
 pytestmark = pytest.mark.slow
 

@@ -179,7 +179,7 @@ def test_the_report_counts_risks_and_what_is_unknown():
     assert text.startswith(
         "Valkey 9.1.2 at db.example:6379: suitability for locks\n\nunknown  evic"
     )
-    assert text.endswith("0 risks, 3 unknown. The server was only read, and not changed.")
+    assert text.endswith("0 risks, 3 unknown. This check is read-only.")
     assert max(map(len, text.splitlines())) <= 96
     with pytest.raises(KeyError, match="there are findings about eviction, persistence"):
         store["evictions"]

@@ -12,13 +12,13 @@ from typing import Any
 from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
-from locklab.faults.cases.losing import polling_waiter
+from locklab.faults.cases.lease_loss import polling_waiter
 from locklab.faults.rules import event_occurred, lock_contended
 from locklab.faults.workers import KEY, TTL_MS, Worker
 from locklab.locks import Acquired, Grant, OwnerCheckedRenewal, Renewed
 
 
-class Helper:
+class RenewalThread:
     """A background thread that renews a lease every 30 ms, at most twelve times.
 
     If a renewal fails, the thread sets the `given_up` event and exits.
@@ -52,7 +52,7 @@ def background_renewal_workers(*, checks_renewal: bool = True) -> dict[str, Work
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
             return "busy"
-        renewer = Helper(lock, acquisition.grant, daemon=True)
+        renewer = RenewalThread(lock, acquisition.grant, daemon=True)
         with me.critical_section():
             for _ in range(5):
                 me.work(0.04)
@@ -74,7 +74,7 @@ def failing_job_workers(*, stops_renewal: bool) -> dict[str, Worker]:
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
             return "busy"
-        renewer = Helper(lock, acquisition.grant, daemon=False)
+        renewer = RenewalThread(lock, acquisition.grant, daemon=False)
         try:
             with me.critical_section():
                 me.work(0.04)

@@ -20,7 +20,7 @@ from locklab.engine.model.commands import CRASHED
 from locklab.engine.runtime.handles import Lab
 from locklab.engine.search.state_space import Transition
 from locklab.faults.case import Case
-from locklab.faults.cases.paying import ORDER, PAY, paid_at_most_once
+from locklab.faults.cases.external_calls import ORDER, PAY, paid_at_most_once
 from locklab.faults.rules import event_occurred, on_delayed_request, on_reply, on_timeout
 from locklab.faults.workers import Worker, lease_lock
 from locklab.locks import Acquired

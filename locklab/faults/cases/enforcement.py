@@ -41,7 +41,7 @@ def paid_once(lab: Lab) -> str | None:
     return None if paid == 1 else f"the voucher was paid out {paid} times"
 
 
-def look_then_pay(me: Any) -> str:
+def check_then_pay(me: Any) -> str:
     """Check, then pay. Without further protection, this is a check-then-act race."""
     if me.shared.db.execute("SELECT paid FROM voucher WHERE id = 7").value:
         return "paid before"
@@ -88,7 +88,7 @@ def transaction(begin: str) -> Worker:
     def pay(me: Any) -> str:
         """Check and pay in one transaction."""
         execute_with_retry(me, begin, on="db")
-        result = look_then_pay(me)
+        result = check_then_pay(me)
         me.shared.db.execute("COMMIT")
         return result
 
@@ -109,7 +109,7 @@ def advisory_lock(me: Any) -> str:
     """Check and pay under a PostgreSQL advisory lock, which is held until the transaction ends."""
     me.shared.db.execute("BEGIN")
     me.shared.db.execute("SELECT pg_advisory_xact_lock(7)")
-    result = look_then_pay(me)
+    result = check_then_pay(me)
     me.shared.db.execute("COMMIT")
     return result
 
@@ -165,7 +165,7 @@ def named_lock(me: Any) -> str:
     if not me.shared.db.execute("SELECT GET_LOCK('voucher 7', 10)").value:
         return "busy"
     me.shared.db.execute("BEGIN")
-    result = look_then_pay(me)
+    result = check_then_pay(me)
     me.shared.db.execute("COMMIT")
     me.shared.db.execute("SELECT RELEASE_LOCK('voucher 7')")
     return result
@@ -181,7 +181,7 @@ def serializable(me: Any) -> str:
         db.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
         db.execute("BEGIN")
         try:
-            result = look_then_pay(me)
+            result = check_then_pay(me)
             db.execute("COMMIT")
         except db.OperationalError:
             db.execute("ROLLBACK")
@@ -238,7 +238,7 @@ CASES = (
         "script-without-the-lock",
         "F50",
         "the service acquires the lock, but an admin script bypasses it",
-        buggy=shop_and_script(look_then_pay),
+        buggy=shop_and_script(check_then_pay),
         fixed=shop_and_script(unique_key),
         setup=voucher,
         workers="AS",
@@ -250,7 +250,7 @@ CASES = (
         coverage_counts=(4, 4),
         mutants={
             "only the script uses the unique key": {
-                "A": with_lease(look_then_pay),
+                "A": with_lease(check_then_pay),
                 "S": admin_script(unique_key),
             }
         },
