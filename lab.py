@@ -13,7 +13,7 @@
     python3 lab.py test ARGS    run pytest with these arguments (paths, -k, -x, ...)
     python3 lab.py notebooks    rerun the original notebooks and save their outputs
     python3 lab.py app          open the checklist in a browser, without Jupyter
-    python3 lab.py site         build the static website of interactive examples in _site
+    python3 lab.py site         build the website (course, checklist, bugs and manual) in _site
     python3 lab.py lock         update requirements.lock after a change to pyproject.toml
     python3 lab.py lock NAMES   the same, and upgrade these packages
 
@@ -87,7 +87,7 @@ def set_up() -> int:
             " sudo apt-get install python3-venv, then run this again."
         )
     print(
-        "Bringing .venv up to date ..."
+        "Updating .venv ..."
         if PYTHON.exists()
         else "Setting up .venv: one to three minutes and about 700 MB, first run only ...",
         flush=True,
@@ -191,7 +191,7 @@ COMMANDS = {
     "notebooks": lambda *numbers: python("-m", "labkit.workbook", "regenerate", *numbers),
     "test": lambda *arguments: python("-m", "tests", *arguments),
     "app": lambda: exec_program([str(PYTHON), "-m", "locklab", "decide", "--page"]),
-    "site": lambda: python("-m", "locklab", "site", "_site"),
+    "site": lambda: python("-m", "labkit.book", "_site"),
     "lock": lock,
 }
 

@@ -13,6 +13,7 @@
     stored_widget     widgets that also have a static form
     fold              collapsible output
     workbook          the readers' copies of the notebooks
+    book              the website, with the chapters and the manual
     compat            what only earlier releases use
 
 Each exported name is imported on first use.

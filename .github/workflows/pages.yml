@@ -1,5 +1,5 @@
-# Publishes the website: https://OWNER.github.io/REPOSITORY/, unless the settings say otherwise. Once, in
-# the repository's settings: Pages, Source, GitHub Actions.
+# Publishes the website, by default at https://OWNER.github.io/REPOSITORY/. Before the first run, select
+# Settings > Pages > Source > GitHub Actions.
 name: pages
 
 on:
@@ -25,16 +25,17 @@ jobs:
       contents: read
       pages: read
     steps:
-      # Knows where the site will be, and says so at once if "GitHub Actions" is not chosen yet.
+      # Provides the site's URL, and fails early if Pages is not enabled.
       - id: pages
         uses: actions/configure-pages@v6
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with:
           python-version: "3.12"
-      # Some faults need a real database server to make their moves. PostgreSQL comes with the packages.
+      # Some bug pages are computed on MariaDB. lab.py installs PostgreSQL itself.
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends mariadb-server-core
-      # With its address, links to it show a picture in a chat; Chrome, which paints it, is there.
+      # The Binder and source links come from GITHUB_SERVER_URL and GITHUB_REPOSITORY, which the runner
+      # sets. LABKIT_SITE_URL enables the 404 page and the link preview images.
       - run: python3 lab.py site
         env:
           LABKIT_SITE_URL: ${{ steps.pages.outputs.base_url }}
@@ -46,7 +47,7 @@ jobs:
     needs: build
     runs-on: ubuntu-24.04
     timeout-minutes: 10
-    # Runs nothing of this repository: the only job that may write, and only pages.
+    # This is the only job with write permissions, so it runs no code from the repository.
     permissions:
       pages: write
       id-token: write

@@ -4,6 +4,8 @@ The site has a home page, the checklist, a quiz, the bug catalogue, and a self-c
 each class of bug (called a fault, with an ID such as F04). Fault pages are built in parallel,
 because each one explores the state space of its cases. A case whose database server is unavailable
 is reported, and appears without its interactive stepper.
+
+With `book=True`, the pages also link to the chapters and the manual, which `labkit.book` builds.
 """
 
 from __future__ import annotations
@@ -25,11 +27,11 @@ from locklab.decision.web.building import content, scripts
 from locklab.decision.web.data import DESCRIPTION, TITLE
 from locklab.engine.model.errors import LabkitError, NoServer
 from locklab.site import front, pages
-from locklab.site.frame import page, source
+from locklab.site.frame import chapter_url, page
 from locklab.site.graph import graph_of
 
 
-def main(folder: str, *fault_ids: str) -> int:
+def main(folder: str, *fault_ids: str, book: bool = False) -> int:
     """Build the site, optionally for selected faults only, and return the exit code."""
     try:
         for fault in fault_ids:
@@ -39,41 +41,47 @@ def main(folder: str, *fault_ids: str) -> int:
         return 1
     if previews.site_url() and not previews.available():
         print("Skipping the link preview images, because Chromium was not found.")
-    missing = build(Path(folder), fault_ids or tuple(faults.FAULTS))
+    missing = build(Path(folder), fault_ids or tuple(faults.FAULTS), book)
     for line in missing:
         print(line)
     print(f"Open {Path(folder, 'index.html').resolve().as_uri()}")
     return int(bool(missing))
 
 
-def build(folder: Path, faults: Iterable[str] = tuple(faults.FAULTS)) -> list[str]:
+def build(
+    folder: Path, faults: Iterable[str] = tuple(faults.FAULTS), book: bool = False
+) -> list[str]:
     """Write the site to `folder`, and return a message for each case that lacks a stepper."""
-    write_top_pages(folder)
+    write_top_pages(folder, book)
     paths = [str(folder / "cases" / f"{fault}.html") for fault in faults]
     with ProcessPoolExecutor(mp_context=get_context("spawn")) as pool:
-        return [line for lines in pool.map(write_fault_page, paths) for line in lines]
+        return [
+            line
+            for lines in pool.map(partial(write_fault_page, book=book), paths)
+            for line in lines
+        ]
 
 
-def write_top_pages(folder: Path) -> None:
+def write_top_pages(folder: Path, book: bool = False) -> None:
     """Write the top-level pages: home, checklist, catalogue, quiz and 404."""
     (folder / "cases").mkdir(parents=True, exist_ok=True)
     top_pages = {
-        "index.html": front.front(repository()),
-        "decide.html": decision(),
-        "faults.html": pages.catalogue(),
-        "quiz.html": pages.quiz(),
+        "index.html": front.front(repository(), book),
+        "decide.html": decision(book),
+        "faults.html": pages.catalogue(book),
+        "quiz.html": pages.quiz(book),
     }
     has_preview = _try_preview(folder / "index.png", front.preview)
     for name, text in top_pages.items():
         _write(folder / name, previews.with_preview(text, "index.png") if has_preview else text)
     if previews.site_url():
-        _write(folder / "404.html", pages.not_found(previews.site_url()))
+        _write(folder / "404.html", pages.not_found(previews.site_url(), book))
 
 
-def decision() -> str:
+def decision(book: bool = False) -> str:
     """Render the checklist with the site's layout and navigation."""
-    body = content(chapters=source(repository(), "notebooks/"))
-    return page(TITLE, body, about=DESCRIPTION, here="decide.html", scripts=scripts())
+    body = content(chapters=chapter_url("{chapter}", repository(), book))
+    return page(TITLE, body, about=DESCRIPTION, here="decide.html", scripts=scripts(), book=book)
 
 
 def repository() -> str:
@@ -91,7 +99,7 @@ def repository() -> str:
     return url.removesuffix(".git") if url.startswith("https://") else ""
 
 
-def write_fault_page(path: str) -> list[str]:
+def write_fault_page(path: str, book: bool = False) -> list[str]:
     """Write the page for the fault ID in the file name. Return messages as `build` does."""
     fault, graphs, missing = Path(path).stem, {}, []
     for case in faults.of(fault):
@@ -99,7 +107,7 @@ def write_fault_page(path: str) -> list[str]:
             graphs[case.name] = graph_of(case)
         except NoServer as error:
             missing.append(f"{case.name} has no stepper: {error}")
-    text = pages.bug_class(fault, graphs, repository())
+    text = pages.bug_class(fault, graphs, repository(), book)
     first = next((case for case in faults.of(fault) if case.name in graphs), None)
     if first and _try_preview(Path(path).with_suffix(".png"), partial(pages.preview, first)):
         text = previews.with_preview(text, f"cases/{fault}.png")

@@ -12,7 +12,15 @@ from urllib.parse import quote_plus
 from locklab.drawing.svg import escape
 from locklab.faults.lease import Run, lease_run
 from locklab.faults.lease_picture import first_lane_point, lease_picture
-from locklab.site.frame import page, read_asset, script, source
+from locklab.site.frame import (
+    FIRST_CHAPTER,
+    binder_url,
+    chapter_url,
+    page,
+    read_asset,
+    script,
+    source,
+)
 
 TTL_MS, WORK_MS = 300, 100
 #: The slider's positions. The longest pause is selected initially.
@@ -23,11 +31,12 @@ WIDTH = 360
 EXAMPLE_QUERIES = ("paid twice", "the job never runs again", "sold twice", "the lock has no effect")
 
 
-def front(repository: str = "") -> str:
+def front(repository: str = "", book: bool = False) -> str:
     """Render the home page.
 
     Args:
         repository: the project's clone URL, if known.
+        book: whether the site includes the chapters and the manual.
     """
     runs = [lease_run(ttl_ms=TTL_MS, pause_ms=pause, work_ms=WORK_MS) for pause in PAUSES_MS]
     content = Template(read_asset("front.html")).substitute(
@@ -43,8 +52,8 @@ def front(repository: str = "") -> str:
             for query in EXAMPLE_QUERIES
         ),
         address=escape(repository or "ADDRESS"),
-        install_note=_install_note(repository),
-        workbook=_workbook_links(repository),
+        install_note=_install_note(repository, book),
+        workbook=_workbook_links(repository, book),
     )
     scripts = script(read_asset("front.js"))
     return page(
@@ -53,6 +62,7 @@ def front(repository: str = "") -> str:
         here="index.html",
         about=f"{verdict(runs[-1])} See why, and what to build instead.",
         scripts=scripts,
+        book=book,
     )
 
 
@@ -93,25 +103,21 @@ def _slider_geometry(run: Run) -> dict[str, str]:
     }
 
 
-def _workbook_links(repository: str) -> str:
+def _workbook_links(repository: str, book: bool) -> str:
     """Link to the notebooks, starting with the options that need no installation."""
-    first = source(repository, "notebooks/00-start-here.ipynb")
+    first = chapter_url(FIRST_CHAPTER, repository, book)
     if not first:
         return '<a class="main" href="#install">Open it on your machine</a>'
-    name = repository.removeprefix("https://github.com/")
-    binder = (
-        f"https://mybinder.org/v2/gh/{name}/HEAD?urlpath=lab/tree/my-notebooks/00-start-here.ipynb"
-    )
+    binder = binder_url(FIRST_CHAPTER, repository)
+    online = f' or <a href="{escape(binder)}">on Binder</a>, which takes a few minutes to start'
     return (
-        f'<a class="main" href="{escape(first)}">Read the first notebook</a></p>'
-        f'<p><a href="{escape(binder)}">Run it on Binder</a>, where the first start takes a few '
-        f'minutes, or <a href="#install">on your machine</a>.'
+        f'<a class="main" href="{escape(first)}">Read the first chapter</a></p>'
+        f'<p>Run the exercises <a href="#install">on your machine</a>{online if binder else ""}.'
     )
 
 
-def _install_note(repository: str) -> str:
-    """Link to the examples or, if the repository is unknown, explain the ADDRESS placeholder."""
-    examples = source(repository, "examples/README.md")
-    if examples:
-        return f'<p>Next, see the <a href="{escape(examples)}">examples</a>.</p>'
-    return "" if repository else "<p>Replace ADDRESS with the URL of the Lock Lab repository.</p>"
+def _install_note(repository: str, book: bool) -> str:
+    """Link to the manual and, if the repository is unknown, explain the ADDRESS placeholder."""
+    note = "" if repository else "<p>Replace ADDRESS with the URL of the Lock Lab repository.</p>"
+    manual = "docs/README.html" if book else source(repository, "docs/README.md")
+    return note + (f'<p>Next, see the <a href="{escape(manual)}">manual</a>.</p>' if manual else "")

@@ -8,6 +8,7 @@ The graph has these fields:
     bounds     a description of the search bounds
     complete   false if the graph contains only the shortest counterexample
     undecided  why finding no violation is inconclusive, or ""
+    hint       optional text that replaces the computed hint
     strings    the string table
     moves      [notation, worker, is_fault, description], in the checker's tie-breaking order
     steps      [at_ms, command, reply, notes, long description, short description, effects], where
@@ -23,7 +24,7 @@ disabled, and otherwise [move, label, next node, step, violation message or NO_V
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from locklab.drawing.stepper.bounded_space import BoundedSpace, Edges, Node
@@ -57,23 +58,34 @@ def graph_of(case: Case, worker: Workers | None = None, states_max: int = STATES
         worker: the worker to run instead of `case.buggy`.
         states_max: if there are more states, export only those along `case.counterexample`.
     """
-    budget = fault_budget(case.faults)
     program = Program(worker or case.buggy, case.workers, case.setup, case.check)
-    bounds = Bounds(tuple(program.workers), case.pauses, budget, 0, 0, None)
+    graph = program_graph(program, case.pauses, case.faults, case.counterexample, states_max)
+    holds = graph["complete"] and all(node[1] == NO_VIOLATION for node in graph["nodes"])
+    return graph | {"undecided": case.explore(worker or case.buggy).undecided if holds else ""}
+
+
+def program_graph(
+    program: Program,
+    pauses: int,
+    faults: str | Mapping[str, int],
+    fallback: str = "",
+    states_max: int = STATES_MAX,
+) -> Graph:
+    """Export every field but `undecided`. Above `states_max`, keep only the `fallback` schedule."""
+    budget = fault_budget(faults)
+    bounds = Bounds(tuple(program.workers), pauses, budget, 0, 0, None)
     with program.virtual():
         space = program.space(faults=list(budget))
         try:
-            bounded_space = BoundedSpace(program, space, {moves.TIME: case.pauses, **budget})
+            bounded_space = BoundedSpace(program, space, {moves.TIME: pauses, **budget})
             search = _run_search(bounded_space, bounded_space.edges, states_max)
             complete = not search.stopped
             if not complete:
-                path_edges = _edges_along(bounded_space, Schedule.parse(case.counterexample))
+                path_edges = _edges_along(bounded_space, Schedule.parse(fallback))
                 search = _run_search(bounded_space, path_edges.__getitem__, len(path_edges))
-            graph = _GraphEncoder(bounded_space, search, str(bounds), complete).graph()
+            return _GraphEncoder(bounded_space, search, str(bounds), complete).graph()
         finally:
             space.close()
-    holds = complete and all(node[1] == NO_VIOLATION for node in graph["nodes"])
-    return graph | {"undecided": case.explore(worker or case.buggy).undecided if holds else ""}
 
 
 def _run_search(

@@ -16,12 +16,19 @@ from locklab.faults.case import Case
 from locklab.faults.snippets import OPENING, Snippet
 from locklab.faults.symptoms import SYMPTOMS, SYNONYMS
 from locklab.site.chapters import notebook_for
-from locklab.site.frame import json_script, page, read_asset, script, source, timeline_constants
+from locklab.site.frame import (
+    chapter_url,
+    json_script,
+    page,
+    read_asset,
+    script,
+    timeline_constants,
+)
 from locklab.site.graph import Graph
 from locklab.site.quiz import explanation
 
 
-def catalogue() -> str:
+def catalogue(book: bool = False) -> str:
     """Render the list of all cases, grouped by bug class and searchable by symptom."""
     classes = "".join(
         f'<section><h2 id="{fault}"><a href="cases/{fault}.html">{fault}: {escape(title)}</a></h2>'
@@ -33,12 +40,15 @@ def catalogue() -> str:
         "Fifty ways to break a lock",
         f"<h1>Fifty ways to break a lock</h1>{content}",
         here="faults.html",
+        book=book,
         about="Paid twice, sold twice, stuck forever: find the bug by its symptom.",
         scripts=json_script("synonyms", SYNONYMS) + script(read_asset("search.js")),
     )
 
 
-def bug_class(fault: str, graphs: Mapping[str, Graph], repository: str = "") -> str:
+def bug_class(
+    fault: str, graphs: Mapping[str, Graph], repository: str = "", book: bool = False
+) -> str:
     """Render the page of a bug class, with a stepper for the cases in `graphs`."""
     title, cases = faults.FAULTS[fault][0], faults.of(fault)
     links = "".join(f'<a href="#{name}">{escape(name)}</a>' for name in graphs)
@@ -48,21 +58,24 @@ def bug_class(fault: str, graphs: Mapping[str, Graph], repository: str = "") -> 
         f"{''.join(_heading(case, graphs) for case in cases)}{stepper}"
         f"<h2>Details</h2>{''.join(_details(case, graphs) for case in cases)}"
         f'<p><a class="main" href="../decide.html">What to build instead</a></p>'
-        f"<p>{_chapter_link(fault, repository)}</p>"
+        f"<p>{_chapter_link(fault, repository, book)}</p>"
         f'<nav class="cases" aria-label="Cases">{links}</nav>'
     )
-    scripts = ""
-    if graphs:
-        scripts = (
-            timeline_constants()
-            + json_script("graphs", graphs)
-            + script(svg.read_asset("timeline.js"), read_asset("stepper.js"))
-        )
+    scripts = stepper_scripts(graphs) if graphs else ""
     about = " ".join(_description(case).replace("`", "") for case in cases)
-    return page(f"{fault}: {title}", content, about=about, root="..", scripts=scripts)
+    return page(f"{fault}: {title}", content, about=about, root="..", scripts=scripts, book=book)
 
 
-def quiz() -> str:
+def stepper_scripts(graphs: Mapping[str, Graph]) -> str:
+    """Return the data and the code that stepper.html needs."""
+    return (
+        timeline_constants()
+        + json_script("graphs", graphs)
+        + script(svg.read_asset("timeline.js"), read_asset("stepper.js"))
+    )
+
+
+def quiz(book: bool = False) -> str:
     """The opening round of the code review quiz, with an explanation after each answer."""
     questions = "".join(_question(number, snippet) for number, snippet in enumerate(OPENING, 1))
     title = "Would you merge it?"
@@ -72,7 +85,12 @@ def quiz() -> str:
     )
     content = f'<h1>{title}</h1><p>{about}</p>{questions}<p id="score" role="status"></p>'
     return page(
-        title, content, here="quiz.html", scripts=script(read_asset("quiz.js")), about=about
+        title,
+        content,
+        here="quiz.html",
+        book=book,
+        scripts=script(read_asset("quiz.js")),
+        about=about,
     )
 
 
@@ -89,13 +107,13 @@ def preview(case: Case) -> tuple[str, str]:
     return _description(case).replace("`", ""), timeline(trace).svg
 
 
-def not_found(site: str) -> str:
+def not_found(site: str, book: bool = False) -> str:
     """Render the 404 page. It can be served at any path, so links use the absolute URL `site`."""
     content = (
         "<h1>Page not found</h1><p>Check that the URL is complete.</p>"
         f'<p><a class="main" href="{escape(site)}/faults.html">Search the bug catalogue</a></p>'
     )
-    return page("Page not found", content, about="", root=escape(site))
+    return page("Page not found", content, about="", root=escape(site), book=book)
 
 
 def address(case: Case) -> str:
@@ -152,11 +170,11 @@ def _description(case: Case) -> str:
     return f"{case.text[0].upper()}{case.text[1:]}."
 
 
-def _chapter_link(fault: str, repository: str) -> str:
+def _chapter_link(fault: str, repository: str, book: bool) -> str:
     name = notebook_for(fault)
     if not name:
         return "The course does not cover this bug."
-    address = source(repository, f"notebooks/{name}.ipynb")
+    address = chapter_url(name, repository, book, root="..")
     notebook = f'<a href="{escape(address)}">{name}</a>' if address else f"<code>{name}</code>"
     return f"Related chapter: {notebook}."
 

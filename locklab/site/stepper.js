@@ -94,6 +94,7 @@ class Walk {
   get shortestSchedule() { return this.shortest.map((move) => this.graph.moves[move][0]).join(" "); }
 
   get hint() {
+    if (this.graph.hint) return this.graph.hint;
     const bounds = this.graph.bounds;
     if (this.violation) return "The invariant is already violated. Undo or restart to try another schedule.";
     if (this.pathToViolation) {

@@ -17,7 +17,7 @@ export class App {
   query = "";
   #earlier = [];
 
-  // `save(state, isNewScreen)` stores the state. `chapters` and `address` are the prefixes of links.
+  // `save(state, isNewScreen)` stores the state. `chapters` is a URL template, and `address` is the page's URL.
   constructor(root, { save, chapters, address = "decide.html" }) {
     Object.assign(this, { root, save, chapters, address });
     root.classList.add("lock-lab-decision");

@@ -18,7 +18,7 @@ def page() -> str:
 
 
 def content(chapters: str = "") -> str:
-    """The styles and root element. `chapters` is the URL of the notebooks' folder, if known."""
+    """The styles and root element. `chapters` is a URL with a `{chapter}` field, if known."""
     return (
         f"<style>\n{file('page.css')}</style>\n"
         f'<div id="page" data-chapters="{escape(chapters)}"><noscript><p>'

@@ -13,7 +13,7 @@ async function render({ model, el }) {
     model.save_changes();
     saving = false;
   };
-  const app = new App(el, { save, chapters: "./" });
+  const app = new App(el, { save, chapters: "./{chapter}.ipynb" });
   const update = () => {
     if (saving || SHARED.every((key) => equal(model.get(key), app.state?.[key]))) return;
     app.open(Object.fromEntries(SHARED.map((key) => [key, model.get(key)])));

@@ -51,5 +51,5 @@ export function form(onSubmit, ...children) {
 export function chapterLink(app, chapter) {
   const label = `Chapter ${chapter.split("-")[0]}`;
   if (!app.chapters) return h("span", `${label} of the workbook (`, h("code", `${chapter}.ipynb`), ")");
-  return h("a", { href: `${app.chapters}${chapter}.ipynb`, target: "_blank" }, `${label} of the workbook`);
+  return h("a", { href: app.chapters.replace("{chapter}", chapter), target: "_blank" }, `${label} of the workbook`);
 }
