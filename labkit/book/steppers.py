@@ -6,7 +6,7 @@ The chapter's own cells define the worker and its settings, so the page cannot d
 import ast
 import inspect
 import linecache
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any
 from urllib.parse import quote
@@ -14,7 +14,6 @@ from urllib.parse import quote
 from locklab.drawing.svg import escape
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.program import Program
-from locklab.engine.search.reply_tree import Worker
 from locklab.site import frame
 from locklab.site.graph import program_graph
 from locklab.site.pages import stepper_scripts
@@ -28,7 +27,7 @@ class ExportedStepper:
     def __init__(
         self,
         chapter: str,
-        worker: Worker,
+        worker: Callable[[Any], Any],
         schedule: str = "",
         *,
         hide: str = "",

@@ -80,8 +80,10 @@ def test_each_package_that_labkit_imports_is_asked_for():
     # They come with ipywidgets and nbclient, and are the same project.
     known |= {"IPython", "traitlets"}
     optional = {r.name.replace("-", "_") for r in requirements(project, "servers")}
-    used = set().union(*(imported(path.read_text("utf-8")) for path in modules()))
-    assert used - known - optional == set()
+    book = {r.name for r in requirements(project, "book")}
+    for path in modules():
+        extra = book if path.parent == ROOT / "labkit/book" else set()
+        assert imported(path.read_text("utf-8")) - known - optional - extra == set(), path
 
 
 # --- Binder -------------------------------------------------------------------------------------

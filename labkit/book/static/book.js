@@ -16,3 +16,6 @@ const landmarks = {
 };
 for (const [selector, name] of Object.entries(landmarks)) document.querySelector(selector).ariaLabel = name;
 for (const caption of document.querySelectorAll(".caption[role=heading]")) caption.ariaLevel = "2";
+
+/* A heading in a cell's output ranks directly below the chapter's sections. */
+for (const heading of document.querySelectorAll(".cell_output h4")) heading.ariaLevel = "3";
