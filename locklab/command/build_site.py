@@ -28,7 +28,7 @@ from locklab.decision.web.data import DESCRIPTION, TITLE
 from locklab.engine.model.errors import LabkitError, NoServer
 from locklab.site import front, pages
 from locklab.site.frame import chapter_url, page
-from locklab.site.graph import graph_of
+from locklab.site.graph import build_graph
 
 
 def main(folder: str, *fault_ids: str, book: bool = False) -> int:
@@ -104,7 +104,7 @@ def write_fault_page(path: str, book: bool = False) -> list[str]:
     fault, graphs, missing = Path(path).stem, {}, []
     for case in faults.of(fault):
         try:
-            graphs[case.name] = graph_of(case)
+            graphs[case.name] = build_graph(case)
         except NoServer as error:
             missing.append(f"{case.name} has no stepper: {error}")
     text = pages.bug_class(fault, graphs, repository(), book)

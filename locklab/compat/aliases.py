@@ -284,6 +284,8 @@ MOVED_NAMES = {
         "Line": "locklab.faults.ways:Measurement",
         "Ways": "locklab.faults.ways:TechniqueTable",
     },
+    "locklab.site": {"graph_of": "locklab.site:build_graph"},
+    "locklab.site.graph": {"graph_of": "locklab.site.graph:build_graph"},
     "locklab.site.chapters": {"TAUGHT": "locklab.site.chapters:CHAPTERS"},
     "locklab.ttl.files.typed": {
         "number_from": "locklab.ttl.files.typed:parse_number",

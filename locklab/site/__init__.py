@@ -18,9 +18,9 @@ from typing import TYPE_CHECKING
 from locklab.engine.model.lazy import lazy
 
 if TYPE_CHECKING:
-    from locklab.site.graph import graph_of as graph_of
+    from locklab.site.graph import build_graph as build_graph
 
-_EXPORTS = {"graph_of": ".graph"}
+_EXPORTS = {"build_graph": ".graph"}
 
 __all__ = sorted(_EXPORTS)
 __getattr__ = lazy(__name__, _EXPORTS)

@@ -51,7 +51,7 @@ COMMAND, WAITING = "command", "waiting"
 Graph = dict[str, Any]
 
 
-def graph_of(case: Case, worker: Workers | None = None, states_max: int = STATES_MAX) -> Graph:
+def build_graph(case: Case, worker: Workers | None = None, states_max: int = STATES_MAX) -> Graph:
     """Export the states that are reachable within a case's bounds.
 
     Args:

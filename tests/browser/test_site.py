@@ -13,7 +13,7 @@ from locklab.drawing.stepper.model import Stepper
 from locklab.drawing.stepper.page import rows, store_rows
 from locklab.drawing.timeline import timeline
 from locklab.engine.model.schedule import Schedule
-from locklab.site import graph_of
+from locklab.site import build_graph
 from tests.browser.helpers import complaints
 
 pytestmark = pytest.mark.browser
@@ -165,7 +165,7 @@ def assert_same(stepper, seen):
 @pytest.mark.parametrize("name", COMPARED)
 def test_the_page_matches_the_python_stepper_after_every_step(name, visit):
     case, page = faults.named(name), visit("cases/F04.html")
-    graph, stepper = graph_of(case), stepper_of(case)
+    graph, stepper = build_graph(case), stepper_of(case)
     for way in (case.counterexample.split(), random_schedule(graph, 1), random_schedule(graph, 2)):
         for made, seen in enumerate(page.evaluate(WALK, [graph, way, LOOKS])):
             stepper.set_schedule(" ".join(way[:made]))

@@ -10,7 +10,7 @@ from locklab import faults
 from locklab.command.build_site import build, repository
 from locklab.faults.snippets import OPENING
 from locklab.faults.symptoms import SYMPTOMS
-from locklab.site import graph_of, pages
+from locklab.site import build_graph, pages
 from locklab.site.chapters import CHAPTERS, notebook_for
 from locklab.site.front import PAUSES_MS, front
 from tests.project.source import ROOT
@@ -94,7 +94,7 @@ def test_the_quiz_has_one_change_that_can_be_merged():
 
 def test_of_a_case_with_too_many_states_the_shortest_schedule_is_there():
     case = faults.named("late-delete")
-    graph = graph_of(case, states_max=10)
+    graph = build_graph(case, states_max=10)
     assert not graph["complete"]
     ways = [[option for option in node[2] if len(option) > 2] for node in graph["nodes"]]
     assert [graph["moves"][way[0][0]][0] for way in ways if way] == case.counterexample.split()
