@@ -61,6 +61,8 @@ def test_the_example_on_the_page_shows_what_it_says(typed, tmp_path, php):  # no
     (tmp_path / "worker.php").write_text(worker[:first] + repaired + worker[last:])
     said, code = typed(words)
     assert said.out.startswith(holds) and code == 0, said.out
+    said, code = typed(shlex.split(PAGE[6][1])[1:])  # with faults and a query
+    assert code == 0, said
 
 
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])

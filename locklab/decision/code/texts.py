@@ -56,7 +56,7 @@ class Verification:
         if not self.options or (uses_sql and database == "sqlite"):
             return None
         program = "python worker.py" if language == "python" else "php worker.php"
-        dialect = ["--dialect", database] if uses_sql and database == "postgresql" else []
+        dialect = ["--dialect", database] if uses_sql and database else []
         return shlex.join(["locklab", "explore", program, *self.options, *dialect])
 
 
