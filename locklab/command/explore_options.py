@@ -219,7 +219,8 @@ def _add_search_options(parser: argparse.ArgumentParser) -> None:
         default=[],
         metavar="PATTERN",
         help="a table, column or Redis key to leave out of the comparison with serial runs, such "
-        "as log, users.seen_at or 'cache:*' (repeatable)",
+        "as log, users.seen_at or 'cache:*'; the jobs of an ignored queue may run in any order "
+        "(repeatable)",
     )
     group.add_argument(
         "--pauses",

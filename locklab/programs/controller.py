@@ -195,8 +195,10 @@ class Controller:
         make_sql_proxy: Callable[[SendCommand, str], ConnectionProxy] | None = None,
         redis_version: str = REDIS_7,
         http_timeouts: set[tuple[str, int]] | None = None,
+        starts_late: bool = False,
     ) -> None:
         self.name = name
+        self._starts_late = starts_late
         self._http_timeouts = set() if http_timeouts is None else http_timeouts
         self.run = run
         self.value_map = value_map
@@ -556,7 +558,8 @@ class Controller:
     def _exit_outcome(self, code: int) -> Ended:
         exit_code = str(code) if code >= 0 else signal.Signals(-code).name
         error = self.run.error
-        if not self._proxies:
+        # A scheduler that starts after its task was due has no reason to connect.
+        if not self._proxies and (code or not self._starts_late):
             reason = f"{exit_code}, {error}" if error else exit_code
             outcome = f"has failed (exit code {reason})" if code else "has ended"
             suggest_address = not code or any(

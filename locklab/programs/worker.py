@@ -299,6 +299,7 @@ class ExternalWorker:
             make_sql_proxy,
             redis_version=self._redis_version,
             http_timeouts=self._http_timeouts,
+            starts_late=now_ms > 0,
         )
 
     def _make_sql_proxy(self, ask: SendCommand, session: str) -> ConnectionProxy:

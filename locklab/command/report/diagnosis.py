@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from locklab.command.report.advice import Advice
 from locklab.command.report.races import Operation, Race, find_races, operations
 from locklab.engine.invariants.builtin import only_the_owner_releases
+from locklab.engine.invariants.comparison.bookkeeping import is_queue_name
 from locklab.engine.invariants.outcome.conflicts import DEADLOCK, failure_in
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.contents import removed_names
@@ -134,7 +135,11 @@ def _acquires(access: Operation) -> bool:
 
 
 def _race(trace: Trace, accesses: list[Operation]) -> Diagnosis | None:
-    races = list(find_races(accesses))
+    races = [
+        race
+        for race in find_races(accesses)
+        if _is_mentioned(race.write, trace) or not _takes_another_job(race)
+    ]
     damaging = [race for race in races if _is_mentioned(race.write, trace)]
     candidates = damaging or races
     if not candidates:
@@ -154,10 +159,20 @@ def _race(trace: Trace, accesses: list[Operation]) -> Diagnosis | None:
         if not (is_sql and read.found_nothing):
             return Diagnosis(race.steps, advice, "lost update", explanation)
     is_claim = read.found_nothing or _steps_with(trace, "effect", "enter")
-    if race.other_read and (damaging or is_claim):
+    later = (each for each in accesses if each.worker == write.worker and each.step > write.step)
+    commits_damage = any(
+        each.is_write and each.visible_at == write.visible_at and _is_mentioned(each, trace)
+        for each in later
+    )
+    if race.other_read and (damaging or is_claim or commits_damage):
         explanation = f"{story} acted on the outdated result (step {write.step})."
         return Diagnosis(race.steps, _atomic_check(trace, race), "check-then-act", explanation)
     return Diagnosis(race.steps | _unnamed(trace, accesses).steps)
+
+
+def _takes_another_job(race: Race) -> bool:
+    """Whether the workers merely polled the same queue, and then wrote different rows of it."""
+    return is_queue_name(race.write.target) and not race.write.selects(race.missed)
 
 
 def _atomic_check(trace: Trace, race: Race) -> Advice:

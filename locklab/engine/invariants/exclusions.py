@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from locklab.engine.invariants.comparison.ignored import Ignored
+from locklab.engine.invariants.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.serializability import SerialExecutions
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import STORE_STATE, State, StateSpace
@@ -61,7 +61,7 @@ class CheckWithExclusions:
 def _check(
     check: FinalCheck, serial: SerialExecutions, memory: Any, state: State
 ) -> str | Doubt | None:
-    """Run the check. A violation that disappears without the bookkeeping data is only a doubt."""
+    """Run the check. A violation that is due to bookkeeping or job order is only a doubt."""
     finding = check(memory, state)
     if not isinstance(finding, str):
         return finding
@@ -69,12 +69,22 @@ def _check(
     results = serial.final_states(serial.worker_names, serial.now_ms(store_state))
     candidates = comparison.bookkeeping(store_state, sorted(results))
     ignored = comparison.ignored
-    try:
-        for patterns in sorted(candidates, key=lambda each: (len(each), each)):
-            comparison.ignored = Ignored(ignored.patterns + patterns, ignored.matched)
-            if not isinstance(check(memory, state), str):
-                details = {"data": ", ".join(patterns), "difference": str(candidates[patterns])}
-                return Doubt(Reason.BOOKKEEPING_DIFFERS, details, retry_with={"ignore": patterns})
-    finally:
-        comparison.ignored = ignored
+
+    def passes(patterns: tuple[str, ...], any_job_order: bool) -> bool:
+        comparison.ignored = Ignored(ignored.patterns + patterns, ignored.matched)
+        serial.any_job_order = any_job_order
+        try:
+            return not isinstance(check(memory, state), str)
+        finally:
+            comparison.ignored, serial.any_job_order = ignored, False
+
+    fewest_first = sorted(candidates, key=lambda each: (len(each), each))
+    for patterns in fewest_first:
+        if passes(patterns, any_job_order=False):
+            details = {"data": ", ".join(patterns), "difference": str(candidates[patterns])}
+            return Doubt(Reason.BOOKKEEPING_DIFFERS, details, retry_with={"ignore": patterns})
+    for patterns in [(), *fewest_first] if serial.queue else []:
+        if passes(patterns, any_job_order=True):
+            retry = {"ignore": tuple(sorted({*patterns, *map(pattern_for, serial.queue)}))}
+            return Doubt(Reason.JOB_ORDER_DIFFERS, {"difference": finding}, retry_with=retry)
     return finding

@@ -15,15 +15,17 @@ import functools
 import math
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
-from itertools import combinations, permutations
+from itertools import combinations, permutations, product
 from typing import Any, NamedTuple
 
+from locklab.engine.invariants.comparison.records import Record
 from locklab.engine.invariants.comparison.states import Comparison, Outputs
 from locklab.engine.invariants.comparison.variation import reseeded, skip_ids
 from locklab.engine.invariants.generated_ids import (
     GeneratedIds,
     IdTracker,
 )
+from locklab.engine.invariants.job_claims import Claim, Claims, claim_jobs
 from locklab.engine.invariants.net_changes import (
     NON_COUNTER_WRITE,
     Change,
@@ -82,6 +84,7 @@ class SerialExecutions:
         refused: collects the workers that had to be omitted to explain some final state.
             `soundness.ignored_failures` checks that they noticed having had no effect.
         ids: the positions of generated IDs in new keys and rows.
+        any_job_order: whether queued jobs may run in any order, even if the queue is not ignored.
     """
 
     def __init__(self, space: StateSpace, *, may_idle: bool = True) -> None:
@@ -101,6 +104,8 @@ class SerialExecutions:
         self.run_alone: Callable[[str, int], SoloRun | None] = functools.cache(
             functools.partial(self._run_alone, self._serial_space, self.ids)
         )
+        self.any_job_order = False
+        self._reordered = functools.cache(self._run_job_orders)
         #: The data in a store state.
         self.contents: Callable[[int], Contents] = functools.cache(space.store_states.contents)
         #: The return value and effects of a run, for an invariant that compares them.
@@ -122,7 +127,43 @@ class SerialExecutions:
 
     def results(self, workers: frozenset[str], max_idle_ms: float = math.inf) -> list[SerialResult]:
         """Return the serial executions behind `final_states`."""
-        return [result for result in self._results(workers) if result.idle_ms <= max_idle_ms]
+        in_order = [result for result in self._results(workers) if result.idle_ms <= max_idle_ms]
+        ignored = self.comparison.ignored
+        if self.any_job_order or (ignored.patterns and all(map(ignored.covers, self.queue))):
+            return in_order + self._reordered(workers)
+        return in_order
+
+    @functools.cached_property
+    def _claims(self) -> list[Claims]:
+        """The ways in which the workers can each take a job before any of them runs it."""
+        found = []
+        for order in permutations(sorted(self.worker_names)):
+            store_state, steps = self.start, {}
+            for worker in order:
+                if run := self.run_alone(worker, store_state):
+                    steps[worker], store_state = run.steps, run.store_state
+            found.append(claim_jobs(self._serial_space, steps))
+        return [claims for claims in found if claims]
+
+    @property
+    def queue(self) -> list[Record]:
+        """The rows and keys that the workers change in order to take their jobs."""
+        return [record for claims in self._claims for record in claims.queue]
+
+    def _run_job_orders(self, workers: frozenset[str]) -> list[SerialResult]:
+        """Let all workers take their jobs, and then let these finish in every order."""
+        results = []
+        run_alone = functools.partial(self._run_alone, self._serial_space, self.ids)
+        for claims, order in product(self._claims, permutations(sorted(workers))):
+            store_state, runs = claims.store_state, []
+            for worker in order:
+                if run := run_alone(worker, store_state, claims.by_worker.get(worker)):
+                    store_state = run.store_state
+                    runs.append(run)
+            steps = (step for run in runs for step in run.steps)
+            if len(runs) == len(order) and not claims.conflict_with(steps):
+                results.append(SerialResult(store_state, 0, tuple(runs)))
+        return results
 
     def _run_all_orders(self, workers: frozenset[str]) -> frozenset[SerialResult]:
         if len(workers) > _MAX_WORKERS:
@@ -156,19 +197,26 @@ class SerialExecutions:
             )
 
     def _run_alone(
-        self, space: StateSpace, ids: GeneratedIds, worker: str, store_state: int
+        self,
+        space: StateSpace,
+        ids: GeneratedIds,
+        worker: str,
+        store_state: int,
+        claim: Claim | None = None,
     ) -> SoloRun | None:
-        """Run one worker alone. Return None if it does not finish."""
+        """Run one worker alone, from its start or its claim. Return None if it does not finish."""
         root = space.reply_tree.begin(worker, space.store_states.now_ms(store_state))
+        claim = claim or Claim((), root)
         # The other workers count as crashed, and `VIOLATED` disables the monitors.
         node_ids = (
-            root if other == worker else space.reply_tree.crashed[other]
+            claim.local if other == worker else space.reply_tree.crashed[other]
             for other in space.worker_names
         )
         state: State = (store_state, space.start[BUDGET], VIOLATED, *node_ids)
         tracker = IdTracker(ids)
-        steps: list[Transition] = []
+        steps = list(claim.steps)
         events = list(space.reply_tree.nodes[root].events)
+        events += (event for step in steps for turn in step.turns for event in turn.events)
         for _ in range(_MAX_STEPS):
             run = next(iter(space.runnable(state)), None)
             move = run or PASS_TIME

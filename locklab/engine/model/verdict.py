@@ -123,6 +123,7 @@ class Reason(StrEnum):
 
     # Only data that may be unimportant differs.
     BOOKKEEPING_DIFFERS = auto()
+    JOB_ORDER_DIFFERS = auto()
 
     # An invariant holds vacuously.
     NO_DATA_CHANGED = auto()
@@ -275,6 +276,9 @@ _MESSAGES = {
         "The data differs from a serial run only in what looks like a log, a queue or a cache "
         "({data}): {difference}.{advice}"
     ),
+    Reason.JOB_ORDER_DIFFERS: (
+        "A later job can overtake an earlier one, which changes the result: {difference}.{advice}"
+    ),
     Reason.WORK_NOT_DUE: (
         "Some work is not due at the start time. At {time}, worker {worker} also changes "
         "{data}.{advice}"
@@ -328,8 +332,13 @@ _MESSAGES = {
 _ADVICE = {
     Reason.SHARED_FILE: " If a file cannot affect any worker, exclude it: {}.",
     Reason.BOOKKEEPING_DIFFERS: (
-        " Ignoring this data also hides any bug in it, such as a stale cache entry or a lost job. "
+        " Ignoring this data also hides any bug in it, such as a stale cache entry or a lost job, "
+        "and lets the jobs of an ignored queue run in any order. "
         "Only if your application is correct whatever it contains, add {} and run it again."
+    ),
+    Reason.JOB_ORDER_DIFFERS: (
+        " If the jobs may run in any order, add {} and run it again. That also hides a job that "
+        "is dropped from the queue or left in it."
     ),
     Reason.WORK_NOT_DUE: " Make that work due in the initial data, or set the start time: {}.",
     Reason.UNSIMULATED_RESOURCE: " If one of them is its database, give it a private copy with {}",

@@ -14,6 +14,7 @@ kind of difference must be harmless too:
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Sequence
 
@@ -36,6 +37,16 @@ def is_bookkeeping(record: Record) -> bool:
     """Whether the name suggests that a job can write this record without doing its work."""
     collections = set() if record.kind is Kind.VALUE else _LOGS | _QUEUES
     return not (_LOCKS | _FAILURES | collections).isdisjoint(record.words)
+
+
+def is_queue(record: Record) -> bool:
+    """Whether this is a row or a collection that is named like a queue."""
+    return record.kind is not Kind.VALUE and is_queue_name(" ".join(record.words))
+
+
+def is_queue_name(name: str) -> bool:
+    """Whether a table or key is named like a queue."""
+    return not _QUEUES.isdisjoint(re.findall("[a-z]+", name.lower()))
 
 
 def is_cache(record: Record) -> bool:
