@@ -234,6 +234,8 @@ class ServerDatabase:
         active = {*open_sessions, *self._sessions.waiting}
         if active <= pending_begins.keys() and not self._sessions.locked:
             base, history = committed, tuple(pending_begins[session] for session in open_sessions)
+        elif not self._sessions.waiting and not self._sessions.locked:
+            base, history = self._shorten(base, history, committed)
         self._current = Snapshot(
             base, history, committed, open_sessions, before.deadlines, before.terminated
         )
@@ -268,6 +270,12 @@ class ServerDatabase:
     ) -> tuple[tuple[HistoryEntry, ...], dict[str, HistoryEntry]]:
         """Apply `canonical_order`. A subclass may merge further equivalent histories."""
         return canonical_order(history)
+
+    def _shorten(
+        self, base: Any, history: tuple[HistoryEntry, ...], committed: Any
+    ) -> tuple[Committed, tuple[HistoryEntry, ...]]:
+        """Return an equivalent base and history while a transaction is still open."""
+        return base, history
 
     def _read_committed(self, history: tuple[HistoryEntry, ...]) -> Committed:
         """Read the data that is committed after this history, which the server has just run."""

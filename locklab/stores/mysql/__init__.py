@@ -19,6 +19,7 @@
     lock_waits       parsing InnoDB's status output
     data_locks       reading MySQL's lock waits from the Performance Schema
     read_views       merging histories that are equivalent at REPEATABLE READ
+    independence     merging histories that differ only in the order of unrelated statements
     schema_pool      cached copies of the schema in different states
     server           starting a private server, or connecting to the user's
     installation     finding the server programs

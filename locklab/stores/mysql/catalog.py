@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from locklab.sql import MYSQL, Statement, outline
 from locklab.stores.mysql.backend import Backend
 from locklab.stores.mysql.dialect import quoted
-from locklab.stores.write_scope import WriteScope
+from locklab.stores.write_scope import WriteScope, reachable
 
 _TABLES = """
 SELECT table_name, table_type, engine FROM information_schema.tables
@@ -84,7 +84,13 @@ class Catalog:
     def __init__(self, session: Backend, layouts: tuple[Layout, ...] | None = None) -> None:
         self.layouts = _read_layouts(session) if layouts is None else layouts
         self.keys = {layout.name.lower(): list(layout.unique) for layout in self.layouts}
-        self._scope = _read_scope(session, self.layouts)
+        foreign_keys, views = session.run_sql(_DEPENDENCIES)
+        self._scope = _write_scope(self.layouts, foreign_keys, views)
+        self._innodb = {each.name.lower() for each in self.layouts if each.engine == "InnoDB"}
+        self._linked: defaultdict[str, set[str]] = defaultdict(set)
+        for parent, child, *_ in foreign_keys:
+            self._linked[parent.lower()].add(child.lower())
+            self._linked[child.lower()].add(parent.lower())
         self._writes: dict[str, Writes] = {}
 
     def writes(self, statement: Statement) -> Writes:
@@ -94,6 +100,13 @@ class Catalog:
             tables = frozenset(each.name for each in self.layouts if each.name.lower() in names)
             self._writes[statement.text] = Writes(tables, in_place)
         return self._writes[statement.text]
+
+    def related_tables(self, statement: Statement) -> frozenset[str] | None:
+        """Return the tables that it may read or lock, or None unless all are InnoDB tables."""
+        access = statement.access
+        if access.problem or not access.tables <= self._innodb:
+            return None
+        return frozenset(reachable(access.tables, self._linked))
 
     def _updates_in_place(self, statement: Statement) -> bool:
         if statement.verb != "UPDATE" or statement.names & self._scope.opaque:
@@ -159,8 +172,9 @@ def _layout(session: Backend, name: str, column_rows: list[Any], index_rows: lis
     )
 
 
-def _read_scope(session: Backend, layouts: Sequence[Layout]) -> WriteScope:
-    foreign_keys, views = session.run_sql(_DEPENDENCIES)
+def _write_scope(
+    layouts: Sequence[Layout], foreign_keys: Iterable[Any], views: Iterable[Any]
+) -> WriteScope:
     scope = WriteScope(layout.name.lower() for layout in layouts)
     for parent, child, *rules in foreign_keys:
         for paths, rule in zip((scope.on_update, scope.on_delete), rules, strict=True):

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 
-from locklab.engine.model.commands import statement_of
+from locklab.engine.model.commands import Argv, statement_of
 from locklab.stores.mysql.client_settings import decode_client_settings
 from locklab.stores.mysql.dialect import NAMED_LOCK_FUNCTIONS
 from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
@@ -100,13 +100,15 @@ def _partition(
 
 def _is_reorderable(entry: HistoryEntry) -> bool:
     """Return whether this is a Python worker's simple statement that did not block."""
-    if (
-        not entry.immediate
-        or entry.argv[0] not in _SIMPLE_VERBS
-        or decode_client_settings(entry.argv) is not None
-    ):
+    argv = entry.argv
+    return bool(entry.immediate) and is_simple(argv) and decode_client_settings(argv) is None
+
+
+def is_simple(argv: Argv) -> bool:
+    """Return whether a statement only reads or writes rows, or begins or ends a transaction."""
+    if argv[0] not in _SIMPLE_VERBS:
         return False
-    statement = statement_of(entry.argv)
+    statement = statement_of(argv)
     # Releasing a named lock or a savepoint's rows lets other sessions continue and commit.
     to_savepoint = statement.verb == "ROLLBACK" and statement.contains("to")
     has_options = statement.starts_with("set") or statement.contains("with consistent snapshot")

@@ -15,12 +15,14 @@ from locklab.sql import MYSQL, Statement, parse
 from locklab.stores.atomicity import needs_read_step
 from locklab.stores.mysql import protocol
 from locklab.stores.mysql.client_settings import ClientSettings, decode_client_settings
+from locklab.stores.mysql.committed import Committed
 from locklab.stores.mysql.dialect import (
     explicit_isolation,
     named_locks,
     reject_unsupported,
     reject_unsupported_locks,
 )
+from locklab.stores.mysql.independence import History, drop_finished, sort_independent
 from locklab.stores.mysql.lock_waits import LockWait
 from locklab.stores.mysql.metadata import MetadataConnection
 from locklab.stores.mysql.read_views import canonical_history
@@ -191,10 +193,38 @@ class Database(ServerDatabase):
     def _canonical_order(
         self, history: Iterable[HistoryEntry]
     ) -> tuple[tuple[HistoryEntry, ...], dict[str, HistoryEntry]]:
+        history = tuple(history)
+        if self._merges_by_table(history):
+            history = sort_independent(history, self._workspace.data.catalog)
         order, pending_begins = canonical_order(history)
         if self._level == Isolation("REPEATABLE READ", snapshot_isolation=False):
             order = canonical_history(order)
         return order, pending_begins
+
+    def _shorten(
+        self, base: Committed, history: History, committed: Committed
+    ) -> tuple[Committed, History]:
+        if not self._merges_by_table(history):
+            return base, history
+        return drop_finished(
+            base, history, committed, self._workspace.data.catalog, self._level.isolation
+        )
+
+    def _merges_by_table(self, history: History) -> bool:
+        """Whether `independence` applies. Python workers' histories go through `read_views`.
+
+        Unrelated tables can share a sequence, and with innodb_snapshot_isolation any statement
+        may create a read view.
+        """
+        base = self._current.base
+        assert isinstance(base, Committed)
+        has_sequences = dict(base.counters).keys() - {layout.name for layout in base.layouts}
+        return (
+            bool(self._levels)
+            and not has_sequences
+            and not self._level.snapshot_isolation
+            and not any(b"snapshot_isolation" in entry.argv[-1].lower() for entry in history)
+        )
 
     def _can_omit(self, entry: HistoryEntry, replies: dict[str, bytes]) -> bool:
         """Omit a successful plain read, unless it takes locks or creates the read view."""
