@@ -107,6 +107,11 @@ REQUIREMENTS = {
         Tier.FULL,
         _succeeds("php", "-r", "".join(f"require_once '{name}/autoload.php';" for name in LARAVEL)),
     ),
+    "laravel-framework": Requirement(
+        "the Laravel framework",
+        Tier.FULL,
+        _succeeds("php", "-r", "require 'Illuminate/autoload.php';"),
+    ),
     "curl": Requirement("curl", Tier.FULL, _succeeds("curl", "--version")),
     "chromium": Requirement("Chromium", Tier.FULL, _chromium),
     "redis-server": Requirement("redis-server", Tier.FULL, _succeeds("redis-server", "--version")),

@@ -58,6 +58,13 @@ class CheckWithExclusions:
         return serial.comparison.ignores_all_changes(serial.final_states(serial.worker_names))
 
 
+def _with_queue(patterns: tuple[str, ...], serial: SerialExecutions) -> tuple[str, ...]:
+    """Add the queue's patterns. Keys such as "q" and "q:reserved" are combined into "q*"."""
+    first, *others = sorted(set(map(pattern_for, serial.queue)))
+    unrelated = {each for each in (*patterns, *others) if not f"{each}:".startswith(f"{first}:")}
+    return tuple(sorted({*unrelated, first if unrelated >= set(others) else f"{first}*"}))
+
+
 def _check(
     check: FinalCheck, serial: SerialExecutions, memory: Any, state: State
 ) -> str | Doubt | None:
@@ -85,6 +92,6 @@ def _check(
             return Doubt(Reason.BOOKKEEPING_DIFFERS, details, retry_with={"ignore": patterns})
     for patterns in [(), *fewest_first] if serial.queue else []:
         if passes(patterns, any_job_order=True):
-            retry = {"ignore": tuple(sorted({*patterns, *map(pattern_for, serial.queue)}))}
+            retry = {"ignore": _with_queue(patterns, serial)}
             return Doubt(Reason.JOB_ORDER_DIFFERS, {"difference": finding}, retry_with=retry)
     return finding

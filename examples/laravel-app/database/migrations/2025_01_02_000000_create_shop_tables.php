@@ -1,0 +1,22 @@
+<?php
+
+use Illuminate\Database\Migrations\Migration;
+use Illuminate\Database\Schema\Blueprint;
+use Illuminate\Support\Facades\Schema;
+
+return new class extends Migration {
+    public function up(): void
+    {
+        Schema::create('products', function (Blueprint $products) {
+            $products->id();
+            $products->integer('stock');
+            $products->timestamps();
+        });
+        Schema::create('orders', function (Blueprint $orders) {
+            $orders->id();
+            $orders->foreignId('product_id')->constrained();
+            $orders->string('customer');
+            $orders->timestamps();
+        });
+    }
+};

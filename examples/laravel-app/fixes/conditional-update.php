@@ -1,0 +1,29 @@
+<?php
+
+namespace App\Jobs;
+
+use App\Models\Order;
+use App\Models\Product;
+use Illuminate\Contracts\Queue\ShouldQueue;
+use Illuminate\Foundation\Bus\Dispatchable;
+use Illuminate\Queue\InteractsWithQueue;
+use Illuminate\Support\Facades\DB;
+
+class PlaceOrder implements ShouldQueue
+{
+    use Dispatchable, InteractsWithQueue;
+
+    public function __construct(private int $productId, private string $customer)
+    {
+    }
+
+    public function handle(): void
+    {
+        DB::transaction(function () {
+            $inStock = Product::whereKey($this->productId)->where('stock', '>', 0);
+            if ($inStock->decrement('stock') === 1) {
+                Order::create(['product_id' => $this->productId, 'customer' => $this->customer]);
+            }
+        });
+    }
+}

@@ -1,0 +1,38 @@
+<?php
+
+namespace App\Jobs;
+
+use App\Models\Order;
+use App\Models\Product;
+use Illuminate\Contracts\Queue\ShouldQueue;
+use Illuminate\Foundation\Bus\Dispatchable;
+use Illuminate\Queue\InteractsWithQueue;
+use Illuminate\Queue\Middleware\WithoutOverlapping;
+use Illuminate\Support\Facades\DB;
+
+class PlaceOrder implements ShouldQueue
+{
+    use Dispatchable, InteractsWithQueue;
+
+    public int $tries = 5; // a job that finds the lock taken uses up one attempt
+
+    public function __construct(private int $productId, private string $customer)
+    {
+    }
+
+    public function middleware(): array
+    {
+        return [(new WithoutOverlapping($this->productId))->releaseAfter(5)->expireAfter(30)];
+    }
+
+    public function handle(): void
+    {
+        DB::transaction(function () {
+            $product = Product::findOrFail($this->productId);
+            if ($product->stock > 0) {
+                $product->decrement('stock');
+                Order::create(['product_id' => $this->productId, 'customer' => $this->customer]);
+            }
+        });
+    }
+}
