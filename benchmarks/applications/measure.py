@@ -10,16 +10,18 @@ memory: the peak of the summed proportional set size (PSS) of the same processes
 
 from __future__ import annotations
 
+import argparse
 import contextlib
 import json
 import os
 import resource
+import shutil
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -113,3 +115,24 @@ def report(name: str, search: Measurement, plain_s: float) -> None:
         for line in dict.fromkeys("{file}:{line}  {code}".format(**each) for each in sources):
             print(f"    {line[:160]}")
     sys.stdout.flush()
+
+
+@contextlib.contextmanager
+def workspace(name: str) -> Iterator[Path]:
+    """Provide a copy of a benchmark's own files, in which to install the application."""
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--keep", type=Path, metavar="FOLDER", help="keep and reuse the downloads")
+    keep = parser.parse_args().keep
+    with tempfile.TemporaryDirectory() as temporary:
+        folder = Path(keep or temporary, name).resolve()
+        shutil.copytree(Path(__file__).with_name(name), folder, dirs_exist_ok=True)
+        yield folder
+
+
+def virtual_environment(folder: Path, *requirements: str) -> str:
+    """Install packages in an environment of their own, and return its interpreter."""
+    python = folder / "venv" / "bin" / "python"
+    if not python.exists():
+        subprocess.run([sys.executable, "-m", "venv", folder / "venv"], check=True)
+    subprocess.run([python, "-m", "pip", "install", "--quiet", *requirements], check=True)
+    return str(python)

@@ -1,0 +1,34 @@
+"""Finds a single-use voucher that is redeemed twice through the models of unmodified django-oscar.
+
+    python benchmarks/applications/voucher.py [--keep FOLDER]
+
+The bug is in the calling code, which omits the row lock that Oscar's own checkout acquires.
+"""
+
+from __future__ import annotations
+
+import os
+import shlex
+import subprocess
+
+import measure
+from real_databases import PostgreSQL
+
+REQUIREMENTS = "django-oscar~=4.2.1", "django~=5.2.0", "sorl-thumbnail", "psycopg[binary]"
+
+
+def main() -> None:
+    with measure.workspace("voucher") as folder:
+        python = measure.virtual_environment(folder, *REQUIREMENTS)
+        database = PostgreSQL(folder / "dump.sql")
+        environment = os.environ | database.environment
+        subprocess.run([python, "shop.py", "install"], cwd=folder, env=environment, check=True)
+        database.save()
+        command = [python, "shop.py", "redeem"]
+        plain_s = measure.plain_cpu_s(command, folder, database.environment, database.reset)
+        search = measure.explore([shlex.join(command), "--sql=dump.sql", "--first"], folder, 300)
+        measure.report("Oscar voucher", search, plain_s)
+
+
+if __name__ == "__main__":
+    main()
