@@ -11,6 +11,7 @@ memory: the peak of the summed proportional set size (PSS) of the same processes
 from __future__ import annotations
 
 import argparse
+import compileall
 import contextlib
 import json
 import os
@@ -75,6 +76,7 @@ def explore(arguments: Sequence[str], folder: Path, seconds: int = 120) -> Measu
 
 def measure(command: Sequence[str], folder: Path) -> Measurement:
     """Run a command that prints JSON."""
+    compileall.compile_dir(ROOT / "locklab", quiet=2)  # as pip does when it installs a package
     environment = os.environ | {"PYTHONPATH": str(ROOT)}
     before, started, peak_mb = children_cpu_s(), time.monotonic(), 0.0
     with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:

@@ -6,6 +6,7 @@ import os
 from enum import Enum, auto
 from typing import NamedTuple
 
+from locklab.programs.php_settings import CACHE_NAME
 from locklab.programs.seccomp import AT_FDCWD, Notification
 
 IPC_PRIVATE = 0
@@ -53,6 +54,8 @@ def _decode(call: Notification) -> list[Change]:
         return [Change(Operation.WRITE, call.path(*args[1:3]))]
     if name == "linkat":
         return [Change(Operation.WRITE, call.path(*args[2:4]))]
+    if CACHE_NAME in call.string(args[1]).split("/"):  # thousands of calls, and resolving is slow
+        return []
     path = call.path(*args[:2])
     if name in ("renameat", "renameat2"):
         target = call.path(*args[2:4])

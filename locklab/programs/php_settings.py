@@ -14,6 +14,9 @@ from pathlib import Path
 CACHE_NAME = "locklab-opcache"
 _SCAN_PATH = "PHP_INI_SCAN_DIR"
 _MIN_AGE_S = 2  # OPcache's default
+_NEVER_S = 2**31 - 1
+#: Filling the cache costs as much as several runs, which a short replay would not recover.
+_READ_ONLY_RUNS = 2
 #: Without the optimizer, and with comments and warnings, cached code behaves like uncached code.
 _OPCACHE_SETTINGS = """\
 opcache.enable_cli = 1
@@ -36,20 +39,28 @@ def with_ini_folder(environment: Mapping[str, str], folder: Path) -> dict[str, s
     return {**environment, _SCAN_PATH: os.pathsep.join([*entries, str(folder)])}
 
 
-def with_opcache(
-    environment: Mapping[str, str], folder: Path, virtual_s: int | None
-) -> dict[str, str]:
-    """Return environment variables that turn on a file cache inside a private folder.
+class Opcache:
+    """A file cache for the runs of one search or replay."""
 
-    OPcache compares modification times in whole seconds, so it must not cache a file that has just
-    been written. It measures a file's age on the program's clock, which starts at `virtual_s`.
-    """
-    cache = folder / CACHE_NAME
-    if not cache.exists():
-        cache.mkdir()
-        (cache / "opcache.ini").write_text(_OPCACHE_SETTINGS)
-    offset_s = 0 if virtual_s is None else virtual_s - int(time.time())
-    return with_ini_folder(environment, cache) | {
-        "LABKIT_OPCACHE": str(cache),
-        "LABKIT_OPCACHE_MIN_AGE": str(offset_s + _MIN_AGE_S or 1),  # 0 would disable the check
-    }
+    def __init__(self) -> None:
+        self._runs = 0
+
+    def added_to(
+        self, environment: Mapping[str, str], folder: Path, virtual_s: int | None
+    ) -> dict[str, str]:
+        """Return the environment of the next run, with the cache inside a private folder.
+
+        OPcache compares modification times in whole seconds, so it must not cache a file that has
+        just been written. It measures the age on the program's clock, which starts at `virtual_s`.
+        """
+        cache = folder / CACHE_NAME
+        if not cache.exists():
+            cache.mkdir()
+            (cache / "opcache.ini").write_text(_OPCACHE_SETTINGS)
+        self._runs += 1
+        offset_s = 0 if virtual_s is None else virtual_s - int(time.time())
+        min_age_s = offset_s + _MIN_AGE_S if self._runs > _READ_ONLY_RUNS else _NEVER_S
+        return with_ini_folder(environment, cache) | {
+            "LABKIT_OPCACHE": str(cache),
+            "LABKIT_OPCACHE_MIN_AGE": str(min_age_s or 1),  # 0 would disable the check
+        }

@@ -109,9 +109,12 @@ class Notification(NamedTuple):
         """The path in /proc of the file descriptor in the first argument."""
         return f"/proc/{self.thread}/fd/{self.args[0]}"
 
+    def string(self, pointer: int) -> str:
+        return os.fsdecode(self._read(pointer, PATH_MAX).partition(b"\0")[0]) if pointer else ""
+
     def path(self, directory_fd: int, pointer: int) -> str:
         """Read a path argument, and resolve all but its last component."""
-        name = os.fsdecode(self._read(pointer, PATH_MAX).partition(b"\0")[0]) if pointer else ""
+        name = self.string(pointer)
         if not os.path.isabs(name):
             fd = ctypes.c_int(directory_fd).value
             link = "cwd" if fd == AT_FDCWD else f"fd/{fd}"

@@ -21,7 +21,6 @@ from pathlib import Path
 from locklab.engine.model.formatting import apply_display_names
 from locklab.programs.file_calls import Change, Operation
 from locklab.programs.loaded_files import LIST_NAME
-from locklab.programs.php_settings import CACHE_NAME
 from locklab.programs.read_watch import ReadWatch
 
 _APPENDS = {Operation.APPEND, Operation.APPEND_AND_READ}
@@ -29,7 +28,7 @@ _APPENDS = {Operation.APPEND, Operation.APPEND_AND_READ}
 _RUNTIME_FILE = re.compile(
     r"^/dev/shm/(sem\.)?faketime_|^/dev/shm/sem\.\w{6}$|/\.ZendSem\.|/hsperfdata_|\.php\.bin$"
     r"|/(__pycache__|go-build\d*|go/telemetry|node-compile-cache|bootsnap)(/|$)"
-    rf"|/{LIST_NAME}$|/{CACHE_NAME}/"
+    rf"|/{LIST_NAME}$"
 )
 #: Generated code, and Symfony's build directory without the application's cache pools.
 _COMPILED = re.compile(r"\.(pyc|php|php\.meta|php\.lock)$|./var/cache/(dev|test|prod)/(?!pools)")

@@ -36,7 +36,7 @@ from locklab.programs.endpoints import Endpoint, parse_endpoints
 from locklab.programs.http_proxy import TimedOutInPause
 from locklab.programs.loaded_files import LoadedFiles
 from locklab.programs.parallel_reads import ParallelReads
-from locklab.programs.php_settings import with_opcache
+from locklab.programs.php_settings import Opcache
 from locklab.programs.policy import Policy
 from locklab.programs.random_values import ValueMap
 from locklab.programs.reaper import run_folder
@@ -100,7 +100,7 @@ class ExternalWorker:
         self._redis_version = REDIS_7
         self._random_sources: list[RandomSource] = []
         self._limiter = OutputLimiter()
-        self._loaded = LoadedFiles()
+        self._loaded, self._opcache = LoadedFiles(), Opcache()
         self._metadata: MySQL | PostgreSQL | None = None
         self.has_sent_sql = False
         self.process_starts = 0
@@ -174,6 +174,7 @@ class ExternalWorker:
             if self._start_s != start_s():  # the recorded timestamps no longer apply
                 self._start_s, self._trees, self._canonical_values = start_s(), {}, {}
             self._folder = self._cleanup.enter_context(run_folder())
+            self._opcache = Opcache()
             self._cleanup.enter_context(self._loaded.recording(self._folder))
             self._cleanup.enter_context(self._limiter)
             self._cleanup.callback(self._policy.files.close)
@@ -266,7 +267,7 @@ class ExternalWorker:
         try:
             self.real_clock_reason = clock.real_clock_reason(self._command[0], self._real_time)
             virtual_s = None if self.real_clock_reason else start_s() + now_ms // 1000
-            environment = with_opcache(self._environment, self._folder, virtual_s)
+            environment = self._opcache.added_to(self._environment, self._folder, virtual_s)
             if self.real_clock_reason:
                 environment = self._loaded.added_to(environment)
             with defer_sigint():

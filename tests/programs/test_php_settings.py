@@ -24,7 +24,8 @@ $redis->mset(['loaded' => $loaded, 'cached' => count($cached)]);
 @pytest.mark.parametrize(
     ("start", "real_time"), [("2002-01-01", False), ("2037-01-01", False), (None, True)]
 )
-def test_only_settled_files_are_cached_whatever_the_clock(tmp_path, start, real_time):
+def test_only_settled_files_are_cached_whatever_the_clock(tmp_path, start, real_time, monkeypatch):
+    monkeypatch.setattr("locklab.programs.php_settings._READ_ONLY_RUNS", 0)
     script = tmp_path / "worker.php"
     script.write_text(WORKER)
     os.utime(script, (1_500_000_000, 1_500_000_000))

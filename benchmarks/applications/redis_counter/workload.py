@@ -59,7 +59,7 @@ def with_locklab():
 def with_frontrun():
     from frontrun import explore
 
-    started = time.process_time()
+    started, deadline = time.process_time(), time.monotonic() + TIME_LIMIT_S
     result = explore(
         setup=lambda: on_server(lambda client: client.delete("n")),
         workers=[lambda _: on_server(work)] * 2,
@@ -72,7 +72,7 @@ def with_frontrun():
         "search_s": time.process_time() - started,
         "holds": result.property_holds,
         "executions": result.num_explored,
-        "exhausted": result.exhausted,
+        "timed_out": time.monotonic() >= deadline,
     }
 
 
