@@ -17,7 +17,9 @@ from locklab.engine.search.state_space import WORKERS, State, StateSpace
 #: A worker is looping if its last _WINDOW commands include at most _MAX_DISTINCT different ones.
 _WINDOW, _MAX_DISTINCT = 12, 3
 _MAX_STATES = 200
-_DIGITS = re.compile(r"[0-9]+")  # masked, because each attempt may use a new token
+_DIGITS = re.compile(r"[0-9]+")
+#: Each attempt may use a new token or timestamp. A short number usually names another item.
+_GENERATED = re.compile(r"token-\w+-[0-9]+|(?=[a-f-]*[0-9])[0-9a-f.:-]{8,}")
 
 
 def find_retry_loop(space: StateSpace, states: Iterable[State]) -> Doubt | None:
@@ -27,7 +29,8 @@ def find_retry_loop(space: StateSpace, states: Iterable[State]) -> Doubt | None:
             node = space.reply_tree.nodes[node_id]
             commands = _last_commands(node)
             distinct = {_DIGITS.sub("0", command) for command in commands}
-            if len(commands) == _WINDOW and len(distinct) <= _MAX_DISTINCT:
+            repeats = len({_GENERATED.sub("0", command) for command in commands}) < _WINDOW
+            if len(commands) == _WINDOW and len(distinct) <= _MAX_DISTINCT and repeats:
                 return Doubt(
                     Reason.UNBOUNDED_RETRY, {"worker": node.worker, "command": commands[0]}
                 )

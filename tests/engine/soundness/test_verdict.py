@@ -366,6 +366,15 @@ def test_an_unbounded_retry_is_reported_when_the_search_gives_up():
     assert 'may repeat "SET lock ' in found.endless and found.endless in str(found)
 
 
+def test_a_loop_over_different_items_is_not_a_retry_loop():
+    def worker(me):
+        for item in range(20):
+            me.redis.incr(f"stock:{item}")
+
+    found = explore(worker, check=serializable, moves_max=14)
+    assert (found.verdict, found.retry_loop) == ("gave up", None)
+
+
 # -- errors of our own -----------------------------------------------------------------------------
 
 
