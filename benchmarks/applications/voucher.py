@@ -3,6 +3,7 @@
     python benchmarks/applications/voucher.py [--keep FOLDER]
 
 The bug is in the calling code, which omits the row lock that Oscar's own checkout acquires.
+A second search checks the same code with that lock.
 """
 
 from __future__ import annotations
@@ -24,10 +25,11 @@ def main() -> None:
         environment = os.environ | database.environment
         subprocess.run([python, "shop.py", "install"], cwd=folder, env=environment, check=True)
         database.save()
-        command = [python, "shop.py", "redeem"]
-        plain_s = measure.plain_cpu_s(command, folder, database.environment, database.reset)
-        search = measure.explore([shlex.join(command), "--sql=dump.sql", "--first"], folder, 300)
-        measure.report("Oscar voucher", search, plain_s)
+        for variant in ("unlocked", "locked"):
+            command = [python, "shop.py", variant]
+            plain_s = measure.plain_cpu_s(command, folder, database.environment, database.reset)
+            arguments = [shlex.join(command), "--sql=dump.sql", "--first"]
+            measure.report(f"Oscar, {variant}", measure.explore(arguments, folder, 300), plain_s)
 
 
 if __name__ == "__main__":

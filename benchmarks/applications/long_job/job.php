@@ -8,7 +8,7 @@ $db = new PDO("mysql:$address;dbname=" . getenv('DB_DATABASE'), 'root', getenv('
 if ($argv[1] === 'install') {
     $db->exec('CREATE TABLE setting (id INT PRIMARY KEY) SELECT seq id, 1 value FROM seq_1_to_40');
     $db->exec('CREATE TABLE item (id INT PRIMARY KEY) SELECT seq id, 5 stock FROM seq_1_to_10');
-    $db->exec('CREATE TABLE orders (id INT AUTO_INCREMENT PRIMARY KEY, created_at INT)');
+    $db->exec('CREATE TABLE orders (id INT AUTO_INCREMENT PRIMARY KEY, created_at DATETIME)');
     $db->exec('CREATE TABLE order_line (order_id INT, item_id INT, PRIMARY KEY (order_id, item_id))');
     exit;
 }
@@ -18,7 +18,7 @@ foreach (range(1, 40 - 3 - 3 * $items) as $id) {
     $db->query("SELECT value FROM setting WHERE id = $id")->fetchColumn();
 }
 $db->beginTransaction();
-$db->prepare('INSERT INTO orders (created_at) VALUES (?)')->execute([time()]);
+$db->prepare('INSERT INTO orders (created_at) VALUES (?)')->execute([date('Y-m-d H:i:s')]);
 $order = $db->lastInsertId();
 foreach (range(1, $items) as $id) {
     $stock = $db->query("SELECT stock FROM item WHERE id = $id FOR UPDATE")->fetchColumn();

@@ -48,7 +48,7 @@ def with_locklab():
     from locklab import explore
 
     def check(lab):
-        assert is_correct(lab.redis)
+        return None if is_correct(lab.redis) else "an increment was lost"
 
     started = time.process_time()
     result = explore(lambda me: work(me.redis), check=check, first=True, seconds_max=TIME_LIMIT_S)

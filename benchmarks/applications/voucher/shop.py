@@ -1,4 +1,4 @@
-"""An Oscar shop with default settings. Usage: python shop.py install|redeem"""
+"""An Oscar shop with default settings. Usage: python shop.py install|unlocked|locked"""
 
 import os
 import sys
@@ -9,6 +9,7 @@ import oscar.defaults
 from django.apps import apps
 from django.conf import settings
 from django.core.management import call_command
+from django.db import transaction
 from django.utils import timezone
 
 settings.configure(
@@ -41,12 +42,17 @@ def install():
     )
 
 
-def redeem():
+def redeem(vouchers=Voucher.objects):
     order = Order.objects.get(number=os.environ.get("LABKIT_WORKER", "A"))
-    voucher = Voucher.objects.get(code="WELCOME")
+    voucher = vouchers.get(code="WELCOME")
     is_available, _ = voucher.is_available_to_user(order.user)
     if voucher.is_active() and is_available:
         voucher.record_usage(order, order.user)
 
 
-{"install": install, "redeem": redeem}[sys.argv[1]]()
+@transaction.atomic
+def redeem_with_lock():
+    redeem(Voucher.objects.select_for_update())
+
+
+{"install": install, "unlocked": redeem, "locked": redeem_with_lock}[sys.argv[1]]()
