@@ -3,8 +3,8 @@
     python benchmarks/applications/redis_counter.py [--keep FOLDER]
 
 Two workers each increment a counter twice. Both tools stop at the first violation and have no bound
-on preemptions. frontrun uses a private real server, whose CPU time is not counted, and also explores
-races on Python objects. Lock Lab uses its simulated server. Each figure is the median of three runs.
+on preemptions. frontrun uses a private real server, whose CPU time is not counted, and also looks
+for races on Python objects. Lock Lab simulates its server. Times are medians of three runs.
 """
 
 from __future__ import annotations

@@ -19,7 +19,7 @@ _WINDOW, _MAX_DISTINCT = 12, 3
 _MAX_STATES = 200
 _DIGITS = re.compile(r"[0-9]+")
 #: Each attempt may use a new token or timestamp. A short number usually names another item.
-_GENERATED = re.compile(r"token-\w+-[0-9]+|(?=[a-f-]*[0-9])[0-9a-f.:-]{8,}")
+_GENERATED = re.compile(r"\b[A-Z]-[0-9]+|(?=[a-f-]*[0-9])[0-9a-f.:-]{8,}")
 
 
 def find_retry_loop(space: StateSpace, states: Iterable[State]) -> Doubt | None:
