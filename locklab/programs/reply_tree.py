@@ -82,9 +82,6 @@ class ReplyTree:
         start_ms: the virtual time at which the worker starts.
         previous: the tree from the previous search, whose canonical values are reused.
         undelayed: for a worker that starts late, its tree for a start at time 0.
-
-    Attributes:
-        needed_comparison: whether a value looked random, so that two runs had to be compared.
     """
 
     def __init__(
@@ -96,12 +93,9 @@ class ReplyTree:
     ) -> None:
         self._start_process, self._start_ms = start_process, start_ms
         self._started_count = 0
-        self.needed_comparison = False
-        #: Prestarting pauses at this many processes. A replay after a search needs one. A late
-        #: start usually needs one too, plus a second if the undelayed worker needed a comparison.
-        self._expected_starts = (
-            1 if previous else math.inf if undelayed is None else 1 + undelayed.needed_comparison
-        )
+        #: How many starts it takes before a spare process is kept ready. A replay usually needs
+        #: one run. Late starts get no spare, since a search may try dozens of start times.
+        self._spare_after = math.inf if undelayed else 2 if previous else 1
         previous_root = None if previous is None else previous._root
         #: Prestarted processes wait at the root.
         self._root: Node = Node(None, None, 0, previous_root)
@@ -171,7 +165,7 @@ class ReplyTree:
                 controller = ancestor.suspended.pop()
                 self._suspended.remove((ancestor, controller))
                 if controller.is_resumable:
-                    if ancestor is self._root and self._started_count != self._expected_starts:
+                    if ancestor is self._root and self._started_count >= self._spare_after:
                         self.prestart()
                     return controller, path
                 controller.terminate()
@@ -185,7 +179,6 @@ class ReplyTree:
         self, node: Node, controller: Controller, action: Action
     ) -> Action:
         """Find an action's run-specific values by repeating it, and return its canonical form."""
-        self.needed_comparison = True
         second_run, other = self._run_to(node)
         if type(action.pending) is not type(other.pending):
             raise _nondeterminism_error(

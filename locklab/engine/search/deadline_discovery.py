@@ -18,6 +18,7 @@ import bisect
 import functools
 import itertools
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -139,20 +140,29 @@ def discover_deadlines(space: StateSpace, explicit_deadlines: Iterable[int]) -> 
                 }
     if not reads_clock:
         return StoredDeadlines(explicit_deadlines)
-    ages.update(
-        -timestamp.ms
-        for solo_run in runs.values()
-        for step in solo_run
-        if step.at_ms == 0
-        for timestamp in dates(step.command)
-        if timestamp.ms <= 0
-    )
+    ages.update(*(_cutoff_ages(space, worker, run) for worker, run in runs.items()))
     slot_ends = filter(None, (_time_slot_end(space, worker, run) for worker, run in runs.items()))
     deadlines = [*explicit_deadlines, *slot_ends]
     seeded = future_timestamps(space.store_states.contents(space.start[STORE_STATE]))
     history = {(name, ms) for name, role, ms in seeded if role is Role.HISTORY}
     known = StoredDeadlines(deadlines, reads_clock, timestamp_units, sorted(ages), ignored=history)
     return _add_coded_timeouts(space, runs, known)
+
+
+def _cutoff_ages(space: StateSpace, worker: str, solo_run: list[_SoloStep]) -> set[int]:
+    """Return the ages of the past dates that a worker computes, as in `locked_at < now - age`.
+
+    A date that is the same a week later is only data, such as a column that an ORM writes back.
+    """
+
+    def past_dates(steps: Iterable[_SoloStep]) -> Counter[int]:
+        return Counter(date.ms for step in steps for date in dates(step.command) if date.ms <= 0)
+
+    sent = past_dates(step for step in solo_run if step.at_ms == 0)
+    if not any(sent):
+        return set(sent)
+    constant = past_dates(_run_alone(space, worker, space.start[STORE_STATE], _AGES_MS[-1]))
+    return {-ms for ms in sent if ms == 0 or sent[ms] != constant[ms]}
 
 
 def _time_slot_end(space: StateSpace, worker: str, solo_run: list[_SoloStep]) -> int | None:

@@ -51,3 +51,13 @@ def test_the_ttl_of_a_lock_is_not_mistaken_for_a_timeout_of_a_timestamp():
 
     with pytest.raises(ScheduleError):  # after the release, there is no deadline to advance to
         replay(worker, "A A A t", partial=True)
+
+
+def test_a_date_that_is_written_back_is_not_a_timeout():
+    def setup(lab):
+        lab.redis.mset({"valid_from": "2025-12-31 00:00:00", "migrated": "2025-12-31 12:00:00"})
+
+    def save(me):
+        me.redis.mset({"valid_from": me.redis.get("valid_from"), "year": time.time() // 3e7})
+
+    assert not explore(save, setup=setup, check=lambda lab: None).time_passed
