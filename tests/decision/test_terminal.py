@@ -34,7 +34,7 @@ def test_a_repeated_webhook_ends_in_a_saved_record():
         "=happens twice",
         "=processed twice",
         "=only our database",
-        "=change again",
+        "=change is applied twice",
         "=No status",
         "=same identifier",
         "=Laravel",
