@@ -71,6 +71,13 @@ def test_a_script_that_does_not_connect(php):
     assert message.endswith("    all done")
 
 
+@pytest.mark.needs("virtual-time")
+def test_a_scheduler_that_starts_late_need_not_connect(php):
+    only_at_midnight = PRELUDE.replace("<?php", '<?php if (gmdate("Hi") !== "0000") exit;')
+    worker = php('$redis->set("ran", 1, ["nx", "ex" => 3600]);', only_at_midnight)
+    assert explore(worker, check=anything).schedules
+
+
 def test_a_script_that_never_ends(php, monkeypatch):
     monkeypatch.setattr(controller, "COMMAND_TIMEOUT_S", 0.3)
     message = message_of(php('$redis->get("k"); echo "working\n"; while (true);'))
