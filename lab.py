@@ -12,6 +12,7 @@
     python3 lab.py test --all   also brokers, other languages, Firefox and the newest packages
     python3 lab.py test ARGS    run pytest with these arguments (paths, -k, -x, ...)
     python3 lab.py notebooks    rerun the original notebooks and save their outputs
+    python3 lab.py kit [FOLDER] write slides, solved notebooks, answers and a handout (to _kit)
     python3 lab.py app          open the checklist in a browser, without Jupyter
     python3 lab.py site         build the website (course, checklist, bugs and manual) in _site
     python3 lab.py lock         update requirements.lock after a change to pyproject.toml
@@ -47,7 +48,7 @@ def main() -> int:
     if name not in COMMANDS:
         known = ", ".join(filter(None, COMMANDS))
         return fail(f"there is no command '{name}'. Use no arguments, or one of: {known}.")
-    if arguments and name not in ("reset", "notebooks", "test", "lock"):
+    if arguments and name not in ("reset", "notebooks", "test", "lock", "kit"):
         return fail(f"'{name}' takes no arguments, but got '{arguments[0]}'.")
     return use_supported_python() or set_up() or COMMANDS[name](*arguments)
 
@@ -160,6 +161,12 @@ def workbook(*arguments: str) -> int:
     return exec_program([str(PYTHON), "-m", "labkit.workbook", *arguments])
 
 
+def kit(*arguments: str) -> int:
+    """Write the trainer's kit. A relative folder refers to the caller's directory."""
+    resolved = (word if word.startswith("-") else os.path.abspath(word) for word in arguments)
+    return python("-m", "labkit.workbook", "kit", *resolved)
+
+
 def lock(*upgrades: str) -> int:
     """Regenerate requirements.lock, upgrading the named packages."""
     return python(
@@ -189,6 +196,7 @@ COMMANDS = {
     "check": lambda: python("-m", "labkit"),
     "reset": lambda *numbers: python("-m", "labkit.workbook", "reset", *numbers),
     "notebooks": lambda *numbers: python("-m", "labkit.workbook", "regenerate", *numbers),
+    "kit": kit,
     "test": lambda *arguments: python("-m", "tests", *arguments),
     "app": lambda: exec_program([str(PYTHON), "-m", "locklab", "decide", "--page"]),
     "site": lambda: python("-m", "labkit.book", "_site"),

@@ -11,6 +11,7 @@
     contention        charts and sliders for a busy lock
     charts, stress    duration charts; random testing in virtual time
     stored_widget     widgets that also have a static form
+    kit               slides and other material for trainers
     fold              collapsible output
     workbook          the readers' copies of the notebooks
     book              the website, with the chapters and the manual

@@ -1,4 +1,4 @@
-"""Open, copy, reset or regenerate the workbook's notebooks."""
+"""Open, copy, reset or regenerate the workbook's notebooks, or write the trainer's kit."""
 
 import argparse
 import sys
@@ -32,6 +32,8 @@ def main(arguments: list[str] | None = None) -> int:
         "regenerate", help=f"run the notebooks in {SOURCE}/ and save their outputs"
     )
     regenerate.add_argument("numbers", nargs="*", metavar="NN")
+    kit = commands.add_parser("kit", help="write slides, solved notebooks, answers and a handout")
+    kit.add_argument("folder", nargs="?", type=Path, default="_kit", help="default: %(default)s")
     options = parser.parse_args(arguments)
     try:
         for line in _run(options):
@@ -55,6 +57,22 @@ def _run(options: argparse.Namespace) -> Iterable[str]:
             yield from copies.reset(number, source(), COPIES)
     elif options.command == "regenerate":
         yield from _regenerate(options.numbers)
+    elif options.command == "kit":
+        yield f"The trainer's kit is ready. Open {_build_kit(options.folder).resolve()}"
+
+
+def _build_kit(folder: Path) -> Path:
+    from locklab.command.install_hints import install_command
+    from locklab.engine.model.errors import NoServer
+
+    try:
+        from labkit.kit.build import build
+
+        return build(source(), folder)
+    except (ModuleNotFoundError, NoServer) as error:
+        raise WorkbookError(
+            f"{error}\nTo install what the kit needs:\n{install_command('workbook,servers,kit')}"
+        ) from error
 
 
 def _regenerate(numbers: list[str]) -> Iterable[str]:

@@ -1,4 +1,4 @@
-"""Run each notebook once with every program installed, to check what nbval cannot see.
+"""Run each solved notebook once with every program installed, to check what nbval cannot see.
 
 Recordings match a live run, exercises start unsolved, the printed solutions pass, and real servers
 agree with every simulated schedule.
@@ -13,6 +13,8 @@ from types import ModuleType
 import pytest
 
 from labkit.exercises.marking import Mark
+from labkit.kit.chapter import Chapter
+from labkit.kit.solved import solved
 from labkit.predicting import PREDICTIONS
 from labkit.recorded import MODE_VARIABLE, LabelledOutput
 from locklab.servers import running
@@ -41,28 +43,33 @@ def run_cell(source, name, namespace):
 
 @pytest.mark.needs("redis-server", "postgresql", "php", "mariadb", "virtual-time")
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
-def test_notebook_runs_live(path, servers, monkeypatch):
+def test_solved_notebook_runs_live(path, servers, monkeypatch):
     module = ModuleType("chapter")
     monkeypatch.setitem(sys.modules, "chapter", module)
     monkeypatch.setenv(MODE_VARIABLE, "verify")
     monkeypatch.setattr(PREDICTIONS, "_asked", {})
     monkeypatch.chdir(path.parent)
-    replays, unsolved = [], None
-    for number, (kind, source) in enumerate(cells(path), start=1):
+    replays = []
+    editions = zip(cells(path), solved(Chapter(path)).cells, strict=True)
+    for number, ((kind, source), solved_cell) in enumerate(editions, start=1):
         name = f"<{path.name}, cell {number}>"
-        if kind == "code":
+        if solved_cell.source != source:
+            # The starter gets its own namespace, so that the solution cannot depend on it.
+            with recorded() as shown:
+                result = run_cell(source, name, dict(vars(module)))
+            replays += shown
+            assert not result.solved, f"{name} is solved before the reader starts"
+            result = run_cell(solved_cell.source, f"<{name}, solved>", vars(module))
+            assert result.solved, f"{name}: {result}"
+        elif kind == "code":
             with recorded() as shown:
                 result = run_cell(source, name, vars(module))
             replays += shown
-            if isinstance(result, Mark):
-                assert not unsolved, f"{unsolved} has no solution"
-                assert not result.solved, f"{name} is solved before the reader starts"
-                unsolved = name
-        for index, solution in enumerate(fenced("\n".join(SOLUTION.findall(source)), "python")):
-            result = run_cell(solution, f"<{name}, solution {index}>", vars(module))
+            assert not isinstance(result, Mark), f"{name} has no solution"
+        alternatives = fenced("\n".join(SOLUTION.findall(source)), "python")[1:]
+        for index, solution in enumerate(alternatives):
+            result = run_cell(solution, f"<{name}, alternative {index}>", vars(module))
             assert result.solved, f"{name}: {result}"
-            unsolved = None
-    assert not unsolved, f"{unsolved} has no solution"
     for prediction in PREDICTIONS.asked:
         assert prediction.right in prediction.choices
     assert replays, "the notebook shows no schedule"

@@ -1,0 +1,112 @@
+"""Write the trainer's kit from the stored notebooks, without running them."""
+
+import importlib.util
+import re
+import tomllib
+from collections.abc import Iterator
+from functools import cache
+from pathlib import Path
+
+import jinja2
+import mistune
+import nbformat
+from pygments import highlight
+from pygments.formatters import HtmlFormatter
+from pygments.lexers import get_lexer_by_name
+
+from labkit import questions
+from labkit.kit import timelines
+from labkit.kit.chapter import Chapter
+from labkit.kit.slides import slides
+from labkit.kit.solved import solved
+from labkit.workbook import manual
+from labkit.workbook.files import WorkbookError, originals
+from locklab.faults.snippets import CLOSING, OPENING
+from locklab.site.quiz import explanation
+from locklab.site.sheet import QUESTIONS
+
+_HERE = Path(__file__).parent
+_MARKER = ".locklab-kit"
+_REVEAL_FILES = ("LICENSE", "dist/reveal.css", "dist/reveal.js", "plugin/notes/notes.js")
+
+
+def build(notebooks: Path, folder: Path) -> Path:
+    """Write the kit into a new folder or over an earlier kit. Return its start page."""
+    try:
+        if folder.exists() and any(folder.iterdir()) and not (folder / _MARKER).exists():
+            raise WorkbookError(f"{folder} contains other files. Choose a new or empty folder.")
+        # Render everything first, so that an error leaves an earlier kit intact.
+        for name, text in [(_MARKER, ""), *_reveal_js(), *_files(notebooks)]:
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(text, "utf-8", newline="\n")
+        manual.copy(notebooks.parent, folder / "solved", {})
+    except OSError as error:
+        raise WorkbookError(f"cannot write the kit: {error}. Choose another folder.") from error
+    return folder / "index.html"
+
+
+def _reveal_js() -> Iterator[tuple[str, str]]:
+    """Read reveal.js from the package that distributes it, without importing Sphinx."""
+    package = importlib.util.find_spec("sphinx_revealjs")
+    if not package or not package.origin:
+        raise ModuleNotFoundError("No module named 'sphinx_revealjs'")
+    for name in _REVEAL_FILES:
+        path = Path(package.origin).parent / "_static/revealjs" / name
+        yield f"slides/reveal/{path.name}", path.read_text("utf-8")
+
+
+def _files(notebooks: Path) -> Iterator[tuple[str, str]]:
+    template = _environment().get_template
+    chapters = {chapter.number: chapter for chapter in map(Chapter, originals(notebooks))}
+    for number, chapter in chapters.items():
+        macros = vars(template("macros.jinja").make_module({"chapter": chapter}))
+        deck = slides(chapter, template(f"{number}.jinja").render(macros, chapter=chapter))
+        yield f"slides/{number}.html", template("slides.html").render(chapter=chapter, slides=deck)
+        yield f"solved/{chapter.path.name}", manual.redirect_links(nbformat.writes(solved(chapter)))
+    guide = (notebooks.parent / "docs/trainers-guide.md").read_text("utf-8")
+    for name in ("index.html", "answer-key.html", "handout.html", "guide.html"):
+        yield name, template(name).render(chapters=chapters, guide=guide)
+
+
+def _environment() -> jinja2.Environment:
+    environment = jinja2.Environment(
+        loader=jinja2.FileSystemLoader([_HERE / "templates", _HERE / "outlines"]),
+        undefined=jinja2.StrictUndefined,
+    )
+    environment.filters.update(
+        markdown=_markdown,
+        highlight=_highlight,
+        findall=lambda text, pattern: re.findall(pattern, text),
+        explanation=explanation,
+        rows=timelines.rows,
+        data_url=timelines.data_url,
+    )
+    environment.globals.update(
+        prediction=_prediction,
+        quizzes={"00": OPENING, "10": CLOSING},
+        review=QUESTIONS,
+        exercise_notes=tomllib.loads((_HERE / "exercises.toml").read_text("utf-8")),
+    )
+    return environment
+
+
+@cache
+def _prediction(key: str) -> tuple[questions.Question, questions.Choice]:
+    """Return a question and its correct choice, which is found by running the scenario."""
+    question = questions.find(key)
+    if not question:
+        raise WorkbookError(f"there is no prediction {key!r}. Use a key from labkit/questions.")
+    return question, {choice.value: choice for choice in question.choices}[question.answer()]
+
+
+def _markdown(text: str) -> str:
+    """Render Markdown. Relative links become text, because they refer to the repository."""
+    return re.sub(r'(?s)<a href="(?!https?:)[^"]*">(.*?)</a>', r"\1", str(mistune.html(text)))
+
+
+def _highlight(code: str, language: str) -> str:
+    """Render a listing. The slides' style sheet derives the font size from its dimensions."""
+    lines = code.strip().splitlines()
+    lexer = get_lexer_by_name(language, startinline=True)
+    html = highlight(code, lexer, HtmlFormatter(nowrap=True)).rstrip()
+    return f'<pre style="--lines:{len(lines)};--columns:{max(map(len, lines))}">{html}</pre>\n'

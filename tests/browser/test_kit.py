@@ -1,0 +1,68 @@
+"""The trainer's kit in an offline browser. One test covers it, so that it is built only once."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from labkit.kit.build import build
+from labkit.kit.chapter import Chapter
+from tests.browser.helpers import complaints
+from tests.notebooks.contents import NOTEBOOKS
+
+SLIDE_PROBLEMS = """() => Reveal.getSlides().flatMap((slide, index) => {
+  Reveal.slide(index);
+  const problems = slide.querySelector(".notes").textContent.trim() ? [] : ["no notes"];
+  for (const box of slide.querySelectorAll(".frame, .content, .content pre")) {
+    if (box.scrollHeight > box.clientHeight + 1) problems.push("too tall");
+    if (box.scrollWidth > box.clientWidth + 1) problems.push("too wide");
+    if (parseFloat(getComputedStyle(box).fontSize) < 20) problems.push("small type");
+    if (box.matches("pre, :has(> .verdict)") && !box.textContent.trim()) problems.push("empty");
+  }
+  return problems.map(problem => `${document.title}, slide ${index + 1}: ${problem}`);
+})"""
+
+
+@pytest.mark.browser
+@pytest.mark.needs("postgresql")
+def test_the_kit_can_be_presented_and_printed(browser, tmp_path):
+    build(NOTEBOOKS[0].parent, tmp_path)
+    with browser.new_context(offline=True) as context:
+        page, failures = context.new_page(), []
+        page.on("requestfailed", lambda request: failures.append(request.url))
+        page.on("pageerror", lambda error: failures.append(error))
+        check_pages(page, tmp_path)
+        for chapter in map(Chapter, reversed(NOTEBOOKS)):
+            page.goto((tmp_path / f"slides/{chapter.number}.html").as_uri())
+            page.wait_for_function("Reveal.isReady()")
+            failures += page.evaluate(SLIDE_PROBLEMS)
+            titles = page.locator(".frame h1").all_text_contents()
+            assert titles.count("Predict") == len(chapter.question_keys)
+            assert sum(title.startswith("Solution") for title in titles) == len(chapter.exercises)
+        check_prediction(page, titles.index("Predict"))
+    assert not failures
+
+
+def check_pages(page, folder):
+    for name in ("index", "guide", "answer-key", "handout"):
+        page.goto((folder / f"{name}.html").as_uri())
+        for link in re.findall(r'href="(?!https?:)([^"#]+)', page.content()):
+            assert (folder / link).is_file()
+        assert not complaints(page)
+    for paper in ("A4", "Letter"):
+        assert len(re.findall(rb"/Type /Page\b", page.pdf(format=paper))) == 2
+
+
+def check_prediction(page, index):
+    page.evaluate("index => Reveal.slide(index - 1)", index)
+    page.keyboard.press("PageDown")
+    expect(page.locator(".present h1")).to_have_text("Predict")
+    expect(page.locator(".present .verdict")).to_be_hidden()
+    page.keyboard.press("Space")
+    expect(page.locator(".present .verdict")).to_be_visible()
+    for scheme in ("light", "dark"):
+        page.emulate_media(color_scheme=scheme)
+        assert not complaints(page)
+    with page.expect_popup() as speaker_view:
+        page.keyboard.press("s")
+    speaker_view.value.get_by_text("Take a vote").wait_for()
