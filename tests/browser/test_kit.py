@@ -39,8 +39,8 @@ def test_the_kit_can_be_presented_and_printed(browser, tmp_path):
             titles = page.locator(".frame h1").all_text_contents()
             assert titles.count("Predict") == len(chapter.question_keys)
             assert sum(title.startswith("Solution") for title in titles) == len(chapter.exercises)
+        assert not failures  # before axe-core runs, because it fails to fetch file: URLs
         check_prediction(page, titles.index("Predict"))
-    assert not failures
 
 
 def check_pages(page, folder):
