@@ -2,6 +2,7 @@
 
 import importlib.util
 import re
+import shutil
 import tomllib
 from collections.abc import Iterator
 from functools import cache
@@ -39,6 +40,7 @@ def build(notebooks: Path, folder: Path) -> Path:
         for name, text in [(_MARKER, ""), *_reveal_js(), *_files(notebooks)]:
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_text(text, "utf-8", newline="\n")
+        shutil.rmtree(folder / "solved" / manual.FOLDER, ignore_errors=True)
         manual.copy(notebooks.parent, folder / "solved", {})
     except OSError as error:
         raise WorkbookError(f"cannot write the kit: {error}. Choose another folder.") from error

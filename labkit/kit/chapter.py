@@ -16,7 +16,7 @@ from labkit.workbook.files import WorkbookError, chapter_number
 T = TypeVar("T")
 FENCE = re.compile(r"(?ms)^```(\w+)\n(.*?)\n```$")
 _FOLD = re.compile(r"(?s)<details><summary>(Hint|Solution)</summary>(.*?)</details>")
-_PHP_FUNCTION = re.compile(r"(?ms)^(?:/\*\*[^\n]*\*/\n)?function (\w+)\(.*?^\}")
+_PHP_FUNCTION = re.compile(r"(?ms)^(?:/[*/][^\n]*\n)?function (\w+)\(.*?^\}")
 
 
 class Exercise(NamedTuple):
