@@ -196,10 +196,10 @@ COMMANDS = {
     "check": lambda: python("-m", "labkit"),
     "reset": lambda *numbers: python("-m", "labkit.workbook", "reset", *numbers),
     "notebooks": lambda *numbers: python("-m", "labkit.workbook", "regenerate", *numbers),
-    "kit": kit,
     "test": lambda *arguments: python("-m", "tests", *arguments),
     "app": lambda: exec_program([str(PYTHON), "-m", "locklab", "decide", "--page"]),
     "site": lambda: python("-m", "labkit.book", "_site"),
+    "kit": kit,
     "lock": lock,
 }
 

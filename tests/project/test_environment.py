@@ -80,9 +80,12 @@ def test_each_package_that_labkit_imports_is_asked_for():
     # They come with ipywidgets and nbclient, and are the same project.
     known |= {"IPython", "traitlets"}
     optional = {r.name.replace("-", "_") for r in requirements(project, "servers")}
-    book = {r.name for r in requirements(project, "book")}
+    extras = {
+        ROOT / "labkit" / name: {r.name for r in requirements(project, name)}
+        for name in ("book", "kit")
+    }
     for path in modules():
-        extra = book if path.parent == ROOT / "labkit/book" else set()
+        extra = extras.get(path.parent, set())
         assert imported(path.read_text("utf-8")) - known - optional - extra == set(), path
 
 
