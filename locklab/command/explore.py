@@ -31,6 +31,7 @@ from locklab.command.result import (
     render_replay,
 )
 from locklab.command.signals import interrupt_on_termination
+from locklab.compat.options import add_released_abbreviations
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import serializable_outcome
 from locklab.engine.model.errors import LabkitError
@@ -66,6 +67,7 @@ def arguments(parser: argparse.ArgumentParser) -> None:
     """Configure the argument parser of the command."""
     parser.error = _exit_not_run  # type: ignore[method-assign]
     explore_options.add_to(parser)
+    add_released_abbreviations(parser)
 
 
 def run(args: argparse.Namespace) -> int:

@@ -243,7 +243,8 @@ def _add_search_options(parser: argparse.ArgumentParser) -> None:
         default="",
         metavar="?~!d",
         help="failures to inject, each at most once per schedule: ? lost reply, ~ lost request, !"
-        " worker crash, d server outage; write ?? to allow two, or A! to crash only worker A",
+        " worker crash, - late reply, d server outage, f failover, e eviction; write ?? to allow"
+        " two, or A! to crash only worker A",
     )
     group.add_argument(
         "--cut",

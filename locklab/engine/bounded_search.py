@@ -334,7 +334,7 @@ class BoundedSearch:
         if self._progress_clock() >= self._report_at:
             self._report_at = self._progress_clock() + _REPORT_EVERY_S
             counts = f"{self._visited:,} states, {self._tally.schedules:,} schedules complete"
-            if not self._visited:
+            if not self._visited and self._program.process_starts:
                 counts = f"few context switches first, {self._program.process_starts} program runs"
             self._has_reported = True
             elapsed_s = _real_clock() - self._started_at

@@ -13,6 +13,7 @@ PRIVATE = re.compile(r"_(?!_)\w*")
 #: Allowed despite the leading underscore, because they are documented or generated.
 ALLOWED = {
     "_getframe",
+    "_current_frames",
     "_asdict",
     "_replace",
     "_fields",

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.commands import CRASHED, DOWN, Command, Ended, Pending
+from locklab.engine.model.commands import CRASHED, DOWN, WRITE_STEP, Command, Ended, Pending
 from locklab.engine.model.contents import differences, removed_names
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import fill, shortened, table, wrapped
@@ -61,7 +61,8 @@ class Step:
             if self.command:
                 command = self.transition.command
                 store = command.store if command else ""
-                noun = "service" if command and command.name == "HTTP" else "database"
+                is_sql = command and (command.statement or command.argvs == (WRITE_STEP,))
+                noun = "database" if is_sql else "service"
                 where = "Redis" if store == "redis" else f"the {noun} {store}"
                 return f"{actor} crashes before {self.command}, which never reaches {where}"
             return f"{actor} crashes while waiting"

@@ -170,6 +170,13 @@ CASES = {
         "A B B A",
         "n is 1 at the end, but would be 2 if the workers ran one at a time",
     ),
+    "serializable_outcome": Case(
+        labkit.serializable_outcome,
+        read_and_write,
+        increment,
+        "A B B A",
+        "n is 1 at the end, but would be 2 if the workers ran one at a time",
+    ),
     "no_lost_update": Case(
         labkit.no_lost_update,
         read_and_write,

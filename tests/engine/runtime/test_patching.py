@@ -103,4 +103,4 @@ def test_deliberate_exceptions_are_not_internal_errors():
         me.redis.incr("n")
 
     result = explore(worker, check=lambda lab: None, setup=setup, workers="A")
-    assert result.verdict == "holds within bounds"
+    assert (result.returned, result.cause.reason) == (1, "command_rejected")  # the missing table
