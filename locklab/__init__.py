@@ -16,8 +16,8 @@ a test enforces this table:
     site       ->  engine faults drawing
     command    ->  sql engine stores servers programs drawing faults decision site
 
-`compat` provides backward compatibility. It may import any subpackage, and `decision` inherits
-from two of its classes. The public names are imported on first use, to keep `import locklab` fast.
+`compat` provides backward compatibility. It may import any subpackage, and a few modules take
+released names from it. The public names are imported on first use, to keep `import locklab` fast.
 """
 
 from __future__ import annotations
