@@ -2,7 +2,7 @@
 
 The other scripts in this folder install an application and call `report` for each scenario.
 
-runs: starts of the program until the verdict. Finding the source lines takes a few more.
+runs: starts of the program, including those that find the source lines.
 CPU: user and system time of the whole command, including the workers and the database server.
 ratio: that time divided by the CPU time of one worker process on a real server, without OPcache.
 memory: the peak of the summed proportional set size (PSS) of the same processes.

@@ -115,7 +115,11 @@ def render_exploration(
         trace = exploration.counterexample.trace
         trace = replace(trace, call=_replay_command(trace))
         interrupted = exploration.stop and exploration.stop.reason is StopReason.INTERRUPTED
-        failure = Failure.of(trace, workers if workers and not interrupted else {})
+        rerun = workers if workers and not interrupted else {}
+        earlier_starts = _process_starts(rerun)
+        failure = Failure.of(trace, rerun)
+        runs = exploration.program_runs + _process_starts(rerun) - earlier_starts
+        exploration = replace(exploration, program_runs=runs)
     status, headline, details = exploration.outline()
     facts = [*filter(_FACT.match, details), *_scope(exploration)]
     notes = [*(line for line in details if line not in facts), *_lock_hints(exploration)]
@@ -127,6 +131,10 @@ def render_exploration(
     }
     report = Report(status, headline, facts, notes, failure)
     return Result(report, data, _EXIT_CODES[exploration.verdict], trace)
+
+
+def _process_starts(workers: Mapping[str, Any]) -> int:
+    return sum(getattr(worker, "process_starts", 0) for worker in set(workers.values()))
 
 
 def _exploration_json(exploration: Exploration) -> dict[str, Any]:

@@ -160,6 +160,7 @@ class ExternalWorker:
         self, name: str, now_ms: int, folder: Path, options: list[str], environment: dict[str, str]
     ) -> Iterator[Controller]:
         """Start a process after the search, with more interpreter options and variables."""
+        self.process_starts += 1
         variant = copy.copy(self)
         variant._command = (self.executable, *options, *self._command[1:])
         variant._environment = self._environment | environment
