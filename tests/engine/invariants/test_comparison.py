@@ -332,3 +332,12 @@ def test_a_cache_entry_that_escapes_invalidation_is_a_violation():
         me.redis.delete("cache:tag", *me.redis.smembers("cache:tag"))
 
     assert run({"A": store, "B": flush}).counterexample
+
+
+def test_a_violation_quotes_business_data_rather_than_its_log_entry():
+    def order_once(me):
+        if not me.shared.db.execute("SELECT * FROM orders").rows:
+            me.shared.db.execute("INSERT INTO orders (who) VALUES ('Ana')")
+            me.shared.db.execute("INSERT INTO log (message) VALUES ('ordered')")
+
+    assert "db.orders" in run(order_once).counterexample.reason

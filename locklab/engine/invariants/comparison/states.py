@@ -78,7 +78,9 @@ class Comparison:
             self._items(right, expected, elapsed_ms),
             renaming,
         )
-        return sorted(explain(extra, missing, renaming), key=lambda each: each.sort_key)
+        found = explain(extra, missing, renaming)
+        # A report quotes the first difference, and a log entry is only a symptom of the damage.
+        return sorted(found, key=lambda each: (is_log(each.record), each.sort_key))
 
     def bookkeeping(
         self, actual: int, results: Collection[int]
