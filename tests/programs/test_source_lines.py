@@ -109,6 +109,11 @@ def test_python_lines(failure, code):
         ("vendor/lock job artisan", "vendor/lock mail artisan", "job"),
         ("vendor/illuminate/database/x vendor/pop job", "vendor/mark job", "vendor/pop job"),
         ("helper read main", "helper write main", "helper read"),
+        (
+            "query all find limit main",
+            "query save main, query all list main, query all find main",
+            "query find limit",
+        ),
         ("wp-includes/class-wpdb.php wp-includes/post job", "", "wp-includes/post job"),
     ],
 )
@@ -116,4 +121,5 @@ def test_frame_selection(stack, other, shown):
     def frames(files):
         return tuple(Frame(f"/app/{file}", 1) for file in files.split())
 
-    assert select_frames(frames(stack), [frames(other)], [frames(other)]) == list(frames(shown))
+    others = [frames(files) for files in other.split(",")]
+    assert select_frames(frames(stack), others, others) == list(frames(shown))

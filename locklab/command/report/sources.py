@@ -17,6 +17,7 @@ from locklab.programs.worker import ExternalWorker
 
 _CAPTURE_LIMIT_S = 60
 _MAX_CODE_LENGTH = 160
+_MAX_CALLERS = 2
 _WORDPRESS = re.compile(r"/wp-(includes|admin)/")
 _LIBRARY = re.compile(r"/(vendor|site-packages|dist-packages|share/php|lib(64)?/python[\d.]+t?)/")
 #: Clients and query builders. Every command passes through them, so their lines explain nothing.
@@ -61,10 +62,11 @@ def locate(
 def select_frames(
     stack: Stack, others: Iterable[Stack], conflicting: Iterable[Stack]
 ) -> list[Frame]:
-    """Return the innermost frame of the user's code, and a second frame if that says too little.
+    """Return the innermost frame of the user's code, and further frames if that says too little.
 
     It does if the stack of another step has the same frame. The line then either calls a library
-    that contains the race, or belongs to a helper function whose caller matters.
+    that contains the race, or belongs to a helper function whose caller matters. Helpers can be
+    nested, so the outermost callers that distinguish this step from another are chosen.
     """
     library, own = _split(stack)
     if not own or (library and _WORDPRESS.search(library[0].file)):
@@ -72,11 +74,11 @@ def select_frames(
     for other_library, other_own in map(_split, conflicting):
         if other_own == own and other_library[:1] != library[:1]:
             return library[:1] + own[:1]
+    callers = set()
     for _, other_own in map(_split, others):
-        callers = [frame for frame in own if frame not in other_own]
-        if callers and other_own[:1] == own[:1]:
-            return [own[0], callers[0]]
-    return own[:1]
+        if other_own[:1] == own[:1]:
+            callers.update([frame for frame in own if frame not in other_own][:1])
+    return own[:1] + sorted(callers, key=own.index)[-_MAX_CALLERS:]
 
 
 @lru_cache(maxsize=1024)
