@@ -341,3 +341,14 @@ def test_a_violation_quotes_business_data_rather_than_its_log_entry():
             me.shared.db.execute("INSERT INTO log (message) VALUES ('ordered')")
 
     assert "db.orders" in run(order_once).counterexample.reason
+
+
+@pytest.mark.parametrize("is_generated", [False, True])
+def test_a_number_that_resembles_an_owner_token_is_renamed_only_if_generated(is_generated):
+    def worker(me):
+        if is_generated:
+            me.redis.rpush("invoices", f"R-{new_order(me)}")
+        else:
+            me.redis.set("invoice", f"R-{int((me.redis.get('invoice') or 'R-0')[2:]) + 1}")
+
+    assert run(worker).verdict is (Verdict.HOLDS if is_generated else Verdict.VIOLATED)

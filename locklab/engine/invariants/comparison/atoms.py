@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import re
+from collections.abc import Container
 from typing import NamedTuple
 
 from locklab.engine.model.timestamps import DAY_S, Timestamp, find_timestamps
@@ -26,7 +27,6 @@ _ATOM = re.compile(
     """,
     re.VERBOSE | re.ASCII,
 )
-_LABEL = re.compile(r"(token-)?[A-Z]-\d+")
 
 
 class Atom(NamedTuple):
@@ -44,10 +44,10 @@ class Atom(NamedTuple):
         found = [] if self.kind == TOKEN else find_timestamps(self.text)
         return Timestamp(found[0].ms, found[0].resolution_ms) if found else None
 
-    @property
-    def is_hexadecimal(self) -> bool:
-        """Whether this is a UUID or digest, which need not be random, unlike the other tokens."""
-        return self.kind == TOKEN and not _LABEL.fullmatch(self.text)
+    def is_label(self, python_workers: Container[str]) -> bool:
+        """Whether the checker named this token. Others may be data, such as invoice "R-1001"."""
+        prefix = self.text.partition("-")[0]
+        return prefix == "token" or prefix in python_workers
 
     @property
     def digits(self) -> str:

@@ -45,6 +45,8 @@ class Comparison:
     def __init__(self, serial: SerialExecutions) -> None:
         self._serial = serial
         self._initial = serial.contents(serial.start)
+        tree = serial.space.reply_tree
+        self._python_workers = {name for name in tree.workers if not tree.is_external(name)}
         self.ignored = Ignored((), set())
         self._delta = functools.cache(lambda state: delta(self._initial, serial.contents(state)))
         self._is_initial_token = functools.cache(self._find_initial_token)
@@ -230,7 +232,8 @@ class Comparison:
     def _is_renamable(self, atom: Atom, elapsed_ms: int) -> bool:
         if atom.kind != TOKEN or self._is_initial_token(atom.text):
             return False
-        return not (atom.is_hexadecimal and atom.text in self._stable_tokens(elapsed_ms))
+        is_label = atom.is_label(self._python_workers)
+        return is_label or atom.text not in self._stable_tokens(elapsed_ms)
 
     def _find_stable_tokens(self, elapsed_ms: int) -> set[str]:
         """Return the tokens that depend on neither IDs, randomness nor time, such as checksums."""
