@@ -11,6 +11,7 @@ from locklab.command.database import DECLARATIONS, NAME, load_database
 from locklab.command.invariants import key_and_value
 from locklab.command.signals import enforce_time_limit
 from locklab.engine.model.errors import SchemaError
+from locklab.engine.model.start_time import ChosenStart
 from locklab.engine.program import Program
 from locklab.engine.redis.versions import dialect
 from locklab.engine.runtime.handles import Lab
@@ -63,7 +64,8 @@ class InitialState:
             http=self._stubs,
         )
         # The commands read the clock, so their data cannot take part in choosing its start.
-        self.start = Program(workers, None, self.setup, None, start=args.start).start_s
+        if self.start is None:
+            self.start = ChosenStart(Program(workers, None, self.setup, None).start_s)
         self._commands = commands
         if self._database is not None:
             self._database.statements += (commands.migration,)

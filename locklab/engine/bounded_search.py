@@ -313,7 +313,7 @@ class BoundedSearch:
             max_steps=self._moves_max,
             states=self._visited,
             work_completed=bool(tally.left_section if tally.has_sections else tally.returned),
-            explicit_start=self._program.explicit_start_s is not None,
+            explicit_start=self._program.user_chose_start,
         )
 
     def _check_limits(self) -> Stop | None:

@@ -19,7 +19,13 @@ from locklab.engine.invariants.checks import Check, Checks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import ELLIPSIS, function_expression, name_in_caller, name_of
-from locklab.engine.model.start_time import Start, choose_start, format_start, parse_start
+from locklab.engine.model.start_time import (
+    ChosenStart,
+    Start,
+    choose_start,
+    format_start,
+    parse_start,
+)
 from locklab.engine.model.timestamps import EPOCH_S, starting_at
 from locklab.engine.runtime.connection import plain_template
 from locklab.engine.runtime.handles import Lab
@@ -78,6 +84,7 @@ class Program:
         self.evict = evict
         self.deadline = _sorted_deadlines(deadline)
         self.explicit_start_s = None if start is None else parse_start(start)
+        self.user_chose_start = not isinstance(start, ChosenStart | None)
         self._discovery = Discovery(self.deadline)
         self.check = check
         self.checks = Checks(check)

@@ -92,3 +92,10 @@ def test_failed_setup_shows_its_output(tmp_path):
     assert result["exit_code"] == 3
     assert "The setup command, php setup.php, has failed (exit code 4)" in result["error"]
     assert "no such seeder" in result["error"]
+
+
+@pytest.mark.needs("virtual-time")
+def test_work_that_the_setup_schedules_for_later_is_reported(tmp_path):
+    worker = "$r->incr('runs'); if ($r->get('due') < time()) $r->set('n', $r->get('n') + 1);"
+    result = explore(tmp_path, "$r->set('due', time() + 3600);", worker, "--pauses", "0")
+    assert "not due" in result["warning"], result

@@ -31,7 +31,14 @@ from locklab.engine.model.timestamps import (
     start_s,
 )
 
-Start = datetime.datetime | str | int
+
+class ChosenStart(NamedTuple):
+    """A start time that the checker chose in advance. Unlike the user's, it may be too early."""
+
+    unix_time_s: int
+
+
+Start = datetime.datetime | str | int | ChosenStart
 
 #: Unix times with ten digits that also fit MySQL's TIMESTAMP type.
 _SUPPORTED_S = range(10**9, 2**31)
@@ -143,7 +150,7 @@ def later_starts(contents: Contents) -> list[int]:
 
 def parse_start(start: Start) -> int:
     """Convert a date or a Unix time to whole seconds. The time zone defaults to UTC."""
-    value = start
+    value = start.unix_time_s if isinstance(start, ChosenStart) else start
     if isinstance(value, str):
         with contextlib.suppress(ValueError):
             value = int(value) if value.isdigit() else datetime.datetime.fromisoformat(value)
