@@ -55,7 +55,8 @@ def load_database(
         files = [file for source in sources for file in list_files(Path(source).expanduser())]
         scripts = [(str(file), reader.read(file)) for file in files]
         dialect = dialect or detect_dialect([text for _, text in scripts])
-        statements += read_scripts(scripts, dialect or "mariadb", reader) if scripts else ()
+        if scripts:
+            statements += read_scripts(scripts, dialect or "mariadb", reader, empty=not statements)
     except LabkitError as error:
         raise LabkitError(f"--sql {error}") from error
     return DECLARATIONS[dialect](*statements)

@@ -50,13 +50,14 @@ def extract_statements(
 
 
 def read_scripts(
-    scripts: list[tuple[str, str]], dialect: str, reader: FileReader
+    scripts: list[tuple[str, str]], dialect: str, reader: FileReader, *, empty: bool = True
 ) -> tuple[ScriptStatement, ...]:
     """Return the statements that create and populate the database.
 
     Args:
         scripts: the name and text of each file.
         reader: reads included files.
+        empty: whether the database is empty before the first script.
 
     Raises:
         LabkitError: if the scripts are empty or malformed, or fill several databases.
@@ -68,7 +69,7 @@ def read_scripts(
         statements += (sql for sql in with_progress(script, "Reading") if not _is_skipped(sql.head))
     result = for_scratch_database(statements)
     if dialect == "postgresql":
-        result = tuple(relevant_statements(result))
+        result = tuple(relevant_statements(result, empty=empty))
     if result:
         return result
     raise LabkitError(

@@ -133,3 +133,9 @@ def test_slow_work_reports_progress(read, monkeypatch, capsys):
 )
 def test_dialect_detection(text, dialect):
     assert detect_dialect([text]) == dialect
+
+
+def test_a_file_can_drop_what_was_copied_from_a_url(read, monkeypatch):
+    create, drop = "CREATE TABLE t (n int UNIQUE)", "ALTER TABLE t DROP CONSTRAINT t_n_key"
+    monkeypatch.setattr("locklab.stores.postgresql.dump.dump_database", lambda *_: (create,))
+    assert read({"a.sql": drop}, "postgresql://db.invalid/shop", "a.sql") == (create, drop)

@@ -26,9 +26,11 @@ _IGNORED_SETTINGS = {
 }
 
 
-def relevant_statements(statements: Iterable[ScriptStatement]) -> Iterator[ScriptStatement]:
-    """Omit administration, and the DROP statements with which `pg_dump --clean` starts."""
-    empty, reported = True, set()
+def relevant_statements(
+    statements: Iterable[ScriptStatement], *, empty: bool
+) -> Iterator[ScriptStatement]:
+    """Omit administration, and the DROPs of `pg_dump --clean` while the database is `empty`."""
+    reported = set()
     for sql in statements:
         head = sql.head
         if (warning := _warning(head)) and warning not in reported:
