@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from locklab.engine.model.errors import LabkitError
 
-#: The limit exists because the checker rereads all rows after every commit.
+#: The rows of a database that is copied from a URL. Files are limited only by their size.
 MAX_ROWS = 10_000
 #: The total size of the SQL files after decompression.
 MAX_BYTES = 50_000_000
@@ -35,8 +35,8 @@ def check_row_count(rows: int) -> None:
     """Reject a database that is too large to restore for every schedule."""
     if rows > MAX_ROWS:
         raise LabkitError(
-            f"--sql: this database has {rows:,} rows, but at most {MAX_ROWS:,} can be restored "
-            "for each schedule. Use a test database that contains only your seed data."
+            f"--sql: this database has {rows:,} rows, but at most {MAX_ROWS:,} can be copied "
+            "from a URL. Use a test database that contains only your seed data."
         )
 
 

@@ -77,12 +77,13 @@ def _dump_statements(connection: Any) -> Iterator[str]:
     yield "SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00'"
     for name in names:
         yield str(query(f"SHOW CREATE TABLE {name}")[0][1])
-        writable = [
-            quoted(column[0])
+        writable = {  # The server would round a FLOAT to six digits, so read it as a DOUBLE.
+            quoted(column[0]): " + 0e0" if str(column[1]).split()[0] == "float" else ""
             for column in query(f"SHOW COLUMNS FROM {name}")
             if " GENERATED" not in str(column[5])
-        ]
-        if rows := query(f"SELECT {', '.join(writable)} FROM {name}"):
+        }
+        expressions = ", ".join(column + cast for column, cast in writable.items())
+        if rows := query(f"SELECT {expressions} FROM {name}"):
             values = ", ".join("(" + ", ".join(map(_literal, row)) + ")" for row in rows)
             yield f"INSERT INTO {name} ({', '.join(writable)}) VALUES {values}"
     yield from dump_stored_code(query)

@@ -41,6 +41,10 @@ FROM information_schema.triggers WHERE trigger_schema = DATABASE() ORDER BY trig
 SELECT LOWER(table_name), view_definition FROM information_schema.views
 WHERE table_schema = DATABASE()
 """
+_OTHER_DATABASES = """
+SELECT LOWER(schema_name) FROM information_schema.schemata WHERE LEFT(schema_name, 7) <> 'labkit_'
+AND schema_name NOT IN (DATABASE(), 'information_schema', 'performance_schema', 'mysql', 'sys')
+"""
 
 
 def load_schema(
@@ -137,6 +141,8 @@ class _Loader:
             objects.append(StoredObject("trigger", name, frozenset([table]), operation))
         code = StoredCode(objects, {name: parse(sql, MYSQL) for name, sql in views})
         code.resolve_events({name.lower() for (name,) in session.run_sql("SHOW TABLES")[0]})
+        if not self._scratch:  # On the user's server, privileges keep workers out of them.
+            code.other_databases = {name for (name,) in session.run_sql(_OTHER_DATABASES)[0]}
         return code
 
     def _register(self, statement: Statement, subject: StoredObject) -> None:

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from locklab.engine.model.errors import NotModelled
 from locklab.sql import Statement, parse
 from locklab.stores.mysql.dialect import NAMED_LOCK_FUNCTIONS, nondeterministic_calls
+from locklab.stores.single_database import without_qualifiers
 
 _KINDS = ("trigger", "function", "procedure", "event", "view")
 _DATA_VERBS = {"SELECT", "WITH", "VALUES", "DO", "INSERT", "REPLACE", "UPDATE", "DELETE"}
@@ -92,6 +93,7 @@ class StoredCode:
 
     objects: list[StoredObject] = field(default_factory=list)
     views: dict[str, Statement] = field(default_factory=dict)
+    other_databases: set[str] = field(default_factory=set)
 
     @property
     def functions(self) -> list[str]:
@@ -111,7 +113,8 @@ class StoredCode:
                 self.objects[index] = event._replace(tables=frozenset(names & tables))
 
     def reject_use(self, statement: Statement) -> None:
-        """Raise `NotModelled` if a worker's statement depends on code inside the server."""
+        """Raise `NotModelled` if a worker's statement uses stored code or another database."""
+        self._reject_other_databases(statement)
         if not self.objects and not self.views:
             return
         if used := self.used_by(statement):
@@ -130,6 +133,16 @@ class StoredCode:
                 raise NotModelled(
                     f'"{statement}" uses the view {name}, whose call of {calls[0]} cannot be '
                     "replayed. Query the view's tables directly."
+                )
+
+    def _reject_other_databases(self, statement: Statement) -> None:
+        names = self._through_views(statement.names)
+        sources = [statement, *(self.views[name] for name in names & self.views.keys())]
+        for database in sorted(names & self.other_databases):
+            if any(without_qualifiers(source, [database]) != source.text for source in sources):
+                raise NotModelled(
+                    f'"{statement}" uses the database {database}, but only the default database '
+                    "is compared and restored. Create and use the tables without a database name."
                 )
 
     def used_by(self, statement: Statement) -> StoredObject | None:

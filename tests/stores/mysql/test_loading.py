@@ -79,12 +79,13 @@ def test_copying_a_database_keeps_its_views_and_triggers(load):
                 "USE original; CREATE TABLE t (n INT); CREATE VIEW b AS SELECT n FROM t;"
                 "CREATE VIEW a AS SELECT n FROM b;"
                 "CREATE TRIGGER inc BEFORE INSERT ON original.t FOR EACH ROW SET NEW.n = NEW.n + 1;"
-                "INSERT INTO t VALUES (1)"
+                "INSERT INTO t VALUES (1); CREATE TABLE f (n FLOAT); INSERT INTO f VALUES (1234567)"
             )
             copy = load_database([server.url.replace("/?", "/original?")], None, None)
         finally:
             session.run_sql("DROP DATABASE original")
     assert values(copy, "SELECT n FROM a") == {2}
+    assert values(copy, "SELECT n + 0e0 FROM f") == {1234567}
     assert "the trigger inc" in outcome(copy, "INSERT INTO t VALUES (1)")
 
 
@@ -108,3 +109,16 @@ def test_bytes_are_preserved_and_settings_end_with_their_file(load):
 def test_errors_give_the_line_and_the_cause(load, sql, message):
     with pytest.raises(LabkitError, match=f"0.sql, line 2, .*{message}"):
         load(f"CREATE TABLE t (a TEXT);\n{sql}").store()
+
+
+@pytest.mark.needs("mariadb")
+def test_a_worker_that_uses_a_second_database_is_not_modelled():
+    resource = mariadb(
+        "CREATE OR REPLACE DATABASE ledger",
+        "CREATE TABLE ledger.total (n INT)",
+        "CREATE VIEW totals AS SELECT n FROM ledger.total",
+        "CREATE TABLE ledger AS SELECT 1 AS n",
+    )
+    for table in "ledger.total", "totals":
+        assert "the database ledger" in outcome(resource, f"UPDATE {table} SET n = 1")
+    assert values(resource, "SELECT ledger.n FROM ledger") == {1}
