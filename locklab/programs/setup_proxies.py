@@ -7,9 +7,10 @@ from typing import Any
 from pymysql.constants import COMMAND
 
 from locklab.engine.model.commands import SendCommand
+from locklab.engine.model.errors import NotModelled
 from locklab.programs import mysql_proxy, postgresql_proxy
 from locklab.sql import Statement, outline
-from locklab.sql.script import Scanner
+from locklab.sql.script import Scanner, ScriptError
 from locklab.stores.migration import Recorder
 from locklab.stores.mysql import protocol
 from locklab.stores.mysql.protocol import Packets
@@ -24,7 +25,11 @@ class MySQLProxy(mysql_proxy.Proxy):
     def _run(self, sql: str, values: tuple[Any, ...], client: Any) -> Packets:
         statement = outline(sql, client.dialect)
         if self._multi_statements and not client.prepared and statement.contains(";"):
-            parts = [outline(part.text, client.dialect) for part in Scanner(sql, client.dialect)]
+            try:
+                pieces = list(Scanner(sql, client.dialect))
+            except ScriptError as error:
+                raise NotModelled(f"Its SQL is malformed at {error}") from error
+            parts = [outline(piece.text, client.dialect) for piece in pieces]
             if len(parts) > 1:
                 return self._run_batch(parts, client)
         if statement.verb == "USE":

@@ -99,3 +99,9 @@ def test_work_that_the_setup_schedules_for_later_is_reported(tmp_path):
     worker = "$r->incr('runs'); if ($r->get('due') < time()) $r->set('n', $r->get('n') + 1);"
     result = explore(tmp_path, "$r->set('due', time() + 3600);", worker, "--pauses", "0")
     assert "not due" in result["warning"], result
+
+
+@pytest.mark.needs("mariadb")
+def test_malformed_batch_is_reported_as_an_error_of_the_setup(tmp_path):
+    result = explore(tmp_path, DATABASE + "$db->exec('DO 1; DO `a');", "", "--dialect", "mariadb")
+    assert "php setup.php, cannot continue. Its SQL is malformed at line 1" in result["error"]

@@ -37,6 +37,7 @@ _DISABLE_SEQUENCE_CACHES = """
 SELECT format('ALTER SEQUENCE %s CACHE 1', oid::regclass)
 FROM pg_sequence JOIN pg_class ON oid = seqrelid WHERE seqcache > 1 AND relnamespace IN ({schemas})
 """
+_GUARD_IS_MISSING = "SELECT to_regproc('{schema}.labkit_trigger_guard') IS NULL"
 _CONFINED = (
     f"With {URL}, SQL can only change Lock Lab's scratch tables. Functions, triggers, extensions "
     f"and further schemas need an account with CREATEROLE and CREATEDB. Unset {URL} to use a "
@@ -82,6 +83,12 @@ class Loader:
                 raise SchemaError("postgres()", problem) from error
         if not self._session.idle:
             raise SchemaError("postgres()", "its statements leave a transaction open. Add COMMIT.")
+        if query_catalog(self._session, _GUARD_IS_MISSING, self._schema)[0][0]:
+            raise SchemaError(
+                "postgres()",
+                f"its statements drop Lock Lab's functions in the schema {self._schema}. Remove "
+                "DROP SCHEMA or the step that resets the database, which starts empty anyway.",
+            )
         self._run_generated(_DISABLE_SEQUENCE_CACHES)
 
     def _migrate(self, migration: Migration, login: PostgresServer, database: str) -> None:

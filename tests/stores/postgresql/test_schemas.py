@@ -197,3 +197,8 @@ def test_harmless_statements_that_need_a_superuser_still_load():
     """).store()
     with pytest.raises(RuntimeError, match="ForeignKeyViolation"):
         run(store, "INSERT INTO place VALUES (3, 4)")
+
+
+def test_dropping_the_scratch_schema_is_explained():
+    with pytest.raises(LabkitError, match="Remove DROP SCHEMA"):
+        postgres("DROP SCHEMA public CASCADE").store()
