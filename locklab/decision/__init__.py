@@ -9,7 +9,7 @@ Modules:
 
     patterns          one folder for each pattern: preconditions, texts, code and scenario
     model             chooses the pattern and the next question, from questions.toml
-    migration         translates the answers of models 2 and 3
+    migration         translates the answers of checklist versions 2 and 3
     code              renders a pattern's code and timeline
     view              the result as data, text, Markdown and JSON
     advice, decided   `decide` and its result

@@ -91,7 +91,7 @@ class Timeline(Sheet):
 
     #: Space above and below a worker's line, excluding text.
     above, below = 20, 24
-    labels_overlaps = True
+    show_overlap_labels = True
 
     def __init__(self, story: Story, width: int) -> None:
         self.story, self.trace = story, story.trace
@@ -109,7 +109,7 @@ class Timeline(Sheet):
         self.first, self.last = first, last
         top = self.y
         has_overlap = any(self.x_range(span.start, span.end) for span in self.story.overlaps)
-        self.label_height = 20 * (has_overlap and self.labels_overlaps)
+        self.label_height = 20 * (has_overlap and self.show_overlap_labels)
         self._header()
         lane_y = {worker: self._worker(worker) for worker in self.worker_names}
         for span in self.story.overlaps:
@@ -323,7 +323,7 @@ class Timeline(Sheet):
         worker_ys = [lane_y[worker] for worker in span.workers]
         top, bottom = min(worker_ys) - 12, max(worker_ys) + 12
         self.back.append(self.rect(extent[0], top, extent[1] - extent[0], bottom - top, "clash"))
-        if not self.labels_overlaps:
+        if not self.show_overlap_labels:
             self.symbols.add("overlap")
             return
         label = f"{', '.join(span.workers[:-1])} and {span.workers[-1]} overlap"

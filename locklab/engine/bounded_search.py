@@ -61,7 +61,7 @@ class Strategy(NamedTuple):
     """How to search within the bounds; see the arguments of `explore`."""
 
     counting_s: float
-    first: bool
+    first: bool  # stop at the first violation
     reduce_reads: bool
 
 
@@ -150,7 +150,11 @@ class BoundedSearch:
             raise
 
     def _try_few_switches(self) -> None:
-        """Run the context-bounded search, and set up the reduction with what it has learned."""
+        """Run the context-bounded search, which also finds reads of data that no worker writes.
+
+        These constant reads (`free_steps`) do not count towards the step limit, and the exhaustive
+        search runs them in only one order.
+        """
         space, bounds, checks = self._space, self._bounds, self._program.checks
         search = ContextBoundedSearch(
             space, partial(checks.final_violation, space), bounds.pauses, bounds.moves_max
@@ -175,7 +179,7 @@ class BoundedSearch:
             self._report_progress()
 
     def _reduced_successors(self, state: State) -> list[tuple[Move, State]]:
-        """Expand a state. Let new processes finish, or hundreds would wait for the next layer."""
+        """Expand a state. Run each new process to its end, so that few are suspended at once."""
         assert self._reduction is not None
         starts = self._program.process_starts
         edges = self._reduction.successors(state)
@@ -185,7 +189,7 @@ class BoundedSearch:
         return edges
 
     def _visit_layers(self) -> bool:
-        """Search breadth-first. Return False if the reduction was refuted and needs a restart."""
+        """Search breadth-first. Return False if a worker wrote data assumed to be constant."""
         layers = self._layers
         for layer in layers:
             if self._strategy.first and self._failing_schedule is not None:
@@ -227,7 +231,8 @@ class BoundedSearch:
         if (schedule := self._failing_schedule) is not None:
             shortest = self._shortest is not None and not self._reads_reduced
             counterexample = replace(confirm(program, space, schedule), shortest=shortest)
-        elif stop and (self._truncated or not self._reduction):  # many reads resemble a loop
+        elif stop and (self._truncated or not self._reduction):
+            # Otherwise, a long series of constant reads could be mistaken for a retry loop.
             retry_loop = find_retry_loop(space, self._truncated or self._layers.layer)
         return Exploration(
             program=program.name,

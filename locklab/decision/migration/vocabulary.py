@@ -1,4 +1,4 @@
-"""Validates answers of every model, one at a time, so that a bad one does not lose the others."""
+"""Validates answers from any checklist version, keeping the valid ones and reporting the rest."""
 
 import reprlib
 from collections.abc import Collection, Mapping
@@ -26,7 +26,7 @@ ORDERED = (
 
 @cache
 def vocabulary() -> Table:
-    """The keys and values of models 2 and 3. Lists of designs also accept the current ones."""
+    """The answers of checklist versions 2 and 3, extended with the current design IDs."""
     table, model = read(Path(__file__).with_suffix(".toml")), catalogue()
     variants = {use.variant for use in model.uses["main"]} | {one.variant for one in model.refusals}
     for key in ("would_help", "would_not_help"):
@@ -79,10 +79,10 @@ def _list_error(key: str, value: Any, allowed: Collection[str]) -> str:
     return next(filter(None, (check_choice(one, allowed, f"entry of {key}") for one in value)), "")
 
 
-def _number_error(key: str, value: Any, unit: str, zero: bool, highest: int) -> str:
+def _number_error(key: str, value: Any, unit: str, allow_zero: bool, highest: int) -> str:
     kind = f"a number ({unit})" if unit else "a whole number"
-    expected = f"{key} must be {kind} {'from' if zero else 'above'} 0 and up to {highest:,}"
+    expected = f"{key} must be {kind} {'from' if allow_zero else 'above'} 0 and up to {highest:,}"
     if not isinstance(value, int | float) or isinstance(value, bool):
         return f"{expected}, not {reprlib.repr(value)}."
-    valid = 0 <= value <= highest and (value or zero) and (unit or value == int(value))
+    valid = 0 <= value <= highest and (value or allow_zero) and (unit or value == int(value))
     return "" if valid else f"{expected}."

@@ -14,20 +14,22 @@ from locklab.engine.model.trace import Trace
 STEPS_MIN, STEPS_MAX = 8, 12
 _STEPS_MIN_ALONE = 5  # a single worker takes fewer steps, so its captions can be wider
 _WIDTH, _LANES = 1080, 4
+_FONT_SIZE, _CAPTION_GAP = 13, 3
+_LOCK_KEYS = "*lock*"
 
 
 def strip(trace: Trace) -> Picture:
-    sheet = _Strip(Story(trace, "*lock*"))
+    sheet = _Strip(Story(trace, _LOCK_KEYS))
     sheet.row(max(1, sheet.step_count - STEPS_MAX + 1), max(1, sheet.step_count))
     sheet.legend()
-    return sheet.picture("live")
+    return sheet.picture(theme="live")
 
 
 class _Strip(Timeline):
     """Omits what the stepper shows elsewhere: next commands, notes and the verdict."""
 
-    above, below = 16, 14
-    labels_overlaps = False
+    above, below = 16, 14  # the padding of each lane, in pixels
+    show_overlap_labels = False
 
     def __init__(self, story: Story) -> None:
         super().__init__(story, _WIDTH)
@@ -46,7 +48,10 @@ class _Strip(Timeline):
     def _caption(self, mark: Mark) -> list[tuple[str, str]]:
         if mark.fault == moves.CRASH:
             return [(CRASHES, "")]
-        lines = [(line, "code") for line in wrap(mark.command, self.column - 3, 13, lines=2)]
+        lines = [
+            (line, "code")
+            for line in wrap(mark.command, self.column - _CAPTION_GAP, _FONT_SIZE, lines=2)
+        ]
         if len(lines) > 1 and len(self.worker_names) > 2:
             lines = [(self._truncate(mark.command), "code")]
         if mark.reply:
@@ -54,5 +59,5 @@ class _Strip(Timeline):
         return lines
 
     def _truncate(self, text: str) -> str:
-        length = int((self.column - 3) / (13 * MONO_EM))
+        length = int((self.column - _CAPTION_GAP) / (_FONT_SIZE * MONO_EM))
         return text if len(text) <= length else text[: length - 1].rstrip() + "…"

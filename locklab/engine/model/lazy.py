@@ -28,7 +28,8 @@ def lazy(package: str, where: Mapping[str, str]) -> Callable[[str], Any]:
             known = ", ".join(sorted(where))
             raise AttributeError(f"{package} has no {name!r}. It has: {known}.")
         value = getattr(importlib.import_module(where[name], package), name)
-        setattr(sys.modules[package], name, value)  # lets `formatting` find the object by name
+        # Cache it on the package, which is also where replay lines look up its name.
+        setattr(sys.modules[package], name, value)
         return value
 
     return load

@@ -74,7 +74,8 @@ class Coverage:
 
     Attributes:
         context_switches: the bound on preemptions at conflicting commands, without pauses.
-        with_pauses: the bound with pauses at those switches, or None if none was completed.
+        with_pauses: the same bound when a preempted worker may also pause, or None if no such
+            search finished.
     """
 
     context_switches: int
@@ -127,7 +128,7 @@ class Reason(StrEnum):
 
     # An invariant holds vacuously.
     NO_DATA_CHANGED = auto()
-    DATA_NOT_REACHED = auto()
+    DATA_NOT_REACHED = auto()  # no worker accessed the data that is being checked
     WORK_NOT_DUE = auto()
     EVERYTHING_IGNORED = auto()
     KEY_OPERATION_MISSING = auto()
@@ -137,7 +138,7 @@ class Reason(StrEnum):
     SECTION_NOT_ENTERED = auto()
     SECTION_EMPTY = auto()
     TOO_FEW_CONTENDERS = auto()
-    CUSTOM_NEED = auto()
+    CUSTOM_NEED = auto()  # a custom invariant's precondition never occurred
 
     # The bounds are too narrow.
     TIME_NEVER_PASSED = auto()

@@ -207,6 +207,7 @@ def check_without_acquiring(me: Any) -> str:
     return "done"
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "look-then-take",

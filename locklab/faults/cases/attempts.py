@@ -138,6 +138,7 @@ def pipelined_worker(*, flushes_first: bool, nx: bool = True) -> Worker:
     return worker
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "nested-acquire",

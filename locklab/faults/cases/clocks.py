@@ -305,6 +305,7 @@ def mismatched_participants(wait_ms: Callable[[int, int], int]) -> dict[str, Wor
     return {"A": participant(200, wait_ms), "B": participant(100, wait_ms)}
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "lease-from-the-queue",

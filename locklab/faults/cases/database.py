@@ -235,6 +235,7 @@ duplicate_rejected = on_reply("a duplicate insert was rejected", "INSERT", reply
 sale_rejected = on_reply("a sale was rejected because the item was sold out", "UPDATE", reply=0)
 version_conflict = on_reply("a write based on an outdated version was rejected", "UPDATE", reply=0)
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "retry-charges-again",

@@ -233,6 +233,7 @@ def shop_and_script(pay: Worker) -> dict[str, Worker]:
     return {"A": with_lease(pay), "S": admin_script(pay)}
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "script-without-the-lock",

@@ -183,6 +183,7 @@ def released_after_error(lab: Lab) -> str | None:
     return lock_is_released(lab)
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "lost-lease-hides-the-error",

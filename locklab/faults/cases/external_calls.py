@@ -242,6 +242,7 @@ def price_sender(request: str, *, attempts: int = 2) -> Worker:
     return push
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "a-new-key-for-each-try",

@@ -403,6 +403,7 @@ def two_debit_worker(where: str) -> Worker:
     return worker
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "number-ignored",

@@ -330,6 +330,7 @@ def ran_at_most_once(lab: Lab) -> str | None:
     return None if count <= 1 else f"the job of one period ran {count} times"
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "runs-twice-per-period",

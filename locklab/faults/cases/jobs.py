@@ -312,6 +312,7 @@ generated_twice = Danger(
 )
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "appended-twice",

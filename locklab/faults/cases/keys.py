@@ -164,6 +164,7 @@ def no_leaked_locks(lab: Lab) -> str | None:
     return None
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "one-thing-two-keys",

@@ -284,6 +284,7 @@ def completed_work_is_kept(lab: Lab) -> str | None:
     )
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "renewal-stops-after-one-failure",

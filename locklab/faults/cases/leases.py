@@ -182,6 +182,7 @@ def job_worker(condition: str = "", *, claims: bool = True) -> Worker:
 
 fenced_job_worker = job_worker(" AND attempt = ? AND state = 'open'")
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "ttl-below-the-work",

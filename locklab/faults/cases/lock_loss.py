@@ -234,6 +234,7 @@ flushed_while_held = Danger(
     workers_in_section,
 )
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "failover-loses-the-lock",

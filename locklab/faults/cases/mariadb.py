@@ -72,6 +72,7 @@ def count_lost_updates(worker: Worker) -> dict[str, str]:
     return counts
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "released-before-the-commit",

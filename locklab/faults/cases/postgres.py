@@ -350,6 +350,7 @@ row_already_existed = on_reply(
 )
 no_job_available = on_reply("a second worker found no job to claim", "UPDATE", reply=[])
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "overwritten-after-the-release",

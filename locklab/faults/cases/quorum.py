@@ -68,6 +68,7 @@ def with_a_restart(worker: Worker, restarts: Worker) -> dict[str, Worker]:
     return {"A": worker, "B": worker, "R": restarts}
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "quorum-forgets",

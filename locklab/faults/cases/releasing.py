@@ -97,6 +97,7 @@ def token_seeded_before_fork(me: Any) -> str:
     return f"{random.Random('before the fork').getrandbits(32):08x}"
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "late-delete",

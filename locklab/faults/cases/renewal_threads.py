@@ -95,6 +95,7 @@ def waiter_acquires_lock(lab: Lab) -> str | None:
     return None
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "helper-dies-unnoticed",

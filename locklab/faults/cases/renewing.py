@@ -95,6 +95,7 @@ def reacquiring_worker(*, rereads: bool) -> Worker:
     return worker
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "blind-renewal",

@@ -145,6 +145,7 @@ def log_busy_error(me: Any) -> str:
     return "done"
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "blocked-for-an-hour",

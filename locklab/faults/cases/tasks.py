@@ -127,6 +127,7 @@ each_thread_releases_own_lock = Invariant(
     "Each thread and task releases its own lock", _check_releasing_thread, start=""
 )
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "heartbeat-on-a-busy-loop",

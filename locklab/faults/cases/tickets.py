@@ -167,6 +167,7 @@ def describe_throughput(buyer: Worker) -> str:
     )
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "sold-without-its-claim",

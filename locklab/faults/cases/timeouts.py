@@ -358,6 +358,7 @@ def waiter_acquires_lock(lab: Lab) -> str | None:
     return None
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "silence-taken-for-no",

@@ -299,6 +299,7 @@ insufficient_funds = on_reply(
 no_job_available = on_reply("a second worker found no job to claim", "UPDATE", reply=[])
 claim_taken_over = Danger("an expired claim was taken over", _is_takeover)
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "commit-after-the-release",

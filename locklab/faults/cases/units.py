@@ -113,6 +113,7 @@ def deadline_guarded_worker(*, clock_scale: int) -> Worker:
     return worker
 
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "seconds-for-milliseconds",

@@ -123,6 +123,7 @@ def compare_ward_version(me: Any) -> str:
 
 transaction_retried = event_occurred("a transaction was retried after a conflict", "again")
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "version-is-a-second",

@@ -379,6 +379,7 @@ crashed_in_queue = Danger(
     lambda transition: transition.move.kind == schedule.CRASH and "queue" in transition.after,
 )
 
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
 CASES = (
     Case(
         "outage-counted-as-busy",

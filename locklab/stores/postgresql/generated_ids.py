@@ -1,8 +1,8 @@
 """Reproducible replacements for the UUID functions, lastval() and currval().
 
 UUIDs are derived from a counter that is restored with the sequences. The values of lastval() and
-currval() outlive transactions, and so the history that is replayed. They are kept in the snapshot
-and passed to replacement functions as an argument.
+currval() persist across transactions, so replaying the open transactions cannot restore them. They
+are kept in the snapshot and passed to replacement functions as an argument.
 """
 
 from __future__ import annotations
@@ -68,7 +68,8 @@ CREATE FUNCTION lastval(known jsonb) RETURNS bigint RETURN {schema}.currval(know
 
 def create_id_functions(schema: str) -> str:
     """Return SQL that creates the replacement functions in `schema`, which must be current."""
-    # Each has the original name, which becomes the name of a result column.
+    # Each has the original name, which becomes the name of a result column. A dummy argument
+    # distinguishes it from the built-in function.
     wrappers = [
         f"CREATE FUNCTION {name}(labkit bool) RETURNS uuid RETURN labkit_uuid({version})"
         for name, version in UUID_FUNCTIONS.items()

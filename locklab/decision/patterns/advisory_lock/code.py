@@ -22,7 +22,7 @@ def run_locked(
     job,
     # endif
 ):
-    """Return True if `work` ran. It must check what is left to do, and commit through `db`."""
+    """Return True if `work` ran. It must skip anything already done, and commit through `db`."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     # begin excerpt

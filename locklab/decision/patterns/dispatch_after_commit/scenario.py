@@ -44,6 +44,7 @@ def dispatch_before_commit(worker):
 
 
 def check(lab):
+    """Describe an accepted outcome or a known limitation. A violation fails an assertion."""
     if lab.crashed and "queued" not in lab.state:
         return "The crash between the commit and the dispatch loses the job."
     assert not lab.state.get("requeued"), "The job is dispatched before its order is visible."
@@ -58,6 +59,8 @@ CASES = [
     )
 ]
 MUTANTS = [
+    # Move the dispatch into the transaction.
     Mutant("python", "    dispatch(order_id)", "        dispatch(order_id)"),
+    # Also dispatch before the transaction.
     Mutant("php", "    transaction($db, f", "    $dispatch($orderId); transaction($db, f"),
 ]
