@@ -29,6 +29,7 @@ The modules, starting from the entry point:
     child_process     one operating-system process, with its sockets and output
     clock             virtual time, using libfaketime and strace
     closing_output    the lines with which a program reports its result
+    php_sessions      recognizes and removes the file sessions that PHP creates
     php_settings      additional ini files, and the cache of compiled PHP code
     loaded_files      records the files that a PHP program loads
     clock_use         evidence that a program without virtual time uses its clock

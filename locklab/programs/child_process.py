@@ -24,7 +24,7 @@ from pathlib import Path
 
 from locklab.engine.model.formatting import strip_terminal_codes
 from locklab.engine.runtime import time_limit
-from locklab.programs import clock, reaper, seccomp
+from locklab.programs import clock, php_sessions, reaper, seccomp
 from locklab.programs.capture import STILL_PARSING, Capture, OutputLimiter, line_batches
 from locklab.programs.clock import Clock, Wait
 from locklab.programs.database_env import database_environment
@@ -418,12 +418,17 @@ class ChildProcess:
 
     @property
     def stop_reason(self) -> str:
-        """Why the run cannot continue (a blocked connection or too much output), or ""."""
+        """Why the run cannot continue (such as a blocked connection), or ""."""
         self._parse_new_output()
         if self._output.exceeded and not self._sandbox.rejection:
             return (
                 f"printed more than {self._output.exceeded} in one run, so Lock Lab stopped it. "
                 "Check for an endless loop, or turn off verbose logging"
+            )
+        if self.randomness is not None and php_sessions.ID_FAILURE in self._error:
+            return self._sandbox.rejection or (
+                "could not create a PHP session, probably because an earlier search left files "
+                "with the same seeded IDs in session.save_path. Remove them, or use --seed none"
             )
         return self._sandbox.rejection
 

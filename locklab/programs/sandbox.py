@@ -20,6 +20,7 @@ from collections.abc import Container, Mapping
 
 from locklab.programs import file_calls, seccomp
 from locklab.programs.endpoints import Endpoint, canonical_ip
+from locklab.programs.php_sessions import SessionIds
 from locklab.programs.policy import DNS_PORT, Destination, Policy, is_local
 from locklab.programs.seccomp import Notification
 from locklab.programs.seeding import RandomSource
@@ -70,7 +71,7 @@ class Sandbox:
         self._simulated = simulated
         self._environment = environment
         self._files = files
-        self._randomness = randomness
+        self._session_ids = SessionIds(policy.files.sessions, randomness)
         self._thread: threading.Thread | None = None
         self._connecting: list[tuple[socket.socket, Notification, Destination]] = []
 
@@ -116,16 +117,19 @@ class Sandbox:
         with contextlib.suppress(OSError, OverflowError):  # the kernel rejects invalid arguments
             if call.syscall != "getrandom":
                 self._record(call)
-            elif self._randomness is not None and not seccomp.unavailable():
-                data = self._randomness.read(min(call.args[1], _MAX_RANDOM_BYTES), call.args[2])
-                seccomp.respond_with_data(listener, call, data)
-                return
+            elif not seccomp.unavailable():
+                size = min(call.args[1], _MAX_RANDOM_BYTES)
+                if (data := self._session_ids.random_bytes(size, call.args[2])) is not None:
+                    seccomp.respond_with_data(listener, call, data)
+                    return
         seccomp.respond(listener, call, 0)
 
     def _record(self, call: Notification) -> None:
         """Record a file change, an IPC object or a file lock."""
         if call.syscall in seccomp.FILE_SYSCALLS:
             for change in file_calls.changes(call):
+                if owner := self._session_ids.owner_of(change.path, self._files):
+                    self._files.collided |= owner is not self._files  # both found the ID unused
                 self._policy.files.record(self._files, change)
         elif call.syscall in file_calls.IPC_OBJECTS:
             if name := file_calls.ipc_object(call):

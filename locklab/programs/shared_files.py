@@ -21,6 +21,7 @@ from pathlib import Path
 from locklab.engine.model.formatting import apply_display_names
 from locklab.programs.file_calls import Change, Operation
 from locklab.programs.loaded_files import LIST_NAME
+from locklab.programs.php_sessions import SessionFiles
 from locklab.programs.read_watch import ReadWatch
 
 _APPENDS = {Operation.APPEND, Operation.APPEND_AND_READ}
@@ -74,6 +75,7 @@ class FileLedger:
     def __init__(self, ignored: Sequence[str] = ()) -> None:
         self._ignored = [*ignored, *map(os.path.realpath, ignored)]
         self._files: dict[str, _History] = {}
+        self.sessions = SessionFiles()
         self._reads = ReadWatch()
         self._lock = threading.Lock()  # each run reports from its own thread
 
@@ -179,6 +181,7 @@ class FileLedger:
         folder, name = os.path.split(path)
         return (
             history.unique_name
+            or path in self.sessions.owners
             or apply_display_names(name) != name  # it contains one of the worker's tokens
             or (not history.persistent and bool(_GENERATED_NAME.search(name)))
             or self._is_private(folder)
