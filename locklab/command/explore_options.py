@@ -40,8 +40,8 @@ side effects:
   One search runs your program many times, and its side effects (HTTP requests,
   emails, file writes) really happen, once per run. Connections to other hosts
   are blocked unless you allow them with --allow-connect. Local servers stay
-  reachable, with a warning at the first connection. If this platform cannot
-  block connections, Lock Lab warns you before the first run."""
+  reachable, with a warning, for workers but not for --setup. If this platform
+  cannot block connections, Lock Lab warns you before the first run."""
 
 _NAMED_INVARIANTS = textwrap.fill(
     ", ".join(INVARIANTS),

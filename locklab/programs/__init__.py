@@ -7,6 +7,7 @@ The modules, starting from the entry point:
 
     worker            `process(...)`, which wraps a command as a worker
     setup_commands    runs programs once to create the initial data
+    setup_policy      keeps them away from local servers and SQLite databases
     setup_proxies     their SQL proxies, which allow schema changes
     command_line      parses and validates that command
     reply_tree        memoizes what a program does after each sequence of replies

@@ -66,6 +66,10 @@ class Policy:
             return ""
         return self._remote_rejection(destination, "which is on another host")
 
+    def file_rejection(self, path: str) -> str:
+        """Like `rejection`, for a change to a file. A worker may change any file."""
+        return ""
+
     def record_connection(self, destination: Destination) -> None:
         """Record that a real server was reached, and warn unless the user has allowed it."""
         self.used.add(str(destination))

@@ -48,7 +48,7 @@ class Sandbox:
         randomness: its random bytes, or None to use those of the system.
 
     Attributes:
-        rejection: why its first blocked connection was blocked, or "".
+        rejection: why its first blocked call was blocked, or "".
     """
 
     def __init__(
@@ -114,24 +114,35 @@ class Sandbox:
         if call.syscall in ("connect", "sendto", "sendmsg", "sendmmsg"):
             seccomp.respond(listener, call, self._decide(listener, call))
             return
+        error = 0
         with contextlib.suppress(OSError, OverflowError):  # the kernel rejects invalid arguments
-            if call.syscall != "getrandom":
+            if call.syscall in seccomp.FILE_SYSCALLS:
+                error = self._decide_file_call(call)
+            elif call.syscall != "getrandom":
                 self._record(call)
             elif not seccomp.unavailable():
                 size = min(call.args[1], _MAX_RANDOM_BYTES)
                 if (data := self._session_ids.random_bytes(size, call.args[2])) is not None:
                     seccomp.respond_with_data(listener, call, data)
                     return
-        seccomp.respond(listener, call, 0)
+        seccomp.respond(listener, call, error)
+
+    def _decide_file_call(self, call: Notification) -> int:
+        """Record the call's changes and return 0, or return the errno with which it must fail."""
+        changes = file_calls.changes(call)
+        for change in changes:
+            if rejection := self._policy.file_rejection(change.path):
+                self.rejection = self.rejection or rejection
+                return errno.EACCES
+        for change in changes:
+            if owner := self._session_ids.owner_of(change.path, self._files):
+                self._files.collided |= owner is not self._files  # both found the ID unused
+            self._policy.files.record(self._files, change)
+        return 0
 
     def _record(self, call: Notification) -> None:
-        """Record a file change, an IPC object or a file lock."""
-        if call.syscall in seccomp.FILE_SYSCALLS:
-            for change in file_calls.changes(call):
-                if owner := self._session_ids.owner_of(change.path, self._files):
-                    self._files.collided |= owner is not self._files  # both found the ID unused
-                self._policy.files.record(self._files, change)
-        elif call.syscall in file_calls.IPC_OBJECTS:
+        """Record an IPC object or a file lock."""
+        if call.syscall in file_calls.IPC_OBJECTS:
             if name := file_calls.ipc_object(call):
                 self._policy.used.add(name)
         else:

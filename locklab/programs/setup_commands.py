@@ -18,10 +18,10 @@ from locklab.programs.child_process import ChildProcess, defer_sigint
 from locklab.programs.command_line import parse_command
 from locklab.programs.controller import Controller
 from locklab.programs.endpoints import parse_endpoints
-from locklab.programs.policy import Policy
 from locklab.programs.random_values import ValueMap
 from locklab.programs.reaper import run_folder
 from locklab.programs.seeding import NameCollision, RandomSource
+from locklab.programs.setup_policy import SetupPolicy
 from locklab.stores.http_stub import OK, HttpRequest, HttpStub
 from locklab.stores.migration import Migration, Recorder
 
@@ -53,7 +53,7 @@ class SetupCommands:
         self._commands = [parse_command(command) for command in commands]
         self._has_database, self._redis_version = has_database, redis_version
         self._real_time, self._seed = real_time, seed
-        self._policy = Policy(parse_endpoints(allow_connect), has_database)
+        self._policy = SetupPolicy(parse_endpoints(allow_connect), has_database)
         self._recording: list[Command] | None = None
         self.migration = Migration.of(self._run_all)
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.sql import Statement, outline
 from locklab.sql.script import ScriptStatement
 from locklab.stores.load_progress import notify
@@ -42,6 +42,18 @@ def for_scratch_database(statements: Sequence[ScriptStatement]) -> tuple[ScriptS
                 result += _database_options(sql)
             exists = sql.head.verb != "DROP"
     return tuple(result)
+
+
+def reject_ineffective_collation(statement: Statement, scratch: str) -> None:
+    """Reject a MySQL migration's database options if the scratch database would not get them."""
+    name = _database_name(statement)
+    if not name or not statement.contains("collate", "charset", "character set", "char set"):
+        return
+    if name != scratch.lower() or statement.contains("if not exists"):
+        raise NotModelled(
+            f'"{statement}" would not set the character set or collation of the database that '
+            "workers use. Move it to a --sql file, or use ALTER DATABASE without a database name."
+        )
 
 
 def _filled_database(names: Sequence[str], statements: Sequence[ScriptStatement]) -> str:

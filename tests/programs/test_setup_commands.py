@@ -1,16 +1,22 @@
 """`locklab explore --setup`."""
 
+import contextlib
 import json
+import select
+import socket
+import sqlite3
 import subprocess
 import sys
 
 import pytest
 
 from locklab import replay
+from locklab.programs import seccomp
 from locklab.programs.setup_commands import SetupCommands
 from locklab.stores import mariadb, postgres
 
 pytestmark = [pytest.mark.needs("php"), pytest.mark.slow]
+needs_seccomp = pytest.mark.skipif(bool(seccomp.unavailable()), reason="needs seccomp")
 
 REDIS = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), getenv('REDIS_PORT'));"
 DATABASE = """$db = new PDO(getenv('DB_CONNECTION') . ':host=127.0.0.1;port=' . getenv('DB_PORT')
@@ -105,3 +111,44 @@ def test_work_that_the_setup_schedules_for_later_is_reported(tmp_path):
 def test_malformed_batch_is_reported_as_an_error_of_the_setup(tmp_path):
     result = explore(tmp_path, DATABASE + "$db->exec('DO 1; DO `a');", "", "--dialect", "mariadb")
     assert "php setup.php, cannot continue. Its SQL is malformed at line 1" in result["error"]
+
+
+@needs_seccomp
+@pytest.mark.parametrize("allowed", [False, True])
+def test_setup_reaches_a_local_server_only_if_allowed(tmp_path, allowed):
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        address = f"127.0.0.1:{server.getsockname()[1]}"
+        options = ["--allow-connect", address] * allowed
+        result = explore(tmp_path, f"@fsockopen('{address}');", "$r->incr('n');", *options)
+        assert bool(select.select([server], [], [], 0)[0]) == allowed
+    assert allowed or "could erase a real database" in result["error"]
+
+
+@needs_seccomp
+def test_setup_changes_only_its_own_sqlite_databases(tmp_path):
+    file = tmp_path / "real"
+    with contextlib.closing(sqlite3.connect(file)) as connection:
+        connection.execute("CREATE TABLE item (id)")
+    before = file.read_bytes()
+    (tmp_path / "link").symlink_to(file)
+    for change in "fopen('link', 'w')", "unlink('real')", "rename('worker.php', 'real')":
+        result = explore(tmp_path, f"copy('real', 'own'); unlink('own'); @{change};", "")
+        assert f"existing SQLite database {file}" in result["error"]
+        assert file.read_bytes() == before
+
+
+@pytest.mark.needs("mariadb")
+def test_collation_that_workers_would_not_get_is_rejected(tmp_path):
+    sql = "ALTER DATABASE COLLATE utf8mb4_bin; CREATE DATABASE shop COLLATE utf8mb4_bin"
+    result = explore(tmp_path, f"{DATABASE} $db->exec('{sql}');", "", "--dialect", "mariadb")
+    assert 'shop COLLATE utf8mb4_bin" would not set' in result["error"]
+
+
+@pytest.mark.needs("postgresql")
+def test_missing_extension_is_skipped_but_a_default_isolation_level_is_rejected(tmp_path):
+    setup = """$db->exec('BEGIN; CREATE EXTENSION "uuid-ossp";
+        CREATE TABLE item (id UUID DEFAULT uuid_generate_v4()); COMMIT');
+    $name = getenv('DB_DATABASE');
+    $db->exec("ALTER DATABASE $name SET default_transaction_isolation = serializable");"""
+    result = explore(tmp_path, DATABASE + setup, "", "--dialect", "postgresql")
+    assert "sets default_transaction_isolation=serializable" in result["error"]

@@ -11,9 +11,10 @@ import pymysql
 from pymysql.converters import encoders
 
 from locklab.engine.model.errors import LabkitError
+from locklab.sql import MYSQL, outline
 from locklab.stores.dump_limits import check_row_count, require_allowed_host, require_database_name
 from locklab.stores.mysql.dialect import quoted
-from locklab.stores.mysql.dump_code import dump_stored_code
+from locklab.stores.mysql.dump_code import Query, dump_stored_code
 from locklab.stores.mysql.server import MariaServer, parse_server_url
 
 _LIST_TABLES = "SHOW FULL TABLES WHERE Table_type = 'BASE TABLE'"
@@ -75,8 +76,16 @@ def _dump_statements(connection: Any) -> Iterator[str]:
     counts = " + ".join(f"(SELECT count(*) FROM {name})" for name in names)
     check_row_count(int(query(f"SELECT {counts}")[0][0]))
     yield "SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00'"
+    yield from _dump_sequences(query)
+    database = query("SELECT DATABASE()")[0][0].lower()
     for name in names:
-        yield str(query(f"SHOW CREATE TABLE {name}")[0][1])
+        definition = outline(str(query(f"SHOW CREATE TABLE {name}")[0][1]), MYSQL)
+        yield definition.rewrite(  # A default names its sequence as nextval(`database`.`name`).
+            (call + 2, call + 4, "")
+            for call in definition.calls
+            if definition.starts_with('nextval ( "" .', at=call)
+            and definition.tokens[call + 2].name == database
+        )
         writable = {  # The server would round a FLOAT to six digits, so read it as a DOUBLE.
             quoted(column[0]): " + 0e0" if str(column[1]).split()[0] == "float" else ""
             for column in query(f"SHOW COLUMNS FROM {name}")
@@ -87,6 +96,15 @@ def _dump_statements(connection: Any) -> Iterator[str]:
             values = ", ".join("(" + ", ".join(map(_literal, row)) + ")" for row in rows)
             yield f"INSERT INTO {name} ({', '.join(writable)}) VALUES {values}"
     yield from dump_stored_code(query)
+
+
+def _dump_sequences(query: Query) -> Iterator[str]:
+    """Copy MariaDB's sequences. They skip their cached values, as after a server restart."""
+    for row in query("SHOW FULL TABLES WHERE Table_type = 'SEQUENCE'"):
+        name = quoted(row[0])
+        yield str(query(f"SHOW CREATE SEQUENCE {name}")[0][1])
+        value = int(query(f"SELECT next_not_cached_value FROM {name}")[0][0])
+        yield f"ALTER SEQUENCE {name} RESTART WITH {value}"
 
 
 def _literal(value: Any) -> str:

@@ -26,11 +26,17 @@ _KINDS = {
         3,
     ),
 }
+_TRIGGER_GRANTEES = """
+SELECT grantee FROM information_schema.user_privileges WHERE privilege_type = 'TRIGGER' UNION \
+SELECT grantee FROM information_schema.schema_privileges WHERE privilege_type = 'TRIGGER' \
+AND DATABASE() LIKE table_schema
+""".strip()
 
 
 def dump_stored_code(query: Query) -> Iterator[str]:
     """Yield the definitions. They must follow the rows, so that no trigger fires again."""
     database = query("SELECT DATABASE()")[0][0].lower()
+    _report_hidden_triggers(query)
     for kind, (listing, column) in _KINDS.items():
         try:
             rows = [query(f"SHOW CREATE {kind} {quoted(row[0])}")[0] for row in query(listing)]
@@ -45,6 +51,19 @@ def dump_stored_code(query: Query) -> Iterator[str]:
                 yield without_qualifiers(outline(row[column], MYSQL), [database])
             else:
                 notify(f"--sql: the {kind.lower()} {row[0]} was not copied (access denied).")
+
+
+def _report_hidden_triggers(query: Query) -> None:
+    """Without the TRIGGER privilege, the server lists no triggers and reports no error."""
+    ((current_user, database),) = query("SELECT CURRENT_USER(), DATABASE()")
+    user, _, host = current_user.rpartition("@")
+    account = f"{literal(user)}@{literal(host)}"
+    if (account,) not in query(_TRIGGER_GRANTEES):
+        notify(
+            "--sql: this account may be unable to see triggers. Hidden triggers are not copied, "
+            "so the verdict ignores their effects. If the database has any, run as an "
+            f"administrator: GRANT TRIGGER ON {quoted(database)}.* TO {account};"
+        )
 
 
 def _quoting(sql_mode: str) -> str:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Sequence
+from functools import partial
 from itertools import count, groupby
 from pathlib import Path
 
@@ -24,6 +25,7 @@ from locklab.stores.mysql.scratch import Scratch
 from locklab.stores.mysql.server import URL, MariaServer
 from locklab.stores.mysql.stored_code import StoredCode, StoredObject, subject_of, without_definer
 from locklab.stores.mysql.uuids import seed_statement, with_seeded_uuids
+from locklab.stores.single_database import reject_ineffective_collation
 
 #: The error codes for access denied to a database, a file, a table, a column and an operation.
 _ACCESS_DENIED = {1044, 1045, 1142, 1143, 1227}
@@ -109,16 +111,17 @@ class _Loader:
             with contextlib.suppress(QueryError):  # MySQL requires SESSION_VARIABLES_ADMIN
                 session.run_sql(seed)
                 settings.append(seed)
-            return MigrationConnection(self._server, settings, schema, self._admit)
+            return MigrationConnection(self._server, settings, schema, partial(self._admit, schema))
 
         session.run_sql("COMMIT")
         if self._is_mariadb and not self._scratch:
             _create_routine_table(self._server)
         migration.apply(Recorder("mysql", schema, connect))
 
-    def _admit(self, statement: Statement) -> str:
+    def _admit(self, schema: str, statement: Statement) -> str:
         """Check a migration's statement, and return the SQL to run in its place."""
         statement = without_definer(statement)
+        reject_ineffective_collation(statement, schema)
         _reject_file_access(statement)
         if subject := subject_of(statement):
             self._register(statement, subject)

@@ -38,6 +38,10 @@ SELECT format('ALTER SEQUENCE %s CACHE 1', oid::regclass)
 FROM pg_sequence JOIN pg_class ON oid = seqrelid WHERE seqcache > 1 AND relnamespace IN ({schemas})
 """
 _GUARD_IS_MISSING = "SELECT to_regproc('{schema}.labkit_trigger_guard') IS NULL"
+_ISOLATION_DEFAULTS = """
+SELECT setting, setdatabase, setrole FROM pg_db_role_setting, unnest(setconfig) setting
+WHERE setting LIKE 'default_transaction_isolation=%' AND setting NOT ILIKE '%=read committed'
+"""
 _CONFINED = (
     f"With {URL}, SQL can only change Lock Lab's scratch tables. Functions, triggers, extensions "
     f"and further schemas need an account with CREATEROLE and CREATEDB. Unset {URL} to use a "
@@ -98,7 +102,15 @@ class Loader:
                 f"CREATEROLE and CREATEDB. Grant those, or unset {URL}."
             )
         connect = partial(MigrationConnection, login, database, self._schema, self._admit)
+        before = self._session.run_sql(_ISOLATION_DEFAULTS)[0]
         migration.apply(Recorder("postgresql", database, connect))
+        for row in self._session.run_sql(_ISOLATION_DEFAULTS)[0]:
+            if row not in before:  # The catalog also shows the effects of dynamic SQL.
+                raise LabkitError(
+                    f"A setup command sets {row[0]} with ALTER DATABASE or ALTER ROLE, which "
+                    "would not apply to workers. Remove the statement, and set the isolation "
+                    "level on the worker's connection."
+                )
 
     def _admit(self, statement: Statement) -> str:
         """Check a migration's statement, and return the SQL to run in its place."""
@@ -107,6 +119,12 @@ class Loader:
             reject_nondeterministic(statement, has_clock=True)
         if statement.verb == "COPY":
             raise NotModelled("COPY is not supported in a program. Put the rows in an SQL file.")
+        if statement.starts_with("create extension") and not statement.contains(";"):
+            name = _object_name(statement)
+            query = f"SELECT 1 FROM pg_available_extensions WHERE name = {literal(name)}"
+            if not self._session.run_sql(query)[0]:
+                self._skip_extension(name, "it is not installed")
+                return "DO 'BEGIN END'"
         return self._redirected(statement)
 
     def _run_generated(self, *queries: str) -> None:
@@ -180,10 +198,14 @@ class Loader:
         except QueryError as error:
             if in_transaction:
                 self._session.run_sql("ROLLBACK TO labkit_extension")
+            self._skip_extension(name, error.message)
+
+    def _skip_extension(self, name: str, reason: str) -> None:
+        if name not in self._missing_extensions:
             self._missing_extensions.append(name)
             builtin = name in ("uuid-ossp", "pgcrypto", "pg_uuidv7")
             note = " Lock Lab provides its functions for random UUIDs." * builtin
-            notify(f"Continuing without the extension {name}: {error.message}.{note}")
+            notify(f"Continuing without the extension {name}: {reason}.{note}")
 
     def _advice(self, error: QueryError) -> str:
         if str(error).startswith("InsufficientPrivilege"):

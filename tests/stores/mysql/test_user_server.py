@@ -10,7 +10,7 @@ from pathlib import Path
 import pymysql
 import pytest
 
-from locklab import LabkitError, process
+from locklab import LabkitError, process, replay
 from locklab.stores import mariadb
 from locklab.stores.mysql import installation, launcher, tables
 from locklab.stores.mysql import server as servers
@@ -244,6 +244,26 @@ def test_copying_a_database_only_reads_it(server, admin):
     assert "(`id`, `a``b`) VALUES ('1', '7')" in statements[-1]
     queries = "".join(f"{sql}\n" for (sql,) in log)
     assert re.fullmatch(r"(SET .*\n)+START .* READ ONLY\n((SHOW|SELECT) .*\n)+", queries)
+
+
+def test_read_only_account_copies_sequences_and_is_told_about_triggers(server, admin, capsys):
+    admin("""
+        CREATE SEQUENCE shop.ids NOCACHE; DO SETVAL(shop.ids, 41);
+        CREATE TABLE shop.shop (id INT PRIMARY KEY DEFAULT NEXTVAL(shop.ids));
+        GRANT SELECT ON shop.* TO me@localhost
+    """)
+    url = f"mysql://me:a%3Ab@localhost/shop?unix_socket={server.address['unix_socket']}"
+    statements = dump_database(url, None)
+    admin(capsys.readouterr().err.partition("administrator: ")[2].strip())
+    assert dump_database(url, None) == statements and "TRIGGER" not in capsys.readouterr().err
+
+    def setup(lab):
+        lab.shared.db = mariadb(*statements, "INSERT INTO shop VALUES ()")
+
+    def worker(me):
+        return me.shared.db.execute("SELECT id FROM shop").value
+
+    assert "A returned 42" in str(replay({"A": worker}, "A", setup=setup))
 
 
 def test_stored_code_loads_but_never_runs(log_in):
