@@ -23,13 +23,13 @@ from locklab.engine.confirmation import confirm, trace_of
 from locklab.engine.invariants.checks import is_built_in
 from locklab.engine.invariants.vacuity import CONTENDED, Evidence
 from locklab.engine.model.commands import RAISED, RETURNED, Ended
-from locklab.engine.model.errors import LabkitBug, NotModelled
+from locklab.engine.model.errors import LabkitBug, NondeterminismError, NotModelled
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.model.verdict import Coverage, Stop, StopReason
 from locklab.engine.program import Program
 from locklab.engine.progress import INITIAL_DELAY_S, ProgressDisplay, cpu_clock, plain_preview
 from locklab.engine.replay import Execution
-from locklab.engine.report import Bounds, Exploration
+from locklab.engine.report import Bounds, Counterexample, Exploration
 from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.breadth_first import Layers, best_schedule
@@ -40,6 +40,7 @@ from locklab.engine.soundness.probes import Assessment, Probes
 from locklab.engine.soundness.real_clock import on_real_clock
 from locklab.engine.soundness.rejected_commands import find_rejected_command
 from locklab.engine.soundness.unbounded_retries import find_retry_loop
+from locklab.engine.soundness.unsimulated import find_unsimulated_resources
 
 Progress = Callable[[str], None]
 
@@ -216,6 +217,17 @@ class BoundedSearch:
             return self._early
         return self._shortest
 
+    def _confirm(self, schedule: Schedule) -> Counterexample | None:
+        """Replay a failing schedule. Return None if unsimulated state made it unrepeatable."""
+        try:
+            counterexample = confirm(self._program, self._space, schedule)
+        except NondeterminismError:
+            if find_unsimulated_resources(self._program.functions):
+                return None  # these resources also make the verdict "undecided"
+            raise
+        shortest = self._shortest is not None and not self._reads_reduced
+        return replace(counterexample, shortest=shortest)
+
     def result(self, timeout: Stop | None) -> Exploration:
         """Confirm any counterexample and build the result, even if `run` raised an exception.
 
@@ -229,8 +241,7 @@ class BoundedSearch:
         runs = space.reply_tree.runs  # excluding the confirmation
         counterexample = retry_loop = None
         if (schedule := self._failing_schedule) is not None:
-            shortest = self._shortest is not None and not self._reads_reduced
-            counterexample = replace(confirm(program, space, schedule), shortest=shortest)
+            counterexample = self._confirm(schedule)
         elif stop and (self._truncated or not self._reduction):
             # Otherwise, a long series of constant reads could be mistaken for a retry loop.
             retry_loop = find_retry_loop(space, self._truncated or self._layers.layer)

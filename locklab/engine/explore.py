@@ -31,7 +31,6 @@ from locklab.engine.runtime.patching import as_internal_error
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.soundness.unsimulated import (
-    find_shared_files,
     find_unchecked_behaviour,
     find_unsimulated_resources,
     used_seed,
@@ -181,7 +180,7 @@ def _search(
 
 def _as_doubt(error: Exception, program: Program) -> Doubt | None:
     """Return the doubt that an error stands for, or None if it must reach the caller."""
-    if isinstance(error, NondeterminismError) and find_shared_files(program.functions):
+    if isinstance(error, NondeterminismError):
         return find_unsimulated_resources(program.functions)
     cause = error if isinstance(error, NotModelled | LabkitBug) else as_internal_error(error)
     return None if cause is None else Doubt(Reason.SIMULATION_ERROR, {"message": str(cause)})

@@ -505,6 +505,8 @@ class Controller:
 
     def _record_waiting(self, command: Command, connection: socket.socket) -> None:
         """Remember which other connections were waiting while a command ran."""
+        if self._proxies[connection].closed:
+            return  # even a sequential program does not wait for the rollback after a disconnect
         busy = [
             other
             for other, data in self.run.peek_other_connections(connection)

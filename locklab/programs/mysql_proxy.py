@@ -215,8 +215,8 @@ class Proxy(SqlProxy):
         return (protocol.eof_packet(self._status),)
 
     def _quit(self, payload: bytes) -> Packets:
-        self._end_session()
         self.closed = True
+        self._end_session()
         return ()
 
     def _reset(self, payload: bytes) -> Packets:

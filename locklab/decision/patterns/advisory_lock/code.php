@@ -6,7 +6,7 @@ const WAIT_SECONDS = 10;
 const RETRY_SECONDS = 15;
 // endif
 
-/** Returns true if $work ran. It must check what is left to do, and commit through $db. */
+/** Returns true if $work ran. It must skip anything already done, and commit through $db. */
 function runLocked(
     PDO $db,
     string $name,
