@@ -21,6 +21,7 @@ from locklab.command.report.terminal import Style, as_text
 from locklab.drawing import saving
 from locklab.engine.invariants.builtin import serializable, serializable_outcome
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.formatting import fill
 from locklab.engine.model.start_time import format_start
 from locklab.engine.model.trace import RENDERERS, Trace
 from locklab.engine.model.verdict import Doubt, StopReason
@@ -59,7 +60,8 @@ class Result:
         if self.report is not None:
             return as_text(self.report, style, all_steps)
         assert self.trace is not None
-        return f"{self.trace}\n{saving.heading(self.trace)}."
+        text = f"{self.trace}\n{saving.heading(self.trace)}."
+        return f"{text}\n{fill(str(self.trace.doubt))}" if self.trace.doubt else text
 
     def show(self, as_json: bool, files: list[Path], all_steps: bool = False) -> int:
         """Update the report files, print the result, and return the exit code."""
@@ -97,7 +99,10 @@ def render_replay(trace: Trace, workers: Mapping[str, Any] | None = None) -> Res
     """Render a single schedule. If it fails, `workers` run again to find the source lines."""
     trace = replace(trace, call=_replay_command(trace))
     if not trace.broken:
-        return Result(None, _trace_json(trace), EXIT_HOLDS, trace)
+        data = _trace_json(trace)
+        if trace.doubt:
+            data |= {"warning": str(trace.doubt), "reason": _doubt_json(trace.doubt)}
+        return Result(None, data, EXIT_HOLDS, trace)
     facts = [f"Schedule: {trace.schedule}", f"Invariant: {trace.rule}."]
     if trace.broken_at != len(trace.steps):
         facts.append(f"Result: violated at step {trace.broken_at}.")

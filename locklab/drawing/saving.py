@@ -69,6 +69,8 @@ def heading(trace: Trace) -> str:
     """The invariant and whether it was violated, as one line."""
     if trace.rule is None:
         return f"{trace.worker}: {trace.schedule}"
+    if trace.doubt:
+        return f"{trace.rule}: undecided in this schedule"
     return f"{trace.rule}: " + ("violated" if trace.broken else "not violated in this schedule")
 
 

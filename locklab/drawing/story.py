@@ -16,7 +16,7 @@ from locklab.drawing.assignments import SqlEvent, connection_of, sql_events
 from locklab.drawing.vocabulary import DELETED_BY, ENDINGS, NO_TTL, NONE, PAUSE, TIMED, WAITS
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.commands import Command, Waiting
+from locklab.engine.model.commands import REDIS_READS, Command, Waiting
 from locklab.engine.model.contents import differences
 from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Step, Trace, describe_delay
@@ -29,31 +29,7 @@ READ, WRITE, REFUSED, UNSENT, WAKE = "read", "write", "refused", "unsent", "wake
 CONTROL, REMOVED = "control", "removed"
 START = 0  # the position before the first step
 
-_READS = {
-    "GET",
-    "MGET",
-    "EXISTS",
-    "TTL",
-    "PTTL",
-    "PEXPIRETIME",
-    "STRLEN",
-    "HGET",
-    "HGETALL",
-    "LLEN",
-    "LRANGE",
-    "ZSCORE",
-    "ZRANGE",
-    "SCARD",
-    "SMEMBERS",
-    "SISMEMBER",
-    "TIME",
-    "PING",
-    "WATCH",
-    "UNWATCH",
-    "SELECT",
-    "FIND",
-    "LIST",
-}
+_READS = REDIS_READS | {"TIME", "PING", "WATCH", "UNWATCH", "SELECT", "FIND", "LIST"}
 _TRANSACTION_CONTROL = {"BEGIN", "START", "COMMIT", "ROLLBACK", "SAVEPOINT"}
 
 

@@ -36,6 +36,7 @@ from locklab.engine.search.breadth_first import Layers, best_schedule
 from locklab.engine.search.constant_reads import ConstantReads
 from locklab.engine.search.context_bounding import ContextBoundedSearch, run_ahead
 from locklab.engine.search.state_space import MONITOR_STATE, VIOLATED, WORKERS, State, StateSpace
+from locklab.engine.soundness.long_pauses import KnownReads
 from locklab.engine.soundness.probes import Assessment, Probes
 from locklab.engine.soundness.real_clock import on_real_clock
 from locklab.engine.soundness.rejected_commands import find_rejected_command
@@ -96,6 +97,7 @@ class BoundedSearch:
         self._strategy = strategy
         self._successors: Callable[[State], list[tuple[Move, State]]] = space.successors
         self._reduction: ConstantReads | None = None
+        self._reads: KnownReads | None = None  # set by the context-bounded search
         self._moves_max = bounds.moves_max
         self._early: Schedule | None = None  # the context-bounded search's counterexample
         self._coverage: Coverage | None = None
@@ -170,7 +172,9 @@ class BoundedSearch:
         self._early, self._coverage = search.schedule, search.coverage
         self._moves_max += search.free_steps
         can_reduce = self._strategy.reduce_reads and all(map(is_built_in, checks.monitors))
+        self._reads = KnownReads(math.ceil(search.free_steps / len(space.worker_names)))
         if search.free_steps and can_reduce:
+            self._reads = self._reads._replace(written=frozenset(search.footprints.written))
             self._reduction = ConstantReads(space, search.footprints)
             self._successors = self._reduced_successors
         if self._early is not None and not self._strategy.first:
@@ -312,6 +316,10 @@ class BoundedSearch:
         self.needs_long_pauses = not self._bounds.lasting and probes.pauses_too_short()
         if not self.needs_long_pauses:
             self._assessment = probes.assess()
+        if self._assessment == Assessment(truncated=True) and self._reads is None:
+            self._try_few_switches()  # constant reads may have used up the probe's limits
+            if (probes := self._probes()).reads.per_worker:
+                self._assessment = probes.assess()
 
     def _probes(self) -> Probes:
         tally = self._tally
@@ -330,6 +338,7 @@ class BoundedSearch:
             states=self._visited,
             work_completed=bool(tally.left_section if tally.has_sections else tally.returned),
             explicit_start=self._program.user_chose_start,
+            reads=self._reads or KnownReads(),
         )
 
     def _check_limits(self) -> Stop | None:

@@ -278,7 +278,8 @@ def _replay(program: Program, schedule: Schedule, partial: bool, faults: Sequenc
             execution.make(move)
         if not partial and execution.broken is None and not execution.is_complete():
             raise _incomplete_schedule_error(execution)
-        return execution.trace(partial=partial)
+        trace = execution.trace(partial=partial)
+        return trace if trace.broken else replace(trace, doubt=program.checks.doubt)
 
 
 def simulate(

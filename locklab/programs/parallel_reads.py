@@ -8,15 +8,9 @@ from __future__ import annotations
 
 from collections import defaultdict
 
-from locklab.engine.model.commands import Command, Pending, Reply
+from locklab.engine.model.commands import REDIS_READS, Command, Pending, Reply
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.stores.http_stub import HttpRequest
-
-_REDIS_READS = {
-    *("GET", "MGET", "STRLEN", "EXISTS", "TYPE", "TTL", "PTTL", "LINDEX", "LLEN", "LRANGE"),
-    *("HGET", "HMGET", "HGETALL", "HEXISTS", "HLEN", "SCARD", "SISMEMBER", "SMEMBERS"),
-    *("ZCARD", "ZCOUNT", "ZRANGE", "ZRANGEBYSCORE", "ZRANK", "ZSCORE", "XLEN", "XRANGE"),
-}
 
 
 def is_read(command: Command) -> bool:
@@ -32,7 +26,7 @@ def is_read(command: Command) -> bool:
             or statement.contains("into", "next value for")
             or any("lock" in name or name in ("nextval", "setval") for name in statement.functions)
         )
-    return command.name in _REDIS_READS
+    return command.name in REDIS_READS
 
 
 class ParallelReads:

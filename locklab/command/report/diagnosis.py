@@ -13,7 +13,8 @@ from dataclasses import dataclass, replace
 from locklab.command.report.advice import Advice
 from locklab.command.report.races import Operation, Race, find_races, operations
 from locklab.engine.invariants.builtin import only_the_owner_releases
-from locklab.engine.invariants.comparison.bookkeeping import is_queue_name
+from locklab.engine.invariants.comparison.bookkeeping import LEASE_NAMES, is_queue_name
+from locklab.engine.invariants.data_access import writes_if_absent
 from locklab.engine.invariants.outcome.conflicts import DEADLOCK, failure_in
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.contents import removed_names
@@ -23,8 +24,7 @@ from locklab.engine.model.trace import Trace
 
 #: How many steps of each worker to show for a violation without a recognized cause.
 _STEPS_PER_WORKER = 4
-_LOCK_NAME = re.compile(r"(?i)(?<![a-z])(lock|mutex|lease)")
-_IF_ABSENT = re.compile(rb"""(?i)(^|['"])(NX|SETNX|EXISTS)(['"]|$)""")
+_LOCK_NAME = re.compile(f"(?i)(?<![a-z])({'|'.join(sorted(LEASE_NAMES))})")
 
 
 @dataclass(frozen=True)
@@ -130,7 +130,7 @@ def _acquires(access: Operation) -> bool:
         access.is_write
         and command.store == "redis"
         and access.target not in access.exchange.sent.transition.before
-        and any(_IF_ABSENT.search(word) for argv in command.argvs for word in argv)
+        and writes_if_absent(command)
     )
 
 

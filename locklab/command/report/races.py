@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from locklab.engine.invariants.net_changes import changed_locations, has_written
 from locklab.engine.invariants.outcome.conflicts import DUPLICATE_KEY, Request, failure_in
 from locklab.engine.invariants.ownership import decode_name
-from locklab.engine.model.commands import READ_STEP_DONE
+from locklab.engine.model.commands import READ_STEP_DONE, REDIS_READS
 from locklab.engine.model.contents import differences
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.trace import Trace
@@ -20,11 +20,6 @@ from locklab.sql.access import Unknown, bind
 from locklab.stores.sql_commands import decode_parameters, decode_session_settings
 
 _OVERWRITES = {b"SET", b"SETEX", b"PSETEX", b"MSET", b"HSET", b"HMSET"}
-_READS = {
-    *("GET", "MGET", "EXISTS", "TTL", "PTTL", "HGET", "HMGET", "HGETALL", "HEXISTS", "HLEN"),
-    *("LLEN", "LINDEX", "LRANGE", "SCARD", "SISMEMBER", "SMEMBERS", "XLEN", "XRANGE"),
-    *("ZCARD", "ZCOUNT", "ZRANGE", "ZRANGEBYSCORE", "ZSCORE"),
-}
 _NOTHING_FOUND = (b"$-1", b"_", b"*0", b"%0", b":0")
 Row = Mapping[str, str]
 
@@ -130,7 +125,7 @@ def _redis_operations(exchange: Exchange) -> Iterator[Operation]:
     argv = command.argvs[0]
     has_field = command.name in ("HGET", "HEXISTS", "HSET", "HINCRBY") and len(argv) in (3, 4)
     where = {"field": decode_name(argv[2])} if has_field else {}
-    if command.name in _READS:
+    if command.name in REDIS_READS:
         yield Operation(exchange, Request.of(command).target, False, number, where)
         return
     overwrites = frozenset("" for argv in command.argvs if argv[0].upper() in _OVERWRITES)

@@ -22,6 +22,11 @@ from locklab.engine.model.transitions import Transition
 _IF_ABSENT = re.compile(rb"""(?i)(^|['"])(NX|[HM]?SETNX|EXISTS)(['"]|$)""")
 
 
+def writes_if_absent(command: Command) -> bool:
+    """Whether a write depends on its key or field not existing yet."""
+    return any(_IF_ABSENT.search(word) for argv in command.argvs for word in argv)
+
+
 class Write(NamedTuple):
     """A committed change. `column` is "" unless an existing row was updated.
 
@@ -67,8 +72,7 @@ class DataAccess:
         before, after = differences(transition.before, transition.after)
         if transition.command is None or before == after:
             return
-        words = (word for argv in transition.command.argvs for word in argv)
-        is_conditional = any(map(_IF_ABSENT.search, words))
+        is_conditional = writes_if_absent(transition.command)
         for name in before.keys() | after.keys():
             old, new = before.get(name), after.get(name)
             acquires = is_conditional and old is None

@@ -72,6 +72,12 @@ TIMED_OUT = Lost()
 #: The server is down or the connection was reset, so the client fails immediately.
 DOWN = Lost()
 
+#: Redis commands that read keys without changing them or blocking.
+REDIS_READS = frozenset({
+    "GET", "MGET", "STRLEN", "EXISTS", "TYPE", "TTL", "PTTL", "PEXPIRETIME", "LINDEX", "LLEN",
+    "LRANGE", "HGET", "HMGET", "HGETALL", "HEXISTS", "HLEN", "SCARD", "SISMEMBER", "SMEMBERS",
+    "ZCARD", "ZCOUNT", "ZRANGE", "ZRANGEBYSCORE", "ZRANK", "ZSCORE", "XLEN", "XRANGE",
+})  # fmt: skip
 STREAM_READS = frozenset({"XREAD", "XREADGROUP"})
 #: Supported Redis commands that can block until data is available.
 BLOCKING = frozenset({"BLPOP", "BRPOP", "BLMOVE", *STREAM_READS})

@@ -22,6 +22,7 @@ from locklab.engine.model.schedule import Move, Schedule, thread_name
 from locklab.engine.model.store import Contents
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.model.transitions import Transition, Turn
+from locklab.engine.model.verdict import Doubt
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,6 +97,7 @@ class Trace:
         complete: whether every worker has finished or is stuck.
         start: the initial contents of the stores.
         start_time_s: the Unix time at which the virtual clock started.
+        doubt: why `replay` could neither accept nor reject the final state, or None.
     """
 
     worker: str
@@ -109,6 +111,7 @@ class Trace:
     complete: bool
     start: Contents = field(compare=False, repr=False)
     start_time_s: int = EPOCH_S
+    doubt: Doubt | None = field(default=None, compare=False)
 
     @property
     def schedule(self) -> Schedule:

@@ -29,11 +29,18 @@ from locklab.engine.search.state_space import (
 class ConstantReads:
     """A reduced successor function. The monitors must not depend on when such a read happens.
 
+    Args:
+        keep_starts: never reduce a worker's first step.
+
     Attributes:
+        only_step: for each state, the read that replaces all other steps, or None.
         applied: whether any state has been reduced since the last restart.
     """
 
-    def __init__(self, space: StateSpace, footprints: Footprints) -> None:
+    def __init__(
+        self, space: StateSpace, footprints: Footprints, *, keep_starts: bool = False
+    ) -> None:
+        self._exempt = space.start[WORKERS:] if keep_starts else ()
         self._space, self._footprints = space, footprints
         self._time_passes = False
         self.restart()
@@ -42,7 +49,7 @@ class ConstantReads:
         """Discard the assumptions, but keep what has been learned about writes and time."""
         self.applied = self._assumed_timeless = False
         self._assumed_constant: set[str] = set()
-        self._only_step = MemoTable[State, "tuple[Move, State] | None"](self._find_only_step)
+        self.only_step = MemoTable[State, "tuple[Move, State] | None"](self._find_only_step)
 
     @property
     def refuted(self) -> bool:
@@ -51,7 +58,7 @@ class ConstantReads:
         )
 
     def successors(self, state: State) -> list[tuple[Move, State]]:
-        if step := self._only_step[state]:
+        if step := self.only_step[state]:
             return [step]
         edges = self._space.successors(state)
         for move, after in edges:
@@ -64,6 +71,8 @@ class ConstantReads:
         if space.budgets.allows_fault(state[BUDGET]):  # a fault could still hit the read
             return None
         for local in state[WORKERS:]:
+            if local in self._exempt:
+                continue
             node, command = nodes[local], nodes[local].pending
             if not (isinstance(command, Command) and self._is_candidate(node, command)):
                 continue

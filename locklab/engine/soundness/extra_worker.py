@@ -48,7 +48,9 @@ def find_early_release(space: StateSpace, evidence: Evidence, limit: int) -> Dou
     return None
 
 
-def find_violation(space: StateSpace, monitors: list[Any], pauses: int) -> Doubt | None:
+def find_violation(
+    space: StateSpace, monitors: list[Any], pauses: int, reads: long_pauses.KnownReads
+) -> Doubt | None:
     """Run a short search with an extra worker, if some worker releases without having entered."""
     extra_name = _extra_worker_name(space)
     if extra_name is None:
@@ -68,7 +70,7 @@ def find_violation(space: StateSpace, monitors: list[Any], pauses: int) -> Doubt
     )
     retry_with: dict[str, str | int] = {"workers": "".join(extended.worker_names)}
     result = long_pauses.search(
-        extended, pauses, lambda state, _: state[MONITOR_STATE] == VIOLATED, _MAX_STATES
+        extended, pauses, lambda state, _: state[MONITOR_STATE] == VIOLATED, _MAX_STATES, reads
     )
     if result.schedule is not None:
         if result.pauses > pauses:

@@ -16,12 +16,13 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.runtime import time_limit
 from locklab.engine.search.breadth_first import Layers, best_schedule
+from locklab.engine.search.constant_reads import ConstantReads
+from locklab.engine.search.footprints import Footprints
 from locklab.engine.search.reply_tree import Node
 from locklab.engine.search.state_space import MONITOR_STATE, VIOLATED, WORKERS, State, StateSpace
 
 #: The probe needs its own limits, because a worker can keep polling throughout a pause.
 _MIN_STATES, _MAX_STATES, _MAX_STEPS = 5_000, 50_000, 60
-_RESERVE_S = 1.0
 #: A marker in the set of paused workers. While it is present, further time steps are free.
 _TIME_JUST_PASSED = "time just passed"
 _LONGER_THAN_ANY_LEASE_MS = 7 * 86_400_000
@@ -35,13 +36,33 @@ class _PausedState(NamedTuple):
     pauses_left: int
 
 
+class KnownReads(NamedTuple):
+    """What the main search has learned about reads of data that no worker writes.
+
+    Attributes:
+        per_worker: their average number. They do not count towards the step limit.
+        written: the tables and keys that are not constant, or None to disable the reduction.
+    """
+
+    per_worker: int = 0
+    written: frozenset[str] | None = None
+
+    def reduction(self, space: StateSpace) -> ConstantReads | None:
+        if self.written is None:
+            return None
+        footprints = Footprints(space)
+        footprints.written |= self.written
+        # Starting a worker early would forfeit its free delay.
+        return ConstantReads(space, footprints, keep_starts=True)
+
+
 class ProbeResult(NamedTuple):
     """The result of a search with long pauses.
 
     Attributes:
         schedule: a shortest counterexample, or None.
         pauses: the `pauses` argument that `explore` needs to find that counterexample.
-        complete: False if the search stopped at a limit.
+        complete: False if the search stopped at its state or step limit.
     """
 
     schedule: Schedule | None = None
@@ -50,7 +71,12 @@ class ProbeResult(NamedTuple):
 
 
 def repeat_search(
-    space: StateSpace, checks: Checks, pauses: int, faults: Mapping[str, int], states: int
+    space: StateSpace,
+    checks: Checks,
+    pauses: int,
+    faults: Mapping[str, int],
+    states: int,
+    reads: KnownReads,
 ) -> ProbeResult:
     """Repeat a completed search with long pauses.
 
@@ -74,11 +100,15 @@ def repeat_search(
         )
 
     states_max = min(max(states, _MIN_STATES), _MAX_STATES)
-    return search(probe_space, pauses, is_violation, states_max)
+    return search(probe_space, pauses, is_violation, states_max, reads)
 
 
 def search(
-    space: StateSpace, pauses: int, is_violation: Callable[[State, bool], bool], states_max: int
+    space: StateSpace,
+    pauses: int,
+    is_violation: Callable[[State, bool], bool],
+    states_max: int,
+    reads: KnownReads,
 ) -> ProbeResult:
     """Search breadth-first for a counterexample with at most `pauses` long pauses.
 
@@ -86,18 +116,39 @@ def search(
         space: a state space with no budget for time steps.
         is_violation: called with a state and whether that state is final.
         states_max: the number of states after which to give up.
-    """
 
+    Raises:
+        OutOfTime: at the time limit, because a slow machine must not turn a doubt into "holds".
+    """
+    reduction = reads.reduction(space)
+    steps_max = _MAX_STEPS + reads.per_worker * len(space.worker_names)
+    while True:
+        result = _visit_layers(space, pauses, is_violation, states_max, steps_max, reduction)
+        if result.schedule is not None or not (reduction and reduction.refuted):
+            return result
+        reduction.restart()
+
+
+def _visit_layers(
+    space: StateSpace,
+    pauses: int,
+    is_violation: Callable[[State, bool], bool],
+    states_max: int,
+    steps_max: int,
+    reduction: ConstantReads | None,
+) -> ProbeResult:
     def successors(current: _PausedState) -> list[tuple[Move, _PausedState]]:
-        return list(_successors(space, current, allow_late_start=pauses > 0))
+        if reduction and (step := reduction.only_step[current.state]):
+            return [(step[0], current._replace(state=step[1]))]  # does not end a pause
+        edges = (reduction or space).successors(current.state)
+        return list(_successors(space, current, edges, allow_late_start=pauses > 0))
 
     def violates(current: _PausedState) -> bool:
         return is_violation(current.state, not successors(current))
 
     layers, states = Layers(_PausedState(space.start, frozenset(), pauses)), 0
     for layer in layers:
-        if time_limit.left_s() < _RESERVE_S:  # leave time to report the main result
-            return ProbeResult(complete=False)
+        time_limit.check("Longer pauses or an extra worker were still being tried")
         for current, path_count in layer.items():
             enabled = successors(current)
             if is_violation(current.state, not enabled):
@@ -105,7 +156,8 @@ def search(
                 return ProbeResult(schedule, _count_pauses(space, schedule))
             layers.expand(path_count, enabled)
             states += 1
-            if states > states_max or (enabled and layers.depth == _MAX_STEPS):
+            at_limit = states > states_max or (enabled and layers.depth == steps_max)
+            if at_limit or (reduction and reduction.refuted):
                 return ProbeResult(complete=False)
     return ProbeResult()
 
@@ -126,7 +178,10 @@ def _enters_section(node: Node) -> bool:
 
 
 def _successors(
-    space: StateSpace, current: _PausedState, allow_late_start: bool
+    space: StateSpace,
+    current: _PausedState,
+    edges: list[tuple[Move, State]],
+    allow_late_start: bool,
 ) -> Iterator[tuple[Move, _PausedState]]:
     state, paused, pauses_left = current
     not_started = {
@@ -136,7 +191,7 @@ def _successors(
         )
         if allow_late_start and local == initial_local
     }
-    for move, after in space.successors(state):
+    for move, after in edges:
         if move.kind == moves.TIME:
             runnable = space.can_run(state) - not_started
             cost = not (runnable <= paused or _TIME_JUST_PASSED in paused)
@@ -152,5 +207,5 @@ def _count_pauses(space: StateSpace, schedule: Schedule) -> int:
     state, pauses = space.start, 0
     for move in schedule:
         pauses += move.kind == moves.TIME and bool(space.can_run(state))
-        state = dict(space.successors(state))[move]
+        state = space.after(state, move) or state
     return pauses

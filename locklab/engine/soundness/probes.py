@@ -18,7 +18,6 @@ from locklab.engine.invariants.serializability import SerialExecutions
 from locklab.engine.invariants.vacuity import Contention, Evidence, KeyScope, Need
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import StateSpace
 from locklab.engine.soundness import extra_worker, failing_workers, long_pauses, real_clock
 from locklab.engine.soundness.ignored_failures import find_ignored_failure
@@ -28,7 +27,7 @@ _EXAMPLE_DEADLINE_MS = 10_001  # just after a ten-second lease expires
 
 
 class Assessment(NamedTuple):
-    """The first doubt, and whether the probe for longer pauses stopped at a limit."""
+    """The first doubt, and whether the probe for longer pauses reached its state or step limit."""
 
     doubt: Doubt | None = None
     truncated: bool = False
@@ -54,6 +53,7 @@ class Probes:
     states: int
     work_completed: bool
     explicit_start: bool
+    reads: long_pauses.KnownReads
 
     def pauses_too_short(self) -> bool:
         """Whether an invariant needs a lease to expire, but another timer always came first."""
@@ -76,17 +76,12 @@ class Probes:
             self._record_solo_runs()
         if doubt := self._first_doubt(active=True) or find_ignored_failure(self.space):
             return Assessment(doubt)
-        try:
-            assessment = self._try_longer_pauses()
-            if assessment.doubt or not any(
-                self._limits_occupancy(need) for _, need in self._needs()
-            ):
-                return assessment
-            monitors, pauses = self.checks.monitors, self.evidence.pauses
-            doubt = extra_worker.find_violation(self.space, monitors, pauses)
-            return Assessment(doubt, assessment.truncated)
-        except OutOfTime:  # the result within the bounds is still valid
-            return Assessment(truncated=True)
+        assessment = self._try_longer_pauses()
+        if assessment.doubt or not any(self._limits_occupancy(need) for _, need in self._needs()):
+            return assessment
+        monitors, pauses = self.checks.monitors, self.evidence.pauses
+        doubt = extra_worker.find_violation(self.space, monitors, pauses, self.reads)
+        return Assessment(doubt, assessment.truncated)
 
     def compared(self) -> tuple[str, ...]:
         """Return the tables and keys that the invariants about stored data covered."""
@@ -164,7 +159,7 @@ class Probes:
         if not self.evidence.pauses or nothing_expires:
             return Assessment()
         result = long_pauses.repeat_search(
-            self.space, self.checks, self.evidence.pauses, self.faults, self.states
+            self.space, self.checks, self.evidence.pauses, self.faults, self.states, self.reads
         )
         if result.schedule is None:
             return Assessment(truncated=not result.complete)

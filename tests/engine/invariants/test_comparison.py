@@ -352,3 +352,25 @@ def test_a_number_that_resembles_an_owner_token_is_renamed_only_if_generated(is_
             me.redis.set("invoice", f"R-{int((me.redis.get('invoice') or 'R-0')[2:]) + 1}")
 
     assert run(worker).verdict is (Verdict.HOLDS if is_generated else Verdict.VIOLATED)
+
+
+@pytest.mark.parametrize("balance", [1_500_000_000, 1_767_225_600, 18 * 10**17])
+def test_a_large_balance_is_not_a_timestamp(balance):
+    def deposit(me):
+        if me.redis.set("lock", 1, nx=True, ex=60):
+            old = int(me.redis.hget("account", "balance") or balance)
+            me.redis.hset("account", mapping={"balance": old + 5, "at": int(time.time())})
+            me.redis.delete("lock")
+
+    assert "balance" in run(deposit, pauses=1, first=True).counterexample.reason
+
+
+@pytest.mark.parametrize("days", [30, 365])
+def test_a_number_derived_from_the_clock_may_differ_by_the_pause(days):
+    def activate(me):
+        me.redis.set("seen", 1, ex=10)
+        me.redis.incr("calls")
+        me.redis.setnx("until", int(time.time()) + days * 86_400)
+        me.redis.delete("seen")
+
+    assert run(activate, pauses=1).verdict == Verdict.HOLDS

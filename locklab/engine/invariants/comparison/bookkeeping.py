@@ -30,6 +30,8 @@ _HISTORIES = {"history", "histories", "activity", "activities"}
 _QUEUES = {"queue", "queues", "jobs", "messenger", "delayed"}
 _CACHES = {"cache", "caches"}
 _LOCKS = {"lock", "locks", "mutex", "semaphore"}
+#: Names of locks that are known to expire. Otherwise, a lease may be a rental contract.
+LEASE_NAMES = _LOCKS | {"lease", "leases"}
 _FAILURES = {"failed", "failure", "failures", "error", "errors", "exceptions"}
 
 

@@ -3,18 +3,19 @@
 Rows and keys are compared cell by cell, including whether a key expires. These may differ:
 
 * new IDs, random tokens, and hashes of those or of the time, if one renaming fits them all;
-* timestamps, by at most the time that passed in either run;
+* timestamps, by at most the time that passed in either run, except for numbers that only look like
+  a Unix time and stay the same when the workers start later;
 * unreleased locks that will expire, and keys of the serial result that would have expired by now.
 """
 
 from __future__ import annotations
 
 import functools
-from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Collection, Container, Hashable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from locklab.engine.invariants.comparison.atoms import DAY, TOKEN, Atom, split
-from locklab.engine.invariants.comparison.bookkeeping import Bookkeeping, is_log
+from locklab.engine.invariants.comparison.atoms import DAY, NUMBER, TOKEN, Atom, split
+from locklab.engine.invariants.comparison.bookkeeping import LEASE_NAMES, Bookkeeping, is_log
 from locklab.engine.invariants.comparison.differences import Difference, explain
 from locklab.engine.invariants.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.comparison.matching import Item, Renaming, Symbol, Term, unmatched
@@ -22,6 +23,7 @@ from locklab.engine.invariants.comparison.records import Kind, Record, delta, ou
 from locklab.engine.invariants.comparison.references import Place, References
 from locklab.engine.invariants.net_changes import Change
 from locklab.engine.invariants.ownership import Location
+from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import scan
 
 if TYPE_CHECKING:
@@ -29,10 +31,11 @@ if TYPE_CHECKING:
 
 #: Return values and effects as text, by a label that is compared too.
 Outputs = Mapping[str, str]
+#: Where similar records keep a number: (table or key template, column, index of the atom).
+_Field = tuple[str, str | None, int]
 
 #: A program's clock also advances slightly with each reading, so time varies even without a pause.
 _MIN_DELAY_MS = 1
-_LOCK_TABLES = {"lock", "locks", "lease", "leases", "mutex", "semaphore"}
 
 
 class Comparison:
@@ -52,6 +55,7 @@ class Comparison:
         self._is_initial_token = functools.cache(self._find_initial_token)
         self._new_ids = functools.cache(self._find_new_ids)
         self._stable_tokens = functools.cache(self._find_stable_tokens)
+        self._stable_fields = functools.cache(self._find_stable_fields)
 
     def differences(
         self,
@@ -75,9 +79,10 @@ class Comparison:
         )
         elapsed_ms = max(map(self._serial.now_ms, (actual, expected)))
         renaming = Renaming(elapsed_ms)
+        exact = self._exact_fields(left, right, elapsed_ms)
         extra, missing = unmatched(
-            self._items(left, actual, elapsed_ms),
-            self._items(right, expected, elapsed_ms),
+            self._items(left, actual, elapsed_ms, exact),
+            self._items(right, expected, elapsed_ms, exact),
             renaming,
         )
         found = explain(extra, missing, renaming)
@@ -163,28 +168,42 @@ class Comparison:
     def _is_lock(self, record: Record) -> bool:
         return record.location in self._serial.locks
 
-    def _items(self, records: list[Record], store_state: int, elapsed_ms: int = 0) -> list[Item]:
+    def _items(
+        self,
+        records: list[Record],
+        store_state: int,
+        elapsed_ms: int = 0,
+        exact: Container[_Field] = (),
+    ) -> list[Item]:
         return [
-            self._item(record, self._new_ids(store_state), elapsed_ms)
+            self._item(record, self._new_ids(store_state), elapsed_ms, exact)
             for record in sorted(records, key=lambda record: record.location)
             if not self.ignored.covers(record)
         ]
 
-    def _item(self, record: Record, new_ids: set[Symbol], elapsed_ms: int) -> Item:
+    def _item(
+        self, record: Record, new_ids: set[Symbol], elapsed_ms: int, exact: Container[_Field] = ()
+    ) -> Item:
         candidates = self._references.ids_in(record) if new_ids else {}
         ids = {place: symbol for place, symbol in candidates.items() if symbol in new_ids}
+        data = {place for place, field, _ in _unix_times(record) if field in exact} if exact else ()
         cells = {
-            index: self._term(text, index + 1, ids, elapsed_ms)
+            index: self._term(text, index + 1, ids, elapsed_ms, data)
             for index, (column, text) in enumerate(record.cells)
             if not self.ignored.covers_column(record, column)
         }
         is_seed_row = record.kind is Kind.ROW and record.location[0] in self._initial
         if is_seed_row and record.name:
             return Item.of(record, Term(record.name), cells)
-        return Item.of(record, self._term(record.name, 0, ids, elapsed_ms), cells)
+        return Item.of(record, self._term(record.name, 0, ids, elapsed_ms, data), cells)
 
     def _term(
-        self, text: str | None, cell: int, ids: Mapping[Place, Symbol], elapsed_ms: int
+        self,
+        text: str | None,
+        cell: int,
+        ids: Mapping[Place, Symbol],
+        elapsed_ms: int,
+        data: Container[Place],
     ) -> Term:
         if text is None:
             return Term(None)
@@ -193,10 +212,11 @@ class Comparison:
         symbols, times = [], []
         for index, atom in enumerate(atoms):
             is_new_token = self._is_renamable(atom, elapsed_ms)
+            is_data = (cell, index) in data or (not cell and atom.kind == DAY)  # or a daily key
             if symbol := (TOKEN, atom.text) if is_new_token else ids.get((cell, index)):
                 symbols.append(symbol)
                 shape.append((atom.prefix, symbol[0]))
-            elif (cell or atom.kind != DAY) and (timestamp := atom.timestamp):  # not daily keys
+            elif not is_data and (timestamp := atom.timestamp):
                 times.append(timestamp)
                 shape.append((atom.prefix, None))
             else:
@@ -237,10 +257,31 @@ class Comparison:
 
     def _find_stable_tokens(self, elapsed_ms: int) -> set[str]:
         """Return the tokens that depend on neither IDs, randomness nor time, such as checksums."""
-        serial, ids = self._serial, self._serial.ids
+        ids = self._serial.ids
+        usual, later = self._usual_and_later(ids.counters | ids.counter_cells, elapsed_ms)
+        return _tokens(usual) & _tokens(later)
+
+    def _exact_fields(
+        self, left: list[Record], right: list[Record], elapsed_ms: int
+    ) -> set[_Field]:
+        """Return the fields whose numbers differ, and resemble a Unix time without being one."""
+        ours, theirs = _unix_times_by_field(left), _unix_times_by_field(right)
+        differing = {field for field in ours if ours[field] != theirs.get(field, ours[field])}
+        return {field for field in differing if field in self._stable_fields(elapsed_ms)}
+
+    def _find_stable_fields(self, elapsed_ms: int) -> set[_Field]:
+        """Return the fields that do not depend on the clock, such as a balance of 1.5 billion."""
+        usual, later = map(_unix_times_by_field, self._usual_and_later({}, elapsed_ms))
+        return {field for field in later if set(later[field]) == set(usual.get(field, ()))}
+
+    def _usual_and_later(
+        self, counters: Mapping[Location, Command], elapsed_ms: int
+    ) -> tuple[Iterator[Record], Iterator[Record]]:
+        """Return what the serial runs write, and what they write after a delayed start."""
+        serial = self._serial
         usual = {run for result in serial.results(serial.worker_names, 0) for run in result.runs}
-        varied = serial.varied_runs(ids.counters | ids.counter_cells, elapsed_ms + _MIN_DELAY_MS)
-        return _tokens(self._records_after(usual)) & _tokens(self._records_after(varied))
+        later = serial.varied_runs(counters, elapsed_ms + _MIN_DELAY_MS)
+        return self._records_after(usual), self._records_after(later)
 
     def _find_initial_token(self, token: str) -> bool:
         candidates = scan(self._initial, lambda page: token in page.text)
@@ -257,11 +298,29 @@ def _tokens(records: Iterable[Record]) -> set[str]:
     }
 
 
+def _unix_times(record: Record) -> Iterator[tuple[Place, _Field, str]]:
+    """Yield the numbers in a record that could be Unix times."""
+    group = record.table if record.kind is Kind.ROW else record.table + split(record.name).template
+    texts: list[tuple[str | None, str | None]] = [(None, record.name), *record.cells]
+    for cell, (column, text) in enumerate(texts):
+        for index, atom in enumerate(split(text or "").atoms):
+            if atom.kind == NUMBER and atom.timestamp:
+                yield (cell, index), (group, column, index), atom.text
+
+
+def _unix_times_by_field(records: Iterable[Record]) -> dict[_Field, list[str]]:
+    numbers: dict[_Field, list[str]] = {}
+    for record in sorted(records, key=lambda record: record.location):
+        for _, field, text in _unix_times(record):
+            numbers.setdefault(field, []).append(text)
+    return numbers
+
+
 def _will_expire(lock: Record) -> bool:
     """Whether a lock has a TTL, or is a row of a lock table with an expiry column."""
     if lock.kind is not Kind.ROW:
         return lock.expires_at_ms is not None
-    return not _LOCK_TABLES.isdisjoint(lock.words) and any(
+    return not LEASE_NAMES.isdisjoint(lock.words) and any(
         atom.timestamp
         for column, text in lock.cells
         if "expir" in column.lower() or "until" in column.lower()
