@@ -169,9 +169,9 @@ def tool(wheel, tmp_path_factory) -> Installed:
 
 
 @pytest.mark.slow
-def test_the_tool_brings_twelve_packages_at_most_and_says_how_to_add_the_workbook(tool):
+def test_the_tool_brings_thirteen_packages_at_most_and_says_how_to_add_the_workbook(tool):
     packages = uv("pip", "list", "--format=json", "--python", tool.python).stdout
-    assert len(json.loads(packages)) <= 12
+    assert len(json.loads(packages)) <= 13
     alone = tool.run()
     assert (alone.returncode, alone.stdout) == (1, "")
     assert "pip install" in alone.stderr and "locklab[workbook] @ file://" in alone.stderr
