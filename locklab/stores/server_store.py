@@ -25,10 +25,11 @@ from locklab.engine.model.commands import (
     Waiting,
     statement_of,
 )
+from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.store import Contents
 from locklab.stores.atomicity import READ_STEP
 from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
-from locklab.stores.sessions import CANCEL, END_SESSION, HistoryEntry, Sessions
+from locklab.stores.sessions import CANCEL, END_SESSION, HistoryEntry, Sessions, innodb_victims
 from locklab.stores.timeouts import DEADLOCK
 
 
@@ -209,11 +210,17 @@ class ServerDatabase:
         if server_state is not None and server_state.fingerprint == state.fingerprint:
             return
         self._server_state = None
-        self._sessions.clear()
-        self._workspace.restore(state.base)
-        self._workspace.current = None  # stays unknown if the replay is interrupted
-        self._sessions.replay(state.history)
-        self._workspace.current, self._server_state = state.committed, state
+        for history in self._ways_to_replay(state.history):
+            self._sessions.clear()
+            self._workspace.restore(state.base)
+            self._workspace.current = None  # stays unknown if the replay is interrupted
+            if self._sessions.replay(history):
+                self._workspace.current, self._server_state = state.committed, state
+                return
+        raise NotModelled(
+            f"{self.server_version} does not roll back the same transaction each time a deadlock "
+            "is replayed. Run the search again, or lock rows in the same order in every worker."
+        )
 
     def _apply(self, entry: HistoryEntry, now_ms: int) -> dict[str, bytes]:
         """Apply an entry and update the current snapshot. Return the replies by session."""
@@ -225,7 +232,10 @@ class ServerDatabase:
         base, history, committed = before.base, before.history, before.committed
         if not self._can_omit(entry, replies):
             immediate = replies.get(entry.session, DEADLOCK) != DEADLOCK
-            history = (*history, entry._replace(immediate=immediate))
+            history = (
+                *history,
+                entry._replace(immediate=immediate, victims=innodb_victims(replies)),
+            )
             self._workspace.count_row_versions(1)
             if not all(map(self._sessions.in_transaction, {entry.session, *replies})):
                 committed = self._read_committed(history)
@@ -270,6 +280,12 @@ class ServerDatabase:
     ) -> tuple[tuple[HistoryEntry, ...], dict[str, HistoryEntry]]:
         """Apply `canonical_order`. A subclass may merge further equivalent histories."""
         return canonical_order(history)
+
+    def _ways_to_replay(
+        self, history: tuple[HistoryEntry, ...]
+    ) -> Iterator[Iterable[HistoryEntry]]:
+        """Yield equivalent histories, to be tried until one has the recorded deadlock victims."""
+        yield history
 
     def _shorten(
         self, base: Any, history: tuple[HistoryEntry, ...], committed: Any

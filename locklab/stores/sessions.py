@@ -94,11 +94,19 @@ class HistoryEntry(NamedTuple):
 
     Attributes:
         immediate: whether it completed without blocking. None if it has not run yet.
+        victims: the sessions that InnoDB rolled back to resolve a deadlock during this entry.
     """
 
     session: str
     argv: Argv
     immediate: bool | None = None
+    victims: tuple[str, ...] = ()
+
+
+def innodb_victims(replies: dict[str, bytes]) -> tuple[str, ...]:
+    """Return the sessions whose reply is MySQL's deadlock error."""
+    error = b"-OperationalError 1213/"
+    return tuple(sorted(name for name, reply in replies.items() if reply.startswith(error)))
 
 
 class Sessions:
@@ -152,7 +160,7 @@ class Sessions:
 
     def _dispatch(self, entry: HistoryEntry) -> float:
         """Send an entry to the server. Return how many seconds to wait for the first reply."""
-        session, argv, immediate = entry
+        session, argv, immediate, _ = entry
         if argv == CANCEL:
             self._cancel(session, b"")
         elif argv == WRITE_STEP:
@@ -198,14 +206,19 @@ class Sessions:
                 for backend in suspended:
                     os.kill(backend.pid, signal.SIGCONT)
 
-    def replay(self, history: Iterable[HistoryEntry]) -> None:
-        """Replay a history, pipelining the statements that are known not to block."""
+    def replay(self, history: Iterable[HistoryEntry]) -> bool:
+        """Replay a history, pipelining the statements that are known not to block.
+
+        Return False if the server chose another deadlock victim, which leads to a different state.
+        """
         for (session, immediate), run in itertools.groupby(history, key=itemgetter(0, 2)):
             if immediate and not self.waiting and not self._pooled:
                 self._backend(session).replay([neutralize_timeout(entry.argv) for entry in run])
             else:
                 for entry in run:
-                    self.apply(entry)
+                    if innodb_victims(self.apply(entry)) != entry.victims:
+                        return False
+        return True
 
     def open_sessions(self) -> tuple[str, ...]:
         """Return the sessions that are blocked, in a transaction or hold a session-level lock."""

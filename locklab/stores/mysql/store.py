@@ -6,10 +6,18 @@ Snapshot and restore are inherited from `ServerDatabase`, which also documents t
 from __future__ import annotations
 
 import weakref
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from locklab.engine.model.commands import WRITE_STEP, Argv, Command, SqlText, Waiting, statement_of
+from locklab.engine.model.commands import (
+    WRITE_STEP,
+    Argv,
+    Command,
+    SqlText,
+    Waiting,
+    is_sql,
+    statement_of,
+)
 from locklab.engine.model.errors import NotModelled
 from locklab.sql import MYSQL, Statement, parse
 from locklab.stores.atomicity import needs_read_step
@@ -33,7 +41,7 @@ from locklab.stores.mysql.tables import Isolation, Workspace, acquire, release
 from locklab.stores.mysql.uuids import TABLES_WITH_UUID_DEFAULT, may_use_default
 from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
 from locklab.stores.server_store import ServerDatabase, Snapshot, canonical_order
-from locklab.stores.sessions import HistoryEntry
+from locklab.stores.sessions import CANCEL, HistoryEntry
 from locklab.stores.sql_commands import decode_parameters, encode_error
 
 _LOCK_WAIT_TIMEOUT = encode_error(
@@ -201,6 +209,10 @@ class Database(ServerDatabase):
             order = canonical_history(order)
         return order, pending_begins
 
+    def _ways_to_replay(self, history: History) -> Iterator[Iterable[HistoryEntry]]:
+        yield history
+        yield [step for entry in history for step in _with_explicit_rollback(entry)]
+
     def _shorten(
         self, base: Committed, history: History, committed: Committed
     ) -> tuple[Committed, History]:
@@ -352,3 +364,16 @@ def _release_workspaces(in_use: list[Workspace], pool: SchemaPool) -> None:
     pool.release_all()
     for workspace in in_use:
         release(workspace)
+
+
+def _with_explicit_rollback(entry: HistoryEntry) -> list[HistoryEntry]:
+    """Replace a deadlock by a rollback of its victim, because InnoDB's choice can vary."""
+    if len(entry.victims) != 1 or not is_sql(entry.argv):
+        return [entry]
+    (victim,) = entry.victims
+    rollback = HistoryEntry(victim, (b"ROLLBACK", _ROLLBACK))
+    if victim != entry.session:
+        return [HistoryEntry(victim, CANCEL), rollback, entry._replace(victims=())]
+    # Even a failed INSERT advances AUTO_INCREMENT, so it cannot be skipped.
+    can_skip = statement_of(entry.argv).verb in ("SELECT", "UPDATE", "DELETE")
+    return [rollback if can_skip else entry]

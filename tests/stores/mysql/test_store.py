@@ -4,6 +4,7 @@ import importlib.util
 import re
 import sys
 from contextlib import closing
+from dataclasses import replace
 from functools import partial
 
 import pymysql
@@ -14,6 +15,8 @@ from locklab import LabkitError, NotModelled, explore, replay
 from locklab.engine.redis import private_apis
 from locklab.stores import ConnectionLost, mariadb
 from locklab.stores.mysql.server import mariadb_server
+from locklab.stores.mysql.store import Database
+from locklab.stores.sql_commands import command
 
 pytestmark = pytest.mark.needs("mariadb")
 
@@ -292,6 +295,41 @@ def outcome(*statements):
 
 def returned(trace):
     return {letter: getattr(ended, "value", None) for letter, ended in trace.pending.items()}
+
+
+@pytest.mark.parametrize("victim", "AB")
+def test_a_restore_rolls_back_the_recorded_deadlock_victim(monkeypatch, victim):
+    """InnoDB spares the larger transaction, so enlarging the victim's makes it choose the other."""
+    sync = Database._sync_server
+    ballast = "UPDATE ballast SET n = n + 1"
+    tables = [
+        "CREATE TABLE ballast (id INT PRIMARY KEY, n INT)",
+        "INSERT INTO ballast VALUES " + ", ".join(f"({n}, 0)" for n in range(20)),
+    ]
+
+    def enlarge(entry):
+        if entry.argv[1:2] == (f"{ballast} WHERE id = 0".encode(),):
+            return entry._replace(argv=command(ballast, (), entry.session, "bank").argvs[0])
+        return entry
+
+    def restore_with_larger_victim(store):
+        store._disable_pool()
+        if any(entry.victims for entry in store._current.history):
+            history = tuple(map(enlarge, store._current.history))
+            store._current, store._server_state = replace(store._current, history=history), None
+        sync(store)
+
+    def worker(me):
+        rows = (1, 2) if me.name == "A" else (2, 1)
+        survivor = "INSERT INTO account VALUES " + ", ".join(f"({n}, 0)" for n in range(3, 11))
+        first = f"{ballast} WHERE id = 0" if me.name == victim else survivor
+        updates = [TAKE.replace("id = 1", f"id = {row}") for row in rows]
+        return outcome("BEGIN", first, *updates, "COMMIT")(me)
+
+    monkeypatch.setattr(Database, "_sync_server", restore_with_larger_victim)
+    trace = replay(worker, "A A A B B B A B B A", setup=partial(bank, more=tables), check=balance)
+    assert 1213 in returned(trace)[victim]
+    assert trace.broken == str([(70,)] * 2 + [(0,)] * 8)
 
 
 def test_the_server_ends_a_deadlock():
