@@ -16,8 +16,8 @@ export function isValid(key, value) {
     return Object.entries(value).every(([name, level]) => own(known, name) && confidence.includes(level));
   }
   if (!own(numbers, key) || typeof value !== "number") return false;
-  const { zero, highest, unit } = numbers[key];
-  return (zero ? value >= 0 : value > 0) && value <= highest && (unit !== "" || Number.isInteger(value));
+  const { allow_zero: allowZero, highest, unit } = numbers[key];
+  return (allowZero ? value >= 0 : value > 0) && value <= highest && (unit !== "" || Number.isInteger(value));
 }
 
 // Separates the usable answers from those that are only kept.
