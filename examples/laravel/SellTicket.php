@@ -1,5 +1,5 @@
 <?php
-/** Sells a ticket as many jobs do: with a lock inside a transaction, and a mail inside both. */
+/** Sells a ticket. Bug: the lock is released, and the email sent, before the transaction commits. */
 use Illuminate\Support\Facades\Cache;
 use Illuminate\Support\Facades\DB;
 use Illuminate\Support\Facades\Mail;
@@ -20,7 +20,7 @@ final class SellTicket
                     DB::table('tickets')->insert(['event_id' => $this->eventId]);
                     Mail::send(new TicketSold($this->eventId));
                 }
-            }); // the lock is given back here, and the commit comes after it
+            }); // the lock is released here, before the commit
         });
     }
 }

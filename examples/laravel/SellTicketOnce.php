@@ -1,5 +1,5 @@
 <?php
-/** The same job, repaired: the UPDATE itself asks whether a ticket is left, so no lock is needed. */
+/** Fix: a conditional UPDATE replaces the lock, and the email is sent after the commit. */
 use Illuminate\Support\Facades\DB;
 use Illuminate\Support\Facades\Mail;
 

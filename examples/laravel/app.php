@@ -1,7 +1,7 @@
 <?php
 /**
- * As much of a Laravel application as the jobs here need. For a job of your own, take your
- * application instead: in its folder, worker.php begins with
+ * A minimal Laravel application for the example jobs. To check your own job, boot your application
+ * instead. Put worker.php in its root directory and start it with:
  *
  *     require 'vendor/autoload.php';
  *     (require 'bootstrap/app.php')->make(Illuminate\Contracts\Console\Kernel::class)->bootstrap();
@@ -39,7 +39,7 @@ $database->addConnection([
 $database->getConnection()->setTransactionManager($app['db.transactions']);
 $app->instance('db', $database->getDatabaseManager());
 
-/** The mail that a buyer gets. */
+/** The confirmation email for the buyer. */
 final class TicketSold
 {
     public function __construct(public int $eventId)
@@ -47,7 +47,7 @@ final class TicketSold
     }
 }
 
-// Instead of sending a mail it says that one is sent: what has left cannot be taken back.
+// A fake mailer that reports each email to Lock Lab as a side effect, which a rollback cannot undo.
 $app->instance('mail.manager', new class () {
     public function send(TicketSold $mail): void
     {

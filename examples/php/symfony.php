@@ -1,5 +1,5 @@
 <?php
-/** Symfony's lock, with phpredis: composer require symfony/lock */
+/** Symfony Lock using phpredis. Setup: composer require symfony/lock */
 use Symfony\Component\Lock\LockFactory;
 use Symfony\Component\Lock\Store\RedisStore;
 
