@@ -47,7 +47,7 @@ CHROMIUM_PATHS = (
 )
 if Path(__file__).parents[2].joinpath("lab.py").exists():
     READY = "Ready. To begin, run this in the Lock Lab folder: python3 lab.py"
-    NOT_READY = "Not ready. In Lock Lab's folder run: python3 lab.py (conda: docs/install.md)"
+    NOT_READY = "Not ready. In the Lock Lab folder, run: python3 lab.py (conda: docs/install.md)"
 else:  # installed as a package
     READY = "Ready. To begin: locklab"
     NOT_READY = "Not ready. Reinstall Lock Lab as described in README.md."

@@ -98,5 +98,5 @@ def named(name: str) -> Case:
     """
     cases = {case.name: case for case in every()}
     if name not in cases:
-        raise LabkitError(f'There is no case "{name}". There are: {", ".join(cases)}.')
+        raise LabkitError(f'There is no case "{name}". Known cases: {", ".join(cases)}.')
     return cases[name]

@@ -89,7 +89,7 @@ class Run:
         ]
         if not sentences:
             sentences = [
-                f"Every write is in time: A writes at {first.leave_ms:,} ms, and its lease lasts "
+                f"No write is stale: A writes at {first.leave_ms:,} ms, and its lease lasts "
                 f"until {first.expiry_ms:,} ms."
             ]
         spans = [

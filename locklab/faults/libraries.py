@@ -19,7 +19,7 @@ from typing import NamedTuple
 from locklab.drawing.tables import Records
 from locklab.engine.model.errors import LabkitError
 
-FREES, RAISES, SILENT = "frees its successor's lock", "raises an error", "silent"
+FREES, RAISES, SILENT = "deletes the next holder's lock", "raises an error", "silent"
 
 
 class LibraryLock(NamedTuple):

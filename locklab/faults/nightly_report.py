@@ -17,7 +17,7 @@ from locklab.faults.workers import Worker
 from locklab.stores import sqlite
 
 LEASE_S, REPORT_S = 20 * 60, 12 * 60
-REPORT_TEXT = "the sales of yesterday"
+REPORT_TEXT = "yesterday's sales"
 
 
 class Night(NamedTuple):

@@ -137,7 +137,7 @@ def _check_loss_is_real(
     actor = transition.move.worker or ""
     for worker, event in reported_events(transition):
         if event.name == "lost" and (worker in released_by or holds_lock(worker, transition)):
-            fact = "has released it itself" if worker in released_by else "still holds it"
+            fact = "has already released it" if worker in released_by else "still holds it"
             return released_by, f"{worker} reports its lock as lost, but {worker} {fact}"
     before = transition.before.get(KEY)
     if before is not None and KEY not in transition.after and before.text.startswith(f"{actor}-"):
@@ -206,7 +206,9 @@ def lock_is_released(lab: Lab) -> str | None:
     """The lock is free after all workers have finished normally."""
     holder = lab.redis.get(KEY)
     return (
-        None if holder is None else f"all workers have ended, but {holder!s} still holds the lock"
+        None
+        if holder is None
+        else f"all workers have finished, but {holder!s} still holds the lock"
     )
 
 
@@ -214,7 +216,7 @@ def no_worker_raises(lab: Lab) -> str | None:
     """No worker raises an exception: a busy or expired lock is an expected outcome."""
     for worker, outcome in lab.outcome.items():
         if outcome.error is not None:
-            return f"{worker} ends with {type(outcome.error).__name__}: {outcome.error}"
+            return f"{worker} raised {type(outcome.error).__name__}: {outcome.error}"
     return None
 
 

@@ -25,7 +25,7 @@ LIMITS: dict[str, Any] = {"moves_max": 60, "seconds_max": 120}
 DEFAULT_CASES = ("look-then-take", "take-then-expire", "expiry-fails", "late-delete")
 
 
-lock_taken = Danger("the lock was taken", lambda transition: KEY in transition.after)
+lock_acquired = Danger("the lock was acquired", lambda transition: KEY in transition.after)
 
 
 @dataclass(frozen=True)
@@ -118,7 +118,7 @@ def _check_baseline(worker: Workers, case: Case) -> tuple[str, str]:
     try:
         result = explore(
             worker,
-            check=[lock_is_released, lock_taken],
+            check=[lock_is_released, lock_acquired],
             setup=case.setup,
             workers=case.workers,
             pauses=0,
@@ -140,7 +140,7 @@ def _check_baseline(worker: Workers, case: Case) -> tuple[str, str]:
             f"schedules without injected faults.{error_note}",
             "",
         )
-    if not result.dangers[lock_taken.name] and not result.violating:
+    if not result.dangers[lock_acquired.name] and not result.violating:
         return 'Your lock does not use the key "lock", so it cannot be checked.', ""
     if result.violating:
         return "", f"However, the lock leaks even in a normal run: it is not released.{error_note}"

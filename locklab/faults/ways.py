@@ -90,7 +90,7 @@ def ways(engine: str = SQLITE) -> dict[str, Worker]:
         LabkitError: if `engine` is not "SQLite", "PostgreSQL" or "MariaDB".
     """
     if engine not in ENGINES:
-        raise LabkitError(f'There is no "{engine}" here. There are: {", ".join(ENGINES)}.')
+        raise LabkitError(f'Unknown database "{engine}". Choose from: {", ".join(ENGINES)}.')
     return {name: variants[engine] for name, variants in WAYS.items() if engine in variants}
 
 
@@ -201,7 +201,7 @@ def nine_ways(mine: Sequence[str] = tuple(WAYS), *, engine: str = SQLITE) -> Tec
         LabkitError: if `mine` does not list each technique once, or the database is unavailable.
     """
     if sorted(mine) != sorted(WAYS):
-        raise LabkitError(f"Your list needs each of these once: {', '.join(WAYS)}.")
+        raise LabkitError(f"Your ranking must list each technique once: {', '.join(WAYS)}.")
     lines = [_measure(name, worker, engine) for name, worker in ways(engine).items()]
     return TechniqueTable(
         engine, _measure("(look, then pay)", enforcement.check_then_pay, engine), lines, mine

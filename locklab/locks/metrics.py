@@ -9,7 +9,7 @@ How to interpret the metrics:
 * Expired leases in normal operation: review the TTL and the design. A longer TTL alone only hides
   the problem.
 * More "unknown" results: Redis or the network is failing. This does not indicate contention.
-* Refused writes: the resource rejected a stale write. Find out what paused the holder.
+* Rejected writes: the resource stopped a stale holder. Find out what paused the holder.
 """
 
 from __future__ import annotations

@@ -20,7 +20,7 @@ class Question(NamedTuple):
 
 
 class Bug(NamedTuple):
-    """A common bug, and the catalog case that supplies its failing schedule."""
+    """A common bug, and the catalogue case that supplies its failing schedule."""
 
     name: str
     effect: str

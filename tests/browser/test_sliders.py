@@ -26,7 +26,7 @@ def test_the_sliders_are_moved_by_keyboard_and_drawn(open_notebook, tmp_path):
     for _ in range(14):  # from 300 to 1000
         ttl.press("ArrowRight")
         page.wait_for_timeout(60)
-    page.locator("p", has_text="Every write is in time").wait_for()
+    page.locator("p", has_text="No write is stale").wait_for()
     ttl.press("Home")  # to 0
     page.locator("p", has_text="before the server's reply arrives").wait_for()
     opened.screenshot("sliders-impossible")

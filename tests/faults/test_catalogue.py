@@ -142,7 +142,7 @@ def test_case_command_shows_the_bug_and_the_fix(capsys):
     assert "Shortest failing schedule: A B B A\n" in wrong
     assert "holds within bounds" in correct_worker
     assert main(["case", "look-then"]) == 1
-    assert "There are: look-then-take" in capsys.readouterr().out
+    assert "Known cases: look-then-take" in capsys.readouterr().out
 
 
 def test_unknown_class_or_case_error_lists_the_valid_names():

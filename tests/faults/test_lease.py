@@ -89,7 +89,7 @@ def test_a_longer_ttl_only_moves_the_pause_that_is_too_long():
 
 
 def test_in_time_and_alone():
-    assert "Every write is in time" in str(lease_run(pause_ms=0))
+    assert "No write is stale" in str(lease_run(pause_ms=0))
     assert "No update is lost: 2 workers each added 1, and the count is 2." in str(
         lease_run(pause_ms=0)
     )

@@ -134,7 +134,7 @@ TOYS = [
         lambda me: takes(me, frees_it_twice),
         lambda me: takes(me, frees_it_late),
         "A A A",
-        "A reports its lock as lost, but A has released it itself",
+        "A reports its lock as lost, but A has already released it",
     ),
     (
         no_false_alarm,

@@ -124,7 +124,7 @@ def test_a_crash_counts_whatever_the_token_looks_like():
 
 
 def test_a_case_that_does_not_exist_is_an_error_that_lists_them():
-    with pytest.raises(LabkitError, match='There is no case "late-delet". There are: look-then-'):
+    with pytest.raises(LabkitError, match='There is no case "late-delet". Known cases: look-then-'):
         score(correct_worker, ["late-delet"])
 
 

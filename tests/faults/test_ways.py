@@ -44,7 +44,7 @@ def test_the_readers_order_stands_beside_it():
 
 
 def test_a_list_that_lacks_a_way_is_refused_with_all_of_them():
-    with pytest.raises(LabkitError, match="each of these once: a unique key, a condition in"):
+    with pytest.raises(LabkitError, match="each technique once: a unique key, a condition in"):
         nine_ways(["a unique key"])
 
 
@@ -104,7 +104,7 @@ def test_on_postgresql_a_slow_call_holds_one_row_until_its_time_out(on_postgres)
 
 
 def test_an_engine_that_is_not_there_is_answered_with_those_that_are():
-    with pytest.raises(LabkitError, match='no "Oracle" here. There are: SQLite, PostgreSQL'):
+    with pytest.raises(LabkitError, match='database "Oracle". Choose from: SQLite, PostgreSQL'):
         nine_ways(engine="Oracle")
 
 

@@ -41,7 +41,7 @@ def test_a_slider_redraws_picture_and_sentence_when_it_is_let_go(sliders):
     assert all(not slider.continuous_update for slider in sliders.sliders.values())
     assert "still writes" in shown(sliders) and "<svg" in shown(sliders)
     sliders.sliders["ttl_ms"].value = 1_000
-    assert "Every write is in time" in shown(sliders)
+    assert "No write is stale" in shown(sliders)
     assert sliders.run == lease_run(ttl_ms=1_000, pause_ms=600, work_ms=200, workers=2)
 
 

@@ -88,7 +88,7 @@ class AuditReport:
         if self.scores.unscored_reason:
             return "not scored"
         passed = self.scores.passed_count
-        return f"{passed} of {len(self.questions)} fault classes hold · 2 workers · 1 pause"
+        return f"{passed} of {len(self.questions)} checks pass · 2 workers · 1 pause"
 
     def badge(self, path: str | Path) -> Path:
         """Save the summary as an SVG badge for a README or a pull request."""

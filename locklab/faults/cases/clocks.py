@@ -166,7 +166,7 @@ def valid_lease_is_used(lab: Lab) -> str | None:
 #: expires early, although no client's clock has changed. An extra worker simulates that with this
 #: script. A backward jump only lengthens the lease, which delays other workers but is safe.
 CLOCK_JUMP = """\
--- the server's clock jumps ahead, past the end of the lease
+-- the server's clock jumps forward and expires the lease
 if redis.call("PTTL", KEYS[1]) >= 0 then
     redis.call("DEL", KEYS[1])
 end

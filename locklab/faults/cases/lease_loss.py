@@ -2,7 +2,7 @@
 
 Covers renewal that stops too early (F09) or too late (F10), a loss that is ignored (F11), and a
 stale holder that undoes its successor's work (F12). Renewal runs inline or in a separate process
-here; see `helpers` for threads and `tasks` for asyncio.
+here; see `renewal_threads` for threads and `tasks` for asyncio.
 """
 
 from __future__ import annotations

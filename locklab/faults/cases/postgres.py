@@ -99,7 +99,7 @@ def doctor_stays_on_call(lab: Lab) -> str | None:
     if "gave up" in lab.returned.values():
         return "a doctor ran out of retries although the conflict was over"
     on_call = lab.shared.bank.execute("SELECT sum(on_call) FROM doctor").value
-    return None if on_call else "both have left, and nobody is on call"
+    return None if on_call else "both doctors went off call"
 
 
 def leaving_doctor(level: str, *, tries: int = 2) -> Worker:

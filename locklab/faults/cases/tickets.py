@@ -159,7 +159,7 @@ def describe_throughput(buyer: Worker) -> str:
     rate = (
         f"at most {HOUR_MS // longest_hold_ms:,} customers an hour"
         if longest_hold_ms
-        else "no customer waits for it"
+        else "it does not limit throughput"
     )
     return (
         f"lock held for {longest_hold_ms / 1000:g} s: {rate}; both have a ticket after "

@@ -74,7 +74,7 @@ def setup_ward(lab: Lab) -> None:
 def doctor_stays_on_call(lab: Lab) -> str | None:
     """One doctor stays on call."""
     on_call = lab.shared.bank.execute("SELECT sum(on_call) FROM doctor").value
-    return None if on_call else "both have left, and nobody is on call"
+    return None if on_call else "both doctors went off call"
 
 
 COUNT_ON_CALL = "SELECT sum(on_call) FROM doctor"

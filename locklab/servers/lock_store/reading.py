@@ -64,8 +64,8 @@ def _display_address(url: str) -> str:
         malformed = True
     if malformed:
         raise NotChecked(
-            "This is not the address of a Redis server. Write redis://localhost:6379, or with a "
-            "password redis://:password@localhost:6379/0 (rediss:// with TLS). In a password "
+            "This is not a valid Redis URL. Use redis://localhost:6379 or, with a password, "
+            "redis://:password@localhost:6379/0 (rediss:// for TLS). Percent-encode the password: "
             "write @ as %40, / as %2F, # as %23, ? as %3F and % as %25."
         ) from None
     if "path" in parts:

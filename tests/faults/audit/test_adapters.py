@@ -94,7 +94,7 @@ def test_the_badge_gives_the_bounds_and_never_says_safe(tmp_path):
     card = audit_lock(take, free)
     text = card.badge(tmp_path / "lock.svg").read_text("utf-8")
     assert ET.fromstring(text).get("aria-label") == f"lock: {card.summary}"
-    assert card.summary == "7 of 9 fault classes hold · 2 workers · 1 pause"
+    assert card.summary == "7 of 9 checks pass · 2 workers · 1 pause"
     assert "safe" not in text
 
 

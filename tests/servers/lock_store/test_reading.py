@@ -92,7 +92,7 @@ def test_a_read_only_user_is_sufficient(own_server):
     ],
 )
 def test_an_address_that_cannot_be_read_is_not_repeated(url):
-    with pytest.raises(reading.NotChecked, match="This is not the address") as caught:
+    with pytest.raises(reading.NotChecked, match="This is not a valid Redis URL") as caught:
         check_lock_store(url)
     assert "cret" not in str(caught.value)
     assert caught.value.__cause__ is None and caught.value.__suppress_context__
