@@ -42,6 +42,7 @@ class Prediction:
         self._explanations = explanations or {}
         self.question = question
         texts = choices if isinstance(choices, Mapping) else {value: value for value in choices}
+        #: The value of each choice, by its label.
         self.choices = {str(text): value for value, text in texts.items()}
         if len(self.choices) < 2 or len(self.choices) < len(texts):
             raise LabkitError(f'predict("{question}"): it needs two or more different choices.')
@@ -151,7 +152,8 @@ def predict(
             {choice.text: choice.explanation for choice in known.choices},
         )
     else:
-        prediction = Prediction(question, *asked(question))
+        released_choices, released_answer = asked(question)  # from an earlier notebook edition
+        prediction = Prediction(question, released_choices, released_answer)
     PREDICTIONS.add(prediction)
     return _view(prediction)
 

@@ -12,21 +12,21 @@ from pathlib import Path
 FOLDER = "manual"
 
 
-def copy(project: Path, copies: Path, record: dict[str, str]) -> None:
+def copy(project: Path, destination: Path, checksums: dict[str, str]) -> None:
     """Copy or refresh each file, unless the reader has edited it.
 
     Args:
-        record: file -> checksum of the version last copied. Updated in place.
+        checksums: file -> checksum of the version last copied. Updated in place.
     """
     for original in _files(project):
         name = f"{FOLDER}/{original.relative_to(project).as_posix()}"
-        target = copies / name
-        if target.exists() and _checksum(target.read_bytes()) != record.get(name):
+        target = destination / name
+        if target.exists() and _checksum(target.read_bytes()) != checksums.get(name):
             continue
         content = original.read_bytes().replace(b"](../notebooks/", b"](../../")
         target.parent.mkdir(parents=True, exist_ok=True)
         target.write_bytes(content)
-        record[name] = _checksum(content)
+        checksums[name] = _checksum(content)
 
 
 def redirect_links(notebook: str) -> str:

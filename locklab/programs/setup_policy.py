@@ -1,4 +1,4 @@
-"""What a setup command may reach. It is less than for a worker, since migrations drop tables."""
+"""The access policy for setup commands: stricter than the workers', as migrations drop tables."""
 
 from __future__ import annotations
 

@@ -11,7 +11,7 @@ from locklab.decision.model.schema import REJECTED, Answers
 from locklab.decision.model.validation import Problem, check_answer, check_choice
 
 #: Pairs of measurements in which the first cannot exceed the second.
-ORDERED = (
+LOWER_UPPER_PAIRS = (
     ("work_p50_ms", "work_p99_ms"),
     ("work_p50_ms", "work_max_ms"),
     ("work_mean_ms", "work_max_ms"),
@@ -26,7 +26,11 @@ ORDERED = (
 
 @cache
 def vocabulary() -> Table:
-    """The answers of checklist versions 2 and 3, extended with the current design IDs."""
+    """The valid answers of checklist versions 2 and 3.
+
+    Two questions list design IDs with an optional variant, such as "D06 ADVISORY". They also accept
+    those of the current catalogue.
+    """
     table, model = read(Path(__file__).with_suffix(".toml")), catalogue()
     variants = {use.variant for use in model.uses["main"]} | {one.variant for one in model.refusals}
     for key in ("would_help", "would_not_help"):
@@ -38,7 +42,7 @@ def check(answers: Answers) -> tuple[dict[str, Any], list[Problem]]:
     """A JSON-compatible copy of the valid answers, and a problem for each of the others."""
     errors = {key: error for key, value in answers.items() if (error := _error(key, value))}
     valid = answers.keys() - errors.keys()
-    for low, high in ORDERED:
+    for low, high in LOWER_UPPER_PAIRS:
         if {low, high} <= valid and answers[low] > answers[high]:
             errors[high] = (
                 f"{high} ({answers[high]:g}) is below {low} ({answers[low]:g}). Correct one."

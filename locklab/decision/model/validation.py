@@ -64,5 +64,6 @@ def check_choice(value: object, allowed: Collection[str], what: str) -> str:
         return ""
     close = get_close_matches(value[:60], allowed, 1) if isinstance(value, str) else []
     hint = f"Did you mean {close[0]!r}?" if close else f"Choose from: {', '.join(allowed)}."
+    # repr() raises ValueError for an integer with thousands of digits.
     shown = "A number" if type(value) is int else reprlib.repr(value)
     return f"{shown} is not a valid {what}. {hint}"

@@ -1,4 +1,8 @@
-"""The Markdown records. Everything that a user typed is escaped."""
+"""The Markdown records. Everything that a user typed is escaped.
+
+In a view, `parts` are the main pattern and its companions, a part's `loser` says what the worker
+that loses the race does, and `refusal` says why no pattern is recommended.
+"""
 
 import re
 from collections.abc import Iterable
@@ -15,13 +19,13 @@ def escape(text: str) -> str:
     return line.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
 
 
-def pull_request(view: View, typed: Answers, link: str, changed: str = "") -> str:
+def pull_request(view: View, user_fields: Answers, link: str, change_notice: str = "") -> str:
     """The short record: problem, decision, code, remaining risk, test and link."""
     parts, texts = view["parts"], strings()
-    heading = ": ".join(filter(None, [escape(typed.get("name", "")), view["title"]]))
+    heading = ": ".join(filter(None, [escape(user_fields.get("name", "")), view["title"]]))
     blocks = [
         f"# {heading}",
-        escape(changed),
+        escape(change_notice),
         texts["provisional"] if view["open_questions"] else "",
         _paragraph("problem", [view["problem"]]),
         _paragraph("decision", [view["refusal"]]),
@@ -39,7 +43,7 @@ def pull_request(view: View, typed: Answers, link: str, changed: str = "") -> st
         _paragraph("open_questions", [one["text"] for one in view["open_questions"]]),
         _paragraph("test", [part["test"] for part in parts[:1]]),
         *(
-            _paragraph(key, [escape(typed.get(key, ""))])
+            _paragraph(key, [escape(user_fields.get(key, ""))])
             for key in ("chosen", "because", "decided_by", "date", "link")
         ),
         f"[{texts['link']}]({link})",

@@ -14,7 +14,7 @@ from locklab.decision.code.rendering import render
 from locklab.decision.code.texts import MAX_NOTES, TRANSACTION_CONTRACTS, load_text
 from locklab.decision.migration import translation_table
 from locklab.decision.migration.numbers import HIGH_LOAD, SHORT_MS, Z99
-from locklab.decision.migration.vocabulary import ORDERED, vocabulary
+from locklab.decision.migration.vocabulary import LOWER_UPPER_PAIRS, vocabulary
 from locklab.decision.model import MODEL_VERSION, catalogue
 from locklab.decision.review import PRIORITIES, form
 from locklab.decision.search import CUTOFF, FILLER, MAX_HITS, SHORT_QUERY, index, problems_of
@@ -51,7 +51,7 @@ def data() -> dict[str, Any]:
             "fields": FIELDS,
         },
         "translation": translation_table(),
-        "vocabulary": vocabulary() | {"ordered": ORDERED},
+        "vocabulary": vocabulary() | {"ordered": LOWER_UPPER_PAIRS},
         "numbers": {
             "CLOCK_DRIFT": CLOCK_ERROR,
             "HIGH_LOAD": HIGH_LOAD,

@@ -150,7 +150,8 @@ def settings_of(client: Any) -> dict[str, Any]:
     return {name: settings[name] for name in _SETTINGS & settings.keys()}
 
 
-#: The options of every connection class, except those for redis-py's maintenance notifications.
+#: The options of every connection class, except those for redis-py's maintenance notifications,
+#: such as maintenance_state, orig_host_address and oss_cluster_maint_notifications_handler.
 _SETTINGS = {
     name
     for name in inspect.signature(AbstractConnection.__init__).parameters
@@ -197,7 +198,7 @@ class FakeConnection(FakeSocket):
         """Return the command to run for a script's `redis.call`."""
         return argv
 
-    def libraries(self, runtime: Any) -> Mapping[bytes, Mapping[bytes, Any]]:
+    def lua_libraries(self, runtime: Any) -> Mapping[bytes, Mapping[bytes, Any]]:
         """Return Lua libraries that extend or override those of fakeredis."""
         return {}
 
@@ -278,7 +279,7 @@ class FakeConnection(FakeSocket):
         runtime = super()._get_server_runtime(server)
         if not initialized:
             lua_globals = runtime.globals()
-            for name, functions in self.libraries(runtime).items():
+            for name, functions in self.lua_libraries(runtime).items():
                 lua_globals[name] = lua_globals[name] or runtime.table()
                 for member, function in functions.items():
                     lua_globals[name][member] = function
@@ -329,7 +330,7 @@ def set_version(server: FakeServer, kind: Any, version: tuple[int, ...]) -> None
     vars(server).pop("_lua_runtime", None)  # its globals depend on the version
 
 
-def items(database: Any) -> dict[bytes, Any]:
+def raw_entries(database: Any) -> dict[bytes, Any]:
     """Return a database's entries, including expired ones that have not been removed yet."""
     entries: dict[bytes, Any] = database._dict
     return entries
@@ -341,7 +342,7 @@ def field_expiries(value: Any) -> Mapping[bytes, int]:
     return expiry_times
 
 
-def fields(value: Any) -> Mapping[bytes, bytes]:
+def raw_hash_fields(value: Any) -> Mapping[bytes, bytes]:
     """Return a hash's fields, including expired ones that have not been removed yet."""
     entries: Mapping[bytes, bytes] = value._values
     return entries
@@ -448,7 +449,7 @@ class EventLoop(asyncio.BaseEventLoop):
         """Return the simulated thread that runs the current task."""
         raise NotImplementedError
 
-    def busy(self) -> bool:
+    def has_ready_callbacks(self) -> bool:
         """Whether any callback is ready to run."""
         return bool(self._ready)
 

@@ -181,7 +181,7 @@ class FakeRedis:
         keys |= {
             (number, key)
             for number, db in self._databases.items()
-            for key in private_apis.items(db)
+            for key in private_apis.raw_entries(db)
         }
         listeners = [_WriteListener(writes, number, key) for number, key in sorted(keys)]
         for listener in listeners:
@@ -194,7 +194,7 @@ class FakeRedis:
         keys = {
             (number, name): _snapshot_key(item, self._interned_values)
             for number, db in self._databases.items()
-            for name, item in sorted(private_apis.items(db).items())
+            for name, item in sorted(private_apis.raw_entries(db).items())
         }
         watches = tuple(
             (
@@ -235,7 +235,7 @@ class FakeRedis:
         """Remove expired keys, fields and waiters. Expiry invalidates WATCH (Redis >= 6.0.9)."""
         self._remove(lambda _, deadline_ms: deadline_ms is not None and deadline_ms < now_ms)
         for db in self._databases.values():
-            for name, item in list(private_apis.items(db).items()):
+            for name, item in list(private_apis.raw_entries(db).items()):
                 expired = [
                     field_name
                     for field_name, expiry in _field_expiries(item.value).items()
@@ -243,7 +243,7 @@ class FakeRedis:
                 ]
                 for field_name in expired:
                     del item.value[field_name]
-                if expired and not private_apis.fields(item.value):
+                if expired and not private_apis.raw_hash_fields(item.value):
                     private_apis.remove(db, name)
         self.waiters = [
             waiter
@@ -257,7 +257,7 @@ class FakeRedis:
 
     def _remove(self, predicate: Callable[[bytes, int | None], bool]) -> None:
         for db in self._databases.values():
-            for name, item in list(private_apis.items(db).items()):
+            for name, item in list(private_apis.raw_entries(db).items()):
                 if predicate(name, item.expireat and _deadline_ms(item.expireat)):
                     private_apis.remove(db, name)
 
@@ -388,7 +388,7 @@ class Session(streams.StreamConnection):
             self._rejection = error  # `run` raises it, because the script's pcall would catch it
             raise private_apis.SimpleError(f"ERR {error}") from error
 
-    def libraries(self, runtime: Any) -> Any:
+    def lua_libraries(self, runtime: Any) -> Any:
         return lua.libraries(runtime, self.random, self.dialect.redis_version)
 
     def has_list(self, key: bytes) -> bool:
@@ -501,7 +501,7 @@ def _snapshot_key(item: Any, interned: dict[Any, Any]) -> Key:
     if (
         expires_at_ms is None
         and field_expiries
-        and len(field_expiries) == len(private_apis.fields(value))
+        and len(field_expiries) == len(private_apis.raw_hash_fields(value))
     ):
         return Key(
             _display_text(value),

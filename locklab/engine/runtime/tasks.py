@@ -107,7 +107,7 @@ class Loop(private_apis.EventLoop):
         if seconds == 0:
             self.process.sleep(0)
         else:
-            self.process.idle(self.busy, seconds)
+            self.process.idle(self.has_ready_callbacks, seconds)
 
     def default_exception_handler(self, context: dict[str, Any]) -> None:
         """Add the error to the trace. asyncio's own log message would contain a memory address."""

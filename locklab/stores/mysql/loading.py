@@ -23,7 +23,12 @@ from locklab.stores.mysql.dialect import for_mariadb, quoted, reject_nondetermin
 from locklab.stores.mysql.migration import MigrationConnection
 from locklab.stores.mysql.scratch import Scratch
 from locklab.stores.mysql.server import URL, MariaServer
-from locklab.stores.mysql.stored_code import StoredCode, StoredObject, subject_of, without_definer
+from locklab.stores.mysql.stored_code import (
+    StoredCode,
+    StoredObject,
+    stored_object_of,
+    without_definer,
+)
 from locklab.stores.mysql.uuids import seed_statement, with_seeded_uuids
 from locklab.stores.single_database import reject_ineffective_collation
 
@@ -54,7 +59,8 @@ def load_schema(
 ) -> StoredCode:
     """Run the statements, and return the stored code that workers must not use.
 
-    Each file has a connection of its own, so that its settings end with it.
+    Each file has a connection of its own, so that its settings end with it. `scratch` is the
+    confined account on the user's server, or None on a private server.
     """
     loader = _Loader(server, scratch)
     settings = [f"USE {schema}; SET timestamp = {start_s()}"]
@@ -77,9 +83,11 @@ def load_schema(
 class _Loader:
     def __init__(self, server: MariaServer, scratch: Scratch | None) -> None:
         self._server, self._scratch = server, scratch
+        self._on_private_server = scratch is None
         self._is_mariadb = "MariaDB" in server.name
         self._routines_and_events = StoredCode()
         #: Objects that were not created, which is an error only if a later statement uses them.
+        #: Its `views` are those that exist, because a statement can use such an object through one.
         self._missing = StoredCode()
 
     def run(self, session: Backend, sql: str, number: int) -> None:
@@ -87,8 +95,8 @@ class _Loader:
         source = "mariadb()" if self._is_mariadb else "mysql()"
         try:
             _reject_file_access(statement)
-            if subject := subject_of(statement):
-                self._define(session, statement, subject)
+            if stored := stored_object_of(statement):
+                self._define(session, statement, stored)
             elif used := self._missing.used_by(statement):
                 raise NotModelled(f"it uses {used}, {used.problem}")
             else:
@@ -111,23 +119,25 @@ class _Loader:
             with contextlib.suppress(QueryError):  # MySQL requires SESSION_VARIABLES_ADMIN
                 session.run_sql(seed)
                 settings.append(seed)
-            return MigrationConnection(self._server, settings, schema, partial(self._admit, schema))
+            return MigrationConnection(
+                self._server, settings, schema, partial(self._validate_and_rewrite, schema)
+            )
 
         session.run_sql("COMMIT")
-        if self._is_mariadb and not self._scratch:
+        if self._is_mariadb and self._on_private_server:
             _create_routine_table(self._server)
         migration.apply(Recorder("mysql", schema, connect))
 
-    def _admit(self, schema: str, statement: Statement) -> str:
+    def _validate_and_rewrite(self, schema: str, statement: Statement) -> str:
         """Check a migration's statement, and return the SQL to run in its place."""
         statement = without_definer(statement)
         reject_ineffective_collation(statement, schema)
         _reject_file_access(statement)
-        if subject := subject_of(statement):
-            self._register(statement, subject)
-            if subject.kind == "event":
+        if stored := stored_object_of(statement):
+            self._register(statement, stored)
+            if stored.kind == "event":
                 return "DO 0"
-            if self._scratch and subject.kind != "view":
+            if not self._on_private_server and stored.kind != "view":
                 raise NotModelled(f"Stored programs need a private server. Unset {URL} to use one.")
         elif used := self._missing.used_by(statement):
             raise NotModelled(f'"{statement}" uses {used}, {used.problem}')
@@ -144,33 +154,33 @@ class _Loader:
             objects.append(StoredObject("trigger", name, frozenset([table]), operation))
         code = StoredCode(objects, {name: parse(sql, MYSQL) for name, sql in views})
         code.resolve_events({name.lower() for (name,) in session.run_sql("SHOW TABLES")[0]})
-        if not self._scratch:  # On the user's server, privileges keep workers out of them.
+        if self._on_private_server:  # On the user's server, privileges keep workers out of them.
             code.other_databases = {name for (name,) in session.run_sql(_OTHER_DATABASES)[0]}
         return code
 
-    def _register(self, statement: Statement, subject: StoredObject) -> None:
-        if subject.kind in ("function", "procedure", "event"):
+    def _register(self, statement: Statement, stored: StoredObject) -> None:
+        if stored.kind in ("function", "procedure", "event"):
             if statement.verb == "DROP":
-                self._routines_and_events.forget(subject)
+                self._routines_and_events.forget(stored)
             else:
-                self._routines_and_events.objects.append(subject)
+                self._routines_and_events.objects.append(stored)
 
-    def _define(self, session: Backend, statement: Statement, subject: StoredObject) -> None:
-        self._register(statement, subject)
-        if subject.kind == "event":
+    def _define(self, session: Backend, statement: Statement, stored: StoredObject) -> None:
+        self._register(statement, stored)
+        if stored.kind == "event":
             _require_single(statement)
             return
-        self._missing.forget(subject)
-        if self._is_mariadb and not self._scratch:
+        self._missing.forget(stored)
+        if self._is_mariadb and self._on_private_server:
             _create_routine_table(self._server)
-        if subject.kind == "view":
-            reason = self._define_view(session, statement, subject.name)
+        if stored.kind == "view":
+            reason = self._define_view(session, statement, stored.name)
         else:
             reason = self._define_program(session, statement)
         if reason:
             _require_single(statement)
         if reason and statement.verb != "DROP":
-            self._missing.objects.append(subject._replace(problem=reason))
+            self._missing.objects.append(stored._replace(problem=reason))
 
     def _define_view(self, session: Backend, statement: Statement, name: str) -> str | None:
         """Run the statement, or return why that is impossible."""
@@ -187,7 +197,7 @@ class _Loader:
 
     def _define_program(self, session: Backend, statement: Statement) -> str | None:
         """Run the statement, or return why that is impossible."""
-        if self._scratch:
+        if not self._on_private_server:
             return f"but stored programs only run on a private server. Unset {URL} to use one."
         try:
             self._execute(session, statement)
@@ -218,7 +228,7 @@ class _Loader:
                     raise QueryError(message, int(code))
 
     def _hint(self, error: QueryError, sql: str) -> str:
-        if self._scratch and error.code in _ACCESS_DENIED:
+        if not self._on_private_server and error.code in _ACCESS_DENIED:
             return (
                 f"With {URL}, SQL can only change Lock Lab's scratch database. "
                 "Remove the database name from the statement, or remove the statement."

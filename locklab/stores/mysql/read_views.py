@@ -2,6 +2,7 @@
 
 A transaction's first plain SELECT creates its read view and takes no locks. It therefore commutes
 with other sessions' uncommitted statements, and can be dropped once its own transaction ends.
+This assumes that no BEGIN commits implicitly; the store rejects one inside a transaction.
 """
 
 from __future__ import annotations
@@ -81,18 +82,19 @@ def _partition(
     after_last_own: dict[str, int] = {}  # len(ordered) after each session's latest entry in it
     after_last_commit = 0  # len(ordered) after the latest end of a transaction
     for position, entry in enumerate(history):
-        session, in_transaction = entry.session, in_transaction_after(entry.argv)
+        session, boundary = entry.session, in_transaction_after(entry.argv)
+        begins_transaction, ends_transaction = boundary is True, boundary is False
         begin = open_begins.get(session, -1)
-        if in_transaction:
+        if begins_transaction:
             open_begins[session] = position
         elif begin >= 0 and is_plain_read(entry.argv):
             reads[max(after_last_commit, after_last_own.get(session, 0))].append((entry, begin))
         else:
             ordered.append((entry, begin))
             after_last_own[session] = len(ordered)
-            if begin < 0 or in_transaction is False:
+            if begin < 0 or ends_transaction:
                 after_last_commit = len(ordered)
-        if in_transaction is False and open_begins.pop(session, None) is not None:
+        if ends_transaction and open_begins.pop(session, None) is not None:
             for group in reads.values():
                 group[:] = [read for read in group if read[0].session != session]
     return ordered, reads, open_begins.values()
@@ -101,7 +103,8 @@ def _partition(
 def _is_reorderable(entry: HistoryEntry) -> bool:
     """Return whether this is a Python worker's simple statement that did not block."""
     argv = entry.argv
-    return bool(entry.immediate) and is_simple(argv) and decode_client_settings(argv) is None
+    from_python_worker = decode_client_settings(argv) is None
+    return bool(entry.immediate) and is_simple(argv) and from_python_worker
 
 
 def is_simple(argv: Argv) -> bool:

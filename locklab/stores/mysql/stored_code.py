@@ -65,7 +65,7 @@ def _kind_index(statement: Statement) -> int:
     return 0
 
 
-def subject_of(statement: Statement) -> StoredObject | None:
+def stored_object_of(statement: Statement) -> StoredObject | None:
     """Return the object that a statement creates, alters or drops. None if it is malformed."""
     index = _kind_index(statement)
     if not index:
@@ -99,8 +99,8 @@ class StoredCode:
     def functions(self) -> list[str]:
         return [item.name for item in self.objects if item.kind == "function"]
 
-    def forget(self, subject: StoredObject) -> None:
-        self.objects = [item for item in self.objects if str(item) != str(subject)]
+    def forget(self, stored: StoredObject) -> None:
+        self.objects = [item for item in self.objects if str(item) != str(stored)]
 
     def resolve_events(self, tables: set[str]) -> None:
         """Find the tables that each event may use, directly or through routines and views."""

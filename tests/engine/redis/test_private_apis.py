@@ -251,7 +251,7 @@ def test_fakeredis_runs_commands_that_it_lacks(a):
 
 
 def test_scripts_find_more_libraries(a):
-    a.libraries = lambda runtime: {
+    a.lua_libraries = lambda runtime: {
         b"more": {b"double": lambda x: 2 * x, b"is_table": private_apis.is_table},
         b"math": {b"random": lambda: 4},
     }
@@ -276,11 +276,11 @@ def test_fakeredis_imitates_another_server(server):
 def test_what_is_in_a_database_can_be_read_and_forgotten(a, server):
     a.execute(b"SET", b"k", b"v", b"PX", b"100")
     a.execute(b"WATCH", b"k")
-    item = private_apis.items(a.database)[b"k"]
+    item = private_apis.raw_entries(a.database)[b"k"]
     assert item.value == b"v"
     assert item.expireat > 0
     private_apis.clear(a.database)
-    assert private_apis.items(a.database) == {}
+    assert private_apis.raw_entries(a.database) == {}
     assert not a.dirty
 
     a.database[b"k"] = private_apis.Item(b"again")
@@ -319,7 +319,7 @@ class Jumping(private_apis.EventLoop):
         return self.now
 
     def wait(self, seconds):
-        self.waited.append((seconds, self.busy()))
+        self.waited.append((seconds, self.has_ready_callbacks()))
         self.now += seconds or 0
 
 
@@ -446,11 +446,11 @@ def test_a_hash_snapshot_keeps_expired_fields(server):
     clock = private_apis.FakeClock()
     with clock.at(EPOCH_S):
         connection.execute(b"HPEXPIRE", b"h", b"300", b"FIELDS", b"1", b"a")
-        live = private_apis.items(private_apis.databases(server)[0])[b"h"].value
+        live = private_apis.raw_entries(private_apis.databases(server)[0])[b"h"].value
         rests = private_apis.copy_for_snapshot(live)
         assert list(private_apis.field_expiries(rests)) == [b"a"]
     with clock.at(EPOCH_S + 0.31):
-        assert dict(rests.items()) == private_apis.fields(rests) == {b"a": b"1"}
+        assert dict(rests.items()) == private_apis.raw_hash_fields(rests) == {b"a": b"1"}
         assert dict(private_apis.copy_from_snapshot(rests).items()) == {}
 
 

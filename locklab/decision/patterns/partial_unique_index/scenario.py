@@ -1,4 +1,4 @@
-"""Two requests create a user whose address also appears in deleted rows."""
+"""Two requests create a user whose email address also appears in soft-deleted rows."""
 
 from locklab.decision.code.scenario import Case, Mutant
 
@@ -29,7 +29,7 @@ def check(lab):
     assert set(lab.state.values()) == set(rows[0]), "A request got the wrong row."
     created = list(lab.results.values()).count("created")
     assert created in ((0, 1) if lab.crashed else (1,)), f"{created} requests report a new row."
-    assert lab.value("SELECT COUNT(deleted_at) FROM users") == 2, "The history has changed."
+    assert lab.value("SELECT COUNT(deleted_at) FROM users") == 2, "A soft-deleted row changed."
     return "One active row is created, and both requests get its ID."
 
 

@@ -13,7 +13,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 
 from locklab.engine.invariants.effects import SideEffect, add_effects
-from locklab.engine.invariants.outcome.excuses import Excuses
+from locklab.engine.invariants.outcome.excuses import StopClassifier
 from locklab.engine.invariants.outcome.history import History
 from locklab.engine.invariants.serializability import (
     SerialExecutions,
@@ -39,13 +39,13 @@ class OutcomeCheck:
         self._space = serial.space
         self._serial = serial
         serial.outputs_of = _outputs_of
-        self._excuses = Excuses(self._serial)
+        self._stops = StopClassifier(self._serial)
 
     def __call__(self, history: History, state: State) -> str | Doubt | None:
         nodes = [self._space.reply_tree.nodes[local] for local in state[WORKERS:]]
         endings = {node.worker: final_outcome(*node.pending_actions) for node in nodes}
         for worker, ended in endings.items():
-            if failure := self._excuses.fatal_failure(worker, ended, history.conflicts_of(worker)):
+            if failure := self._stops.fatal_failure(worker, ended, history.conflicts_of(worker)):
                 return failure
         return self._excess_effects(history, state[STORE_STATE]) or self._match(
             history, endings, state
@@ -116,14 +116,14 @@ class OutcomeCheck:
         serial_endings = {run.worker: run.ended for run in result.runs}
         # Workers that skip what another has claimed divide the work as no serial run does.
         shared_work = any(
-            self._excuses.refusals(worker, history.conflicts_of(worker))
+            self._stops.contended_refusals(worker, history.conflicts_of(worker))
             for worker in serial_endings
         )
         for worker, ended in endings.items():
             conflicts, other = history.conflicts_of(worker), serial_endings.get(worker)
-            is_compared = not conflicts.faulted or self._excuses.reports_success(worker, ended)
+            is_compared = not conflicts.faulted or self._stops.reports_success(worker, ended)
             if other is None:
-                excuse = self._excuses.judge(worker, ended, conflicts)
+                excuse = self._stops.may_omit(worker, ended, conflicts)
                 if excuse is not True:
                     yield (
                         excuse

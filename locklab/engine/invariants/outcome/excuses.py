@@ -22,13 +22,13 @@ from locklab.engine.model.verdict import Doubt, Reason
 _READS = {"SELECT", "GET", "MGET", "HGET", "HMGET", "HGETALL", "LRANGE", "SMEMBERS"}
 
 
-class Excuses:
-    """Judges workers by comparing them with their own serial runs."""
+class StopClassifier:
+    """Classifies how a worker stopped, by comparing it with its own serial runs."""
 
     def __init__(self, serial: SerialExecutions) -> None:
         self._serial = serial
         #: Locations with a temporary value, such as a lock or the status "processing".
-        self._claims: set[Location] = set()
+        self._transient_locations: set[Location] = set()
         #: (worker, how it ended, failure) for failures that occur even without concurrency.
         self._serial_failures: set[tuple[str, str, tuple[str, Request] | None]] = set()
         self._serial_endings: set[tuple[str, str]] = set()
@@ -36,23 +36,29 @@ class Excuses:
         self._written: set[Location] = set()
         for run in {run for result in serial.results(serial.worker_names) for run in result.runs}:
             writes = Counter(place for step in run.steps for place in changed_locations(step))
-            self._claims |= {location for location, count in writes.items() if count > 1}
+            self._transient_locations |= {
+                location for location, count in writes.items() if count > 1
+            }
             self._written.update(writes)
             if writes or any(event.name == "effect" for event in run.events):
                 self._writers.add(run.worker)
             self._serial_endings.add((run.worker, str(run.ended)))
             self._serial_failures.add((run.worker, run.ended.how, _conflicts_in(run).failure))
         #: Requests that change nothing even without other workers, such as an idle cleanup.
-        self._routine = {
+        self._uncontended_noops = {
             (worker, request)
             for worker in serial.worker_names
             if (alone := serial.run_alone(worker, serial.start))
             for request, _ in _conflicts_in(alone).refusals
         }
 
-    def refusals(self, worker: str, conflicts: Conflicts) -> dict[Request, Request | None]:
-        """Return those of `Conflicts.refusals` that another worker caused."""
-        return dict(pair for pair in conflicts.refusals if (worker, pair[0]) not in self._routine)
+    def contended_refusals(
+        self, worker: str, conflicts: Conflicts
+    ) -> dict[Request, Request | None]:
+        """Map each request that was refused because of another worker to the request after it."""
+        return dict(
+            pair for pair in conflicts.refusals if (worker, pair[0]) not in self._uncontended_noops
+        )
 
     def fatal_failure(self, worker: str, ended: Ended, conflicts: Conflicts) -> str | None:
         """Describe the violation if the worker died of a failure that only a race causes."""
@@ -68,28 +74,30 @@ class Excuses:
             "the workers ran one at a time"
         )
 
-    def judge(self, worker: str, ended: Ended, conflicts: Conflicts) -> Doubt | bool:
+    def may_omit(self, worker: str, ended: Ended, conflicts: Conflicts) -> Doubt | bool:
         """Return whether the worker may be left out of the serial order, or why that is unclear."""
         alone = self._serial.run_alone(worker, self._serial.start)
         if self.reports_success(worker, ended) or (
-            alone and self._carried_on(alone, ended, conflicts)
+            alone and self._ignored_refusal(alone, ended, conflicts)
         ):
             return Doubt(Reason.WORK_MISSING, {"worker": worker})
         if conflicts.faulted or ended.how not in (RETURNED, RAISED):
             return conflicts.faulted
-        saw_claim = bool(conflicts.contended & self._claims)
+        saw_transient_value = bool(conflicts.contended & self._transient_locations)
         failure = self._failure(conflicts)
-        if failure and not (saw_claim and (worker, ended.how, failure) in self._serial_failures):
+        if failure and not (
+            saw_transient_value and (worker, ended.how, failure) in self._serial_failures
+        ):
             details = {"worker": worker, "failure": failure[0], "command": str(failure[1])}
             return Doubt(Reason.SWALLOWED_FAILURE, details)
         saw_lock = conflicts.failure or conflicts.contended & self._serial.locks
-        if saw_lock or self.refusals(worker, conflicts):
+        if saw_lock or self.contended_refusals(worker, conflicts):
             return True
         if worker not in self._writers:  # a reader saw a state that no serial run has
             return False
-        if ended.how == RAISED and not saw_claim:
+        if ended.how == RAISED and not saw_transient_value:
             return False
-        if ended.how == RETURNED and saw_claim:
+        if ended.how == RETURNED and saw_transient_value:
             return True
         return Doubt(Reason.UNEXPLAINED_STOP, {"worker": worker, "ending": str(ended)})
 
@@ -106,11 +114,11 @@ class Excuses:
         alone = self._serial.run_alone(worker, self._serial.start)
         return alone is not None and worker in self._writers and _same_report(ended, alone.ended)
 
-    def _carried_on(self, alone: SoloRun, ended: Ended, conflicts: Conflicts) -> bool:
+    def _ignored_refusal(self, alone: SoloRun, ended: Ended, conflicts: Conflicts) -> bool:
         """Whether a worker read the data behind a refused lock, or ignored a refused last write."""
         if ended.how != RETURNED:
             return False
-        refused = self.refusals(alone.worker, conflicts)
+        refused = self.contended_refusals(alone.worker, conflicts)
         sent = (Request.of(step.command) for step in alone.steps if step.command)
         requests = [each for each in sent if each.target or each in refused]
         return _ignored_last_write(alone, ended, requests, refused) or any(
