@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from labkit.sliders import Sliders, slider
@@ -15,7 +16,10 @@ HEIGHT = 120
 
 
 def contention_sliders(**initial: Any) -> Sliders:
-    """Show the sliders. Pass `arrivals_per_s`, `hold_ms` or `budget_ms` to preset them."""
+    """Show the sliders. `arrivals_per_s`, `hold_ms` and `budget_ms` preset them.
+
+    Any other argument of `contend`, such as `workers`, applies at every slider position.
+    """
     setting = contend(**initial).setting
     arrivals, hold, budget = map(int, (setting.arrivals_per_s, setting.hold_ms, setting.budget_ms))
     sliders = {
@@ -23,7 +27,7 @@ def contention_sliders(**initial: Any) -> Sliders:
         "hold_ms": slider("hold time (ms)", hold, 10, max(200, hold), step=10),
         "budget_ms": slider("retry for (ms)", budget, 0, max(10_000, budget), step=500),
     }
-    return Sliders("contention", sliders, contend, contention_picture)
+    return Sliders("contention", sliders, partial(contend, **initial), contention_picture)
 
 
 def contention_picture(found: Contention, *, theme: str = "card") -> Picture:
@@ -33,8 +37,9 @@ def contention_picture(found: Contention, *, theme: str = "card") -> Picture:
         found: the simulation result from `contend`.
     """
     sheet = _PoolPlot(found)
-    working = [count for count, _ in found.busy]
-    occupied = [count + waiting for count, waiting in found.busy]
+    samples = found.busy  # (working, waiting) at equal intervals
+    working = [count for count, _ in samples]
+    occupied = [count + waiting for count, waiting in samples]
     sheet.area(working, [0] * len(working), "A")
     sheet.area(occupied, working, "B")
     sheet.frame(found)
@@ -57,8 +62,8 @@ class _PoolPlot(Sheet):
         self._top = self.y + 24
         self.y = self._top + HEIGHT + 24
 
-    def area(self, tops: list[int], bottoms: list[int], palette: str) -> None:
-        """Fill the area between two step curves, in the colour of worker `palette` (A or B)."""
+    def area(self, tops: list[int], bottoms: list[int], colour: str) -> None:
+        """Fill the area between two step curves, in the timeline colour "A" or "B"."""
         upper_edge = "".join(
             f"V{self._y_for(top)}H{number(LABEL_WIDTH + (n + 1) * self._sample_width)}"
             for n, top in enumerate(tops)
@@ -69,7 +74,7 @@ class _PoolPlot(Sheet):
         )
         line = f"M{LABEL_WIDTH} {self._y_for(bottoms[0])}{upper_edge}{lower_edge}Z"
         self.back += [
-            path(line, f"{kind}{palette}", style="stroke:none") for kind in ("tint w", "hatch h")
+            path(line, f"{kind}{colour}", style="stroke:none") for kind in ("tint w", "hatch h")
         ]
 
     def _y_for(self, workers: float) -> str:
@@ -91,12 +96,12 @@ class _PoolPlot(Sheet):
                 self._top + HEIGHT + 17,
                 "quiet",
             )
-        for x, palette, label in (
+        for x, colour, label in (
             (LABEL_WIDTH, "A", "working"),
             (LABEL_WIDTH + 110, "B", "waiting to retry"),
         ):
             self.back += [
-                self.rect(x, self._top - 22, 24, 13, f"{kind}{palette}")
+                self.rect(x, self._top - 22, 24, 13, f"{kind}{colour}")
                 for kind in ("tint w", "hatch h", "line w")
             ]
             self.draw_text(label, x + 30, self._top - 11, "start")

@@ -30,7 +30,11 @@ def test_a_longer_retry_budget_is_drawn_and_said():
     assert sliders.run == contend(hold_ms=110, budget_ms=10_000)
 
 
-def test_a_value_beyond_a_slider_widens_it_and_an_impossible_one_is_a_sentence():
+def test_settings_without_a_slider_reach_the_simulation():
+    assert contention_sliders(workers=3, hold_ms=110).run == contend(workers=3, hold_ms=110)
+
+
+def test_a_large_preset_widens_the_slider_and_an_invalid_one_is_rejected():
     sliders = contention_sliders(budget_ms=60_000).sliders
     assert sliders["budget_ms"].value == sliders["budget_ms"].max == 60_000
     with pytest.raises(LabkitError, match="retry budget must be a number from 0 to 600,000 ms"):
