@@ -5,7 +5,7 @@
     exercises         the graders
     stepper           step through a schedule by hand
     recorded          recorded results for cells that need PHP or MariaDB
-    merging           the code review quiz
+    merging           the code review quiz: which pull requests are safe to merge?
     checklist_widget  the checklist
     sliders, ttl      lease expiry and choosing a TTL
     contention        charts and sliders for a busy lock
@@ -22,12 +22,13 @@ Each exported name is imported on first use.
 
 from __future__ import annotations
 
+import sys
 from typing import TYPE_CHECKING
 
 import locklab
 from locklab import __version__ as __version__
 from locklab.compat import moved as moved
-from locklab.engine.model.lazy import lazy as _lazy  # `labkit.lazy` is a module: see `moved`
+from locklab.engine.model.lazy import lazy as _lazy  # must not shadow the module `labkit.lazy`
 
 if TYPE_CHECKING:
     from labkit.charts import collisions_chart as collisions_chart
@@ -60,15 +61,15 @@ if TYPE_CHECKING:
     from locklab.engine.invariants.builtin import freed_after_crash as freed_after_crash
     from locklab.engine.invariants.builtin import mutual_exclusion as mutual_exclusion
     from locklab.engine.invariants.builtin import no_lost_update as no_lost_update
-    from locklab.engine.invariants.builtin import no_shared_number as no_shared_number
+    from locklab.engine.invariants.builtin import no_self_deadlock as no_self_deadlock
     from locklab.engine.invariants.builtin import no_stale_write as no_stale_write
-    from locklab.engine.invariants.builtin import nobody_waits_for_itself as nobody_waits_for_itself
     from locklab.engine.invariants.builtin import nothing_after_loss as nothing_after_loss
     from locklab.engine.invariants.builtin import one_effect_per_key as one_effect_per_key
     from locklab.engine.invariants.builtin import only_the_owner_releases as only_the_owner_releases
     from locklab.engine.invariants.builtin import only_the_owner_renews as only_the_owner_renews
     from locklab.engine.invariants.builtin import serializable as serializable
     from locklab.engine.invariants.builtin import serializable_outcome as serializable_outcome
+    from locklab.engine.invariants.builtin import unique_fencing_tokens as unique_fencing_tokens
     from locklab.engine.model.errors import LabkitError as LabkitError
     from locklab.engine.model.errors import NotModelled as NotModelled
     from locklab.engine.model.errors import ScheduleError as ScheduleError
@@ -85,7 +86,7 @@ if TYPE_CHECKING:
     from locklab.programs.worker import process as process
 
 #: The module that defines each lazily imported name.
-_EXPORTS = locklab.WHERE | {
+_EXPORTS = locklab.EXPORTS | {
     "timeline": "locklab.drawing.timeline",
     "live_or_recorded": "labkit.recorded",
     "predict": "labkit.predicting",
@@ -122,3 +123,7 @@ __getattr__ = _lazy(__name__, _EXPORTS)
 
 def __dir__() -> list[str]:
     return [*globals(), *__all__]
+
+
+# The import hook cannot do this, because it is installed while this package loads.
+moved.restore_old_names(sys.modules[__name__])

@@ -23,6 +23,7 @@ released names from it. The public names are imported on first use, to keep `imp
 from __future__ import annotations
 
 import importlib
+import sys
 from typing import TYPE_CHECKING, Any
 
 from locklab.compat import moved as _moved
@@ -36,15 +37,15 @@ if TYPE_CHECKING:
     from locklab.engine.invariants.builtin import freed_after_crash as freed_after_crash
     from locklab.engine.invariants.builtin import mutual_exclusion as mutual_exclusion
     from locklab.engine.invariants.builtin import no_lost_update as no_lost_update
-    from locklab.engine.invariants.builtin import no_shared_number as no_shared_number
+    from locklab.engine.invariants.builtin import no_self_deadlock as no_self_deadlock
     from locklab.engine.invariants.builtin import no_stale_write as no_stale_write
-    from locklab.engine.invariants.builtin import nobody_waits_for_itself as nobody_waits_for_itself
     from locklab.engine.invariants.builtin import nothing_after_loss as nothing_after_loss
     from locklab.engine.invariants.builtin import one_effect_per_key as one_effect_per_key
     from locklab.engine.invariants.builtin import only_the_owner_releases as only_the_owner_releases
     from locklab.engine.invariants.builtin import only_the_owner_renews as only_the_owner_renews
     from locklab.engine.invariants.builtin import serializable as serializable
     from locklab.engine.invariants.builtin import serializable_outcome as serializable_outcome
+    from locklab.engine.invariants.builtin import unique_fencing_tokens as unique_fencing_tokens
     from locklab.engine.model.errors import LabkitError as LabkitError
     from locklab.engine.model.errors import NotModelled as NotModelled
     from locklab.engine.model.errors import ScheduleError as ScheduleError
@@ -59,7 +60,7 @@ __version__ = "0.1.0"
 _moved.install()
 
 #: The module that defines each public name. Keep it in sync with the imports above.
-WHERE = {
+EXPORTS = {
     "explore": "locklab.engine.explore",
     "assert_holds": "locklab.engine.explore",
     "replay": "locklab.engine.replay",
@@ -80,21 +81,21 @@ WHERE = {
     "only_the_owner_renews": "locklab.engine.invariants.builtin",
     "freed_after_crash": "locklab.engine.invariants.builtin",
     "no_stale_write": "locklab.engine.invariants.builtin",
-    "no_shared_number": "locklab.engine.invariants.builtin",
+    "unique_fencing_tokens": "locklab.engine.invariants.builtin",
     "one_effect_per_key": "locklab.engine.invariants.builtin",
     "nothing_after_loss": "locklab.engine.invariants.builtin",
-    "nobody_waits_for_itself": "locklab.engine.invariants.builtin",
+    "no_self_deadlock": "locklab.engine.invariants.builtin",
     "every_waiter_ends": "locklab.engine.invariants.builtin",
 }
 
-__all__ = sorted(WHERE)
+__all__ = sorted(EXPORTS)
 
 
 def __getattr__(name: str) -> Any:
-    if name in WHERE:
+    if name in EXPORTS:
         # This import registers the picture formats of `Trace.save`.
         importlib.import_module("locklab.drawing.saving")
-        value = getattr(importlib.import_module(WHERE[name]), name)
+        value = getattr(importlib.import_module(EXPORTS[name]), name)
         globals()[name] = value
         return value
     raise AttributeError(f"locklab has no {name!r}. It has: {', '.join(__all__)}.")
@@ -102,3 +103,7 @@ def __getattr__(name: str) -> Any:
 
 def __dir__() -> list[str]:
     return [*globals(), *__all__]
+
+
+# The import hook cannot do this, because it is installed while this package loads.
+_moved.restore_old_names(sys.modules[__name__])

@@ -195,8 +195,19 @@ _COMMAND_NAMES = (
     "nothing",
     "verified",
 )
+#: Old name of a built-in invariant -> new name. `--check` accepts both, with hyphens.
+RENAMED_INVARIANTS = {
+    "no_shared_number": "unique_fencing_tokens",
+    "nobody_waits_for_itself": "no_self_deadlock",
+}
+_INVARIANT_NAMES = {
+    old: f"locklab.engine.invariants.builtin:{new}" for old, new in RENAMED_INVARIANTS.items()
+}
 #: Old module -> names that moved out of it -> "module", or "module:name" if it was renamed.
 MOVED_NAMES = {
+    "locklab": _INVARIANT_NAMES | {"WHERE": "locklab:EXPORTS"},
+    "labkit": _INVARIANT_NAMES,
+    "locklab.engine.invariants.builtin": _INVARIANT_NAMES,
     "labkit.__main__": dict.fromkeys(_COMMAND_NAMES, "locklab.command.commands"),
     "labkit.cases": dict.fromkeys(("Case", "FAULTS", "every", "named", "of"), "locklab.faults"),
     "labkit.cases.gap": {"look_then_take": "locklab.faults.random_arrivals:get_then_set"},

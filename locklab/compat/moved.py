@@ -17,6 +17,16 @@ from typing import Any
 from locklab.compat.aliases import BECAME_PACKAGE, MOVED, MOVED_NAMES, RENAMED_MEMBERS
 
 
+def restore_old_names(module: ModuleType) -> None:
+    """Forward the names and class members that a module has lost while keeping its path."""
+    forward_names(module, module.__name__)
+    _forward_members(module)
+    if exports := vars(module).get("__all__"):  # `import *` must provide the old names too
+        for old, location in MOVED_NAMES.get(module.__name__, {}).items():
+            if location.partition(":")[2] in exports:
+                exports.append(old)
+
+
 def forward_names(module: ModuleType, old_name: str) -> None:
     """Let `module` resolve, on first use, the names and submodules that it had as `old_name`.
 
@@ -113,12 +123,7 @@ class _ForwardingLoader(SourceFileLoader):
 
     def exec_module(self, module: ModuleType) -> None:
         super().exec_module(module)
-        forward_names(module, self.name)
-        _forward_members(module)
-        if exports := vars(module).get("__all__"):  # `import *` must provide the old names too
-            for old, location in MOVED_NAMES.get(self.name, {}).items():
-                if location.partition(":")[2] in exports:
-                    exports.append(old)
+        restore_old_names(module)
 
 
 class _AliasLoader:

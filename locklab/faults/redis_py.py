@@ -16,7 +16,7 @@ from locklab.drawing.tables import Records
 from locklab.engine.invariants.builtin import (
     freed_after_crash,
     mutual_exclusion,
-    nobody_waits_for_itself,
+    no_self_deadlock,
 )
 from locklab.engine.invariants.checks import Check
 from locklab.engine.model.trace import Trace
@@ -181,7 +181,7 @@ TRAPS = (
         "retry=Retry(NoBackoff(), 0), and handle the error yourself",
         locked(client=True, timeout=20, blocking=False),
         "A? t t A",
-        nobody_waits_for_itself,
+        no_self_deadlock,
     ),
 )
 

@@ -6,7 +6,7 @@ import redis
 from locklab.engine.invariants.builtin import (
     freed_after_crash,
     mutual_exclusion,
-    nobody_waits_for_itself,
+    no_self_deadlock,
     only_the_owner_releases,
 )
 from locklab.engine.replay import replay, simulate
@@ -117,7 +117,7 @@ TRACES = {
     "nothing": lambda: replay(look_then_take, "", setup=account, partial=True),
     "crash": lambda: replay(take_then_expire, "A A!", check=freed_after_crash, partial=True),
     "expiry": lambda: replay(constant_value, "A A t B A", check=only_the_owner_releases),
-    "lost reply": lambda: replay(ask_twice, "A? A", check=nobody_waits_for_itself),
+    "lost reply": lambda: replay(ask_twice, "A? A", check=no_self_deadlock),
     "lost request": lambda: replay(ask_twice, "A~ B A"),
     "late request": lambda: late_payment("looked-up-and-sent-again"),
     "token": lambda: replay(owner_token, "A A B t t A A", setup=shop),

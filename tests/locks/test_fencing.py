@@ -12,12 +12,12 @@ from locklab import (
     explore,
     freed_after_crash,
     mutual_exclusion,
-    no_shared_number,
     no_stale_write,
     nothing_after_loss,
     only_the_owner_releases,
     only_the_owner_renews,
     replay,
+    unique_fencing_tokens,
 )
 from locklab.engine.invariants.builtin import Danger
 from locklab.faults.rules import holds_lock, loss_detected, reported_events, trusted_lease_is_held
@@ -229,7 +229,7 @@ class WithoutOwner(FencedLease):
 
 RULES = [
     no_stale_write,
-    no_shared_number,
+    unique_fencing_tokens,
     only_the_owner_releases.on("lock"),
     freed_after_crash.on("lock"),
 ]
@@ -251,7 +251,7 @@ def test_with_a_row_that_checks_it_no_stale_write_is_accepted():
     ("worker", "rule", "caught_by"),
     [
         (writer(checked=False), no_stale_write, "A t B B A"),
-        (writer(NumberReadBack), no_shared_number, "A t B B A"),
+        (writer(NumberReadBack), unique_fencing_tokens, "A t B B A"),
         (writer(WithoutOwner), only_the_owner_releases.on("lock"), "A A B"),
     ],
 )

@@ -12,7 +12,7 @@ from locklab import (
     explore,
     freed_after_crash,
     mutual_exclusion,
-    nobody_waits_for_itself,
+    no_self_deadlock,
     only_the_owner_releases,
     replay,
 )
@@ -251,7 +251,7 @@ def test_an_acquire_that_is_simply_repeated_waits_for_itself():
             if not isinstance(answer, Unknown):
                 return type(answer).__name__
 
-    found = explore(repeats, check=nobody_waits_for_itself, faults="?")
+    found = explore(repeats, check=no_self_deadlock, faults="?")
     assert str(found.counterexample.schedule) == "A? A"
 
 

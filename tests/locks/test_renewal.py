@@ -12,7 +12,7 @@ from locklab import (
     explore,
     freed_after_crash,
     mutual_exclusion,
-    nobody_waits_for_itself,
+    no_self_deadlock,
     only_the_owner_releases,
     only_the_owner_renews,
     replay,
@@ -99,7 +99,7 @@ def met(worker, setup, what, **bounds):
 RULES = [
     only_the_owner_releases.on("lock"),
     only_the_owner_renews.on("lock"),
-    nobody_waits_for_itself,
+    no_self_deadlock,
     freed_after_crash.on("lock"),
 ]
 
@@ -178,7 +178,7 @@ def mutant(method, mutation):
     [
         ("acquire", "without_nx", mutual_exclusion, {"pauses": 0}, "A A B B"),
         ("acquire", "without_px", freed_after_crash.on("lock"), {"faults": "!"}, "A A!"),
-        ("acquire", "with_a_fresh_token", nobody_waits_for_itself, {"faults": "?"}, "A? A"),
+        ("acquire", "with_a_fresh_token", no_self_deadlock, {"faults": "?"}, "A? A"),
         ("release", "without_owner_check", only_the_owner_releases.on("lock"), {}, "A A A t B A"),
         ("renew", "that_resurrects", only_the_owner_renews.on("lock"), {}, "A t A"),
         ("renew", "that_puts_off_anything", only_the_owner_renews.on("lock"), {}, "A t B A"),

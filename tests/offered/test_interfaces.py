@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from locklab.command.invariants import INVARIANTS
+import locklab
+from locklab.command.invariants import parse_invariant
 from locklab.programs.markers import EVENTS
 from tests.offered import interfaces
 from tests.offered.python_api import PACKAGES
@@ -45,7 +46,8 @@ def test_entry_points_exist():
 
 
 def test_invariants_and_worker_events_keep_their_names():
-    assert names("invariants") <= INVARIANTS.keys()
+    for name in names("invariants"):
+        assert parse_invariant(name) == getattr(locklab, name.replace("-", "_"))
     assert names("worker events") <= EVENTS.keys()
 
 

@@ -32,12 +32,12 @@ def test_examples_do_what_they_say(name):
     assert found.attempted and not found.failed
 
 
-@pytest.mark.parametrize("name", locklab.__all__)
+@pytest.mark.parametrize("name", sorted(locklab.EXPORTS))
 def test_what_is_offered_has_an_example(name):
     thing = getattr(locklab, name)
     if isinstance(thing, type) and issubclass(thing, Exception):
         return
-    home = importlib.import_module(locklab.WHERE[name])
+    home = importlib.import_module(locklab.EXPORTS[name])
     assert PROMPT in (thing.__doc__ or "") or f"({name}" in home.__doc__
 
 

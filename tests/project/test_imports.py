@@ -29,6 +29,7 @@ OF_NOTEBOOKS = {
 ENTRANCES = {"__init__", "__main__", "tests_to_copy", "compat"}
 #: These modules take released names from the compatibility layer.
 USE_COMPAT = {
+    "locklab/command/invariants.py",
     "locklab/command/explore.py",
     "locklab/decision/decided.py",
     "locklab/decision/page.py",

@@ -9,7 +9,7 @@ from typing import Any
 
 import redis
 
-from locklab import locks, mutual_exclusion, nobody_waits_for_itself, only_the_owner_releases
+from locklab import locks, mutual_exclusion, no_self_deadlock, only_the_owner_releases
 from locklab.engine.invariants.builtin import freed_after_crash
 from locklab.engine.model.schedule import FAULTS, RUN, TIME
 from locklab.engine.model.trace import Trace
@@ -276,7 +276,7 @@ CASES = {
         takes_then_expires, check=freed_after_crash, faults="!", at_most=82, named=("AA!",)
     ),
     "retried acquire": Case(
-        asks_again, check=nobody_waits_for_itself, faults="?~", at_most=110, named=("A?A", "A~A")
+        asks_again, check=no_self_deadlock, faults="?~", at_most=110, named=("A?A", "A~A")
     ),
     "works too long": Case(works_too_long, check=_RULES),
     "transaction": Case(transaction, faults="?"),

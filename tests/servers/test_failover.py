@@ -9,7 +9,7 @@ from dataclasses import replace
 import pytest
 import redis
 
-from locklab import NotModelled, mutual_exclusion, no_shared_number, replay
+from locklab import NotModelled, mutual_exclusion, replay, unique_fencing_tokens
 from locklab.locks import Acquired, FencedLease
 from locklab.servers import ServerGone, race, replay_on
 from tests.stores.test_extra_redis import majority, nodes
@@ -86,7 +86,12 @@ def in_two_databases(me):
         (take, "A d t u B B A", {}, "A and B are both in the critical section"),
         (take, "A e B", {}, "A and B are both in the critical section"),
         (take, "A A e B", {"evict": "wo*"}, None),
-        (fenced, "A f B", {"check": no_shared_number}, "B and A both received fencing token 1"),
+        (
+            fenced,
+            "A f B",
+            {"check": unique_fencing_tokens},
+            "B and A both received fencing token 1",
+        ),
         ({"A": watches, "B": take}, "A A B f A", {}, None),
         (watches, "A A B B B f A", {}, None),
         (watches, "A A d u A B", {}, None),

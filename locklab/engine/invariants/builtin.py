@@ -56,7 +56,7 @@ Here is each built-in invariant with a worker that violates it:
     ...     number = int(me.redis.get("number") or 0) + 1
     ...     me.event("granted", number=number)
     ...     me.redis.set("number", number)
-    >>> refute(no_shared_number, non_atomic_token)
+    >>> refute(unique_fencing_tokens, non_atomic_token)
     A B: B and A both received fencing token 1
 
     >>> def pay(me):
@@ -79,7 +79,7 @@ Here is each built-in invariant with a worker that violates it:
     >>> def acquire_twice(me):
     ...     me.redis.set("lock", me.name, nx=True)
     ...     me.redis.set("lock", me.name, nx=True)
-    >>> refute(nobody_waits_for_itself, acquire_twice)
+    >>> refute(no_self_deadlock, acquire_twice)
     A A: A cannot acquire lock because it already holds it
 
     >>> def give_up_silently(me):
@@ -299,8 +299,8 @@ def at_most(number: int, *, given_back: bool = False) -> Invariant:
     """Return the invariant that at most `number` workers are in the critical section at once.
 
     Args:
-        given_back: also require that every slot can be acquired again after all workers have
-            finished or crashed.
+        given_back: also require that no slot leaks: all of them can be acquired again after the
+            workers have finished or crashed.
 
     Raises:
         LabkitError: if `number` is not a positive integer.
@@ -452,7 +452,9 @@ def _no_stale_write(invariant: Invariant, memory: Any, transition: Transition) -
     return frozenset(highest.items()), None
 
 
-def _no_shared_number(invariant: Invariant, memory: Any, transition: Transition) -> Observation:
+def _unique_fencing_tokens(
+    invariant: Invariant, memory: Any, transition: Transition
+) -> Observation:
     """The memory maps each fencing token to the worker that received it."""
     holders = dict(memory)
     for worker, event in _events(transition):
@@ -551,9 +553,9 @@ freed_after_crash = Invariant(
 no_stale_write = Invariant(
     "No stale write is accepted", _no_stale_write, needs=(event_reported("accepted"),)
 )
-no_shared_number = Invariant(
+unique_fencing_tokens = Invariant(
     "Every acquisition gets a unique fencing token",
-    _no_shared_number,
+    _unique_fencing_tokens,
     needs=(event_reported("granted"),),
 )
 one_effect_per_key = Invariant(
@@ -566,7 +568,7 @@ nothing_after_loss = Invariant(
     _nothing_after_loss,
     needs=(event_reported("lost"),),
 )
-nobody_waits_for_itself = Invariant(
+no_self_deadlock = Invariant(
     "No worker waits for a lock that it already holds",
     _no_self_deadlock,
     needs=(key_operations(CONTENDED),),

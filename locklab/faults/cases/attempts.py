@@ -13,7 +13,7 @@ from typing import Any
 from locklab.engine.invariants.builtin import (
     mutual_exclusion,
     no_lost_update,
-    nobody_waits_for_itself,
+    no_self_deadlock,
     only_the_owner_releases,
 )
 from locklab.engine.runtime.handles import Lab
@@ -146,7 +146,7 @@ CASES = (
         "a function holds the lock and calls another that tries to acquire it again",
         buggy=nested_worker(passes_grant=False),
         fixed=nested_worker(passes_grant=True),
-        check=nobody_waits_for_itself,
+        check=no_self_deadlock,
         danger=lock_contended,
         pauses=0,
         counterexample="A A",
@@ -160,7 +160,7 @@ CASES = (
         "a failed attempt keeps the job's lock, which blocks the retry because it has a new token",
         buggy=token_per_attempt,
         fixed=token_per_job,
-        check=nobody_waits_for_itself,
+        check=no_self_deadlock,
         danger=lock_contended,
         pauses=0,
         counterexample="A A",

@@ -12,7 +12,7 @@ from typing import Any
 
 import redis
 
-from locklab.engine.invariants.builtin import nobody_waits_for_itself
+from locklab.engine.invariants.builtin import no_self_deadlock
 from locklab.engine.invariants.vacuity import needing, worker_failure
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
@@ -255,7 +255,7 @@ CASES = (
         fixed=acquire_retry_worker(read_back=True),
         faults="?",
         pauses=0,
-        check=nobody_waits_for_itself.on(KEY),
+        check=no_self_deadlock.on(KEY),
         danger=on_timeout_while_locked("the reply to an acquisition was lost", "SET"),
         counterexample="A? A",
         violation_counts=(6, 36),

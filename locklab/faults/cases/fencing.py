@@ -12,7 +12,7 @@ import contextlib
 from collections.abc import Callable
 from typing import Any
 
-from locklab.engine.invariants.builtin import no_shared_number, no_stale_write
+from locklab.engine.invariants.builtin import no_stale_write, unique_fencing_tokens
 from locklab.engine.runtime.handles import Lab
 from locklab.faults.case import Case
 from locklab.faults.rules import (
@@ -471,7 +471,7 @@ CASES = (
         buggy=fenced_writer(read_counter_after_lock),
         fixed=fenced_worker,
         setup=rows,
-        check=no_shared_number,
+        check=unique_fencing_tokens,
         danger=late_write,
         counterexample="A t B B A",
         violation_counts=(40, 136),
@@ -566,7 +566,7 @@ CASES = (
         buggy=fenced_writer(acquire_with_script(ACQUIRE_WITH_EXPIRING_COUNTER)),
         fixed=fenced_worker,
         setup=rows,
-        check=no_shared_number,
+        check=unique_fencing_tokens,
         danger=late_write,
         counterexample="A t B",
         violation_counts=(30, 46),
@@ -582,7 +582,7 @@ CASES = (
         setup=setup_existing_counter,
         workers="ABR",
         pauses=0,
-        check=[holder_is_not_refused, no_shared_number, *fencing_invariants],
+        check=[holder_is_not_refused, unique_fencing_tokens, *fencing_invariants],
         danger=event_occurred(
             "no fencing token was issued because the counter was missing", "no counter"
         ),

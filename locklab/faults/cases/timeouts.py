@@ -18,7 +18,7 @@ from locklab.engine.invariants.builtin import (
     Danger,
     freed_after_crash,
     mutual_exclusion,
-    nobody_waits_for_itself,
+    no_self_deadlock,
 )
 from locklab.engine.model import schedule
 from locklab.engine.runtime.handles import Lab
@@ -416,7 +416,7 @@ CASES = (
         fixed=token_aware_with_retries,
         faults="?",
         pauses=0,
-        check=nobody_waits_for_itself.on(KEY),
+        check=no_self_deadlock.on(KEY),
         danger=sent_twice,
         counterexample="A? B t t A",
         violation_counts=(4, 28),

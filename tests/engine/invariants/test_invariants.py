@@ -213,8 +213,8 @@ CASES = {
         "A B B A",
         "A's write with fencing token 1 was accepted after token 2",
     ),
-    "no_shared_number": Case(
-        labkit.no_shared_number,
+    "unique_fencing_tokens": Case(
+        labkit.unique_fencing_tokens,
         number_by_reading,
         number_by_incr,
         "A B B A",
@@ -234,8 +234,8 @@ CASES = {
         "A B A",
         "A knew that its lease was lost, but still ran a compensating action",
     ),
-    "nobody_waits_for_itself": Case(
-        labkit.nobody_waits_for_itself,
+    "no_self_deadlock": Case(
+        labkit.no_self_deadlock,
         asks_again,
         asks_again_and_knows_its_token,
         "A? A",
@@ -388,7 +388,7 @@ def test_at_most_two_at_once():
 
 def test_an_event_that_lacks_a_detail_is_named():
     with pytest.raises(labkit.LabkitError, match=r'"granted" without "number". Add it: me.ev'):
-        explore(lambda me: me.event("granted"), check=labkit.no_shared_number)
+        explore(lambda me: me.event("granted"), check=labkit.unique_fencing_tokens)
 
 
 def test_the_start_itself_may_break_a_rule():

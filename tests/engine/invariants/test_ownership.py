@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from locklab import explore, freed_after_crash, nobody_waits_for_itself
+from locklab import explore, freed_after_crash, no_self_deadlock
 from locklab import only_the_owner_releases as releases
 from locklab import only_the_owner_renews as renews
 from locklab.stores import sqlite
@@ -244,7 +244,7 @@ def test_asking_again_for_a_field_or_member_may_be_waiting_for_oneself(command, 
         for _ in range(2):
             getattr(me.redis, command)(*words.split())
 
-    assert "because it already holds it" in judged(asks_twice, nobody_waits_for_itself, workers="A")
+    assert "because it already holds it" in judged(asks_twice, no_self_deadlock, workers="A")
 
 
 PUT_OFF = "-- put off\nreturn redis.call('PEXPIRE', KEYS[1], 100)"

@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 import redis
 
-from locklab import ScheduleError, explore, locks, mutual_exclusion, no_shared_number, replay
+from locklab import ScheduleError, explore, locks, mutual_exclusion, replay, unique_fencing_tokens
 from tests.engine.programs import anything, counting, lease
 
 
@@ -213,7 +213,7 @@ def test_a_failover_may_lose_more_than_one_change():
 
 
 def test_two_grants_share_a_number_after_a_failover():
-    found = explore(number, check=no_shared_number, faults="f", pauses=0)
+    found = explore(number, check=unique_fencing_tokens, faults="f", pauses=0)
     assert str(found.counterexample.schedule) == "A f B"
     assert found.counterexample.reason == "B and A both received fencing token 1"
 
