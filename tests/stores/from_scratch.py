@@ -1,6 +1,6 @@
-"""MariaDB without labkit: every order of two programs, each from the beginning, with PyMySQL alone.
+"""A reference explorer for MariaDB that runs each schedule of two programs from the start.
 
-Nothing of `locklab.stores` takes part, so that what labkit counts can be compared with it.
+It sends its statements through PyMySQL directly, as an independent check of the checker's counts.
 """
 
 from __future__ import annotations

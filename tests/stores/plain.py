@@ -1,7 +1,6 @@
-"""PostgreSQL without labkit: psycopg, a thread for each session, the server's own time-outs.
+"""Direct PostgreSQL sessions through psycopg, with one thread each and the server's own timeouts.
 
-What a schedule does here is what really happens. Nothing of `locklab.stores` takes part, so that
-the two can be compared.
+Statements bypass the checker, so the results are an independent reference for it.
 """
 
 from __future__ import annotations
@@ -52,7 +51,7 @@ class Plain:
         if who not in self._sessions:
             self._sessions[who] = self.connect(), ThreadPoolExecutor(1)
         connection, thread = self._sessions[who]
-        # Only who comes last looks for a deadlock: else it is chance who finds it first.
+        # Only the last session to block checks for a deadlock, so the victim is deterministic.
         last = any(not said[-1].done() for said in self.said.values())
         answer = thread.submit(outcome, connection, sql, last)
         self.said.setdefault(who, []).append(answer)
@@ -68,7 +67,7 @@ class Plain:
                 for pid in pids
             ]
             circle = len(pids) > 1 and all(pids & others for others in waits)
-            if all(waits) and not circle:  # else the server is about to end it
+            if all(waits) and not circle:  # the server is about to break a cycle
                 return
             assert time.monotonic() < deadline, "it takes too long"
 

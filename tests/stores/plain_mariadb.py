@@ -1,4 +1,4 @@
-"""MariaDB without labkit: PyMySQL, a thread for each session, the server's own locks."""
+"""Direct MariaDB sessions through PyMySQL, with one thread each, that bypass the checker."""
 
 from __future__ import annotations
 

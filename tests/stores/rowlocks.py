@@ -1,7 +1,7 @@
-"""Rows, locks and READ COMMITTED by hand, for two workers: every schedule, one after the other.
+"""A reference model of row locks at READ COMMITTED that enumerates all schedules of two workers.
 
 A program is a list of statements: ("begin",), ("take", 1), ("lock", 1), ("read", 1), ("commit",),
-("rollback",). Nothing of labkit or PostgreSQL takes part.
+("rollback",). The model uses neither the checker nor PostgreSQL.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ SQL = {
 
 @dataclass(frozen=True)
 class Worker:
-    said: tuple = ()  # what it was told so far
+    said: tuple = ()  # the replies so far
     at: int = 0  # the next statement of its program
     open: bool = False  # in a transaction
-    failed: bool = False  # in one that has been aborted
+    failed: bool = False  # in an aborted transaction
     written: tuple = ()  # (row, balance), not committed
     locks: frozenset = frozenset()
-    waits: bool = False  # in its last statement
+    waits: bool = False  # blocked on its latest statement
 
 
 def is_wrong(salt: int, rows: list, said: list) -> bool:
@@ -59,13 +59,13 @@ def _move(programs: tuple, rows: dict, workers: tuple, n: int) -> tuple[dict, tu
     kind, *row = programs[n][me.at]
     me = replace(me, at=me.at + 1)
     if row and not me.failed and kind != "read" and row[0] in other.locks:
-        # If each waits for the other one, the last to come is given up.
+        # In a deadlock, the last worker to block is the victim.
         given_up = _told(_left(me, failed=True), "40P01")
         me = given_up if other.waits else replace(me, waits=True)
     else:
         rows, me = _answer(rows, me, kind, *row)
     if me.at == len(programs[n]) and not me.waits:
-        me = _left(me)  # its process ends, and with it the connection
+        me = _left(me)  # the worker exits, which closes its connection
     if other.waits:
         wanted = programs[1 - n][other.at - 1]
         if wanted[1] not in me.locks:

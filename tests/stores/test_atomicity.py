@@ -1,4 +1,4 @@
-"""Which statements PostgreSQL does in one step: they write one row, and decide by it alone."""
+"""Which statements are atomic in PostgreSQL, and which need separate read and write steps."""
 
 from functools import partial
 
@@ -45,7 +45,7 @@ def parsed(sql):
         "WITH a AS (SELECT 1) SELECT * FROM a",
     ],
 )
-def test_one_step(sql):
+def test_atomic_statements_take_one_step(sql):
     assert not needs_read_step(parsed(sql), KEYS | {"small": []}, {"small"})
 
 
@@ -68,7 +68,7 @@ def test_one_step(sql):
         "MERGE INTO account USING seat ON account.id = seat.nr WHEN MATCHED THEN DELETE",
     ],
 )
-def test_two_steps(sql):
+def test_statements_that_read_other_rows_take_two_steps(sql):
     assert needs_read_step(parsed(sql), KEYS, set())
 
 
@@ -95,7 +95,7 @@ def sent_once(lab):
 TAKE = f"INSERT INTO locks SELECT 'invoice' WHERE NOT EXISTS ({MINE})"
 
 
-def test_a_lock_by_not_exists_needs_a_unique_key():
+def test_insert_where_not_exists_races_but_a_unique_key_does_not():
     found = explore(sending(TAKE), setup=setup, check=sent_once, pauses=0)
     assert found.verdict == "violated"
     step = found.counterexample.trace.steps[0]
@@ -106,13 +106,13 @@ def test_a_lock_by_not_exists_needs_a_unique_key():
     assert found.verdict == "holds within bounds"
 
 
-def test_in_sqlite_it_needs_none():
+def test_insert_where_not_exists_is_atomic_in_sqlite():
     found = explore(sending(TAKE), setup=partial(setup, engine=sqlite), check=sent_once, pauses=0)
     assert found.verdict == "holds within bounds"
 
 
 @pytest.mark.parametrize(("schedule", "sent"), [("A A! B B", 0), ("A A~ B B", 0), ("A! B B B", 1)])
-def test_a_server_ends_what_it_has_begun_although_the_client_is_gone(schedule, sent):
+def test_a_started_statement_completes_after_its_client_disconnects(schedule, sent):
     def count(lab):
         return str(lab.shared.db.execute("SELECT count(*) FROM sent").value)
 
@@ -126,7 +126,7 @@ RICH = "(SELECT sum(balance) FROM account) >= ?"
 @pytest.mark.parametrize(
     ("begin", "select", "found"),
     [
-        # What the subquery has read is not read again: the account has 30, and 70 were asked for.
+        # The subquery is not re-evaluated, so a balance of 30 passes a check for at least 70.
         (
             "BEGIN",
             f"SELECT balance FROM account WHERE id = 1 AND {RICH} FOR UPDATE",
@@ -174,10 +174,8 @@ def test_a_select_may_read_before_it_locks(begin, select, found):
     ("before", "after", "verdict"),
     [([], [], "undecided"), (["BEGIN"], ["COMMIT"], "undecided"), (["BEGIN"], ["ROLLBACK"], "")],
 )
-def test_outside_of_a_transaction_it_is_not_tried_what_comes_before_the_lock(
-    before, after, verdict
-):
-    """As in a transaction, it may find 30 in an account although it has asked for 70."""
+def test_a_locking_select_with_a_subquery_is_undecided_in_autocommit(before, after, verdict):
+    """As in a transaction, it could return 30 despite requiring 70, but this is not explored."""
     select = "SELECT balance FROM account WHERE id = 1 AND (SELECT sum(balance) FROM account) >= 70"
 
     def look(me):

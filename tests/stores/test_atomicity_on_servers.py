@@ -1,8 +1,8 @@
-"""One step is one step only if it is one in the real server: statements, beside each other.
+"""The checker's model of statement atomicity, compared with concurrent runs on real servers.
 
-For each pair labkit says what can come of it. Nothing else may ever come of it on the real server,
-however busy it is, unless labkit has said that it is undecided; and all of it can be had there: by
-chance, or with sessions that hold a lock.
+For each pair of programs, the checker predicts a set of outcomes. Unless its verdict is undecided,
+the server must produce no other outcome under load. Every predicted outcome must also occur on the
+server, either under load or when a lock forces the interleaving.
 """
 
 import random
@@ -293,7 +293,7 @@ READS_OWN_TABLE = {"at most one seat", "the first free seat", "one row, guarded 
 )
 @pytest.mark.parametrize("database", [NEWEST, DEFAULT])
 def test_the_checker_agrees_with_mariadb(name, database):
-    """Who is given up because of a deadlock says the same once more."""
+    """A deadlock victim retries its statement."""
     pair, level = in_mariadb(PAIRS[name]), database.partition(", ")[2]
     agree(
         database,
@@ -316,7 +316,7 @@ def agree(database, pair, engine, server, error):
     assert bool(rows - whole) == (database in pair.overtaken)
 
 
-#: How it is written for PostgreSQL and SQLite, and for MariaDB.
+#: PostgreSQL and SQLite syntax -> MariaDB syntax.
 WRITTEN = {
     " TEXT": " VARCHAR(9)",
     "INSERT INTO mutex VALUES ('x', '{me}') ON CONFLICT DO NOTHING": (
@@ -348,7 +348,7 @@ def _rewritten(pair, words):
 
 @pytest.mark.parametrize("name", PAIRS)
 def test_the_checker_agrees_with_sqlite(name, tmp_path):
-    """Only one connection writes at a time: each statement is one step, whatever it reads."""
+    """SQLite allows one writer at a time, so every statement is atomic."""
     pair = PAIRS[name]
 
     def connect():

@@ -1,4 +1,4 @@
-"""Whatever is wrong with a resource gets a sentence that says what, and what to do."""
+"""Misusing a resource gives an error message that names the problem and the fix."""
 
 import re
 
@@ -47,12 +47,12 @@ def declared(*statements):
         ((TABLE, "BEGIN"), "leave a transaction open"),
     ],
 )
-def test_a_database_that_cannot_be_made_names_the_statement(statements, pattern):
+def test_a_schema_error_names_the_statement(statements, pattern):
     refused(pattern, declared(*statements))
 
 
 @pytest.mark.parametrize("name", ["two words", "redis", "_hidden", "1st", ""])
-def test_a_name_that_workers_could_not_write_is_rejected(name):
+def test_an_invalid_resource_name_is_rejected(name):
     declare = lambda lab: setattr(lab.shared, name, sqlite(TABLE))  # noqa: E731
     refused(f'"{name}" cannot name a resource', declare)
 
@@ -62,7 +62,7 @@ def test_an_invalid_resource_is_rejected(thing):
     refused("is not a shared resource", lambda lab: setattr(lab.shared, "bank", thing))
 
 
-def test_a_resource_that_was_not_declared_is_reported_with_those_that_were():
+def test_an_undeclared_resource_error_lists_the_declared_ones():
     refused(
         r'no resource "bank" here \(declared: db\).*lab\.shared\.bank = ',
         table,
@@ -71,7 +71,7 @@ def test_a_resource_that_was_not_declared_is_reported_with_those_that_were():
     refused(r"declared: none", None, lambda me: me.shared.bank)
 
 
-def test_only_a_setup_declares():
+def test_only_the_setup_can_declare_resources():
     refused("only a setup declares", table, lambda me: setattr(me.shared, "more", sqlite(TABLE)))
     refused(
         "only a setup declares", table, check=lambda lab: setattr(lab.shared, "more", sqlite(TABLE))

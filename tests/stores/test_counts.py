@@ -1,4 +1,4 @@
-"""Exploring with SQLite agrees with trying every schedule in databases that are never put back."""
+"""Schedule counts on SQLite match a brute-force search that never restores a snapshot."""
 
 from collections import Counter
 
@@ -113,7 +113,7 @@ def in_a_transaction(me):
     return True
 
 
-def test_a_transaction_of_five_statements_loses_nothing():
+def test_begin_immediate_prevents_lost_updates():
     def money(lab):
         taken = len(lab.returned)
         left = lab.shared.bank.execute("SELECT balance FROM account WHERE id = 1").value

@@ -1,4 +1,4 @@
-"""A driver that is first loaded in virtual time finds the real dates, and warns of nothing."""
+"""A driver that is first imported in virtual time gets the real date classes and does not warn."""
 
 import subprocess
 import sys
@@ -17,7 +17,7 @@ replay(lambda me: me.shared.db.execute("SELECT 1"), "A", workers="A", setup=setu
 
 
 @pytest.mark.needs("postgresql")
-def test_the_first_use_of_postgresql_warns_of_nothing():
+def test_the_first_use_of_postgresql_emits_no_warning():
     ran = subprocess.run(
         [sys.executable, "-W", "error", "-c", FIRST_USE], capture_output=True, text=True
     )

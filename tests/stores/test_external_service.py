@@ -1,4 +1,4 @@
-"""An external service: what it does, refuses, remembers and forgets, and what its callers learn."""
+"""The simulated external service: fencing tokens, idempotency keys, lookups and timeouts."""
 
 import pytest
 
@@ -6,7 +6,7 @@ from locklab import LabkitError, explore, replay
 from locklab.stores import KeyReused, ServiceTimeout, service
 from tests.stores.test_guarded_tables import declare, told
 
-# -- with a number ---------------------------------------------------------------------------------
+# -- fencing tokens --------------------------------------------------------------------------------
 
 
 def sends(me):
@@ -14,18 +14,18 @@ def sends(me):
     return [mail.send("a", 2), mail.send("b", 2), mail.send("c", 1), mail.done()]
 
 
-def test_a_service_refuses_lower_numbers_and_not_the_same_one_again():
-    """Fencing orders writers. It does not notice a repetition: that takes an idempotency key."""
+def test_a_service_rejects_a_lower_fencing_token_but_accepts_an_equal_one():
+    """Fencing orders writers. Detecting a duplicate request takes an idempotency key."""
     answer = told(sends, declare(mail=service()), "A A A A")
     assert answer == [True, True, False, [("a", 2), ("b", 2)]]
 
 
-def test_most_services_refuse_nothing():
+def test_a_service_without_fencing_accepts_stale_tokens():
     answer = told(sends, declare(mail=service(refuses=False)), "A A A A")
     assert answer == [True, True, True, [("a", 2), ("b", 2), ("c", 1)]]
 
 
-def test_each_request_is_one_step_and_can_be_read():
+def test_each_request_is_one_step_in_the_trace():
     trace = replay(sends, "A A A A", workers="A", setup=declare(mail=service()))
     assert [step.command for step in trace.steps][0] == 'SEND "a" with token 2'
     texts = [step.transition.after["mail.done"].text for step in trace.steps]
@@ -34,7 +34,7 @@ def test_each_request_is_one_step_and_can_be_read():
 
 
 @pytest.mark.parametrize(("move", "done"), [("A?", [("a", 1)]), ("A~", [])])
-def test_a_lost_reply_of_a_service_is_a_timeout_that_says_nothing_about_the_effect(move, done):
+def test_a_lost_reply_and_a_lost_request_raise_the_same_timeout(move, done):
     def asks(me):
         try:
             me.shared.mail.send("a", 1)
@@ -45,7 +45,7 @@ def test_a_lost_reply_of_a_service_is_a_timeout_that_says_nothing_about_the_effe
     assert told(asks, declare(mail=service()), f"{move} A") == done
 
 
-def test_what_a_service_has_done_is_restored_with_the_state():
+def test_the_request_log_is_restored_between_schedules():
     """Otherwise one schedule would see the requests of another."""
 
     def once(me):
@@ -78,7 +78,7 @@ def test_send_names_the_invalid_argument(arguments, message):
         )
 
 
-# -- with a key ------------------------------------------------------------------------------------
+# -- idempotency keys ------------------------------------------------------------------------------
 
 
 def pays(*requests):
@@ -106,32 +106,30 @@ TWICE = pays(("pay 30", "order 7"), ("pay 30", "order 7"))
         ({"keys": True}, [True, True], ["pay 30"]),
     ],
 )
-def test_a_key_is_known_or_ignored_and_the_answer_does_not_say_which(terms, answers, done):
+def test_the_reply_does_not_reveal_whether_a_request_was_deduplicated(terms, answers, done):
     assert told(TWICE, declare(bank=service(**terms)), "A A A") == (answers, done)
 
 
 @pytest.mark.parametrize(("move", "answer"), [("A?", "ServiceTimeout"), ("A~", "ServiceTimeout")])
-def test_after_no_answer_the_same_key_makes_it_one_payment(move, answer):
+def test_a_retry_with_the_same_key_pays_once(move, answer):
     setup = declare(bank=service(keys=True))
     assert told(TWICE, setup, f"{move} A A") == ([answer, True], ["pay 30"])
 
 
-def test_other_keys_and_no_key_are_other_payments():
+def test_requests_with_different_keys_or_none_are_not_deduplicated():
     worker = pays(("pay 30", "order 7"), ("pay 30", "order 8"), ("pay 30", None), ("pay 30", None))
     _, done = told(worker, declare(bank=service(keys=True)), "A A A A A")
     assert len(done) == 4
 
 
 @pytest.mark.parametrize(("compares", "answer"), [(True, "KeyReused"), (False, True)])
-def test_a_key_with_another_request_pays_nothing_and_is_noticed_if_the_service_looks(
-    compares, answer
-):
+def test_a_reused_key_pays_nothing_and_raises_only_if_requests_are_compared(compares, answer):
     worker = pays(("pay 30", "order 7"), ("pay 50", "order 7"))
     setup = declare(bank=service(keys=True, compares=compares))
     assert told(worker, setup, "A A A") == ([True, answer], ["pay 30"])
 
 
-def test_the_error_names_the_key_and_what_came_with_it():
+def test_a_key_reuse_error_names_the_key_and_the_first_request():
     def worker(me):
         me.shared.bank.send("pay 30", key="order 7")
         me.shared.bank.send("pay 50", key="order 7")
@@ -144,7 +142,7 @@ def test_the_error_names_the_key_and_what_came_with_it():
 
 
 @pytest.mark.parametrize(("seconds", "times"), [(0.099, 1), (0.1, 1), (0.101, 2)])
-def test_a_key_is_known_for_its_time_and_then_forgotten(seconds, times):
+def test_an_idempotency_key_expires_after_its_ttl(seconds, times):
     def worker(me):
         me.shared.bank.send("pay 30", key="order 7")
         me.sleep(seconds)
@@ -155,7 +153,7 @@ def test_a_key_is_known_for_its_time_and_then_forgotten(seconds, times):
     assert told(worker, setup, "A t A A") == times
 
 
-def test_that_a_key_is_forgotten_can_be_seen():
+def test_key_expiry_appears_in_the_trace():
     def worker(me):
         me.shared.bank.send("pay 30", key="order 7")
         me.sleep(1)
@@ -166,12 +164,12 @@ def test_that_a_key_is_forgotten_can_be_seen():
     assert (trace.steps[1].at_ms, trace.steps[1].notes) == (101, ("bank.key order 7 expires",))
 
 
-# -- look-up ---------------------------------------------------------------------------------------
+# -- lookups ---------------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("keys", [False, True])
 @pytest.mark.parametrize(("move", "found"), [("A?", "pay 30"), ("A~", None)])
-def test_a_lookup_says_what_was_done_under_a_key(keys, move, found):
+def test_a_lookup_returns_the_request_processed_under_a_key(keys, move, found):
     def worker(me):
         try:
             me.shared.bank.send("pay 30", key="order 7")
@@ -181,7 +179,7 @@ def test_a_lookup_says_what_was_done_under_a_key(keys, move, found):
     assert told(worker, declare(bank=service(keys=keys, lookup=True)), f"{move} A") == found
 
 
-def test_nothing_found_may_mean_nothing_yet():
+def test_a_lookup_misses_a_request_that_is_still_in_flight():
     def worker(me):
         bank = me.shared.bank
         try:
@@ -193,7 +191,7 @@ def test_nothing_found_may_mean_nothing_yet():
     assert told(worker, setup, "A~ A A^ A") == [None, "pay 30"]
 
 
-def test_a_lookup_that_is_not_offered_says_how_to_offer_it():
+def test_an_unsupported_lookup_is_rejected():
     with pytest.raises(
         LabkitError, match=r"bank.find\('order 7'\): this service does not support lookups"
     ):
@@ -205,14 +203,14 @@ def test_a_lookup_that_is_not_offered_says_how_to_offer_it():
         )
 
 
-# -- late answers, and terms that make no sense ----------------------------------------------------
+# -- delayed replies and invalid options -----------------------------------------------------------
 
 
 @pytest.mark.parametrize(
     ("moves", "answers"),
     [("A- A A A", [True, True]), ("A- t A A", ["ServiceTimeout", True])],
 )
-def test_an_answer_after_the_deadline_is_no_answer_and_the_payment_is_made(moves, answers):
+def test_a_reply_after_the_deadline_times_out_but_the_payment_is_made(moves, answers):
     setup = declare(bank=service(keys=True, timeout_ms=200))
     assert told(TWICE, setup, moves) == (answers, ["pay 30"])
 
@@ -234,18 +232,18 @@ def test_without_a_deadline_a_caller_waits_forever():
         {"timeout_ms": True},
     ],
 )
-def test_times_are_whole_milliseconds(terms):
+def test_durations_must_be_positive_integers(terms):
     with pytest.raises(LabkitError, match="a whole number of ms, 1 or more"):
         service(**terms)
 
 
-def test_a_service_without_keys_keeps_none():
+def test_a_key_ttl_requires_idempotency_keys():
     with pytest.raises(LabkitError, match="requires keys=True"):
         service(keeps_ms=100)
 
 
 @pytest.mark.parametrize("key", ["", 7])
-def test_a_key_that_names_nothing_is_rejected(key):
+def test_an_empty_or_non_string_key_is_rejected(key):
     with pytest.raises(LabkitError, match="key must be a non-empty string"):
         replay(pays(("pay 30", key)), "A", workers="A", setup=declare(bank=service(keys=True)))
 

@@ -1,4 +1,4 @@
-"""One more Redis server as a resource: a store of its own, with the same clock."""
+"""Additional Redis servers as resources, with separate data and a shared clock."""
 
 import redis
 
@@ -34,7 +34,7 @@ def on_its_own(me):
             return reached.get("lock")
 
 
-def test_two_servers_give_away_one_lock_each():
+def test_two_servers_grant_the_same_lock_independently():
     found = explore(on_its_own, check=mutual_exclusion, setup=nodes, pauses=0)
     assert str(found.counterexample.schedule) == "A B"
     trace = replay(on_its_own, "A B t A B", setup=nodes)
@@ -46,12 +46,12 @@ def test_two_servers_give_away_one_lock_each():
     assert [trace.pending[letter].value for letter in "AB"] == [None, None]
 
 
-def test_a_majority_keeps_others_out_without_pauses():
+def test_a_majority_lock_gives_mutual_exclusion_without_pauses():
     found = explore(majority, check=mutual_exclusion, setup=nodes, pauses=0)
     assert (found.verdict, found.schedules) == ("holds within bounds", 1_966)
 
 
-def test_a_reply_can_be_lost_there_as_well():
+def test_a_reply_from_an_extra_server_can_be_lost():
     trace = replay(on_its_own, "B? A A", setup=nodes)
     assert isinstance(trace.pending["B"].error, redis.TimeoutError)
     assert trace.steps[-1].transition.after["one.lock"].text == "B"

@@ -1,4 +1,4 @@
-"""Rows that refuse: what they accept and what they answer."""
+"""Fenced and versioned rows: which writes they accept, and what they return."""
 
 import pytest
 
@@ -26,14 +26,14 @@ def declare(**resources):
         ("nothing", [True, True, True, True]),
     ],
 )
-def test_a_fenced_row_accepts_by_its_comparison(compare, accepted):
+def test_a_fenced_row_uses_its_comparison_operator(compare, accepted):
     def writes(me):
         return [me.shared.row.write(f"v{n}", n) for n in (33, 34, 34, 33)]
 
     assert told(writes, declare(row=fenced_row(0, compare)), "A A A A") == accepted
 
 
-def test_a_row_starts_with_its_value_and_keeps_what_was_accepted():
+def test_a_fenced_row_keeps_the_last_accepted_value():
     def writes(me):
         row = me.shared.row
         return row.read(), row.write("it's new", 1), row.write("late", 0), row.read()
@@ -78,7 +78,7 @@ def test_a_versioned_row_accepts_a_write_with_the_version_that_was_read():
     assert answer == (5, 0, True, False, ("a", 1))
 
 
-def test_compare_and_set_loses_no_update_and_reading_without_comparing_does():
+def test_compare_and_set_prevents_the_lost_update_of_a_blind_write():
     def adds(me):
         value, version = me.shared.row.read()
         return me.shared.row.write(value + 1, version)
@@ -98,7 +98,7 @@ def test_compare_and_set_loses_no_update_and_reading_without_comparing_does():
     assert str(found.counterexample.schedule) == "A B B A"
 
 
-def test_the_statement_is_shown_as_a_person_would_write_it():
+def test_a_fenced_write_is_displayed_as_plain_sql():
     def writes(me):
         me.shared.row.write(70, 3)
 
@@ -109,7 +109,7 @@ def test_the_statement_is_shown_as_a_person_would_write_it():
 
 
 @pytest.mark.parametrize("move", ["A?", "A~"])
-def test_a_lost_reply_of_a_row_is_a_lost_connection(move):
+def test_a_lost_reply_or_request_raises_connection_lost(move):
     def writes(me):
         try:
             me.shared.row.write(70, 3)
@@ -122,11 +122,11 @@ def test_a_lost_reply_of_a_row_is_a_lost_connection(move):
 
 @pytest.mark.parametrize("row", [fenced_row, versioned_row])
 @pytest.mark.parametrize("value", [None, [1], 1.5])
-def test_a_row_says_what_it_can_start_with(row, value):
+def test_an_invalid_initial_value_is_rejected(row, value):
     with pytest.raises(LabkitError, match="must be a number or a string"):
         row(value)
 
 
-def test_a_row_says_how_it_can_compare():
+def test_an_invalid_comparison_operator_is_rejected():
     with pytest.raises(LabkitError, match='expected "<", "<=" or "nothing"'):
         fenced_row(0, compare=">")

@@ -1,4 +1,4 @@
-"""Objects with versions, and locks that end with their process."""
+"""Versioned objects, and locks that are released when their process exits."""
 
 from locklab import assert_holds, explore
 from locklab.stores.object_store import objects
@@ -8,7 +8,7 @@ def setup(lab):
     lab.shared.disk = objects(page="")
 
 
-def test_a_write_over_another_version_is_rejected():
+def test_a_version_check_prevents_lost_updates():
     def add(me, *, compares=True):
         while True:
             text, version = me.shared.disk.read("page")
@@ -23,8 +23,8 @@ def test_a_write_over_another_version_is_rejected():
     assert blind.counterexample
 
 
-def test_a_lock_ends_with_its_process():
-    """Also with a crash: whoever waits gets it then."""
+def test_a_lock_is_released_when_its_process_exits():
+    """This includes a crash, after which the waiting worker acquires the lock."""
 
     def add(me):
         while not me.shared.disk.lock("lock"):

@@ -1,4 +1,4 @@
-"""A database that is put back behaves as one that was never touched in between."""
+"""A SQLite database restored from a snapshot behaves like the original."""
 
 from collections import Counter
 
@@ -125,7 +125,7 @@ def test_a_pending_commit_still_blocks_readers_after_restore():
     database.close()
 
 
-def test_one_and_one_point_zero_are_different_contents():
+def test_values_of_different_types_have_different_fingerprints():
     prints = set()
     for value in (1, 1.0, "1", b"1", None):
         database = Database(["CREATE TABLE t (x)"])

@@ -1,4 +1,4 @@
-"""As if one after the other, in databases where statements wait and transactions end late."""
+"""The serializability check on MariaDB and PostgreSQL."""
 
 import pytest
 
@@ -10,7 +10,7 @@ from locklab.stores import mariadb, postgres
 @pytest.mark.parametrize("database", [mariadb, postgres])
 @pytest.mark.parametrize(("begin", "found"), [([], (4, 6)), (["BEGIN"], (40, 50))])
 def test_overwriting_with_an_equal_value_is_a_lost_update(database, begin, found):
-    """Both write 70. It is no change for MariaDB, nor for whoever looks at the rows alone."""
+    """Both workers write 70. The second write leaves the row unchanged, but it still conflicts."""
 
     def takes(me):
         for sql in begin:
@@ -36,8 +36,8 @@ def test_overwriting_with_an_equal_value_is_a_lost_update(database, begin, found
     [(mariadb, "INT PRIMARY KEY AUTO_INCREMENT"), (postgres, "SERIAL PRIMARY KEY")],
 )
 @pytest.mark.mariadb_only  # MySQL has no RETURNING
-def test_ids_that_a_table_gives_do_not_count_and_chosen_numbers_do(database, numbers):
-    """Who has ordered first need not be the first who is done."""
+def test_generated_ids_are_ignored_but_explicit_ids_are_compared(database, numbers):
+    """The worker that gets the first ID need not finish first."""
 
     def tables(lab):
         lab.shared.shop = database(

@@ -1,4 +1,4 @@
-"""A database's server that was started here goes when Python goes, however that ends."""
+"""A private database server exits with Python, even if Python is killed."""
 
 import signal
 import subprocess
@@ -25,7 +25,7 @@ time.sleep(60)
 @pytest.mark.skipif(sys.platform == "win32", reason="signals as on Unix")
 @pytest.mark.parametrize(
     "number",
-    [signal.SIGINT, KILL],  # Ctrl-C; and nothing in Python can react to the other one
+    [signal.SIGINT, KILL],  # Ctrl-C, and a signal that Python cannot handle
 )
 @pytest.mark.parametrize(
     "which",

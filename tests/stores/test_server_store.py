@@ -1,4 +1,4 @@
-"""A PostgreSQL that is led back to an instant goes on as one that was never led away."""
+"""A PostgreSQL database restored from a snapshot behaves like the original."""
 
 import random
 from collections import Counter
@@ -78,7 +78,7 @@ def goes_on_alike(chance, seen):
     with closing(Database(TABLES, LIMITS)) as straight, closing(Database(TABLES, LIMITS)) as moved:
         first = {moved.snapshot().fingerprint: moved.snapshot()}
         for who, statement in steps:
-            if who in waiting:  # only time, or somebody else, can do something about it
+            if who in waiting:  # only a timeout or another session can unblock it
                 who, now_ms = "t", straight.snapshot().deadline() or now_ms
             if who in has_read and statement is not None:
                 statement = WRITE_STEP

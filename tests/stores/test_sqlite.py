@@ -1,4 +1,4 @@
-"""What a worker sees of SQLite is what SQLite does; faults are those of a network."""
+"""Workers see SQLite's real behaviour, plus injected network faults."""
 
 import gc
 import sqlite3
@@ -39,7 +39,7 @@ def transfer(me):
     me.shared.bank.execute("COMMIT")
 
 
-def test_each_statement_is_one_step_and_reads_as_a_person_would_write_it():
+def test_each_statement_is_one_step_and_is_displayed_as_plain_sql():
     trace = replay(transfer, "A A A", workers="A", setup=bank, check=balance)
     assert [step.command for step in trace.steps] == [
         "BEGIN IMMEDIATE",
@@ -61,13 +61,13 @@ VALUES = [0, -7, 2**63 - 1, 0.1, 1e300, "", "it's\n☃", b"", b"\x00\xff", None]
 
 
 @pytest.mark.parametrize("value", VALUES)
-def test_every_type_comes_back_as_it_was_sent(value):
+def test_values_round_trip(value):
     found = told(lambda me: me.shared.bank.execute("SELECT ?, typeof(?)", value, value).rows[0])
     names = {int: "integer", float: "real", str: "text", bytes: "blob", type(None): "null"}
     assert found == (value, names[type(value)])
 
 
-def test_rows_and_counts_are_those_of_the_database():
+def test_rows_and_row_counts_come_from_sqlite():
     def worker(me):
         execute = me.shared.bank.execute
         inserted = execute("INSERT INTO account VALUES (2, 5), (3, 5) RETURNING id")
@@ -96,7 +96,7 @@ def test_rows_and_counts_are_those_of_the_database():
         ("SELECT ?", sqlite3.ProgrammingError, "SQLITE_MISUSE", "number of bindings"),
     ],
 )
-def test_errors_are_the_ones_that_sqlite_raises(sql, kind, code, message):
+def test_errors_match_those_of_sqlite3(sql, kind, code, message):
     def worker(me):
         try:
             me.shared.bank.execute(sql)
@@ -108,7 +108,7 @@ def test_errors_are_the_ones_that_sqlite_raises(sql, kind, code, message):
     assert message in found[2]
 
 
-def test_busy_is_answered_at_once_and_the_worker_decides():
+def test_sqlite_busy_is_raised_immediately_and_can_be_retried():
     def patient(me):
         for _ in range(3):
             try:
@@ -125,7 +125,7 @@ def test_busy_is_answered_at_once_and_the_worker_decides():
     assert trace.broken == "40 is left"
 
 
-def test_an_upgrade_from_reading_to_writing_is_refused_while_another_writes():
+def test_upgrading_a_read_lock_fails_while_another_worker_writes():
     def upgrades(me):
         me.shared.bank.execute("BEGIN")
         found = me.shared.bank.execute(BALANCE).value
@@ -143,7 +143,7 @@ def test_a_crash_ends_the_connection_and_its_transaction():
     assert trace.steps[2].spoken == "A crashes before COMMIT, which never reaches the database bank"
 
 
-def test_a_worker_that_returns_or_raises_without_commit_has_its_transaction_rolled_back():
+def test_an_open_transaction_is_rolled_back_when_its_worker_exits():
     def forgets(me):
         me.shared.bank.execute("BEGIN IMMEDIATE")
         me.shared.bank.execute("DELETE FROM account")
@@ -153,7 +153,7 @@ def test_a_worker_that_returns_or_raises_without_commit_has_its_transaction_roll
     assert replay(forgets, "A A B B", setup=bank, check=balance).broken == "100 is left"
 
 
-def test_a_worker_that_ends_when_it_wakes_loses_its_transaction_then():
+def test_exiting_after_a_sleep_rolls_back_the_transaction():
     def sleeps(me):
         me.shared.bank.execute("BEGIN IMMEDIATE")
         me.sleep(0.1)
@@ -166,8 +166,8 @@ def test_a_worker_that_ends_when_it_wakes_loses_its_transaction_then():
     ("schedule", "left"),
     [("A A? A A A", 70), ("A A A? A", 40), ("A~ A A A", 70), ("A A A~ A A A", 70)],
 )
-def test_a_lost_reply_or_request_ends_the_session_and_rolls_back_what_was_open(schedule, left):
-    """After COMMIT the reply is lost as well: the money is gone, and the worker cannot know."""
+def test_a_lost_reply_or_request_ends_the_session_and_rolls_back(schedule, left):
+    """If the reply to COMMIT is lost, the withdrawal is committed, so the retry repeats it."""
 
     def insists(me):
         for _ in range(2):
@@ -186,7 +186,7 @@ def test_a_lost_reply_or_request_ends_the_session_and_rolls_back_what_was_open(s
         assert rest.broken == f"{left} is left"
 
 
-def test_the_next_statement_after_a_lost_one_is_outside_of_the_transaction():
+def test_the_statement_after_a_lost_connection_runs_outside_the_transaction():
     def worker(me):
         said = []
         for statement in ("BEGIN", BALANCE, "COMMIT"):
@@ -203,7 +203,7 @@ def test_the_next_statement_after_a_lost_one_is_outside_of_the_transaction():
         assert "no reply from bank" in why and "may have been executed" in why
 
 
-def test_two_databases_and_redis_live_side_by_side():
+def test_a_worker_can_use_two_databases_and_redis():
     def both(lab):
         bank(lab)
         lab.shared.log = sqlite("CREATE TABLE line (text TEXT)")
@@ -227,7 +227,7 @@ def test_two_databases_and_redis_live_side_by_side():
 
 
 def test_an_exploration_leaves_no_file_behind(tmp_path, monkeypatch):
-    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))  # other tests run beside this one
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))  # other tests run in parallel
     explore(transfer, check=lambda lab: None, setup=bank, faults="!")
     gc.collect()
     assert not list(tmp_path.iterdir())

@@ -1,4 +1,4 @@
-"""Statements that overlap on MariaDB: tried, or the verdict is undecided and says why."""
+"""Overlapping statements on MariaDB are either explored or reported as undecided, with a reason."""
 
 import pytest
 
@@ -58,7 +58,7 @@ def explored(tables, level, one, other):
             "UPDATE seat SET price = 0 WHERE nr = 2; COMMIT",
             "DELETE FROM seat WHERE nr = 2",
         ),
-        # One change, however often it is written, is there or not.
+        # A scan sees a change to a single row entirely or not at all.
         (SEATS, NEWEST, "UPDATE seat SET price = 10 WHERE nr = 1", CHEAPER),
         (
             SEATS,
@@ -67,7 +67,7 @@ def explored(tables, level, one, other):
             "UPDATE seat SET price = 10 WHERE nr = 1; COMMIT",
             CHEAPER,
         ),
-        # Both go through the table in its order.
+        # Both statements scan the table in the same order.
         (SEATS, DEFAULT, "UPDATE seat SET price = price + 1", CHEAPER),
         (JOBS, DEFAULT, *["UPDATE job SET owner = 'me' WHERE id = 1 AND owner = ''"] * 2),
         (JOBS, DEFAULT, *["INSERT IGNORE INTO job VALUES (4, 'free', '')"] * 2),
@@ -111,7 +111,7 @@ def test_a_deadlock_that_no_schedule_shows_is_reported(tables, one, other):
 
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(("look", "then"), [("NOWAIT", "then fails"), ("SKIP LOCKED", "skips it")])
-def test_a_row_that_is_locked_for_an_instant_is_reported(look, then):
+def test_a_briefly_locked_row_is_reported(look, then):
     one = f"SELECT nr FROM seat WHERE nr = 1 FOR UPDATE {look}"
     found, _ = explored(SEATS, DEFAULT, one, "UPDATE seat SET price = price + 1 WHERE nr = 1")
     assert then in found.undecided
@@ -119,7 +119,7 @@ def test_a_row_that_is_locked_for_an_instant_is_reported(look, then):
 
 @pytest.mark.needs("mariadb")
 def test_two_inserts_that_both_read_first_deadlock():
-    """Here the server can be stopped in between, so that it is tried."""
+    """These statements can be paused between the read and the write, so the race is explored."""
     found, ends = explored(SEATS, DEFAULT, ADD, ADD)
     assert (found.verdict, found.schedules) == ("holds within bounds", 6)
     assert ([1213], [1]) in ends and ([1], [1213]) in ends
@@ -139,15 +139,15 @@ def test_two_inserts_that_both_read_first_deadlock():
         ),
     ],
 )
-def test_read_committed_does_not_see_two_changes_at_once(other):
+def test_a_read_committed_scan_that_overlaps_two_changes_is_undecided(other):
     found, _ = explored(SEATS, NEWEST, CHEAPER, other)
     assert found.verdict == "undecided"
     assert f'"{CHEAPER}" of A scans the table row by row.' in found.undecided
 
 
 @pytest.mark.needs("mariadb")
-def test_a_real_server_misses_a_row_that_changes_with_others():
-    """Row 1 comes to cost 10 when row 2 no longer does. Who looks for 10 finds neither."""
+def test_a_real_server_misses_both_rows_during_a_concurrent_update():
+    """One row costs 10 before the update and the other after it, but the scan matches neither."""
     with PlainMariaDB(SEATS, NEWEST) as plain:
         for who, sql in (
             ("A", "BEGIN"),

@@ -1,4 +1,4 @@
-"""SKIP LOCKED and NOWAIT beside a statement outside of any transaction: which rows do they miss?"""
+"""Which rows SKIP LOCKED and NOWAIT can miss while an autocommit statement briefly locks them."""
 
 import pytest
 
@@ -27,15 +27,15 @@ def bound(sql):
 @pytest.mark.parametrize(
     ("looks", "writes"),
     [
-        (FREE, "UPDATE job SET state = 'taken' WHERE id = 1"),  # as if it came later
+        (FREE, "UPDATE job SET state = 'taken' WHERE id = 1"),  # as if the SELECT ran second
         (FREE, "UPDATE job SET until = 300 WHERE id = 2 AND owner = 'A'"),  # another row
-        (FREE, "UPDATE job SET state = 'free' WHERE state = 'taken'"),  # as if it came before
+        (FREE, "UPDATE job SET state = 'free' WHERE state = 'taken'"),  # as if the SELECT ran first
         (FREE, "DELETE FROM job WHERE id = 1"),
         (CLAIM, CLAIM),
         (FREE.replace("state = 'free'", "until < 150"), "UPDATE job SET until = 300 WHERE id = 1"),
     ],
 )
-def test_a_schedule_shows_all_that_can_happen(looks, writes):
+def test_a_skip_that_a_serial_order_explains_is_not_reported(looks, writes):
     assert not may_skip_row(bound(looks), bound(writes), JOBS)
 
 
@@ -49,17 +49,17 @@ def test_a_schedule_shows_all_that_can_happen(looks, writes):
         (CLAIM, "UPDATE job SET state = 'owner = 1' WHERE owner IS NULL"),
     ],
 )
-def test_a_row_that_is_free_before_and_after_may_be_skipped(looks, writes):
+def test_a_row_that_matches_before_and_after_a_write_may_be_skipped(looks, writes):
     assert may_skip_row(bound(looks), bound(writes), JOBS)
 
 
-def test_a_scan_locks_what_it_does_not_change():
+def test_a_scan_also_locks_rows_that_it_does_not_change():
     writes = "UPDATE job SET until = 300 WHERE owner = 'A'"
     assert not may_skip_row(bound(FREE), bound(writes), JOBS)
     assert may_skip_row(bound(FREE), bound(writes), JOBS, scans=True)
 
 
-def test_nowait_is_refused_the_row_that_both_need():
+def test_nowait_may_fail_only_on_a_row_that_both_statements_lock():
     looks = "SELECT * FROM job WHERE id = 1 FOR UPDATE NOWAIT"
     assert nowait_may_fail(bound(looks), bound("DELETE FROM job WHERE state = 'free'"), JOBS)
     assert not nowait_may_fail(bound(looks), bound("DELETE FROM job WHERE id = 2"), JOBS)

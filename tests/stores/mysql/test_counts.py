@@ -1,6 +1,6 @@
-"""Exploring with MariaDB counts what an explorer counts that begins each schedule anew.
+"""Schedule counts on MariaDB match those of an explorer that runs each schedule from the start.
 
-`python -m tests.stores.mysql.test_counts 500` compares so many programs at each level.
+`python -m tests.stores.mysql.test_counts 500` compares 500 program pairs per isolation level.
 """
 
 import random
@@ -57,7 +57,7 @@ def compared(chance, count, most, level):
             programs = [program(chance, most) for _ in "AB"]
             try:
                 wanted = plain.schedules(programs)
-            except Circle:  # such a pair has no end to compare
+            except Circle:  # an undetected deadlock has no final state to compare
                 continue
             assert explored(programs, level) == wanted, programs
             schedules += wanted[0]

@@ -1,4 +1,4 @@
-"""MariaDB starts, answers and is gone afterwards; what is wrong with one gets a sentence."""
+"""Starting and connecting to MariaDB, and the error messages when that fails."""
 
 import contextlib
 import os
@@ -42,7 +42,7 @@ def test_the_private_server_is_reused_and_isolated():
     assert asked(server, "SELECT @@skip_networking, @@socket") == (1, str(folder / "s"))
 
 
-def test_two_connections_wait_for_each_other_like_anywhere():
+def test_connections_have_default_settings_and_share_named_locks():
     server = mariadb_server()
     assert asked(server, "SELECT @@tx_isolation, @@autocommit") == ("REPEATABLE-READ", 1)
     with contextlib.closing(server.connect()) as one:
@@ -68,7 +68,7 @@ def test_a_server_that_stops_during_a_transaction_is_reported(monkeypatch):
         replay(ask, "A A", workers="A", setup=table)
 
 
-def test_a_server_that_has_stopped_is_followed_by_another(monkeypatch):
+def test_a_stopped_server_is_replaced(monkeypatch):
     monkeypatch.setattr(mariadb, "_running", {})
     first = mariadb_server()
     first.process.kill()
@@ -80,7 +80,7 @@ def test_a_server_that_has_stopped_is_followed_by_another(monkeypatch):
     second.process.kill()
 
 
-def test_the_program_is_found_where_debian_puts_it(monkeypatch):
+def test_the_server_is_found_without_sbin_on_the_path(monkeypatch):
     monkeypatch.setenv("PATH", os.defpath.replace("/usr/sbin", ""))
     assert mariadb.server_source()
 
@@ -104,16 +104,14 @@ def test_a_missing_server_gives_an_install_hint(monkeypatch):
         ("mysql://me:hunter2@localhost/x?tls=on", "LABKIT_MYSQL_URL is not a valid URL"),
     ],
 )
-def test_an_address_that_is_wrong_is_reported_without_its_password(
-    monkeypatch, closed_port, url, sentence
-):
+def test_a_bad_url_is_reported_without_its_password(monkeypatch, closed_port, url, sentence):
     monkeypatch.setenv(URL, url.format(port=closed_port))
     with pytest.raises(LabkitError, match=sentence) as caught:
         mariadb_server()
     assert "hunter2" not in str(caught.value)
 
 
-def test_ones_own_server_is_reached_by_its_address(monkeypatch):
+def test_a_users_server_is_reached_by_its_url(monkeypatch):
     ours = mariadb_server()
     asked(ours, "CREATE OR REPLACE DATABASE mine")
     monkeypatch.setenv(URL, f"mysql://me@localhost/mine?unix_socket={ours.address['unix_socket']}")

@@ -1,4 +1,4 @@
-"""MariaDB as workers use it: values, errors, levels, waiting, tables that change, and refusals."""
+"""MariaDB from a worker's side: values, errors, isolation levels, lock waits and schema changes."""
 
 import importlib.util
 import re
@@ -73,8 +73,8 @@ def test_values_round_trip(sql, parameters, value):
     assert (found, type(found)) == (value, type(value))
 
 
-def test_several_statements_are_sent_at_once_and_answered_in_their_order():
-    """What labkit uses of PyMySQL although its documentation does not promise it."""
+def test_pipelined_statements_are_answered_in_order():
+    """The checker relies on this undocumented behaviour of PyMySQL."""
     with closing(mariadb_server().connect()) as connection:
         private_apis.send_statements(connection, ["SELECT 'é'", "BEGIN", "SELECT 1, 2"])
         text, begun, numbers = (private_apis.read_result(connection) for _ in range(3))
@@ -83,14 +83,14 @@ def test_several_statements_are_sent_at_once_and_answered_in_their_order():
     assert begun.server_status & SERVER_STATUS.SERVER_STATUS_IN_TRANS
 
 
-#: Driver -> the class that it has for a deadlock. PyMySQL can stand in for mysqlclient.
+#: Driver -> its exception class for a deadlock. PyMySQL can stand in for mysqlclient.
 DEADLOCKS = {"pymysql": "OperationalError", "MySQLdb": "OperationalError"}
 if importlib.util.find_spec("mysql"):
     DEADLOCKS["mysql.connector"] = "InternalError"
 
 
 @pytest.mark.parametrize("driver", DEADLOCKS)
-def test_errors_are_those_of_the_driver(driver, monkeypatch):
+def test_errors_use_the_drivers_exception_classes(driver, monkeypatch):
     if not importlib.util.find_spec("MySQLdb"):
         monkeypatch.setitem(sys.modules, "MySQLdb", pymysql)
 
@@ -136,7 +136,7 @@ def test_a_lost_reply_or_request_ends_the_session(move, left):
     assert (trace.broken, trace.pending["A"].value) == (left, "unknown")
 
 
-# -- what two workers lose at each level -----------------------------------------------------------
+# -- lost updates by isolation level ---------------------------------------------------------------
 
 
 def withdrawing(*before, lock="", release=()):
@@ -181,7 +181,7 @@ REFUSES = {"innodb_snapshot_isolation": True}
         (PLAIN, NEWEST, (40, 50)),
         pytest.param(PLAIN, REFUSES, (0, 50), marks=pytest.mark.mariadb_only),
         (LOCKED, REPEATABLE, (0, 24)),
-        # A lock that is taken after the first SELECT does not refresh what the transaction sees.
+        # A lock acquired after the first SELECT does not refresh the transaction's snapshot.
         (OTHER_ROW_FIRST, REPEATABLE, (134, 148)),
         (OTHER_ROW_FIRST, NEWEST, (0, 148)),
         pytest.param(OTHER_ROW_FIRST, REFUSES, (0, 148), marks=pytest.mark.mariadb_only),
@@ -189,7 +189,7 @@ REFUSES = {"innodb_snapshot_isolation": True}
         pytest.param(NAMED, REFUSES, (0, 122), marks=pytest.mark.mariadb_only),
     ],
 )
-def test_what_is_lost_depends_on_the_level(worker, level, counts):
+def test_lost_updates_depend_on_the_isolation_level(worker, level, counts):
     found = explore(worker, check=money_is_right, setup=partial(bank, **level), pauses=0)
     assert (found.violating, found.schedules) == counts
 
@@ -197,8 +197,8 @@ def test_what_is_lost_depends_on_the_level(worker, level, counts):
 SET = "SET TRANSACTION ISOLATION LEVEL "
 
 
-def test_one_transaction_may_have_a_level_of_its_own():
-    """It is no move to set one: nobody else could notice."""
+def test_a_transaction_can_set_its_own_isolation_level():
+    """SET TRANSACTION takes no step, because other workers cannot observe it."""
     newest = withdrawing(
         "SELECT balance FROM account WHERE id = 2",
         "UPDATE account SET balance = balance WHERE id = 2",
@@ -226,7 +226,7 @@ def test_one_transaction_may_have_a_level_of_its_own():
     assert steps[1].reply == "(has read, and not yet written)"
 
 
-# -- waiting ---------------------------------------------------------------------------------------
+# -- lock waits ------------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -332,7 +332,7 @@ def test_a_restore_rolls_back_the_recorded_deadlock_victim(monkeypatch, victim):
     assert trace.broken == str([(70,)] * 2 + [(0,)] * 8)
 
 
-def test_the_server_ends_a_deadlock():
+def test_the_server_resolves_a_deadlock():
     one, two = TAKE, TAKE.replace("id = 1", "id = 2")
     workers = {"A": outcome("BEGIN", one, two, "COMMIT"), "B": outcome("BEGIN", two, one, "COMMIT")}
     trace = replay(workers, "A A B B A B B A", setup=bank, check=balance)
@@ -340,7 +340,7 @@ def test_the_server_ends_a_deadlock():
     assert trace.broken == "[(70,), (70,)]"
 
 
-def test_a_deadlock_victim_can_begin_again_without_a_rollback():
+def test_a_deadlock_victim_can_retry_without_a_rollback():
     one, two = TAKE, TAKE.replace("id = 1", "id = 2")
     retries = outcome("BEGIN", two, one, "BEGIN", two, one, "COMMIT")
     workers = {"A": outcome("BEGIN", one, two, "COMMIT"), "B": retries}
@@ -349,7 +349,7 @@ def test_a_deadlock_victim_can_begin_again_without_a_rollback():
 
 
 @pytest.mark.parametrize("seconds", [2, pytest.param(2.5, marks=pytest.mark.mariadb_only)])
-def test_timeouts_pass_on_the_virtual_clock(seconds):
+def test_lock_waits_time_out_in_virtual_time(seconds):
     holds = says("BEGIN", TAKE, "SELECT GET_LOCK('k', 0)", "COMMIT")
     waits = outcome("BEGIN", f"SELECT GET_LOCK('k', {seconds})", TAKE, "SELECT 7", "COMMIT")
     trace = replay(
@@ -362,8 +362,8 @@ def test_timeouts_pass_on_the_virtual_clock(seconds):
     assert returned(trace)["B"] == [-1, 0, 1205, 7, -1]
 
 
-def test_a_deadlock_of_a_row_and_a_named_lock_needs_a_timeout():
-    """The server sees circles of rows, and circles of named locks, and none that has both."""
+def test_a_deadlock_between_a_row_lock_and_a_named_lock_goes_undetected():
+    """The server detects cycles of row locks and cycles of named locks, but not mixed ones."""
     one = says("BEGIN", TAKE, "SELECT GET_LOCK('k', 3600)", "COMMIT")
     other = says("SELECT GET_LOCK('k', 3600)", "BEGIN", TAKE, "COMMIT")
     trace = replay({"A": one, "B": other}, "A A B B A B", setup=bank, partial=True)
@@ -376,17 +376,17 @@ def test_mariadb_does_not_acquire_a_named_lock_with_a_negative_timeout():
     assert returned(replay({"A": worker}, "A A", setup=bank)) == {"A": [None, 1]}
 
 
-# -- tables that change ----------------------------------------------------------------------------
+# -- schema changes --------------------------------------------------------------------------------
 
 
-def test_a_statement_that_changes_tables_commits():
+def test_ddl_commits_implicitly():
     rolls_back = says("BEGIN", TAKE, "CREATE TABLE other (id INTEGER)", "ROLLBACK")
     found = explore({"A": rolls_back, "B": says(TAKE)}, setup=bank, check=balance, pauses=0)
     assert (found.violating, found.schedules) == (5, 5)
     assert found.counterexample.trace.broken == "[(40,), (100,)]"
 
 
-def test_tables_are_restored_as_they_were():
+def test_schema_changes_are_undone_between_schedules():
     def seen(lab):
         columns = lab.shared.bank.execute("SELECT * FROM account ORDER BY id").rows
         return str(columns)
@@ -404,7 +404,7 @@ def test_tables_are_restored_as_they_were():
 
 
 @pytest.mark.mariadb_only
-def test_auto_increment_counts_on_after_a_rollback_and_is_restored():
+def test_auto_increment_survives_a_rollback_but_is_reset_between_schedules():
     log = "CREATE TABLE log (id INTEGER PRIMARY KEY AUTO_INCREMENT, who TEXT)"
     setup = partial(bank, more=[log])
     insert = "INSERT INTO log (who) VALUES ('x') RETURNING id"
@@ -423,7 +423,7 @@ def test_auto_increment_counts_on_after_a_rollback_and_is_restored():
     assert ends == {(1, 2, 3), (1, 3, 2), (2, 3, 1)}
 
 
-# -- what is refused -------------------------------------------------------------------------------
+# -- rejected input --------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -442,7 +442,7 @@ def test_unreplayable_statements_are_rejected(sql, why):
         told(says(sql))
 
 
-def test_a_transaction_is_not_committed_by_the_next_one():
+def test_a_second_begin_is_rejected():
     with pytest.raises(NotModelled, match="A is already in a transaction, and this would commit"):
         told(says("BEGIN", "BEGIN"), "A A")
 
@@ -477,7 +477,7 @@ def test_automatic_timestamps_require_an_external_program():
         ),
     ],
 )
-def test_a_database_that_cannot_be_made_says_why(statements, options, why):
+def test_an_invalid_database_declaration_is_explained(statements, options, why):
     with pytest.raises(LabkitError, match=why):
         told(
             says("SELECT 1"),

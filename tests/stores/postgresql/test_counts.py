@@ -1,4 +1,4 @@
-"""Exploring with PostgreSQL counts what a model by hand counts, and what SQLite counts."""
+"""Schedule counts on PostgreSQL match those of a reference model and of SQLite."""
 
 import random
 from collections import Counter
@@ -52,7 +52,7 @@ def program(chance, *, transaction):
     return [("begin",), *some, chance.choice([("commit",), ("rollback",)])] if transaction else some
 
 
-def test_counts_with_locks_are_those_of_a_model_by_hand():
+def test_counts_with_row_locks_match_the_reference_model():
     chance, seen = random.Random(3), Counter()
     deadlock = [
         [("begin",), ("take", one), ("take", other), ("commit",)] for one, other in ((1, 2), (2, 1))
@@ -68,7 +68,7 @@ def test_counts_with_locks_are_those_of_a_model_by_hand():
     assert seen["wrong"] > 100
 
 
-def test_counts_without_transactions_are_those_of_sqlite():
+def test_counts_without_transactions_match_sqlite():
     chance = random.Random(4)
     for salt in range(4):
         programs = [

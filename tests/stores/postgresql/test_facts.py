@@ -1,6 +1,6 @@
-"""What PostgreSQL does: each scene in labkit, and once more without it, where all is real.
+"""PostgreSQL gives the same replies through the checker as on a direct connection.
 
-A scene is a text: who says what, one line after the other; `t` lets time pass.
+A scene is a list of lines, each a worker's name and a statement. `t` advances time.
 """
 
 import ast
@@ -66,7 +66,7 @@ def both_count(begin):
     ]
 
 
-#: Name -> the scene, and what B is told in its last two statements.
+#: Name -> the scene, and the replies to B's last two statements.
 SCENES = {
     "an advisory lock first, READ COMMITTED": (lock_first("BEGIN"), [[(70,)], 1]),
     "an advisory lock first, REPEATABLE READ": (lock_first(RR), [[(100,)], TOO_LATE]),
@@ -213,7 +213,7 @@ def in_labkit(scene):
     for who, _, sql in (line.partition(" ") for line in scene):
         if sql:
             by_letter.setdefault(who, []).append(sql)
-    # What reads first and writes then is two moves.
+    # A statement that reads before it writes takes two steps.
     schedule = " ".join(
         line[0] * (1 + needs_read_step(parse(line[2:], POSTGRESQL), KEYS, ())) for line in scene
     )

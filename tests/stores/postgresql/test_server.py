@@ -1,4 +1,4 @@
-"""PostgreSQL starts, answers and is gone afterwards; what is wrong with one gets a sentence."""
+"""Starting and connecting to PostgreSQL, and the error messages when that fails."""
 
 import os
 import signal
@@ -31,7 +31,7 @@ def no_url(monkeypatch):
 
 @pytest.fixture
 def own_server(monkeypatch):
-    """A server that the test may harm, or start in another way."""
+    """Give the test a separate server, which it may kill or start with other options."""
     monkeypatch.setattr(postgresql, "_running", {})
     yield
     for server in postgresql._running.values():
@@ -56,7 +56,7 @@ def told(worker, schedule="A"):
     return replay(worker, schedule, workers="A", setup=table, partial=True).pending["A"].value
 
 
-# -- one of ours -----------------------------------------------------------------------------------
+# -- the private server ----------------------------------------------------------------------------
 
 
 def test_the_private_server_is_reused_and_isolated():
@@ -73,7 +73,7 @@ def test_the_private_server_is_reused_and_isolated():
         assert asked.fetchone() == ("", str(folder))
 
 
-def test_where_no_unix_socket_can_be_it_is_a_loopback_port_with_a_password(own_server, monkeypatch):
+def test_a_long_socket_path_falls_back_to_loopback_with_a_password(own_server, monkeypatch):
     monkeypatch.setattr(postgresql, "SOCKET_PATH_MAX", 5)
     assert told(says("SELECT 1 + 1")) == 2
     server = database_server()
@@ -83,7 +83,7 @@ def test_where_no_unix_socket_can_be_it_is_a_loopback_port_with_a_password(own_s
         psycopg.connect(psycopg.conninfo.make_conninfo(server.url, password="guess"))
 
 
-def test_programs_in_a_folder_of_root_are_copied_to_where_it_may_enter(own_server, monkeypatch):
+def test_executables_that_only_root_can_access_are_copied(own_server, monkeypatch):
     monkeypatch.setattr(postgresql, "_is_world_accessible", lambda folder: False)
     if os.geteuid() != 0:  # Take the same path as root, without changing the user.
         monkeypatch.setattr(postgresql, "unprivileged_user", lambda folder: {"user": os.geteuid()})
@@ -92,14 +92,14 @@ def test_programs_in_a_folder_of_root_are_copied_to_where_it_may_enter(own_serve
     assert Path(program).is_relative_to(server.log.parent)
 
 
-# -- what can be wrong -----------------------------------------------------------------------------
+# -- failures --------------------------------------------------------------------------------------
 
 
-def test_a_server_that_stops_during_a_transaction_is_reported_and_the_next_one_starts(own_server):
+def test_a_server_that_stops_during_a_transaction_is_reported_and_replaced(own_server):
     def ask(me):
         me.shared.db.execute("BEGIN")
         if database_server().process.poll() is None:
-            database_server().process.send_signal(signal.SIGQUIT)  # at once, and all its sessions
+            database_server().process.send_signal(signal.SIGQUIT)  # immediate shutdown
             database_server().process.wait(20)
         me.shared.db.execute("INSERT INTO t VALUES (1)")
 
@@ -108,7 +108,7 @@ def test_a_server_that_stops_during_a_transaction_is_reported_and_the_next_one_s
     assert told(says("SELECT 1")) == 1
 
 
-def test_a_statement_that_never_returns_is_given_up_with_what_it_waits_for(monkeypatch):
+def test_an_endless_statement_times_out_with_the_server_state(monkeypatch):
     endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT count(*) FROM n"
 
     def ask(me):
@@ -121,7 +121,7 @@ def test_a_statement_that_never_returns_is_given_up_with_what_it_waits_for(monke
     assert told(says("SELECT 1")) == 1
 
 
-def test_a_lock_of_another_program_is_reported_too(monkeypatch):
+def test_a_wait_for_another_programs_lock_is_reported(monkeypatch):
     asked = []
 
     def lock_it_first(me):
@@ -160,9 +160,7 @@ def test_a_missing_server_gives_a_one_line_error(monkeypatch, capsys):
         ("postgresql://me:hunter2@localhost:port/x", 'invalid integer value "port"'),
     ],
 )
-def test_an_address_that_is_wrong_is_reported_without_its_password(
-    monkeypatch, closed_port, url, sentence
-):
+def test_a_bad_url_is_reported_without_its_password(monkeypatch, closed_port, url, sentence):
     monkeypatch.setenv(URL, url.format(port=closed_port))
     with pytest.raises(LabkitError, match=sentence) as caught:
         told(says("SELECT 1"))

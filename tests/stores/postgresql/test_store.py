@@ -1,4 +1,4 @@
-"""PostgreSQL as workers use it: values, errors, waiting, lost connections, and what is refused."""
+"""PostgreSQL from a worker's side: values, errors, lock waits, disconnects and rejected SQL."""
 
 import re
 from functools import partial
@@ -65,7 +65,7 @@ def test_values_round_trip(sql, parameters, value):
     assert (found, type(found)) == (value, type(value))
 
 
-def test_the_same_worker_and_its_errors_on_both_engines():
+def test_one_worker_catches_integrity_errors_on_postgresql_and_sqlite():
     def worker(me):
         try:
             me.shared.bank.execute("INSERT INTO account VALUES (?, ?)", 1, 5)
@@ -78,7 +78,7 @@ def test_the_same_worker_and_its_errors_on_both_engines():
     assert "setup=partial(bank, engine=sqlite)" in call.trace.call
 
 
-def test_rows_are_contents_by_their_keys_and_sequences_count_on():
+def test_rows_are_named_by_primary_key_and_sequences_survive_a_rollback():
     setup = lambda lab: setattr(  # noqa: E731
         lab.shared,
         "bank",
@@ -101,7 +101,7 @@ def test_rows_are_contents_by_their_keys_and_sequences_count_on():
     assert trace.pending["A"].value == 2, "a sequence does not go back"
 
 
-# -- waiting ---------------------------------------------------------------------------------------
+# -- lock waits ------------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -141,7 +141,7 @@ def test_a_waiter_resumes_in_the_step_that_releases_the_lock():
 
 
 def test_waiters_resume_in_arrival_order():
-    """Both could have both rows; who begins would be chance."""
+    """Both waiters need the same rows, so the result shows which one ran first."""
     both = "UPDATE account SET balance = balance * 2 + {} RETURNING balance"
     workers = {
         "A": says("BEGIN", "UPDATE account SET balance = 0", "COMMIT"),
@@ -153,7 +153,7 @@ def test_waiters_resume_in_arrival_order():
         assert trace.broken == left
 
 
-# -- connections that end --------------------------------------------------------------------------
+# -- lost connections ------------------------------------------------------------------------------
 
 
 def test_a_crash_in_a_transaction_unblocks_waiters():
@@ -161,8 +161,8 @@ def test_a_crash_in_a_transaction_unblocks_waiters():
     assert trace.broken == "[(70,), (50,)]"
 
 
-def test_a_statement_that_waits_happens_although_its_client_has_crashed():
-    """The server looks for its client when it has an answer. So it is here, and in reality."""
+def test_a_blocked_statement_still_runs_after_its_client_crashes():
+    """The server notices the disconnect only when it replies. A direct connection confirms this."""
     workers = {"A": says("BEGIN", TAKE, "COMMIT"), "B": says(TAKE)}
     assert replay(workers, "A A B B! A", setup=bank, check=balance).broken == "[(40,), (50,)]"
     with Plain(TABLES) as plain:
@@ -174,12 +174,12 @@ def test_a_statement_that_waits_happens_although_its_client_has_crashed():
         assert plain.rows_become("SELECT balance FROM account WHERE id = 1", [(40,)])
 
 
-def test_in_a_transaction_it_is_rolled_back_after_all():
+def test_a_crashed_clients_blocked_statement_is_rolled_back_in_a_transaction():
     workers = {"A": says("BEGIN", TAKE, "COMMIT"), "B": says("BEGIN", TAKE, "COMMIT")}
     assert replay(workers, "A A B B B! A", setup=bank, check=balance).broken == "[(70,), (50,)]"
 
 
-def test_a_backend_that_is_ended_frees_its_locks_at_once_and_its_client_learns_later():
+def test_a_terminated_backend_releases_its_locks_before_its_client_notices():
     with Plain(TABLES) as plain:
         plain.say("A", "SELECT pg_advisory_lock(1) IS NULL")
         plain.terminate("A")
@@ -203,7 +203,7 @@ def test_a_lost_reply_or_request_ends_the_session(move, left):
     assert (trace.broken, trace.pending["A"].value) == (left, "unknown")
 
 
-def test_after_a_timeout_of_the_server_the_next_statement_opens_a_session():
+def test_the_next_statement_reconnects_after_an_idle_timeout():
     def worker(me):
         me.shared.bank.execute("BEGIN")
         me.sleep(1)
@@ -215,14 +215,14 @@ def test_after_a_timeout_of_the_server_the_next_statement_opens_a_session():
     assert told(worker, "A t t A A", setup) == 1
 
 
-def test_a_pool_gives_the_same_connection_to_the_next_one_and_has_only_so_many():
+def test_a_pool_reuses_connections_and_reports_exhaustion():
     lock = says("SELECT pg_advisory_lock(1)", "SELECT 1")
     assert replay(lock, "A B A B", setup=partial(bank, pooled=2)).complete
     with pytest.raises(NotModelled, match=r"B would wait for a pooled connection.*pooled=2"):
         replay(says("BEGIN", "COMMIT"), "A B", setup=partial(bank, pooled=1), partial=True)
 
 
-# -- what is refused -------------------------------------------------------------------------------
+# -- rejected input --------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -248,7 +248,7 @@ def test_a_second_begin_is_rejected():
         told(says("BEGIN", "SELECT 1", "BEGIN"), "A A A")
 
 
-def test_words_in_quotes_and_comments_are_no_reason():
+def test_nondeterministic_names_in_quotes_and_comments_are_ignored():
     assert told(says("SELECT 'now()' AS \"xmin\" -- random()")) == [1]
 
 
@@ -268,7 +268,7 @@ def test_words_in_quotes_and_comments_are_no_reason():
         ),
     ],
 )
-def test_a_database_that_cannot_be_made_says_why(statements, options, why):
+def test_an_invalid_database_declaration_is_explained(statements, options, why):
     with pytest.raises(LabkitError, match=why):
         told(
             says("SELECT 1"),
@@ -286,7 +286,7 @@ def test_automatic_timestamps_require_an_external_program():
         told(says("INSERT INTO log DEFAULT VALUES"), setup=log)
 
 
-def test_a_check_that_changes_something_is_rejected():
+def test_a_check_that_writes_is_rejected():
     with pytest.raises(CheckError, match="which changes the store"):
         explore(says("SELECT 1"), check=lambda lab: lab.shared.bank.execute(TAKE), setup=bank)
 
@@ -304,7 +304,7 @@ FREE = "SELECT id FROM account WHERE balance > 0 ORDER BY id LIMIT 1 FOR UPDATE 
         (ALL, ALL, ""),  # both in the same order
         (ALL, TAKE, ""),
         ("SELECT id FROM account WHERE id = 1 FOR UPDATE NOWAIT", TAKE, "then fails (55P03)"),
-        (FREE, TAKE, "skips it"),  # there is money in it before and after
+        (FREE, TAKE, "skips it"),  # the row matches before and after the update
         (f"UPDATE account SET balance = 0 WHERE id = ({FREE})",) * 2 + ("",),
     ],
 )
