@@ -1,4 +1,4 @@
-"""Small programs in other languages."""
+"""Fixtures for workers that are external programs."""
 
 import subprocess
 
@@ -15,9 +15,9 @@ $name = getenv("LABKIT_WORKER");
 
 @pytest.fixture
 def php(tmp_path):
-    """A function that makes a worker of PHP code, which finds a phpredis client in $redis.
+    """Return a factory for PHP workers, whose code has a phpredis client in $redis.
 
-    After each test, none of its processes may be left.
+    After the test, check that no worker process is still running.
     """
 
     def worker(code, prelude=PRELUDE, **how):

@@ -1,4 +1,4 @@
-"""What cannot work is said in a sentence, with the program's last lines; nothing stays behind."""
+"""A program that cannot run gets an error with its last output, and leaves no processes behind."""
 
 import os
 import re
@@ -27,7 +27,7 @@ def message_of(worker, kind=LabkitError):
     return str(caught.value)
 
 
-def test_a_program_that_does_not_exist():
+def test_a_missing_or_non_executable_program_is_rejected():
     with pytest.raises(LabkitError, match='there is no program "phpp" here'):
         process(["phpp", "worker.php"])
     with pytest.raises(LabkitError, match=r"write a command, such as"):
@@ -37,7 +37,7 @@ def test_a_program_that_does_not_exist():
 
 
 @pytest.mark.needs("php")
-def test_a_script_that_does_not_exist():
+def test_a_missing_script_is_reported():
     message = message_of(process(["php", "no such file.php"]))
     assert "has failed (exit code 1) without sending a command to Redis. Its last" in message
     assert message.endswith("Could not open input file: no such file.php")
@@ -53,17 +53,17 @@ def test_virtual_time_requires_the_sleep_program(tmp_path, monkeypatch):
     )
 
 
-def test_a_script_that_dies_is_quoted(php):
+def test_a_fatal_error_is_quoted(php):
     message = message_of(php('throw new Exception("no configuration");', prelude="<?php "))
     assert "(exit code 255, PHP Fatal error: Uncaught Exception: no configuration) w" in message
 
 
-def test_a_script_that_looks_for_its_redis_elsewhere(php):
+def test_a_script_with_the_wrong_redis_address_gets_a_hint(php):
     worker = php("", PRELUDE.replace('(int) getenv("REDIS_PORT")', "1"))
     assert "Its address is in the environment: REDIS_URL, REDIS_HOST" in message_of(worker)
 
 
-def test_a_script_that_does_not_connect(php):
+def test_a_script_that_never_connects_gets_a_hint(php):
     message = message_of(php('echo "all done\n";', prelude="<?php "))
     assert (
         "has ended without sending a command to Redis. Its address is in the environment" in message
@@ -78,13 +78,13 @@ def test_a_scheduler_that_starts_late_need_not_connect(php):
     assert explore(worker, check=anything).schedules
 
 
-def test_a_script_that_never_ends(php, monkeypatch):
+def test_an_endless_loop_times_out(php, monkeypatch):
     monkeypatch.setattr(controller, "COMMAND_TIMEOUT_S", 0.3)
     message = message_of(php('$redis->get("k"); echo "working\n"; while (true);'))
     assert "has not sent a command to Redis for 0.3 s, and neither sleeps nor exits" in message
 
 
-def test_a_run_ends_in_time_whatever_the_program_does(php, monkeypatch):
+def test_the_time_limit_interrupts_a_busy_program(php, monkeypatch):
     monkeypatch.setattr(controller, "_SLOW_COMMAND_S", 0)
     monkeypatch.setattr(time_limit, "_clock", lambda: 0)
     receive = controller.ChildProcess.receive
@@ -120,14 +120,14 @@ def test_a_run_ends_in_time_whatever_the_program_does(php, monkeypatch):
         ),
     ],
 )
-def test_commands_that_are_not_modelled(php, code, reason):
+def test_unmodelled_commands_are_reported(php, code, reason):
     message = message_of(php(f'echo "starts\n"; {code}'), NotModelled)
     assert message.startswith("Worker A, php ") and message.endswith("    starts")
     assert message.count("Worker A") == 1
     assert re.search(reason, message)
 
 
-def test_a_command_that_blocks_is_modelled_as_in_python(php):
+def test_a_blocking_pop_resumes_after_a_push(php):
     worker = php("""
         if ($name == "B") $redis->rPush("queue", "job");
         else $redis->set("got", $redis->blPop(["queue"], 5)[1]);
@@ -135,7 +135,7 @@ def test_a_command_that_blocks_is_modelled_as_in_python(php):
     assert replay(worker, "A B A").steps[-1].command == "SET got job"
 
 
-def test_a_fork_that_talks_to_redis_too(php, tmp_path):
+def test_concurrent_commands_from_a_fork_are_not_modelled(php, tmp_path):
     code = f"""
         $there = "{tmp_path}/there";
         if (pcntl_fork() == 0) {{
@@ -151,7 +151,7 @@ def test_a_fork_that_talks_to_redis_too(php, tmp_path):
 
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize("later", ["while (posix_getppid() == $parent);", "usleep(1000);"])
-def test_a_fork_that_talks_when_its_parent_has_ended(php, later):
+def test_a_fork_that_outlives_its_parent_is_not_modelled(php, later):
     code = f"""
         $redis->incr("n"); $parent = getmypid();
         if (pcntl_fork() == 0) {{ {later} $redis->incr("n"); }}
@@ -170,11 +170,11 @@ def test_detached_children_are_killed_too(php, tmp_path):
         "A A",
         workers="A",
     )
-    assert marker.exists()  # the fixture looks whether anything still runs
+    assert marker.exists()  # the fixture checks for leftover processes
 
 
 @pytest.mark.needs("virtual-time")
-def test_threads_that_sleep_side_by_side_are_refused(tmp_path):
+def test_concurrent_sleeps_in_two_threads_are_not_modelled(tmp_path):
     code = (
         "import threading, time; threading.Thread(target=time.sleep, args=[5]).start(); "
         "time.sleep(3)"
@@ -183,7 +183,7 @@ def test_threads_that_sleep_side_by_side_are_refused(tmp_path):
 
 
 @pytest.mark.needs("virtual-time")
-def test_a_program_for_which_time_cannot_be_simulated_may_live_in_real_time():
+def test_a_program_that_cannot_use_virtual_time_runs_in_real_time():
     command = ["bash", "-c", "redis-cli -u $REDIS_URL incr n"]
     assert "uses jemalloc" in message_of(process(command), NotModelled)
     assert replay(process(command, real_time=True), "A", workers="A").steps[0].command == "INCR n"
@@ -203,8 +203,8 @@ def test_unknown_markers_are_rejected(php):
     assert 'printed "labkit: entr". The known events are: enter, leave' in message
 
 
-def test_after_ctrl_c_nothing_is_left(php, tmp_path, tmp_path_factory):
-    """Not even what the program has started: there each process has a child that sleeps."""
+def test_ctrl_c_leaves_no_processes_or_files(php, tmp_path, tmp_path_factory):
+    """Each worker forks a sleeping child, which must be killed too."""
     php("""
         if (pcntl_fork() == 0) { sleep(60); exit(0); }
         for (;;) $redis->incr("n");
@@ -241,12 +241,12 @@ explore(process(["php", "{script}"]), check=lambda lab: None)
         ("posix_kill(getmypid(), SIGKILL);", "SIGKILL, and it has printed nothing"),
     ],
 )
-def test_a_program_that_fails_is_named_with_its_cause(php, end, reason):
+def test_a_failed_program_reports_its_exit_code_and_output(php, end, reason):
     ended = replay(php(f'$redis->incr("n"); {end}'), "A", workers="A").pending["A"]
     assert (ended.how, ended.reason) == ("raised", f"ExitCode: {reason}")
 
 
-def test_no_control_characters_are_shown(php):
+def test_control_characters_are_escaped_or_removed(php):
     trace = replay(
         php(r"""
         $redis->set("a\0b", "x\x1b[31m\ny"); $redis->get("a\0b"); echo "labkit: note \033[1mfat\n";

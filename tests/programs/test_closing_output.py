@@ -1,4 +1,4 @@
-"""A refused program is not excused if it prints the message of a successful one."""
+"""A worker that fails to acquire the lock but prints the success message is flagged."""
 
 import pytest
 
@@ -17,7 +17,7 @@ echo 'OK at ', microtime(true);
 @pytest.mark.parametrize(
     ("when_busy", "reason"), [("", "work_missing"), ("exit;", None), ('echo "busy\\n";', None)]
 )
-def test_a_refused_program_must_not_print_success(when_busy, reason):
+def test_a_locked_out_worker_must_not_print_success(when_busy, reason):
     result = explore(process(["php", "-r", JOB % when_busy]), check=serializable_outcome, pauses=0)
     assert not result.counterexample
     assert (result.cause and result.cause.reason) == reason

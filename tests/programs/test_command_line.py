@@ -1,4 +1,4 @@
-"""Commands as people write them, and worker files as editors and Windows save them."""
+"""Parsing worker commands, and diagnosing encodings and line endings in worker files."""
 
 import os
 import shlex
@@ -34,7 +34,7 @@ def test_source_with_a_bom_or_crlf_runs(worker, start, end):
     assert parse_command(f"sh '{file}'") == parse_command(["sh", str(file)]) == ("sh", str(file))
 
 
-def test_a_space_without_quotation_marks_is_named_with_the_right_command(worker):
+def test_quoting_mistakes_are_explained(worker):
     file = worker("a.py", PYTHON)
     with pytest.raises(LabkitError, match="has a space in it") as error:
         process(f"sh {file} --fast")
@@ -63,7 +63,7 @@ def test_tilde_is_expanded(worker, monkeypatch):
         ("a.sh", b"#!/bin/sh\r\n", r"Windows line endings.*\(LF\)\.$"),
     ],
 )
-def test_a_first_line_that_the_system_cannot_read_is_named(worker, name, content, part):
+def test_a_shebang_with_a_bom_or_crlf_is_reported(worker, name, content, part):
     with pytest.raises(LabkitError, match=part):
         process([str(worker(name, content, 0o755))])
 
@@ -76,7 +76,7 @@ def test_a_first_line_that_the_system_cannot_read_is_named(worker, name, content
         (b"\xef\xbb\xbf<?php\r\nnamespace App;", "namespace must precede all output"),
     ],
 )
-def test_code_that_its_program_would_misread_is_named(worker, content, part):
+def test_utf_16_or_a_harmful_bom_is_reported(worker, content, part):
     with pytest.raises(LabkitError, match=part):
         process(["sh", str(worker("a.php", content))])
 

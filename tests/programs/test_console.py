@@ -1,4 +1,4 @@
-"""`python -m labkit explore`: rules, exit codes, and the forms of its result."""
+"""`locklab explore`: invariants, exit codes and output formats."""
 
 import json
 import socket
@@ -28,18 +28,18 @@ def explored(typed, php):  # noqa: F811
 EXIT_CODES = {
     "mutual-exclusion": 1,
     "only-the-owner-releases:lock": 1,
-    "only-the-owner-releases:lokc": 2,  # nobody has released such a key
+    "only-the-owner-releases:lokc": 2,  # no worker releases this key
     "no-key-without-ttl:lock": 0,
     "no-key-without-ttl:lokc": 2,
     "no-lost-update:stok": 2,
-    "no-lost-update:stock": 0,  # DECR reads and writes in one step
-    "freed-after-crash:lock": 2,  # nobody crashes
+    "no-lost-update:stock": 0,  # DECR is atomic
+    "freed-after-crash:lock": 2,  # no crashes are injected
     "final:lock=": 0,
-    "final:st*=": 1,  # it is still there
-    "no-stale-write": 2,  # nobody has said "labkit: accepted"
+    "final:st*=": 1,  # stock still exists
+    "no-stale-write": 2,  # no worker prints "labkit: accepted"
     "no-key-without-ttl:st*": 1,
-    "final:stock=3": 1,  # who finds it taken goes away
-    "at-most:2": 2,  # there are only two
+    "final:stock=3": 1,  # a worker that finds the lock held exits
+    "at-most:2": 2,  # there are only two workers
     "at-most:1": 1,
     "at-most:1, given-back": 1,
     "mutual_exclusion": 1,
@@ -58,8 +58,8 @@ def lock(me):
 lock.has_sent_sql, lock.other_databases = False, set()
 
 
-def test_a_rule_decides_the_exit_code(explored, monkeypatch):
-    """With a function in the program's place: a program would be started hundreds of times."""
+def test_the_invariant_determines_the_exit_code(explored, monkeypatch):
+    """A function replaces the program, which would otherwise be started hundreds of times."""
     monkeypatch.setattr(exploring, "process", lambda *_, **options: lock)
     assert {rule: explored("--check", rule)[1] for rule in EXIT_CODES} == EXIT_CODES
 
@@ -71,7 +71,7 @@ def test_the_default_invariant_is_serializability(explored, php):
     assert code == 1
 
 
-def test_the_result_as_json_and_as_a_page_and_the_line_that_replays_it(explored, tmp_path):
+def test_json_and_html_output_and_the_replay_command(explored, tmp_path):
     found, code = explored("--check", "mutual-exclusion", "--json", "--html", "lock.html")
     result = json.loads(found.out)
     assert (result["verdict"], result["exit_code"], code) == ("violated", 1, 1)
@@ -82,7 +82,7 @@ def test_the_result_as_json_and_as_a_page_and_the_line_that_replays_it(explored,
     assert "A and B are both in the critical section" in again.out and code == 1
 
 
-def test_a_search_that_is_not_complete_or_checked_nothing_decides_nothing(explored, php):
+def test_an_incomplete_search_is_undecided(explored, php):
     assert explored("--check", "mutual-exclusion", "--pauses", "0", "--seconds", "0")[1] == 2
 
 
@@ -97,7 +97,7 @@ echo "labkit: enter\n";
 $redis->decr("stock");
 echo "labkit: leave\n";
 """
-#: It keeps the beginning of its lease. Only the code knows how long that counts.
+#: Stores the start of the lease. Its duration appears only in the code.
 SINCE = OLD_LOCK.replace("time() + 10", "time()").replace(">= time()", ">= time() - 10")
 
 
@@ -116,14 +116,14 @@ ONLY_IN_CODE = 'if ($redis->incr("turn") > 1 && time() < 1767225620) exit(0);' +
         (FOR_EVER, "A worker stores a timestamp, but time never passed"),
     ],
 )
-def test_where_there_was_nothing_to_check_it_is_undecided(explored, php, code, reason):
+def test_an_unexercised_invariant_is_undecided(explored, php, code, reason):
     php(code)
     said, exit_code = explored("--check", "mutual-exclusion")
     assert (f"UNDECIDED: {reason}" in said.out, exit_code) == (True, 2), said.out
     assert ("This lock never expires" in said.out) == (code in (FAILS, FOR_EVER))
 
 
-def test_time_can_pass_to_an_instant_that_only_the_lock_knows(explored, php):
+def test_deadline_advances_time_to_an_expiry_known_only_to_the_code(explored, php):
     php(ONLY_IN_CODE)
     said, code = explored(
         "--check", "mutual-exclusion", "--deadline", "5", "--deadline", "20001", "--pauses", "2"
@@ -132,7 +132,7 @@ def test_time_can_pass_to_an_instant_that_only_the_lock_knows(explored, php):
 
 
 @pytest.mark.parametrize("code", [OLD_LOCK, SINCE], ids=["end", "beginning"])
-def test_time_passes_the_end_of_a_lease_that_stands_in_a_value(explored, php, code):
+def test_time_advances_past_a_lease_expiry_stored_in_a_value(explored, php, code):
     php(code)
     said, exit_code = explored("--check", "mutual-exclusion")
     assert "the timestamp in lock has passed" in said.out and exit_code == 1
@@ -149,8 +149,8 @@ ANOTHER_KEY = '$redis->set("visits", 1, ["px" => 50]);'
         (f"$name = getmypid(); {LOCK}", ["--pauses", "0"], "its process ID alone"),
     ],
 )
-def test_a_lock_that_would_pass_by_luck(explored, php, code, more, said):
-    """Another key expires first, it is in another database, or its token is only unique here."""
+def test_an_unsafe_release_is_reported_in_cases_that_could_hide_it(explored, php, code, more, said):
+    """Another key expires first, the lock is in database 1, or the token is only a process ID."""
     php(code)
     assert said in explored("--check", "only-the-owner-releases", *more)[0].out
 
@@ -183,12 +183,12 @@ def test_a_lock_that_would_pass_by_luck(explored, php, code, more, said):
         (["--check", "mutual-exclusion", "--replay", "A X"], "there is no worker X"),
     ],
 )
-def test_what_could_not_be_run_is_said_in_a_sentence(explored, words, message):
+def test_invalid_options_give_an_error_message(explored, words, message):
     said, code = explored(*words)
     assert (message in said.err, code) == (True, 3), said.err
 
 
-def test_two_programs_with_one_name_are_not_one_worker(explored, typed):  # noqa: F811
+def test_two_programs_cannot_share_a_worker_name(explored, typed):  # noqa: F811
     said, code = typed(["explore", "A=php worker.php", "A=php worker.php"])
     assert '"AA" is not a valid list of workers' in said.err and code == 3
 
@@ -208,8 +208,8 @@ $redis->decr("stock");
 """
 
 
-def test_a_database_that_is_in_no_schedule_leaves_it_undecided(explored, php, tmp_path):
-    """Every run finds what the one before has written there: a payment is made only once."""
+def test_an_unsimulated_database_is_undecided(explored, php, tmp_path):
+    """The database is not reset, so each run sees the writes of earlier runs."""
     php(HOLDS_IN_REDIS % "")
     assert explored()[1] == 0
     payment = '$db->exec("CREATE TABLE IF NOT EXISTS payment (id INT)");'
@@ -250,7 +250,7 @@ def test_a_file_lock_is_undecided(php, tmp_path):
 
 @pytest.mark.needs("virtual-time")
 def test_real_databases_are_blocked(explored, php, tmp_path):
-    """An address in the code would lead there: in each of some ninety runs."""
+    """Otherwise every run would connect to a database whose address is hard-coded."""
     with socket.socket(socket.AF_UNIX) as server:
         server.bind(f"{tmp_path}/mysqld.sock")
         server.listen()
@@ -264,16 +264,16 @@ def test_real_databases_are_blocked(explored, php, tmp_path):
 
 
 def test_spaces_around_an_equals_sign_are_ignored(explored):
-    """Not to the key, and not to the value: DECR would find no number there."""
+    """A trailing space would change the key, and a leading one would make DECR fail."""
     found, code = explored("--set", "stock = 7", "--check", "final: stock = 5", "--pauses", "0")
     assert "stock is 6 at the end, not 5" in found.out and code == 1
 
 
-def test_every_invariant_is_a_rule():
+def test_standard_invariants_have_command_line_names():
     assert {"mutual-exclusion", "no-lost-update", "every-waiter-ends"} <= INVARIANTS.keys()
 
 
-#: As Redlock's libraries do: a lock that took too long to get is given up.
+#: Like Redlock libraries, this abandons a lock that took too long to acquire.
 ONE_TRY = """
 $start = microtime(true);
 $taken = $redis->set("lock", $name, ["nx", "px" => 1000]);
@@ -284,8 +284,8 @@ echo "labkit: leave\\n";
 """
 
 
-def test_a_worker_may_start_once_the_lease_of_another_one_is_over(explored, php):
-    """B that read its clock before the pause refuses the lock. B that starts after it does not."""
+def test_a_worker_can_start_after_another_workers_lease_expires(explored, php):
+    """B abandons the lock if it read the clock before the pause, but not if it starts after it."""
     php(ONE_TRY)
     said, code = explored("--check", "mutual-exclusion")
     assert code == 1
@@ -294,8 +294,8 @@ def test_a_worker_may_start_once_the_lease_of_another_one_is_over(explored, php)
     assert "starts late" in said.out
 
 
-def test_a_clock_that_decides_nothing_adds_no_schedules(explored, php):
-    """A program that reads the time for its log may be held up, or start late: it is the same."""
+def test_an_unused_clock_reading_adds_no_schedules(explored, php):
+    """If a program only logs the time, a pause and a late start are equivalent."""
     counts = []
     for code in (LOCK, f"$begun = microtime(true); {LOCK}"):
         php(code)

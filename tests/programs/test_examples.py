@@ -1,4 +1,4 @@
-"""The ready examples: locks of popular libraries, unmodified, and the same worker in Node."""
+"""The bundled examples, which use the locks of popular libraries without modification."""
 
 import os
 import shlex
@@ -15,9 +15,9 @@ from tests.project.source import ROOT
 from tests.requirements import GO_ENVIRONMENT, NODE_MODULES
 
 EXAMPLES = ROOT / "examples"
-PACKAGES = "/usr/share/php"  # where Debian has them; readers have vendor/autoload.php
+PACKAGES = "/usr/share/php"  # Debian's location; users have vendor/autoload.php
 ILLUMINATE = [f"{PACKAGES}/Illuminate/{part}/autoload.php" for part in ("Cache", "Redis")]
-#: Example -> what its environment says, and a schedule after which both workers are inside.
+#: Example -> its environment variables, and a schedule that violates mutual exclusion.
 RUN = {
     "php/phpredis.php": ({}, "A t B"),
     "php/predis.php": ({"AUTOLOAD": f"{PACKAGES}/Predis/autoload.php"}, "A t B"),
@@ -62,13 +62,13 @@ def test_an_expired_lease_breaks_mutual_exclusion_in_every_library(script, tmp_p
 
 @pytest.mark.needs("node")
 @pytest.mark.needs("virtual-time")
-def test_a_client_whose_other_timers_end_is_told_that_no_reply_will_come(tmp_path):
+def test_a_lost_reply_resets_the_connection_after_unrelated_timers_fire(tmp_path):
     worker = program(EXAMPLES / "node/node-redis.js", tmp_path)
     ended = replay(worker, "A? t", workers="A").pending["A"]
     assert (ended.how, "ECONNRESET" in ended.reason) == ("raised", True)
 
 
-def test_every_example_is_run_here():
+def test_every_example_is_tested():
     endings = "php", "js", "rb", "go"
     files = {
         path.relative_to(EXAMPLES).as_posix()
@@ -83,7 +83,7 @@ def php_packages(*names):
     return {"AUTOLOAD": ",".join(f"{PACKAGES}/{name}/autoload.php" for name in names)}
 
 
-#: Folder of a job -> what its environment says, and how the schedule that breaks it ends.
+#: Folder of a job -> its environment variables, and the expected violation.
 JOBS = {
     "laravel": (
         php_packages("Illuminate/Cache", "Illuminate/Redis", "Illuminate/Database"),
@@ -107,14 +107,14 @@ JOBS = {
 @pytest.mark.needs("php", "django", "mariadb")
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize("number", range(len(JOBS)), ids=JOBS)
-def test_a_job_loses_data_and_its_repaired_version_does_not(number, typed, monkeypatch):  # noqa: F811
+def test_a_job_fails_and_its_fixed_version_passes(number, typed, monkeypatch):  # noqa: F811
     folder = list(JOBS)[number]
     environment, ends = JOBS[folder]
     for name, value in environment.items():
         monkeypatch.setenv(name, value)
     monkeypatch.chdir(EXAMPLES / folder)
     broken, repaired = JOB_LINES.splitlines()[2 * number : 2 * number + 2]
-    # The packages of Debian are there for the Python of Debian.
+    # Debian's packages are installed only for the system Python.
     said, code = typed(shlex.split(broken.replace("python3", "/usr/bin/python3"))[1:])
     assert (code, ends in said.out.replace("\n", " ")) == (1, True), said
     said, code = typed(shlex.split(repaired.replace("python3", "/usr/bin/python3"))[1:])
@@ -139,7 +139,7 @@ const { createClient } = require('@redis/client');
 
 
 @pytest.mark.needs("node")
-def test_node_has_exactly_the_schedules_of_the_same_worker_in_python(tmp_path):
+def test_a_node_worker_has_the_same_schedules_as_its_python_version(tmp_path):
     (tmp_path / "worker.js").write_text(LOOK_THEN_TAKE)
     script = program(tmp_path / "worker.js", tmp_path, NODE_PATH=str(NODE_MODULES))
     mixed = {"A": script, "B": look_then_take}
@@ -152,7 +152,7 @@ def test_node_has_exactly_the_schedules_of_the_same_worker_in_python(tmp_path):
 
 @pytest.mark.needs("node")
 def test_quit_closes_the_connection(tmp_path):
-    """ioredis waits for that, and says "OK" only then."""
+    """ioredis resolves `quit()` only after the connection has closed."""
     (tmp_path / "worker.js").write_text("""
 const Redis = require('ioredis').default;
 (async () => {
@@ -190,8 +190,8 @@ def waits(me):
 
 
 @pytest.mark.needs("virtual-time")
-def test_an_asyncio_worker_does_what_its_synchronous_twin_does():
-    """It sleeps as long, and a pause in front of a command is no time-out: its client has 5 s."""
+def test_an_asyncio_worker_matches_its_synchronous_version():
+    """It sleeps equally long, and a pause before a command does not trigger its 5 s timeout."""
     program = process([sys.executable, "-c", WAITS])
     worker, twin = (replay({"A": waits, "B": one}, "A B A A t B t B B") for one in (program, waits))
     assert worker.steps == twin.steps

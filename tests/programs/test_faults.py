@@ -1,4 +1,4 @@
-"""Faults and time, as a program feels them: its own time-outs, its own sleeps, its own clock."""
+"""Faults and virtual time as an external program sees them: timeouts, sleeps and clocks."""
 
 import sys
 import time
@@ -34,7 +34,7 @@ virtual_time = pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize(("schedule", "found"), [("A? t A", '"A"'), ("A~ t A", "(nil)")])
 def test_a_lost_reply_causes_a_client_timeout(php, schedule, found):
     trace = replay(php(TRY), schedule, workers="A")
-    assert trace.steps[1].at_ms == 2500  # its own read time-out
+    assert trace.steps[1].at_ms == 2500  # the client's read timeout
     said = "read error on connection to 127.0.0.1:6379 after 2500 ms"
     assert trace.steps[1].notes == ("A wakes", said, "A connects again")
     assert trace.steps[2].reply == found
@@ -47,7 +47,7 @@ def test_a_client_without_a_timeout_gets_a_connection_reset(php):
     assert trace.steps[0].notes[0].endswith("after 0 ms")
 
 
-def test_a_cut_connection_is_felt_at_once_and_the_next_one_is_shown(php):
+def test_a_cut_connection_fails_immediately_and_the_reconnect_is_shown(php):
     trace = replay(php(TRY, cut=True), "A? A", workers="A")
     error, again = trace.steps[0].notes
     assert error.startswith("read error on connection") and again == "A connects again"
@@ -56,7 +56,7 @@ def test_a_cut_connection_is_felt_at_once_and_the_next_one_is_shown(php):
 
 
 @virtual_time
-def test_a_late_reply_arrives_or_the_client_has_given_up(php):
+def test_a_delayed_reply_arrives_or_times_out(php):
     assert replay(php(TRY), "A- A A", workers="A").steps[-1].reply == '"A"'
     assert replay(php(TRY), "A- t A", workers="A").steps[1].at_ms == 2500
 
@@ -67,7 +67,7 @@ def test_a_killed_process_leaves_its_lock(php):
     assert trace.broken == "A"
 
 
-def test_a_server_that_is_down_breaks_connections_until_it_is_back(php):
+def test_connections_fail_during_an_outage(php):
     trace = replay(php(TRY), "d A u A", workers="A")
     assert [step.reply for step in trace.steps] == ["", "(no connection)", "", "(nil)"]
 
@@ -87,7 +87,7 @@ def test_sleeping_and_the_clock_are_virtual(php):
 
 
 @virtual_time
-def test_a_program_that_reads_its_clock_late_does_something_else(php):
+def test_a_pause_changes_the_time_that_a_program_reads(php):
     worker = php("""
         $redis->incr("n");
         $redis->set("second", gmdate("s"));
@@ -103,8 +103,8 @@ def test_a_program_that_reads_its_clock_late_does_something_else(php):
 
 
 @virtual_time
-def test_a_sleep_until_an_instant_and_that_of_a_child_are_virtual_too(php):
-    """Python sleeps until an instant; PHP reads what its child writes."""
+def test_absolute_sleeps_and_sleeps_in_child_processes_are_virtual(php):
+    """Python sleeps until an absolute time. PHP blocks on the output of a sleeping child."""
     asks = """
 import redis, time
 client = redis.Redis.from_url("{REDIS_URL}")
@@ -116,7 +116,7 @@ client.incr("n"); time.sleep(0.25); client.incr("n")
 
 
 @virtual_time
-def test_a_lock_that_waits_has_finitely_many_schedules(php):
+def test_a_retry_loop_with_jitter_has_finitely_many_schedules(php):
     worker = php("""
         for ($try = 0; !$redis->set("lock", $name, ["nx", "px" => 1000]); $try++) {
             if ($try == 3) exit(0);
@@ -132,7 +132,7 @@ def test_a_lock_that_waits_has_finitely_many_schedules(php):
     assert explore(worker, check=mutual_exclusion, pauses=1).verdict == "violated"
 
 
-def test_a_clients_own_retry_is_a_move_of_its_own(php):
+def test_a_client_with_automatic_retries_is_explored_under_outages(php):
     worker = php("""
         $redis->setOption(Redis::OPT_MAX_RETRIES, 3);
         $redis->incr("n");
@@ -143,7 +143,7 @@ def test_a_clients_own_retry_is_a_move_of_its_own(php):
 
 
 @virtual_time
-def test_what_a_program_makes_of_the_time_is_another_thing_at_each_instant(php):
+def test_a_stored_timestamp_depends_on_the_schedule(php):
     worker = php('$redis->get("stock"); $redis->set("sold_at", time());')
 
     def lease(lab):
@@ -156,17 +156,17 @@ def test_what_a_program_makes_of_the_time_is_another_thing_at_each_instant(php):
     assert (result.violating, str(result.counterexample.schedule)) == (1, "t A A")
 
 
-def test_without_virtual_time_a_program_lives_in_real_time(php, monkeypatch):
+def test_a_program_falls_back_to_real_time(php, monkeypatch):
     monkeypatch.setattr(clock, "unavailable_reason", lambda: "switched off for this test")
     worker = php(TRY, PRELUDE.replace("2.5", "0.3"))
     assert replay(worker, "A? A", workers="A").steps[1].reply == '"A"'
     with executing(Program(worker, "A", None, None), faults="") as execution:
-        time.sleep(0.5)  # its client gives up meanwhile, so it is run again
+        time.sleep(0.5)  # the client times out, so the program is restarted
         assert [execution.make(Move("", "A")).reply for _ in range(2)] == ["OK", '"A"']
 
 
 def test_a_replay_starts_each_program_once(php, tmp_path):
-    """A program costs as much as its start: a second for Node."""
+    """Startup dominates the cost of a run. Node, for example, takes a second."""
     started = tmp_path / "started"
     worker = php(f"""
         file_put_contents("{started}", $name, FILE_APPEND);

@@ -91,7 +91,7 @@ def test_idempotency_keys_are_separate_for_each_receiver():
     assert len({request.command(name, "A1").effect["idempotency_key"] for name in "XY"}) == 2
 
 
-def test_requests_that_the_stub_cannot_judge():
+def test_requests_that_the_stub_cannot_judge_are_reported():
     stubs, _ = services("PAY")
     store = stubs["PAY"].store()
 

@@ -1,4 +1,4 @@
-"""Lines for the rules, and those that were meant as one."""
+"""Parsing event markers in a program's output, and diagnosing malformed ones."""
 
 import pytest
 
@@ -7,7 +7,7 @@ from locklab.programs.markers import parse_events
 from tests.programs.test_bad_input import message_of
 
 
-def test_a_line_is_an_event_with_its_details():
+def test_markers_are_parsed_into_events():
     lines = [
         "labkit: enter",
         "[info] labkit: accepted the bank 7",

@@ -31,7 +31,7 @@ def commands():
 
 @pytest.fixture
 def typed(monkeypatch, capsys, tmp_path):
-    """A function that runs a command line as in the reader's folder: its output and exit code."""
+    """Return a function that runs a command line in `tmp_path`, giving its output and exit code."""
     monkeypatch.chdir(tmp_path)
     # Tests compare exact counts, so counting must not stop early on a slow machine.
     monkeypatch.setattr("locklab.command.explore.COUNTING_S", 120)
@@ -47,7 +47,7 @@ def typed(monkeypatch, capsys, tmp_path):
     return run
 
 
-def test_the_walk_through_the_page_shows_what_it_says(typed, tmp_path, php):
+def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, php):
     lock, worker, repaired = blocks("php")
     find, exclude = commands()
     shown = blocks("text")
@@ -64,7 +64,7 @@ def test_the_walk_through_the_page_shows_what_it_says(typed, tmp_path, php):
     assert expired.out.startswith(shown[2]) and code == 1, expired.out
 
 
-def test_the_readme_shows_how_its_lock_fails(typed, monkeypatch, php):
+def test_the_readme_example_prints_the_documented_failure(typed, monkeypatch, php):
     readme = blocks_of("README.md")
     start = [language for language, _ in readme].index("php")
     (_, worker), (_, line), (_, shown) = readme[start : start + 3]
@@ -74,7 +74,7 @@ def test_the_readme_shows_how_its_lock_fails(typed, monkeypatch, php):
     assert (broken.out.startswith(shown), code) == (True, 1)
 
 
-def test_the_pipeline_runs_commands_that_exist_and_hold(typed, tmp_path, php):
+def test_the_commands_of_the_ci_example_pass(typed, tmp_path, php):
     steps = yaml.safe_load(blocks("yaml")[0])["jobs"]["every-schedule"]["steps"]
     given = [step["with"] for step in steps if "with" in step]
     lock, worker, repaired = blocks("php")

@@ -1,4 +1,4 @@
-"""Programs with a PostgreSQL: the same as with a MariaDB, in another protocol."""
+"""External programs on PostgreSQL. test_sql.py has the corresponding tests for MariaDB."""
 
 import json
 import os
@@ -27,7 +27,7 @@ def bank(lab):
 
 @pytest.fixture
 def explored(typed, php, tmp_path):  # noqa: F811
-    """A function that explores PHP code as typed on the command line."""
+    """Return a function that runs `locklab explore` on PHP code."""
     (tmp_path / "schema.sql").write_text("; -- the tables\n".join(TABLES))
 
     def run(code, *more):
@@ -86,7 +86,7 @@ except psycopg.errors.UniqueViolation as error:
 
 
 @pytest.mark.needs("virtual-time")
-def test_its_clock_is_the_schedules_and_stands_still_in_a_transaction():
+def test_the_database_clock_is_virtual_and_now_is_fixed_in_a_transaction():
     code = """
 import time
 db.execute("INSERT INTO log (n) VALUES (1)")
@@ -118,7 +118,7 @@ def test_a_commit_without_a_reply_has_an_unknown_outcome(php, move, left):
         ('$db->pgsqlCopyFromArray("account", ["2\\t5"]);', "COPY is not modelled"),
     ],
 )
-def test_what_is_not_modelled_is_refused_with_its_cause(explored, code, why):
+def test_unmodelled_sql_is_undecided_with_a_reason(explored, code, why):
     said, exit_code = explored(code)
     assert "UNDECIDED" in said and why in said and exit_code == 2, said
     assert "the search gave up" not in said
@@ -145,7 +145,7 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, monkeypatch):
     )
     own = database_server().connect(dbname="shop_test")
     noted = "CREATE TABLE failed_jobs (id SERIAL, at TIMESTAMP(0) DEFAULT CURRENT_TIMESTAMP)"
-    own.exec_("; ".join([*TABLES, noted]).encode())  # as in each application of Laravel
+    own.exec_("; ".join([*TABLES, noted]).encode())  # every Laravel application has this table
     said, code = explored(READ_THEN_WRITE % "", "--sql", address)
     assert "violated in 4 of 6 schedules" in said and "geheim" not in said and code == 1
     assert own.exec_(b"SELECT balance FROM account").get_value(0, 0) == b"100"

@@ -1,4 +1,4 @@
-"""What a program says to Redis, and what it is told: as a real server would answer."""
+"""The Redis proxy: which commands are steps, and whether its replies match a real server's."""
 
 import os
 import socket
@@ -34,19 +34,19 @@ def commands(trace):
     return [step.command for step in trace.steps]
 
 
-def test_a_php_script_has_exactly_the_schedules_of_the_same_worker_in_python(php):
+def test_a_php_worker_has_the_same_schedules_as_its_python_version(php):
     bounds = {"check": money_is_right, "workers": "ABC", "setup": account}
     script, function = (explore(worker, **bounds) for worker in (php(WITHDRAW), withdrawal()))
     assert (script.schedules, script.violating) == (42_491_574, 34_808_448)
-    # One run for each end that a worker can come to. Nobody sees which replies PHP drops. And it
-    # looks at the clock before its first command: each worker is also tried with a late start.
+    # Each path through a worker takes one run, and the checker cannot see which replies PHP
+    # ignores. PHP also reads the clock at startup, so each worker is tried with a late start too.
     assert function.runs < script.runs <= 42 + len("ABC")
     script, function = script.counterexample.trace, function.counterexample.trace
     assert commands(script) == commands(function)
     assert [step.reply for step in script.steps] == [step.reply for step in function.steps]
 
 
-def test_a_program_and_a_function_run_side_by_side(php):
+def test_a_program_and_a_function_can_share_a_search(php):
     both = {"A": php(WITHDRAW), "B": withdrawal()}
     found = explore(both, check=mutual_exclusion, setup=account, pauses=0)
     assert (found.schedules, found.violating) == (514, 400)
@@ -62,7 +62,7 @@ def test_housekeeping_commands_take_no_step(php):
     assert commands(replay(worker, "A", workers="A")) == ["INCR n"]
 
 
-def test_the_address_may_come_as_an_argument(tmp_path):
+def test_the_redis_port_can_be_passed_as_an_argument(tmp_path):
     (tmp_path / "worker.py").write_text("""
 import socket, sys
 client = socket.create_connection(("127.0.0.1", int(sys.argv[1].partition("=")[2])))
@@ -85,7 +85,7 @@ def test_markers_are_parsed_after_long_output_and_without_a_final_newline(php):
     ]
 
 
-def test_a_pipeline_is_a_move_for_each_command_and_a_transaction_is_one(php):
+def test_a_pipeline_takes_one_step_per_command_and_a_transaction_one_in_total(php):
     worker = php("""
         $two = $redis->pipeline()->incr("n")->incr("n")->exec();
         $all = $redis->multi()->incr("n")->set("text", "x")->get("n")->exec();
@@ -106,7 +106,7 @@ def test_a_watched_key_that_changes_aborts_the_transaction(php):
     assert [trace.steps[n].notes[0] for n in (2, 3)] == ["[1]", "false"]
 
 
-def test_a_script_is_unknown_once_and_that_is_no_move(php):
+def test_a_noscript_reply_takes_no_step(php):
     worker = php("""
         $source = "-- count\\nreturn redis.call('INCR', KEYS[1])";
         $first = $redis->evalSha(sha1($source), ["n"], 1);
@@ -147,14 +147,14 @@ def test_replies_are_byte_for_byte_those_of_a_real_server(protocol):
             sent = resp.encode(words)
             real.sendall(sent)
             answer = real.recv(65_536)
-            if words == [b"HELLO", b"%d" % protocol]:  # versions and numbers differ
+            if words == [b"HELLO", b"%d" % protocol]:  # versions and client IDs differ
                 assert talk.respond(sent)[:4] == answer[:4]
             else:
                 assert (words, talk.respond(sent)) == (words, answer)
 
 
 def test_a_program_runs_in_a_process_with_many_open_files(php):
-    """As in a notebook that has been open for long."""
+    """A long-running notebook kernel can have more than 1,024 open files."""
     resource = pytest.importorskip("resource")
     worker = php('$redis->incr("n");')
     limits = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -170,6 +170,6 @@ def test_a_program_runs_in_a_process_with_many_open_files(php):
 
 
 def test_proxy_ports_avoid_the_range_of_jupyter_kernels():
-    """Its port was one of those that the system gives out, and may give out again."""
+    """Kernels use ephemeral ports, so the proxy takes a port below that range."""
     with socket.create_server(("127.0.0.1", 0)) as given, loopback_server() as own:
         assert own.getsockname()[1] < given.getsockname()[1]

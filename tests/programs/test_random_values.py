@@ -1,4 +1,4 @@
-"""Random values: the same history in each run, under names that stay."""
+"""Random values get stable names, so that every run of a schedule has the same history."""
 
 import sys
 
@@ -32,8 +32,8 @@ if ($redis->get("lock") === $token) $redis->del("lock");
         "json_encode(['owner' => bin2hex(random_bytes(8)), 'by' => $name])",
     ],
 )
-def test_a_random_token_is_recognised_and_compared_as_itself(php, token):
-    """With `get` === token the program itself must see the value that it has made."""
+def test_a_random_token_is_renamed_in_the_trace_but_not_for_the_program(php, token):
+    """The program must read back its own token, or its ownership check would fail."""
     trace = replay(php(LOCK % token), "A B A A A")
     assert "-A-1" in trace.steps[0].command or "pid-A" in trace.steps[0].command
     assert trace.steps[-1].command == "DEL lock"
@@ -47,7 +47,7 @@ def test_the_same_token_has_the_same_name_in_every_run(php):
     assert first.counterexample.trace.steps[0].command == "SET lock token-A-1 px 100 nx"
 
 
-def test_another_program_is_told_a_value_as_it_was_made(php):
+def test_another_worker_reads_a_token_at_its_original_length(php):
     worker = php("""
         $redis->set($name, bin2hex(random_bytes(16)));
         $others = $redis->get($name == "A" ? "B" : "A");
@@ -86,22 +86,22 @@ if job:
 
 @pytest.mark.needs("virtual-time")
 def test_what_one_program_writes_another_reads_unchanged():
-    """Times, sums, JSON and what Python serialises: whoever checks them finds them right."""
+    """Timestamps, checksums, JSON and pickles still pass the reader's validation."""
     programs = {
         "A": process([sys.executable, "-c", WRITES]),
         "B": process([sys.executable, "-c", READS]),
     }
-    for _ in range(2):  # the second time, A makes other values than those that are known by then
+    for _ in range(2):  # in the second run, A's values differ from the recorded ones
         ended = replay(programs, "A B").pending
         assert [ended[name].how for name in "AB"] == ["returned", "returned"]
 
 
-def test_a_hash_that_looks_random_but_is_not_stays_what_it_is(php):
+def test_a_deterministic_hash_is_not_renamed(php):
     trace = replay(php("$redis->incr(sha1('invoice 7'));"), "A B")
     assert [step.reply for step in trace.steps] == ["1", "2"]
 
 
-def test_everything_else_that_differs_is_reported_with_the_first_difference(php, tmp_path):
+def test_other_nondeterminism_is_reported_with_the_first_difference(php, tmp_path):
     (tmp_path / "runs").write_text("0")
     worker = php(
         f"""
@@ -119,7 +119,7 @@ def test_everything_else_that_differs_is_reported_with_the_first_difference(php,
 
 
 @pytest.mark.parametrize("token", ['sprintf("%.6F", microtime(true))', "(string) microtime(true)"])
-def test_a_token_made_of_the_clock_is_another_one_for_each_worker(php, token):
+def test_a_clock_based_token_differs_between_workers(php, token):
     worker = php(f"""
         $token = {token};
         if (!$redis->set("lock", $token, ["nx", "px" => 100])) exit(0);
@@ -128,7 +128,7 @@ def test_a_token_made_of_the_clock_is_another_one_for_each_worker(php, token):
     assert_holds(worker, check=only_the_owner_releases)
 
 
-def test_a_token_may_have_the_number_of_its_process_in_it(php):
+def test_a_token_can_contain_the_process_id(php):
     worker = php("""
         $token = getmypid() . "-" . random_int(100000, 999999);
         $redis->set("lock", $token);
@@ -141,7 +141,7 @@ def difference(first, second, **more):
     return list(differences(((b"SET", first),), ((b"SET", second),), **more))
 
 
-def test_values_are_cut_where_a_token_may_begin():
+def test_values_are_split_at_token_boundaries():
     found = difference(b"owner:a8Zz19dq;ttl", b"owner:77bc0d1e;ttl")
     assert found == [Difference(random_values.RANDOM, b"a8Zz19dq", b"77bc0d1e")]
 
@@ -166,8 +166,8 @@ def test_differences_are_classified(first, second, kind):
     assert {one.kind for one in difference(first, second, pids=(b"57", b"61"))} == {kind}
 
 
-def test_the_length_of_a_random_value_may_differ_with_it():
-    """What PHP serialises has the length in front."""
+def test_a_length_prefix_may_vary_with_its_random_value():
+    """PHP's `serialize` prefixes each string with its length."""
     first, second = b's:3:"n:1";s:9:"a8Zz19dqX";', b's:3:"n:1";s:10:"77bc0d1eYZ";'
     kinds = [one.kind for one in difference(first, second)]
     assert kinds == [random_values.RANDOM, random_values.RANDOM]
@@ -184,7 +184,7 @@ def test_a_reply_keeps_its_types_when_a_value_in_it_is_replaced():
 
 
 def test_a_number_is_not_replaced_inside_a_longer_number():
-    """The number of a process may be short: somewhere else it is a price."""
+    """A short process ID can also occur by coincidence, for example in a price."""
     names = ValueMap({}, "A", 61)
     names.bind(b"57", b"61")
     names.bind(b"1234567", b"7654321")

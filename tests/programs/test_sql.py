@@ -1,4 +1,4 @@
-"""Programs with a database: what they say to it, in which orders, and what comes back."""
+"""External programs on MariaDB: statements, schedules and replies."""
 
 import json
 import shlex
@@ -39,7 +39,7 @@ def bank(lab):
 
 @pytest.fixture
 def explored(typed, php, tmp_path):  # noqa: F811
-    """A function that explores PHP code as typed on the command line."""
+    """Return a function that runs `locklab explore` on PHP code."""
     (tmp_path / "schema.sql").write_text("; -- the tables\n".join(TABLES))
 
     def run(code, *more, prelude=PDO):
@@ -50,7 +50,7 @@ def explored(typed, php, tmp_path):  # noqa: F811
     return run
 
 
-def test_the_example_on_the_page_shows_what_it_says(typed, tmp_path, php):  # noqa: F811
+def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php):  # noqa: F811
     (_, tables), (_, worker), (_, line), (_, broken), (_, repaired), (_, holds) = PAGE[:6]
     (tmp_path / "schema.sql").write_text(tables)
     (tmp_path / "worker.php").write_text(worker)
@@ -75,8 +75,8 @@ def test_read_modify_write_loses_an_update_without_a_lock(explored, prelude):
     assert "no failing schedule among 24 " in said and code == 0
 
 
-def test_who_asks_for_the_time_may_have_to_wait(explored):
-    """The server says at once that the time is set, and nothing more until the row is free."""
+def test_a_statement_that_reads_the_clock_can_block_on_a_row_lock(explored):
+    """The server acknowledges the clock setting at once, but the statement waits for the row."""
     code = """$db->beginTransaction();
     $db->exec("UPDATE account SET balance = balance - 1 + 0 * UNIX_TIMESTAMP() WHERE id = 1");
     $db->commit();"""
@@ -98,7 +98,7 @@ def test_using_another_database_is_undecided(explored):
     assert "has never sent a statement to the database of --sql" in said and code == 2
 
 
-def test_a_rule_can_be_a_line_of_sql(explored):
+def test_an_invariant_can_be_a_sql_query(explored):
     rule = "SELECT * FROM account WHERE balance > 40"
     said, code = explored(READ_THEN_WRITE % "", "--check", rule)
     assert said.startswith("FAILED: the query returns the row (1, 70) at the end.\nLost update:")
@@ -158,7 +158,7 @@ def test_values_round_trip(php, prelude):
 
 
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
-def test_the_last_id_is_that_of_the_programs_own_row(php, prelude):
+def test_last_insert_id_returns_the_sessions_latest_generated_id(php, prelude):
     code = """
     $said = $db->query('SELECT LAST_INSERT_ID()')->fetchAll(PDO::FETCH_ASSOC);
     $db->exec('INSERT INTO sale (of) VALUES (7), (8)');
@@ -187,7 +187,7 @@ def test_server_errors_are_relayed_and_metadata_queries_take_no_step(php):
 MYSQLI = """<?php
 $db = new mysqli(getenv("DB_HOST"), "me", "any", getenv("DB_DATABASE"), (int) getenv("DB_PORT"));
 """
-#: Read, and write what is left: who also counts on another row has a view of its own.
+#: VIEW reads the balance, locks the row with a no-op update, and reads the balance again.
 LOOK = "SELECT balance FROM account WHERE id = 1"
 VIEW = f"""
 $db->query("SET SESSION TRANSACTION ISOLATION LEVEL %s");
@@ -199,14 +199,14 @@ $left = $db->query("{LOOK}")->fetch_row()[0] - 30;
 
 
 @pytest.mark.parametrize(("level", "exit_code"), [("REPEATABLE READ", 1), ("READ COMMITTED", 0)])
-def test_a_session_has_the_level_that_it_has_set_and_begins_by_itself(explored, level, exit_code):
+def test_a_session_honours_its_isolation_level_with_autocommit_off(explored, level, exit_code):
     """Only at READ COMMITTED does the second SELECT see what was committed since the first."""
     code = VIEW % level + '$db->query("UPDATE account SET balance = $left"); $db->commit();'
     said, code = explored(code, prelude=MYSQLI)
     assert code == exit_code, said
 
 
-def test_a_connection_that_ends_in_a_transaction_rolls_it_back(php):
+def test_closing_a_connection_rolls_back_its_transaction(php):
     code = """
     $db->autocommit(false);
     $db->query("UPDATE account SET balance = 0");
@@ -247,8 +247,8 @@ if ($mine && $redis->get("lock") === $token) $redis->del("lock");
 
 
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
-def test_redis_sql_and_time_stand_in_one_schedule(explored, tmp_path, prelude):
-    """Its tokens differ in each run, in Redis and in the rows that it reads back."""
+def test_one_schedule_combines_redis_sql_and_time(explored, tmp_path, prelude):
+    """The token differs in each run, both in Redis and in the rows that the worker reads back."""
     with (tmp_path / "schema.sql").open("a") as schema:
         schema.write("; CREATE TABLE run (id INT AUTO_INCREMENT PRIMARY KEY, token VARCHAR(40));")
     said, code = explored(REDIS, prelude=prelude)
@@ -265,7 +265,7 @@ $db->exec("UPDATE lease SET until = NOW() - INTERVAL 1 SECOND");
 """
 
 
-def test_a_lease_by_the_clock_of_the_database_ends_while_its_owner_works(explored, tmp_path):
+def test_a_lease_on_the_database_clock_expires_during_a_pause(explored, tmp_path):
     with (tmp_path / "schema.sql").open("a") as schema:
         schema.write(
             "; CREATE TABLE lease (id INT PRIMARY KEY, until DATETIME); "
@@ -304,7 +304,7 @@ def test_a_commit_without_a_reply_has_an_unknown_outcome(php, move, left):
         ('$db->query("ALTER TABLE account ADD a INT");', "schema changes are not modelled"),
     ],
 )
-def test_what_is_not_modelled_is_refused_with_its_cause(explored, code, why):
+def test_unmodelled_sql_is_undecided_with_a_reason(explored, code, why):
     said, exit_code = explored(code)
     assert "UNDECIDED" in said and why in said and exit_code == 2, said
     assert "the search gave up" not in said
@@ -312,7 +312,7 @@ def test_what_is_not_modelled_is_refused_with_its_cause(explored, code, why):
 
 @pytest.fixture
 def own():
-    """The address of a database as a reader has one for his tests, and a function that asks it."""
+    """Yield the URL of a user's test database, and a function that queries it."""
     server = mariadb_server()
     name, path = "shop_test", server.address["unix_socket"]
     with closing(server.connect(client_flag=CLIENT.MULTI_STATEMENTS)) as connection:
@@ -352,7 +352,7 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, own):
         ("DO 0", "http://me@localhost/x", "is not a valid URL. Use the form mysql://"),
     ],
 )
-def test_a_database_that_is_not_copied_says_why(explored, own, make, address, why):
+def test_a_database_that_cannot_be_copied_is_explained(explored, own, make, address, why):
     own[1](make)
     said, code = explored("", "--sql", address.format(own[0]))
     assert (why in said, code) == (True, 3), said
@@ -371,7 +371,7 @@ def test_a_database_that_is_not_copied_says_why(explored, own, make, address, wh
         ("SET @@GLOBAL.GTID_PURGED=/*!80000 '+'*/ '3e:1-5'; SELECT 1", ["SELECT 1"]),
     ],
 )
-def test_a_script_is_read_as_the_server_reads_it(text, found):
+def test_a_script_is_split_into_statements(text, found):
     assert extract_statements(text, "schema.sql") == tuple(found)
 
 
@@ -382,7 +382,7 @@ def test_a_script_is_read_as_the_server_reads_it(text, found):
         ("DO 0;\nINSERT INTO t VALUES ('a", "line 2: .* unclosed '"),
     ],
 )
-def test_a_script_that_cannot_be_used_says_why(text, why):
+def test_an_empty_or_malformed_script_is_rejected(text, why):
     with pytest.raises(LabkitError, match=why):
         extract_statements(text, "schema.sql")
 
