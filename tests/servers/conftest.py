@@ -1,6 +1,6 @@
-"""One server of each kind for all tests.
+"""Shared servers, one of each kind.
 
-On Windows there is none to be had, and these tests start programs and send signals as Unix does.
+These tests are skipped on Windows, because they need Redis and POSIX signals.
 """
 
 import os
@@ -43,6 +43,6 @@ def redis_8(monkeypatch):
 
 @pytest.fixture
 def own_server(kind):
-    """A server that the test may harm."""
+    """A separate server that the test may reconfigure or kill."""
     with running(kind) as one:
         yield one

@@ -1,4 +1,4 @@
-"""Small programs whose schedules must run alike in the simulation and on servers."""
+"""Small programs whose schedules must give the same results in the simulation and on servers."""
 
 import asyncio
 import random

@@ -1,4 +1,4 @@
-"""Write down every schedule that is replayed while some code runs, such as a notebook's cells."""
+"""Record every schedule that is replayed while some code runs, such as a notebook's cells."""
 
 import contextlib
 from collections.abc import Iterator

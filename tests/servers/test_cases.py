@@ -1,4 +1,4 @@
-"""The shortest schedule of every case does the same on a real server."""
+"""Each case's shortest counterexample behaves the same on a real server."""
 
 import threading
 
@@ -14,7 +14,7 @@ CASES = {case.name: case for case in faults.every()}
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_the_shortest_schedule_of_a_case_does_the_same_on_a_server(server, name):
+def test_the_counterexample_of_a_case_reproduces_on_a_real_server(server, name):
     case = CASES[name]
     program = {"workers": case.workers, "setup": case.setup, "check": case.check, "partial": True}
     simulated = replay(case.buggy, case.counterexample, **program)
@@ -39,7 +39,7 @@ def transfer(me):
 
 
 @pytest.mark.parametrize("schedule", ["A A A A A B", "A A A! B", "A A A? t B B B B B", "A A A~ B"])
-def test_a_resource_stands_beside_the_server_and_faults_reach_it(server, schedule):
+def test_database_faults_match_the_simulation_during_a_live_replay(server, schedule):
     def left(lab):
         return str(lab.shared.bank.execute("SELECT balance FROM account").rows)
 

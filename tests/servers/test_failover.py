@@ -1,7 +1,7 @@
-"""A real server is lost: a replica takes over that has not seen all, or for a while nobody answers.
+"""Failovers and outages on real servers match the simulation.
 
-What must be the same as in the simulation is compared here for chosen schedules; `test_agreement`
-does it for random ones, in which these moves occur as well.
+This module compares selected schedules. test_live_replay.py compares random ones, which also
+include these faults.
 """
 
 from dataclasses import replace
@@ -75,14 +75,14 @@ def in_two_databases(me):
     [
         (take, "A f B", {}, "A and B are both in the critical section"),
         (take, "A A f B", {}, None),  # only the work is lost
-        (take, "A A f B B", {"lag": 2}, None),  # both have worked, and the work of one is left
-        # the lost lease was over anyway
+        (take, "A A f B B", {"lag": 2}, None),  # both increment, but only one write survives
+        # the lost lease had already expired
         (take, "A t f B B", {}, "A and B are both in the critical section"),
         (take, "A f B f A f B", {}, "A and B are both in the critical section"),
         (take, "A d f B B", {}, "A and B are both in the critical section"),
         (take, "A d A u B", {}, None),
-        (take, "A- d A A B", {}, None),  # the reply was on its way already
-        # a lease ends while it is down
+        (take, "A- d A A B", {}, None),  # the reply was already in flight
+        # a lease expires during the outage
         (take, "A d t u B B A", {}, "A and B are both in the critical section"),
         (take, "A e B", {}, "A and B are both in the critical section"),
         (take, "A A e B", {"evict": "wo*"}, None),
@@ -102,9 +102,7 @@ def in_two_databases(me):
         (in_two_databases, "A A f B B", {}, None),
     ],
 )
-def test_a_real_server_loses_and_keeps_what_the_simulated_one_does(
-    server, worker, schedule, options, broken
-):
+def test_server_faults_match_the_simulation(server, worker, schedule, options, broken):
     program = {"check": mutual_exclusion, "setup": kept, "partial": True, **options}
     simulated = replay(worker, schedule, **program)
     real = replay_on(server, worker, schedule, **program)
@@ -112,14 +110,14 @@ def test_a_real_server_loses_and_keeps_what_the_simulated_one_does(
     assert (real, str(real)) == (simulated, str(simulated))
 
 
-def test_the_old_primary_still_has_the_lock_that_the_new_one_gives_away(server):
-    """Nothing is deleted by a failover: two servers hold one lock."""
+def test_the_old_and_new_primary_both_hold_the_lock(server):
+    """A failover deletes nothing from the old primary."""
     replay_on(server, take, "A f B", partial=True)
     with server.client() as old, server.start_extra("its replica").client() as new:
         assert (old.get("lock"), new.get("lock")) == ("A", "B")
 
 
-def test_a_server_is_the_same_after_it_was_lost(server):
+def test_a_server_is_a_writable_primary_again_after_a_replay(server):
     for schedule in ("A f", "A f B f", "A d", "A d f"):
         replay_on(server, take, schedule, partial=True)
         with server.client() as client:
@@ -127,7 +125,7 @@ def test_a_server_is_the_same_after_it_was_lost(server):
             assert client.set("still", "here")
 
 
-def test_a_replica_that_stops_half_way(own_server, monkeypatch):
+def test_a_replica_that_dies_during_a_failover_is_reported(own_server, monkeypatch):
     from locklab.servers.failover import FailoverPair
 
     def dies(self):
@@ -142,8 +140,8 @@ def test_a_replica_that_stops_half_way(own_server, monkeypatch):
         replay_on(own_server, take, "A f B", partial=True)
 
 
-def test_a_server_of_the_readers_own_is_neither_stopped_nor_replaced(server):
-    """Seen here with one of ours that does not say so."""
+def test_failovers_and_outages_are_rejected_on_a_users_server(server):
+    """A private server without its process handle stands in for the user's."""
     own = replace(server, process=None, another=None)
     for schedule, said in {
         "A f": 'A failover needs a second server, .* your own. Use .with running."started"',
@@ -158,14 +156,14 @@ def test_a_server_of_the_readers_own_is_neither_stopped_nor_replaced(server):
 # -- several servers ------------------------------------------------------------------------------
 
 
-def test_each_is_a_real_server_of_its_own(server):
+def test_extra_redis_servers_match_the_simulation(server):
     for schedule in ("A A B B t B A B", "A? B B B B"):
         program = {"setup": nodes, "check": mutual_exclusion, "partial": True}
         simulated = replay(majority, schedule, **program)
         assert str(replay_on(server, majority, schedule, **program)) == str(simulated)
 
 
-def test_beside_a_server_of_the_readers_own_no_other_is_started(server):
+def test_extra_servers_are_rejected_with_a_users_server(server):
     with server.client() as client:
         client.flushall()
     own = replace(server, process=None, another=None)
@@ -173,6 +171,6 @@ def test_beside_a_server_of_the_readers_own_no_other_is_started(server):
         replay_on(own, majority, "A", setup=nodes, partial=True)
 
 
-def test_in_real_time_there_is_one_server_only(server):
+def test_extra_servers_are_rejected_in_real_time(server):
     with pytest.raises(NotModelled, match="lab.shared.one needs a second Redis server"):
         race(server, majority, setup=nodes)

@@ -1,4 +1,4 @@
-"""Every rung of the ladder on every server that has its commands, and commands that wait."""
+"""Each lock implementation, and blocking commands, on every server that supports them."""
 
 import contextlib
 
@@ -18,7 +18,7 @@ NEEDS_REDIS_8_4 = "release by DELEX"  # tested in test_versions.py
 
 @pytest.fixture(scope="module")
 def servers():
-    """All of them, the reader's own included."""
+    """All available servers, including one configured with LABKIT_REDIS_URL."""
     with contextlib.ExitStack() as stack:
         yield [stack.enter_context(running(kind)) for kind in available()]
 
@@ -32,12 +32,12 @@ def understands(server, name):
     return True
 
 
-# -- the ladder ------------------------------------------------------------------------------------
+# -- lock implementations --------------------------------------------------------------------------
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in RUNGS if name != NEEDS_REDIS_8_4])
-def test_a_rung_does_on_servers_what_it_does_in_the_simulation(servers, name):
+def test_each_lock_matches_the_simulation(servers, name):
     assert_matches_simulation(servers, name)
 
 
@@ -60,7 +60,7 @@ def assert_matches_simulation(servers, name):
             assert replay_trace(server, case.program, simulated) == simulated
 
 
-def test_the_table_says_where_each_rung_was_verified(servers):
+def test_the_table_lists_where_each_lock_was_verified(servers):
     table = verified_on(RUNGS, servers)
     assert set(table.unverified) <= {NEEDS_REDIS_8_4}
     lines = str(table).splitlines()
@@ -73,7 +73,7 @@ def test_the_table_says_where_each_rung_was_verified(servers):
         assert bool(table.rows["release by DELIFEQ"][server.name]) == has_it
 
 
-def test_detection_finds_what_each_server_has(servers):
+def test_detect_release_picks_a_supported_command(servers):
     for server in servers:
         with server.client() as client:
             before = client.keys()
@@ -86,7 +86,7 @@ def test_detection_finds_what_each_server_has(servers):
         )
 
 
-def test_a_server_that_lacks_what_the_setup_asks_for_is_named(servers):
+def test_a_server_without_the_required_commands_is_reported(servers):
     worker, _, _ = RUNGS["release by DELIFEQ"]
     for server in servers:
         if not understands(server, "valkey 9"):
@@ -149,14 +149,14 @@ def filled(server):
 @pytest.mark.parametrize(
     ("worker", "moves", "dialect"), [(set_if, 13, "valkey 8.1"), (delete_if, 6, "valkey 9")]
 )
-def test_what_fakeredis_lacks_is_imitated_as_servers_do_it(servers, worker, moves, dialect):
+def test_emulated_set_ifeq_and_delifeq_match_real_servers(servers, worker, moves, dialect):
     able = [server for server in servers if understands(server, dialect)]
     assert able
     for server in able:
         replay_on(server, worker, "A" * moves, workers="A", setup=filled(dialect))
 
 
-# -- commands that wait ----------------------------------------------------------------------------
+# -- blocking commands -----------------------------------------------------------------------------
 
 
 def consumer(me):
@@ -194,7 +194,7 @@ WAITS = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", WAITS)
-def test_waiting_is_the_same_on_a_server(server, name):
+def test_blocking_commands_match_the_simulation(server, name):
     case = WAITS[name]
     traces = [*enumerated_traces(case), *random_traces(case, 25, seed=5)]
     for simulated in traces:
@@ -222,7 +222,7 @@ def test_a_waiter_that_crashes_is_not_served(server):
     assert trace.steps[3].notes[0].startswith("B's BLPOP")
 
 
-def test_a_client_that_gives_up_is_not_served_either(server):
+def test_a_waiter_that_times_out_is_not_served(server):
     def impatient(me):
         return me.client(socket_timeout=0.02, retry=None).blpop("q", 1)
 
@@ -239,7 +239,7 @@ def test_an_endless_wait_is_stuck_on_a_real_server_too(server):
     assert trace.about_to == "A is blocked on BLPOP q 0 forever · B is blocked on BLPOP q 0 forever"
 
 
-def test_several_keys_at_once_are_not_modelled_because_servers_differ():
+def test_unblocking_several_keys_at_once_is_not_modelled():
     def both(me):
         me.redis.pipeline().rpush("a", 1).rpush("b", 2).execute()
 

@@ -1,4 +1,4 @@
-"""The same schedules in the simulation and on servers: same steps, same replies, same verdict."""
+"""A schedule has the same steps, replies and verdict in the simulation and on real servers."""
 
 import functools
 import os
@@ -26,7 +26,7 @@ from tests.servers.programs import (
     takes_then_expires,
 )
 
-RANDOM = 200  # random schedules in all
+RANDOM = 200  # total number of random schedules
 
 
 @functools.cache
@@ -43,7 +43,7 @@ def traces_of(name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
-def test_a_server_does_what_the_simulation_does(server, name):
+def test_a_real_server_matches_the_simulation(server, name):
     traces = traces_of(name)
     assert len(traces) > RANDOM // len(CASES)
     for simulated in traces:
@@ -52,7 +52,7 @@ def test_a_server_does_what_the_simulation_does(server, name):
 
 
 @pytest.mark.slow
-def test_the_schedules_cover_every_kind_of_move_and_both_verdicts():
+def test_the_schedules_cover_every_step_kind_and_both_verdicts():
     traces = [trace for name in CASES for trace in traces_of(name)]
     assert {step.move.kind for trace in traces for step in trace.steps} == set(KINDS)
     assert {trace.broken is None for trace in traces} == {True, False}
@@ -69,7 +69,7 @@ def test_the_schedules_cover_every_kind_of_move_and_both_verdicts():
         ("naive", "A B A B A A B B A B A B", "the balance is 70, not 40"),
     ],
 )
-def test_the_known_counterexamples_break_the_same_rule(server, name, schedule, broken):
+def test_known_counterexamples_violate_the_same_invariant(server, name, schedule, broken):
     case = CASES[name]
     trace = replay_on(
         server, case.worker, schedule, setup=case.setup, check=case.check, partial=True
@@ -78,7 +78,7 @@ def test_the_known_counterexamples_break_the_same_rule(server, name, schedule, b
     assert str(trace.schedule) == schedule
 
 
-def test_the_check_at_the_end_reads_the_server(server):
+def test_the_final_check_reads_the_real_server(server):
     asked = []
 
     def check(lab):
@@ -90,14 +90,14 @@ def test_the_check_at_the_end_reads_the_server(server):
     assert asked == ["70", "70"]  # the simulation's, then the server's
 
 
-def test_lost_requests_never_reach_the_server_and_lost_replies_do(server):
+def test_a_command_runs_if_its_reply_is_lost_but_not_if_the_request_is(server):
     trace = replay_on(server, asks_again, "A~ A? B", partial=True)
     assert [step.reply for step in trace.steps] == ["(request lost)", "(reply lost)", "(nil)"]
     with server.client() as client:
         assert client.get("lock") == "A"
 
 
-def test_a_crash_ends_the_connections_of_that_worker_only(server):
+def test_a_crash_closes_only_that_workers_connections(server):
     def readers():
         with server.client() as client:
             return {one["id"] for one in client.client_list() if one["cmd"] == "get"}
@@ -121,7 +121,7 @@ def test_a_crash_ends_the_connections_of_that_worker_only(server):
     assert seen == [["A1", "B1", "lab"], ["B1", "lab"], 1]
 
 
-def test_a_mapping_and_three_workers(server):
+def test_a_replay_supports_distinct_workers_and_three_workers(server):
     pair_of = {"A": naive, "B": takes_then_expires}
     both = replay_on(server, pair_of, "B A", setup=account, partial=True)
     assert both.about_to == "B will run: EXPIRE lock 10"
@@ -130,14 +130,14 @@ def test_a_mapping_and_three_workers(server):
     assert [step.reply for step in three.steps] == ["OK", "(nil)", "(nil)"]
 
 
-def test_schedules_are_as_strict_as_in_the_simulation(server):
+def test_invalid_schedules_are_rejected(server):
     with pytest.raises(ScheduleError, match='Step 2, "t", .* Possible next steps: A B'):
         replay_on(server, naive, "A t", setup=account)
     with pytest.raises(ScheduleError, match="ends before all workers have finished"):
         replay_on(server, naive, "A", setup=account)
 
 
-# -- what differs is found ------------------------------------------------------------------------
+# -- detecting disagreements -----------------------------------------------------------------------
 
 
 def sabotage(monkeypatch, change):
@@ -159,7 +159,7 @@ def sabotage(monkeypatch, change):
         (b"PEXPIRE", b":0\r\n", "Step 3, A PEXPIRE lock 100: the reply .*0.*1"),
     ],
 )
-def test_another_reply_is_named_with_its_step(server, monkeypatch, command, answer, said):
+def test_a_different_reply_is_reported_with_its_step(server, monkeypatch, command, answer, said):
     sabotage(
         monkeypatch,
         lambda words, reply: answer if words[0] == command and words[1] == b"lock" else reply,
@@ -179,8 +179,8 @@ def test_another_reply_is_named_with_its_step(server, monkeypatch, command, answ
         (("PERSIST", "ends"), "the reply to PTTL ends .*10\n .*-1"),
     ],
 )
-def test_other_contents_are_found_after_every_command(server, hidden, said):
-    """Somebody changes the server behind our back, while only A's GET runs."""
+def test_different_contents_are_detected_after_a_command(server, hidden, said):
+    """Another client changes the server's data just before A's GET."""
 
     def meddles(lab):
         lab.redis.mset({"other": 1})
@@ -197,7 +197,7 @@ def test_other_contents_are_found_after_every_command(server, hidden, said):
         replay_on(server, naive, "A", setup=meddles, partial=True)
 
 
-def test_a_worker_that_does_something_else_is_found(server):
+def test_a_nondeterministic_worker_is_detected(server):
     runs = []
 
     def moody(me):
@@ -208,7 +208,7 @@ def test_a_worker_that_does_something_else_is_found(server):
         replay_on(server, moody, "A", workers="A")
 
 
-def test_a_verdict_that_differs_is_found(server):
+def test_a_different_verdict_is_detected(server):
     answers = iter(["broken", None])
     with pytest.raises(Disagreement, match="the verdict"):
         replay_on(server, asks_again, "A", workers="A", check=lambda lab: next(answers))
@@ -217,8 +217,8 @@ def test_a_verdict_that_differs_is_found(server):
 # -- time -----------------------------------------------------------------------------------------
 
 
-def test_a_real_ttl_does_not_run_out_while_the_schedule_has_not_said_t(server):
-    """PX 1, and the schedule takes longer than that."""
+def test_a_key_does_not_expire_without_a_time_step(server):
+    """The TTL is 1 ms, and the replay takes longer than that in real time."""
 
     def short(me):
         me.redis.set("lock", me.name, px=1, nx=True)
@@ -234,7 +234,7 @@ def test_a_real_ttl_does_not_run_out_while_the_schedule_has_not_said_t(server):
 
 
 def test_a_key_that_expires_in_real_time_causes_a_retry(server, monkeypatch):
-    """As on a machine that stood still between a command and the putting off."""
+    """Simulate a machine that stalls between a command and the postponement of its expiry."""
     put_off, tries = differential.ComparedServer._postpone_expiry, []
 
     def late(self, db):
@@ -253,7 +253,7 @@ def test_a_key_that_expires_in_real_time_causes_a_retry(server, monkeypatch):
         replay_on(server, asks_again, "A", workers="A")
 
 
-def test_keys_that_are_not_due_stay(server):
+def test_a_time_step_expires_only_the_keys_that_are_due(server):
     def two_keys(me):
         me.redis.set("early", 1, px=100)
         me.redis.set("late", 1, px=200)
@@ -264,7 +264,7 @@ def test_keys_that_are_not_due_stay(server):
     assert trace.steps[2].notes == ("early expires",)
 
 
-def test_a_server_without_gt_is_refused(server, monkeypatch):
+def test_a_server_without_pexpireat_gt_is_rejected(server, monkeypatch):
     put_off = differential.ComparedServer._postpone_expiry
     old = lambda self, db: [(*words[:-1], b"NEVER") for words in put_off(self, db)]  # noqa: E731
     monkeypatch.setattr(differential.ComparedServer, "_postpone_expiry", old)
@@ -272,9 +272,9 @@ def test_a_server_without_gt_is_refused(server, monkeypatch):
         replay_on(server, asks_again, "A", workers="A")
 
 
-def test_a_true_deadline(server):
-    """Without any help from labkit: PX 100 exists before 100 ms, and is gone soon after."""
-    for _ in range(20):  # a machine that stands still for 100 ms says nothing; ask again
+def test_a_ttl_expires_in_real_time_outside_a_replay(server):
+    """On a direct connection, a key with PX 100 exists for 100 ms and then expires."""
+    for _ in range(20):  # retry if the machine stalled for 100 ms
         with server.client() as client:
             before = time.monotonic()
             client.set("lock", "A", px=100)
@@ -304,7 +304,7 @@ class Deadly(differential.ComparedServer):
         return super().execute(command)
 
 
-def test_a_server_killed_half_way(own_server, monkeypatch):
+def test_a_server_killed_during_a_replay_is_reported(own_server, monkeypatch):
     monkeypatch.setattr(live_replay, "ComparedServer", Deadly)
     Deadly.count, Deadly.happens = 0, staticmethod(lambda process: (process.kill(), process.wait()))
     with pytest.raises(ServerGone, match=r"has stopped \(exit code -9\).*Start another"):
@@ -313,7 +313,7 @@ def test_a_server_killed_half_way(own_server, monkeypatch):
         replay_on(own_server, naive, "A", setup=account, partial=True)
 
 
-def test_a_server_that_hangs(own_server, monkeypatch):
+def test_a_hung_server_is_reported(own_server, monkeypatch):
     monkeypatch.setattr(live_replay, "ComparedServer", Deadly)
 
     def impatient_socket(connection):

@@ -1,4 +1,4 @@
-"""Real servers lose a lock on command, and say so in the same words, whichever they are."""
+"""Demonstrations of lock loss, which print the same output on Redis and Valkey."""
 
 import pytest
 
@@ -19,12 +19,12 @@ The lock is held by A on the old primary and B on the new one."""
     ("acknowledged", "wait", "answer"), [(False, "WAIT 1 100", 0), (True, "WAIT 1 10000", 1)]
 )
 def test_two_primaries_grant_the_same_lock(kind, acknowledged, wait, answer):
-    """Also when WAIT has said that a replica has it: it was not the one that took over."""
+    """Even a successful WAIT does not help if a different replica is promoted."""
     assert lose_by_failover(kind, acknowledged=acknowledged) == FAILOVER.format(wait, answer)
 
 
-def test_a_restart_brings_back_what_is_on_the_disk(kind):
-    """With a snapshot that is the lock of A, who has released it, and not that of B, who has it."""
+def test_a_restart_recovers_only_persisted_locks(kind):
+    """A snapshot restores A's released lock instead of B's current one."""
     assert lose_by_crash(kind).splitlines()[1:] == [
         "nothing                           there is no lock",
         "periodic snapshots                A holds the lock",
@@ -32,7 +32,7 @@ def test_a_restart_brings_back_what_is_on_the_disk(kind):
     ]
 
 
-def test_only_one_policy_keeps_the_lock_when_a_cache_fills_the_memory(kind):
+def test_only_noeviction_keeps_the_lock_when_memory_is_full(kind):
     assert lose_by_eviction(kind).splitlines()[1:] == [
         "noeviction        kept      writes fail",
         "volatile-lru      evicted   writes fail",
@@ -40,7 +40,7 @@ def test_only_one_policy_keeps_the_lock_when_a_cache_fills_the_memory(kind):
     ]
 
 
-def test_started_is_never_the_readers_own_server(server, monkeypatch):
+def test_the_kind_started_never_selects_a_users_server(server, monkeypatch):
     monkeypatch.setenv("LABKIT_REDIS_URL", server.url)
     with running("started") as ours:
         assert ours.process is not None
@@ -49,7 +49,7 @@ def test_started_is_never_the_readers_own_server(server, monkeypatch):
         pass
 
 
-def test_nothing_is_done_to_a_server_of_the_readers_own(server, monkeypatch):
+def test_the_failover_demo_rejects_a_users_server(server, monkeypatch):
     with server.client() as client:
         client.flushall()
     monkeypatch.setenv("LABKIT_REDIS_URL", server.url)

@@ -1,6 +1,6 @@
-"""redis-py's real client on a line that loses an answer: what it does by itself, and tells nobody.
+"""redis-py's silent retries when a proxy drops a reply.
 
-These are the facts about clients that notebook 07 prints.
+These tests verify the client behaviour that notebook 07 shows.
 """
 
 import pytest
@@ -59,7 +59,7 @@ def test_a_retry_with_get_recognizes_its_own_lock(server):
 
 
 def test_a_client_created_from_a_url_does_not_retry(server):
-    """Nor does one that is made with a pool: the retries are a setting of `Redis(...)` itself."""
+    """Only `Redis(...)` enables retries by default, and only if it is not given a pool."""
     with drop_reply(server, "SET") as line, redis.Redis.from_url(line.url) as client:
         with pytest.raises(redis.ConnectionError):
             takes(client)
@@ -67,7 +67,7 @@ def test_a_client_created_from_a_url_does_not_retry(server):
         assert line.answers == ["OK"]
 
 
-def test_a_command_that_never_comes_is_an_error_that_names_those_that_came(server):
+def test_an_unmatched_command_is_reported_with_those_that_were_sent(server):
     with (
         pytest.raises(LabkitError, match="No reply to INCR was dropped: .* sent .*INCRBY"),
         drop_reply(server, "INCR") as line,

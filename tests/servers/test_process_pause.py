@@ -1,4 +1,4 @@
-"""A real process that is stopped past its lease: the late write arrives, or is refused."""
+"""A real process is paused until its lease expires, and then attempts a stale write."""
 
 import signal
 

@@ -1,4 +1,4 @@
-"""What scripts are answered by the simulated Redis, compared with real servers."""
+"""Lua script results in the simulated Redis, compared with real servers."""
 
 import socket
 from urllib.parse import urlsplit
@@ -10,7 +10,7 @@ from locklab.engine.model.commands import Command
 from locklab.engine.redis.store import FakeRedis
 from locklab.servers import running
 
-#: What follows "return": of each library, with what it complains about.
+#: Expressions to return from a script. They cover each library, including its errors.
 SCRIPTS = r"""
 cjson.encode({})
 cjson.encode({1,2,3.5,'x',true,cjson.null})
@@ -92,7 +92,7 @@ redis.call('TIME')[1] ~= nil
 
 
 @pytest.mark.server
-def test_libraries_of_lua_answer_as_on_a_real_server(kind):
+def test_lua_libraries_match_a_real_server(kind):
     fake, different = FakeRedis(), []
     with running(kind) as server, socket.socket(socket.AF_UNIX) as real:
         real.connect(urlsplit(server.url).path)
@@ -101,7 +101,7 @@ def test_libraries_of_lua_answer_as_on_a_real_server(kind):
             words = (b"EVAL", b"return " + script.encode(), b"0", b"a", b"b")
             real.sendall(resp.encode(words))
             theirs, ours = real.recv(65_536), fake.execute(Command((words,), "A1"), 0)
-            # Where an error came from is said differently by each version.
+            # Each server version formats the location of an error differently.
             if not ours.startswith(theirs.partition(b" script: ")[0]):
                 different.append((script, theirs, ours))
     assert different == []

@@ -1,4 +1,4 @@
-"""Replies are cut out of what arrives, byte by byte."""
+"""Splitting and normalizing raw RESP replies."""
 
 import pytest
 
@@ -20,7 +20,7 @@ REPLIES = [
 ]
 
 
-def test_replies_are_cut_wherever_the_network_cuts_them():
+def test_splitting_returns_only_complete_replies():
     raw = b"".join(REPLIES)
     assert split(raw) == REPLIES
     for end in range(len(raw)):
@@ -29,7 +29,7 @@ def test_replies_are_cut_wherever_the_network_cuts_them():
         assert len(b"".join(whole)) <= end < len(b"".join(REPLIES[: len(whole) + 1]))
 
 
-def test_elements_of_an_array():
+def test_an_array_is_split_into_its_elements():
     assert array_elements(b"*3\r\n+OK\r\n*1\r\n:1\r\n$1\r\na\r\n") == [
         b"+OK\r\n",
         b"*1\r\n:1\r\n",
@@ -37,7 +37,7 @@ def test_elements_of_an_array():
     ]
 
 
-def test_a_status_and_the_same_text_as_data_stay_apart(server):
+def test_a_raw_connection_preserves_reply_types(server):
     wire = RawConnection(server)
     wire.clear()
     asked = [(b"SET", b"k", b"OK"), (b"GET", b"k"), (b"GET",), (b"INCR", b"n")]
@@ -79,7 +79,7 @@ OTHER = [
 
 
 @pytest.mark.parametrize(("words", "one", "other"), SAME)
-def test_what_cannot_be_the_same_is_not_compared(words, one, other):
+def test_incidental_reply_differences_are_ignored(words, one, other):
     assert meanings(*words, reply=one) == meanings(*words, reply=other)
 
 

@@ -1,4 +1,4 @@
-"""What time can pass, and who starts only then, is the same on a real server."""
+"""Schedules with late starts and clock readings behave the same on a real server."""
 
 import time
 
@@ -24,7 +24,7 @@ def lease(me):
 
 
 @pytest.mark.parametrize("worker, schedule", [(one_try, "A t B+ B"), (lease, "A A t B B")])
-def test_a_real_server_agrees(server, worker, schedule):
+def test_clock_based_locks_match_the_simulation(server, worker, schedule):
     settings = {"check": mutual_exclusion, "partial": True}
     made = servers.replay_on(server, worker, schedule, **settings)
     assert made == replay(worker, schedule, **settings)
@@ -41,7 +41,7 @@ def takes_the_job(me):
     one_try(me)
 
 
-def test_a_real_server_agrees_about_a_clock_that_is_read_late_on_the_way(server):
+def test_a_late_clock_reading_mid_run_matches_the_simulation(server):
     workers = {"A": takes_the_job, "B": sees_a_job_first}
     settings = {
         "check": mutual_exclusion,

@@ -31,7 +31,7 @@ def test_workers_run_unchanged(server):
     assert str(result).startswith("A returned ")
 
 
-def test_setup_and_what_the_workers_leave(server):
+def test_a_race_runs_the_setup_and_keeps_events_and_data(server):
     result = race(server, {"A": naive}, setup=account)
     assert str(result) == "A returned 1"
     assert [(letter, event.name) for _, letter, event in result.events] == [
@@ -42,8 +42,8 @@ def test_setup_and_what_the_workers_leave(server):
         assert client.get("balance") == "70"
 
 
-def test_a_real_lock_keeps_real_threads_apart(server):
-    """Sixteen workers, each with a lock that waits; nobody's update is lost."""
+def test_a_lock_gives_real_threads_mutual_exclusion(server):
+    """Sixteen workers retry until they acquire the lock, and no update is lost."""
 
     def careful(me):
         lock = locks.CompareAndDelete(me.redis, "lock", ttl_ms=TTL_MS)
@@ -64,12 +64,12 @@ def test_a_real_lock_keeps_real_threads_apart(server):
 
 
 @pytest.mark.parametrize("rung", LADDER)
-def test_every_rung_runs(server, rung):
+def test_every_lock_acquires_and_releases(server, rung):
     ended = race(server, holding(partial(LADDER[rung], ms=TTL_MS)), workers="A").ended["A"]
     assert str(ended) == "returned 'Released'"
 
 
-def test_me_has_the_same_attributes_and_real_time():
+def test_real_me_has_the_same_interface_as_me():
     public = {name for name in dir(Me) if not name.startswith("_")}
     assert {name for name in dir(RealMe) if not name.startswith("_")} == public
     for name in public - {"redis", "aredis", "process"}:
@@ -77,7 +77,7 @@ def test_me_has_the_same_attributes_and_real_time():
         assert ours.parameters.keys() == theirs.parameters.keys()
 
 
-def test_what_me_gives(server):
+def test_real_me_provides_time_events_tokens_and_clients(server):
     def asks(me):
         before = me.now()
         me.sleep(0.02)
@@ -106,7 +106,7 @@ def test_asynchronous_workers_run_unchanged(server):
     assert max(ended.value for ended in result.ended.values()) == 3
 
 
-def test_what_a_worker_raises_is_reported(server):
+def test_a_worker_exception_is_reported(server):
     def fails(me):
         me.redis.set("k", "text")
         me.redis.incr("k")
@@ -144,7 +144,7 @@ def test_a_worker_that_never_ends_is_reported_and_stopped(server, worker, monkey
         time.sleep(0.01)
 
 
-def test_a_server_that_stops_during_the_race(own_server):
+def test_a_server_that_stops_during_a_race_is_reported(own_server):
     def kills(me):
         own_server.process.kill()
         own_server.process.wait()

@@ -1,4 +1,4 @@
-"""What each setting means for locks: one finding for each state, from what a server has said."""
+"""The findings that the lock store check derives from a server's configuration."""
 
 import pytest
 
@@ -163,15 +163,15 @@ def test_each_state_has_its_finding(about, said, state, seen):
     assert (finding.level, finding.explanation, finding.advice) == ASSESSMENTS[state]
 
 
-def test_every_text_is_used():
+def test_every_assessment_has_a_test_case():
     assert {state for _, _, state, _ in CASES} == set(ASSESSMENTS)
 
 
-def test_a_risk_says_what_to_do():
+def test_every_risk_has_advice():
     assert all(do for level, _, do in ASSESSMENTS.values() if level == "risk")
 
 
-def test_the_report_counts_risks_and_what_is_unknown():
+def test_the_report_counts_risks_and_unknowns():
     store = assess(
         ServerConfig("db.example:6379", QUIET | {"valkey_version": "9.1.2"}, FORBIDDEN, None)
     )

@@ -1,4 +1,4 @@
-"""The look at a lock store, on real servers: good and bad ones, and those that do not answer."""
+"""The lock store check on real servers, including misconfigured and unresponsive ones."""
 
 import os
 import signal
@@ -33,7 +33,7 @@ def test_a_suitable_configuration_has_no_risks(own_server):
     }
 
 
-def test_a_cache_with_a_replica_is_a_bad_one(own_server):
+def test_a_cache_with_a_replica_has_risks(own_server):
     other = own_server.start_extra("replica")
     with (
         own_server.client() as client,
@@ -53,7 +53,7 @@ def test_a_cache_with_a_replica_is_a_bad_one(own_server):
 
 
 def test_a_read_only_user_is_sufficient(own_server):
-    """Whoever may run nothing but these four commands gets the whole report."""
+    """A user who may run only these four commands gets the full report."""
     with own_server.client() as client:
         client.acl_setuser("reader", enabled=True, passwords=["+s3cret"], commands=["-@all"])
         client.execute_command("ACL", "SETUSER", "reader", *ALLOWED)
@@ -91,14 +91,14 @@ def test_a_read_only_user_is_sufficient(own_server):
         "redis://:12?s3cret@host",
     ],
 )
-def test_an_address_that_cannot_be_read_is_not_repeated(url):
+def test_an_invalid_url_is_not_echoed(url):
     with pytest.raises(reading.NotChecked, match="This is not a valid Redis URL") as caught:
         check_lock_store(url)
     assert "cret" not in str(caught.value)
     assert caught.value.__cause__ is None and caught.value.__suppress_context__
 
 
-def test_a_server_that_hangs_or_is_none(own_server, monkeypatch, closed_port):
+def test_an_absent_or_hung_server_is_reported(own_server, monkeypatch, closed_port):
     address = f"127.0.0.1:{closed_port}"
     with pytest.raises(reading.NotChecked, match=f"at {address} .*no Redis server responded"):
         check_lock_store(f"redis://user:s3cret@{address}")
@@ -109,7 +109,7 @@ def test_a_server_that_hangs_or_is_none(own_server, monkeypatch, closed_port):
         check_lock_store(own_server.url)
 
 
-def test_something_else_that_listens():
+def test_a_non_redis_server_is_reported():
     with socket.create_server(("127.0.0.1", 0)) as web:
 
         def answer():
@@ -134,7 +134,7 @@ def run(*arguments, **environment):
     )
 
 
-def test_the_command_says_with_its_exit_code_whether_there_are_risks(own_server):
+def test_the_exit_code_shows_whether_there_are_risks(own_server):
     done = run(own_server.url)
     assert (done.returncode, done.stderr) == (1, "")
     assert 'appendonly no, save ""' in done.stdout
@@ -146,8 +146,8 @@ def test_the_command_says_with_its_exit_code_whether_there_are_risks(own_server)
     assert (none.returncode, none.stdout[:19]) == (2, "No server specified")
 
 
-def test_it_writes_nothing(own_server):
-    """What the server has counted since it started, before and after."""
+def test_the_check_is_read_only(own_server):
+    """Compare the server's command statistics before and after the check."""
 
     def counted():
         with own_server.client() as client:
