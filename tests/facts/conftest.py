@@ -1,4 +1,4 @@
-"""The real databases of the tests of the decision."""
+"""Reuse the real-database fixture of the decision tests."""
 
 from tests.decision.conftest import real
 

@@ -1,4 +1,4 @@
-"""What docs/facts.toml says about Python packages, asked of those that are installed."""
+"""Check the claims in docs/facts.toml about Python packages against the installed versions."""
 
 import inspect
 
@@ -10,24 +10,24 @@ from redis.lock import Lock
 from tornado import websocket
 
 
-def test_redis_py_waits_5_seconds_and_sends_again():
+def test_redis_py_defaults_to_a_5_second_timeout_with_retries():
     client = redis.Redis()
     assert client.connection_pool.connection_kwargs["socket_timeout"] == 5
     assert client.get_retry().get_retries() > 0
 
 
-def test_the_lock_of_redis_py_is_as_the_notebook_says():
+def test_redis_py_lock_defaults_and_exceptions():
     assert inspect.signature(Lock).parameters["sleep"].default == 0.1
     assert inspect.signature(Lock.extend).parameters["replace_ttl"].default is False
     assert issubclass(LockNotOwnedError, LockError)
 
 
-def test_jupyter_cuts_off_what_is_larger_than_10_mb():
+def test_jupyter_websocket_messages_are_limited_to_10_mb():
     limit = inspect.signature(websocket.WebSocketClientConnection).parameters["max_message_size"]
     assert limit.default == 10 * 1024 * 1024
 
 
-def test_only_clients_made_with_redis_send_again_by_themselves():
+def test_redis_py_does_not_retry_when_created_from_a_url_or_pool():
     made = (
         redis.Redis(),
         redis.Redis.from_url("redis://localhost"),
@@ -38,7 +38,7 @@ def test_only_clients_made_with_redis_send_again_by_themselves():
     assert [one.socket_timeout for one in connections] == [5, 5, 5]
 
 
-def test_errors_have_the_numbers_that_we_say():
+def test_database_error_codes():
     named = {
         "40001": "SerializationFailure",
         "40P01": "DeadlockDetected",

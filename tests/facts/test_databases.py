@@ -1,4 +1,4 @@
-"""What docs/facts.toml says about databases and clients, run on them."""
+"""Check the claims in docs/facts.toml about databases and their clients."""
 
 import inspect
 import re
@@ -19,7 +19,7 @@ def rows(cursor, sql):
 
 
 @pytest.mark.needs("mariadb")
-def test_mariadb_takes_keys_for_equal_that_differ(real):
+def test_mariadb_keys_are_case_insensitive_by_default(real):
     there = real(
         "MariaDB", "CREATE TABLE t (k VARCHAR(20) PRIMARY KEY)", "INSERT INTO t VALUES ('order A7')"
     )
@@ -28,14 +28,14 @@ def test_mariadb_takes_keys_for_equal_that_differ(real):
 
 
 @pytest.mark.needs("mariadb")
-def test_mariadb_reports_no_row_for_an_update_that_changes_nothing(real):
+def test_mariadb_reports_no_affected_rows_for_a_no_op_update(real):
     there = real("MariaDB", "CREATE TABLE t (n INTEGER)", "INSERT INTO t VALUES (1)")
     assert there.execute("UPDATE t SET n = 1").rowcount == 0
     assert there.execute("UPDATE t SET n = 2").rowcount == 1
 
 
 @pytest.mark.needs("mariadb")
-def test_a_lock_time_out_of_mariadb_leaves_the_transaction_open(real):
+def test_a_mariadb_lock_timeout_leaves_the_transaction_open(real):
     there = real(
         "MariaDB",
         "CREATE TABLE t (id INTEGER PRIMARY KEY, n INTEGER)",
@@ -84,12 +84,12 @@ DEFAULTS = {
 
 
 @pytest.mark.parametrize("database", DEFAULTS)
-def test_time_outs_are_off_by_default(database, real):
+def test_timeouts_are_off_by_default(database, real):
     question, right = DEFAULTS[database]
     assert real(database).execute(question).fetchone() == right
 
 
-def test_for_update_of_a_missing_row_locks_nothing(real):
+def test_postgresql_for_update_does_not_lock_a_missing_row(real):
     there = real("PostgreSQL", "CREATE TABLE t (id INTEGER PRIMARY KEY)")
     one, other = there.connect().cursor(), there.connect().cursor()
     one.execute("BEGIN")
@@ -100,17 +100,17 @@ def test_for_update_of_a_missing_row_locks_nothing(real):
 
 
 @pytest.mark.parametrize("database", ["MariaDB", "PostgreSQL", "SQLite"])
-def test_a_unique_key_lets_several_nulls_in(database, real):
+def test_a_unique_key_allows_several_nulls(database, real):
     there = real(database, "CREATE TABLE t (k INTEGER UNIQUE)", "INSERT INTO t VALUES (NULL)")
     assert there.execute("INSERT INTO t VALUES (NULL)").rowcount == 1
 
 
-def test_the_lock_of_redis_py_has_no_end_by_default():
+def test_a_redis_py_lock_has_no_ttl_or_wait_limit_by_default():
     defaults = inspect.signature(redis.Redis.lock).parameters
     assert defaults["timeout"].default is defaults["blocking_timeout"].default is None
 
 
-def test_time_outs_have_no_class_in_common():
+def test_httpx_and_requests_timeouts_share_no_specific_base_class():
     both = [{*error.__mro__} for error in (httpx.ReadTimeout, requests.ReadTimeout)]
     assert both[0] & both[1] == {Exception, BaseException, object}
     assert not issubclass(httpx.ReadTimeout, OSError)
@@ -123,7 +123,7 @@ LEVELS = {
 
 
 @pytest.mark.parametrize("database", LEVELS)
-def test_the_level_of_a_transaction_is_not_serializable_by_default(database, real):
+def test_the_default_isolation_level_is_not_serializable(database, real):
     question, right = LEVELS[database]
     assert real(database).execute(question).fetchone() == (right,)
 
@@ -134,8 +134,8 @@ LATE = ("UPDATE t SET n = 2 WHERE id = 1", "SELECT n FROM t WHERE id = 1 FOR UPD
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize("late", LATE)
 @pytest.mark.parametrize("strict", [False, True])
-def test_mariadb_refuses_a_row_that_has_changed_and_undoes_all_if_it_is_told_to(strict, late, real):
-    """From 11.6.2 on it is told to by default."""
+def test_mariadb_snapshot_isolation_rolls_back_on_a_changed_row(strict, late, real):
+    """`innodb_snapshot_isolation` is on by default since MariaDB 11.6.2."""
     there = real(
         "MariaDB",
         "CREATE TABLE t (id INTEGER PRIMARY KEY, n INTEGER)",
@@ -154,7 +154,7 @@ def test_mariadb_refuses_a_row_that_has_changed_and_undoes_all_if_it_is_told_to(
     assert rows(other, "SELECT n FROM t WHERE id = 2") == ((0 if strict else 7,),)
 
 
-def test_a_sequence_of_postgresql_keeps_no_numbers_back(real):
+def test_postgresql_sequences_cache_no_values_by_default(real):
     there = real("PostgreSQL", "CREATE SEQUENCE fence")
     asked = there.execute("SELECT cache_size FROM pg_sequences WHERE sequencename = 'fence'")
     assert asked.fetchone() == (1,)
@@ -166,7 +166,7 @@ def test_sqlite_has_no_for_update(real):
         there.execute("SELECT n FROM t FOR UPDATE")
 
 
-def test_pythons_sqlite3_begins_before_a_change_and_not_before_a_read():
+def test_sqlite3_begins_a_transaction_before_a_write_but_not_a_read():
     with closing(sqlite3.connect(":memory:")) as db:
         db.execute("CREATE TABLE t (n INTEGER)")
         db.execute("SELECT n FROM t")
@@ -178,7 +178,7 @@ def test_pythons_sqlite3_begins_before_a_change_and_not_before_a_read():
 
 
 @pytest.mark.needs("mariadb")
-def test_mariadb_calls_a_duplicate_key_1062(real):
+def test_a_duplicate_key_is_error_1062_in_mariadb(real):
     there = real("MariaDB", "CREATE TABLE t (k INTEGER PRIMARY KEY)", "INSERT INTO t VALUES (1)")
     with pytest.raises(Exception, match="1062"):
         there.execute("INSERT INTO t VALUES (1)")
@@ -186,8 +186,8 @@ def test_mariadb_calls_a_duplicate_key_1062(real):
 
 
 @pytest.mark.parametrize(("mode", "error"), [("delete", "BUSY"), ("wal", "BUSY_SNAPSHOT")])
-def test_sqlite_refuses_at_once_who_has_read_before(mode, error, tmp_path):
-    """It would wait for minutes otherwise, and the test would be stopped."""
+def test_sqlite_ignores_the_busy_timeout_when_upgrading_a_read_lock(mode, error, tmp_path):
+    """If SQLite honoured the 600 s busy timeout, this test would time out."""
     one, other = (
         sqlite3.connect(tmp_path / "bank", timeout=600, isolation_level=None) for _ in "12"
     )
@@ -198,7 +198,7 @@ def test_sqlite_refuses_at_once_who_has_read_before(mode, error, tmp_path):
         one.execute("SELECT n FROM t").fetchall()
         other.execute("BEGIN IMMEDIATE")
         other.execute("INSERT INTO t VALUES (1)")
-        if mode == "wal":  # there a writer waits for nobody who reads
+        if mode == "wal":  # in WAL mode, readers do not block writers
             other.execute("COMMIT")
         with pytest.raises(sqlite3.OperationalError) as refused:
             one.execute("INSERT INTO t VALUES (2)")
@@ -206,7 +206,7 @@ def test_sqlite_refuses_at_once_who_has_read_before(mode, error, tmp_path):
 
 
 @pytest.mark.needs("mariadb")
-def test_two_can_lock_the_same_missing_row_in_mariadb(real):
+def test_two_mariadb_sessions_can_lock_the_same_missing_row(real):
     there = real("MariaDB", "CREATE TABLE t (id INTEGER PRIMARY KEY)", "INSERT INTO t VALUES (9)")
     one, other = there.connect().cursor(), there.connect().cursor()
     for cursor in (one, other):
@@ -245,14 +245,14 @@ def test_a_second_insert_of_a_key_waits_for_the_first_transaction(database, real
         other.execute(insert)
 
 
-def test_now_stands_still_in_a_transaction_of_postgresql(real):
+def test_postgresql_now_is_constant_within_a_transaction(real):
     cursor = real("PostgreSQL").connect().cursor()
     cursor.execute("BEGIN")
     ((began,),) = rows(cursor, "SELECT now()")
     assert rows(cursor, "SELECT now(), clock_timestamp() > now()") == [(began, True)]
 
 
-def test_postgresql_logs_single_statements_with_their_times(real):
+def test_postgresql_logs_statements_with_their_duration(real):
     connection, said = real("PostgreSQL").connect(), []
     connection.add_notice_handler(lambda notice: said.append(notice.message_primary))
     cursor = connection.cursor()

@@ -1,4 +1,4 @@
-"""What docs/facts.toml says about phpredis, Symfony's lock and Laravel's, run on a real server."""
+"""Check the claims in docs/facts.toml about phpredis and the Symfony and Laravel locks."""
 
 import json
 import subprocess
@@ -44,7 +44,7 @@ def address(server):
 
 @pytest.fixture
 def said(server, tmp_path):
-    """What PHP code says with `json_encode`, on an empty server or on a line to it."""
+    """Return a function that runs PHP code against an empty server and parses its JSON output."""
     server.client().flushdb()
 
     def run(*code, line=server):
@@ -59,7 +59,7 @@ def said(server, tmp_path):
     return run
 
 
-def test_phpredis_throws_after_a_lost_answer_and_sends_nothing_again(said, server):
+def test_phpredis_throws_after_a_lost_reply_and_does_not_retry(said, server):
     with drop_reply(server, "SET") as line:
         assert (
             said(
@@ -74,7 +74,7 @@ def test_phpredis_throws_after_a_lost_answer_and_sends_nothing_again(said, serve
     assert line.answers == ["OK"], "the server has heard it once"
 
 
-def test_phpredis_answers_false_for_an_error_and_keeps_it(said):
+def test_phpredis_returns_false_on_an_error_and_sets_last_error(said):
     assert said("""
         $redis->rPush("list", "x");
         $told = [$redis->get("list"), $redis->get("nothing"), $redis->getLastError() !== null];
@@ -82,7 +82,7 @@ def test_phpredis_answers_false_for_an_error_and_keeps_it(said):
         echo json_encode([...$told, $redis->getLastError()]);""") == [False, False, True, None]
 
 
-def test_raw_commands_of_phpredis_have_no_prefix_and_no_serializer(said, server):
+def test_phpredis_raw_commands_skip_the_prefix_and_serializer(said, server):
     said("""
         $redis->setOption(Redis::OPT_PREFIX, "app:");
         $redis->setOption(Redis::OPT_SERIALIZER, Redis::SERIALIZER_PHP);
@@ -110,7 +110,7 @@ def test_symfony_stores_a_lock_for_300_seconds_and_then_shortens_it(said):
     assert after <= 10 < 200 < before <= 300
 
 
-def test_locks_of_symfony_with_one_key_are_one_lock(said):
+def test_symfony_locks_with_the_same_key_object_share_ownership(said):
     assert said(
         SYMFONY,
         """
@@ -121,7 +121,7 @@ def test_locks_of_symfony_with_one_key_are_one_lock(said):
     ) == [True, True, True, False]
 
 
-def test_a_late_release_of_symfony_is_silent_and_an_object_that_goes_releases(said, server):
+def test_symfony_ignores_a_stale_release_and_releases_on_destruction(said, server):
     assert said(
         SYMFONY,
         """
@@ -137,7 +137,7 @@ def test_a_late_release_of_symfony_is_silent_and_an_object_that_goes_releases(sa
     ) == [True, True, 0]
 
 
-def test_the_lock_of_laravel_has_no_end_asks_every_250_ms_and_may_be_forced(said):
+def test_a_laravel_lock_can_lack_a_ttl_polls_every_250_ms_and_can_be_forced(said):
     assert said(
         LARAVEL,
         """
@@ -159,7 +159,7 @@ def test_the_lock_of_laravel_has_no_end_asks_every_250_ms_and_may_be_forced(said
     ]
 
 
-def test_laravel_does_not_tell_a_callback_that_its_lease_was_over(said):
+def test_laravel_does_not_report_a_lease_that_expired_during_a_callback(said):
     assert said(
         LARAVEL,
         """
@@ -169,7 +169,7 @@ def test_laravel_does_not_tell_a_callback_that_its_lease_was_over(said):
     ) == ["done", False]
 
 
-def test_laravel_throws_after_a_lost_answer_and_a_new_lock_is_refused_by_the_old_one(said, server):
+def test_laravel_throws_after_a_lost_reply_and_the_orphaned_lock_blocks_a_retry(said, server):
     take = """
         try { $told = (new PhpRedisLock($redis, "lock", 10))->get(); }
         catch (RedisException $error) { $told = "thrown"; }

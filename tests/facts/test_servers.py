@@ -1,4 +1,4 @@
-"""What docs/facts.toml says about Redis and Valkey, asked of the servers that are here."""
+"""Check the claims in docs/facts.toml about Redis and Valkey against the installed servers."""
 
 import pytest
 from redis.crc import key_slot
@@ -7,7 +7,7 @@ from locklab.servers import available, running
 
 pytestmark = pytest.mark.server
 
-#: Command, or an option of SET -> the version from which each of the two has it.
+#: Command, or an option of SET -> the Redis and Valkey versions that introduced it.
 SINCE = {
     "SET NX GET": {"redis": "7.0.0", "valkey": "7.0.0"},
     "SET IFEQ": {"valkey": "8.1.0"},
@@ -26,7 +26,7 @@ def documented(client, name):
     return client.execute_command("COMMAND DOCS", name).get(name.lower(), {})
 
 
-def test_commands_and_options_are_as_old_as_we_say(client):
+def test_commands_and_options_date_from_the_documented_versions(client):
     kind = "valkey" if "valkey_version" in client.info() else "redis"
     history = {text: version for version, text in documented(client, "SET")["history"]}
     found = {
@@ -37,7 +37,7 @@ def test_commands_and_options_are_as_old_as_we_say(client):
     assert found == {name: since.get(kind) for name, since in SINCE.items()}
 
 
-def test_a_server_as_installed_evicts_nothing_and_may_lose_a_second(client):
+def test_default_eviction_fsync_and_replication_settings(client):
     usual = {
         "maxmemory-policy": "noeviction",
         "appendfsync": "everysec",
@@ -47,11 +47,11 @@ def test_a_server_as_installed_evicts_nothing_and_may_lose_a_second(client):
     assert client.config_get(*usual) == usual
 
 
-def test_a_key_ends_at_a_time_of_day(client):
+def test_expiry_is_stored_as_an_absolute_timestamp(client):
     client.set("lock", "A", exat=2_000_000_000)
     assert client.expiretime("lock") == 2_000_000_000
 
 
-def test_what_stands_in_braces_decides_where_a_key_lives():
+def test_a_hash_tag_determines_the_cluster_slot():
     slots = {key_slot(key) for key in (b"{customer:3}:order:7", b"{customer:3}:order:8")}
     assert slots == {key_slot(b"customer:3")} != {key_slot(b"customer:4")}
