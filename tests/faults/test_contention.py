@@ -1,4 +1,4 @@
-"""Many who want one lock: the model against the machine, against queueing theory, and in words."""
+"""The contention model, checked against the simulator and queueing theory, and its report."""
 
 import math
 import random
@@ -13,10 +13,10 @@ from locklab.faults.contention import Job, Pool, Setting
 from locklab.locks import Acquired, CompareAndDelete
 from locklab.locks.retries import tries
 
-# -- the machine -----------------------------------------------------------------------------------
+# -- the simulator ---------------------------------------------------------------------------------
 
-#: When each job comes and how long it works, in ms. No two things happen at one instant, where the
-#: machine would go by the names of the workers.
+#: Each job's arrival time and duration, in ms. No two events coincide, because the simulator
+#: would break the tie by worker name.
 JOBS = {
     "far apart": [(0, 50), (70, 50), (200, 10)],
     "a rush": [(0, 130), (11, 20), (23, 45), (37, 60), (59, 8), (401, 30)],
@@ -67,7 +67,7 @@ def began(trace, letters):
 
 @pytest.mark.parametrize("jobs", JOBS.values(), ids=JOBS)
 @pytest.mark.parametrize(("budget_ms", "ttl_ms"), [(0, 100), (150, 1_000), (1_000, 100)])
-def test_the_machine_says_the_same(jobs, budget_ms, ttl_ms):
+def test_start_times_match_the_simulator(jobs, budget_ms, ttl_ms):
     workers = {
         letter: asks(*job, ttl_ms=ttl_ms, budget_ms=budget_ms)
         for letter, job in zip("ABCDEF", jobs, strict=False)
@@ -77,7 +77,7 @@ def test_the_machine_says_the_same(jobs, budget_ms, ttl_ms):
 
 
 @pytest.mark.parametrize("jobs", JOBS.values(), ids=JOBS)
-def test_a_line_is_one_worker_that_takes_one_job_after_the_other(jobs):
+def test_a_queue_matches_a_single_simulated_consumer(jobs):
     def comes(at, work):
         def request(me):
             me.sleep(at / 1000)
@@ -103,13 +103,13 @@ LONG = {"seconds": 2_000, "workers": 1_000, "others_per_s": 0, "ttl_ms": 1_000_0
 
 
 @pytest.mark.parametrize(("hold_ms", "spread"), [(50, 1), (75, 0)])
-def test_a_line_waits_as_long_as_the_formula_says(hold_ms, spread):
+def test_mean_queue_wait_matches_the_formula(hold_ms, spread):
     found = contend(hold_ms=hold_ms, spread=spread, queue=True, **LONG)
     assert found.waits.mean == pytest.approx(mean_wait_ms(8, hold_ms, spread), rel=0.05)
     assert found.gave_up == 0
 
 
-def test_as_many_are_refused_as_the_formula_says():
+def test_fail_fast_rejection_rate_matches_the_formula():
     found = contend(hold_ms=100, budget_ms=0, **LONG)
     assert found.gave_up / found.arrivals == pytest.approx(refused_share(8, 100), rel=0.02)
 
@@ -132,8 +132,8 @@ def waits(durations, per_s):
 
 
 @pytest.mark.parametrize("ratio", [1, 4, 8], ids=["always the same", "varies", "a long tail"])
-def test_a_few_long_runs_make_all_wait(ratio):
-    """From the median and the 99 % mark alone; the median in place of the mean says far less."""
+def test_queue_wait_estimate_accounts_for_a_long_tail(ratio):
+    """The estimate uses only p50 and p99. Taking the median as the mean would be far too low."""
     chance, sigma = random.Random(7), math.log(ratio) / 2.326
     durations = [chance.lognormvariate(math.log(60), sigma) for _ in range(60_000)]
     numbers = {"arrivals_per_s": 6, "work_p50_ms": 60, "work_p99_ms": 60 * ratio}
@@ -142,7 +142,7 @@ def test_a_few_long_runs_make_all_wait(ratio):
     assert decided("queue_wait_ms", **numbers) == pytest.approx(waits(durations, 6), rel=0.1)
 
 
-def test_durations_of_which_only_the_mean_or_the_median_is_known():
+def test_estimates_from_only_the_mean_or_the_median():
     chance = random.Random(7)
     durations = [chance.expovariate(1 / 75) for _ in range(60_000)]
     for known in ({"work_mean_ms": 75}, {"work_p50_ms": 52}):
@@ -172,7 +172,7 @@ def rush(workers, p50, p99, *, queue):
 
 
 @pytest.mark.parametrize(("workers", "p50", "p99"), [(2, 60, 300), (5, 45, 50), (10, 5, 20)])
-def test_when_all_come_at_once_the_last_one_waits_no_longer_than_is_said(workers, p50, p99):
+def test_worst_wait_estimate_covers_a_burst_of_arrivals(workers, p50, p99):
     numbers = {"workers": workers, "work_p50_ms": p50, "work_p99_ms": p99}
     in_line, asking = (decided("worst_wait_ms", design, **numbers) for design in ("D05", "D09"))
     assert sum(wait > in_line for wait in rush(workers, p50, p99, queue=True)) <= 20
@@ -182,7 +182,7 @@ def test_when_all_come_at_once_the_last_one_waits_no_longer_than_is_said(workers
 
 
 @pytest.mark.parametrize("hold_ms", [40, 75])
-def test_as_many_find_it_taken_as_the_formula_says_if_all_are_done_in_the_end(hold_ms):
+def test_busy_share_matches_a_queue_that_drops_no_jobs(hold_ms):
     found = decided("busy_share", arrivals_per_s=8, work_mean_ms=hold_ms)
     jobs = list(Setting(hold_ms=hold_ms, **LONG).jobs())
     Pool(slots=1_000, ttl_ms=10**9, budget_ms=0, queue=True, jitter=lambda _: 0).run(jobs)
@@ -191,8 +191,8 @@ def test_as_many_find_it_taken_as_the_formula_says_if_all_are_done_in_the_end(ho
 
 
 @pytest.mark.parametrize("hold_ms", [130, 170])
-def test_the_limit_for_waiting_keeps_the_pool_free(hold_ms):
-    """More comes than can be done: a tenth of the workers wait, and with a longer limit, more."""
+def test_the_wait_limit_prevents_pool_exhaustion(hold_ms):
+    """Under overload, at most a tenth of the workers wait. A longer limit ties up more."""
     numbers = {"arrivals_per_s": 8, "work_mean_ms": hold_ms, "work_p99_ms": 5 * hold_ms}
     limit = decided("wait_limit_ms", pool=40, caller_deadline_ms=60_000, **numbers)
     assert limit < 60_000 - 5 * hold_ms
@@ -201,7 +201,7 @@ def test_the_limit_for_waiting_keeps_the_pool_free(hold_ms):
     assert contend(budget_ms=3 * limit, **setting).waiting > 4
 
 
-def test_who_waits_up_to_the_limit_is_done_when_the_caller_leaves():
+def test_waiting_up_to_the_limit_still_meets_the_callers_deadline():
     chance, sigma = random.Random(2), math.log(4) / 2.326
     numbers = {"work_p50_ms": 75, "work_p99_ms": 300, "final_write_p99_ms": 50}
     limit = decided("wait_limit_ms", caller_deadline_ms=1_000, **numbers)
@@ -220,8 +220,8 @@ def test_who_waits_up_to_the_limit_is_done_when_the_caller_leaves():
 
 
 @pytest.mark.parametrize("limit_ms", [100, 500, 1_650, 10_000])
-def test_as_many_pauses_fit_into_the_limit_as_the_formula_says(limit_ms):
-    """Of somebody who finds it taken each time; whole pauses, so up to one more or less."""
+def test_retry_count_within_the_wait_limit_matches_the_formula(limit_ms):
+    """The lock is always busy. The count is a whole number, so it may be off by one."""
     chance = random.Random(4)
     found = decided("retry_attempts", caller_deadline_ms=limit_ms + 10, work_p99_ms=10)
     jobs = [Job(0, 10**9), *(Job(1, 1) for _ in range(3_000))]
@@ -250,7 +250,7 @@ def tries_until_one_wins(load, duration):
 
 
 @pytest.mark.parametrize("load", [0.1, 0.3, 0.6])
-def test_tries_with_a_version_are_counted(load):
+def test_optimistic_locking_attempts_match_the_formula(load):
     found = decided("optimistic_attempts", "D04", arrivals_per_s=load * 10, work_mean_ms=100)
     assert tries_until_one_wins(load, lambda _: 1) == pytest.approx(found, rel=0.05)
     assert 1 < tries_until_one_wins(load, lambda chance: chance.expovariate(1)) < found
@@ -260,8 +260,8 @@ def test_tries_with_a_version_are_counted(load):
 @pytest.mark.parametrize("spread", [0, 1])
 @pytest.mark.parametrize("load", [0.1, 0.5, 0.9])
 @pytest.mark.parametrize(("hold_ms", "least", "most"), [(50, 2, 14), (1_000, 1, 2)])
-def test_asking_again_takes_longer_than_a_line(hold_ms, least, most, load, spread):
-    """As the decision's note `asks_again` says it."""
+def test_retrying_waits_longer_than_queueing(hold_ms, least, most, load, spread):
+    """Backoff leaves the lock idle, which matters most when hold times are short."""
     setting = LONG | {
         "hold_ms": hold_ms,
         "arrivals_per_s": load * 1_000 / hold_ms,
@@ -272,7 +272,7 @@ def test_asking_again_takes_longer_than_a_line(hold_ms, least, most, load, sprea
     assert least < asking / contend(queue=True, **setting).waits.mean < most
 
 
-def test_where_the_formula_does_not_apply():
+def test_the_queue_formula_does_not_cover_saturation_or_retries():
     assert mean_wait_ms(8, 125) is None, "at a load of 1 the line only grows"
     line, retries = (
         contend(hold_ms=75, **LONG, **policy)
@@ -281,10 +281,10 @@ def test_where_the_formula_does_not_apply():
     assert retries.waits.mean > 1.5 * line.waits.mean, "the lock is free, and they are all asleep"
 
 
-# -- what a reader sees ----------------------------------------------------------------------------
+# -- the report ------------------------------------------------------------------------------------
 
 
-def test_asking_longer_takes_the_workers_away_from_everybody_else():
+def test_a_longer_retry_budget_starves_unrelated_requests():
     runs = [contend(hold_ms=110, budget_ms=budget) for budget in (0, 500, 2_000, 10_000)]
     assert [run.gave_up for run in runs] == sorted((run.gave_up for run in runs), reverse=True)
     assert [run.waiting for run in runs] == sorted(run.waiting for run in runs)
@@ -292,7 +292,7 @@ def test_asking_longer_takes_the_workers_away_from_everybody_else():
     assert contend(hold_ms=110, queue=True).other_waits.p95 == 0
 
 
-def test_it_is_the_same_in_every_run_and_says_what_it_counts():
+def test_the_result_is_deterministic_and_summarized():
     found = contend(hold_ms=110, budget_ms=10_000)
     contend.__globals__["_run"].cache_clear()
     again = contend(hold_ms=110, budget_ms=10_000)
@@ -304,7 +304,7 @@ def test_it_is_the_same_in_every_run_and_says_what_it_counts():
     assert "lock never waited" in str(contend(budget_ms=0))
 
 
-def test_all_that_come_are_done_or_go_away_and_workers_are_never_more_than_there_are():
+def test_every_request_is_accounted_for_and_the_pool_size_is_respected():
     for policy in ({"budget_ms": 0}, {"budget_ms": 3_000}, {"queue": True}):
         found = contend(hold_ms=140, workers=4, **policy)
         assert found.arrivals == found.done + found.gave_up == 480
@@ -324,7 +324,7 @@ def test_all_that_come_are_done_or_go_away_and_workers_are_never_more_than_there
         ({"retries": 5}, "no setting 'retries'. Use: arrivals_per_s, hold_ms, budget_ms, "),
     ],
 )
-def test_a_setting_that_cannot_be_gets_a_sentence(setting, part):
+def test_an_invalid_setting_gives_a_clear_error(setting, part):
     with pytest.raises(LabkitError) as error:
         contend(**setting)
     assert part in str(error.value)

@@ -1,4 +1,4 @@
-"""The arithmetic of the sliders against the simulator, and what it refuses."""
+"""The lease model behind the sliders: agreement with the simulator, and input validation."""
 
 import random
 
@@ -42,7 +42,7 @@ def seen(trace):
 
 def settings(n):
     chance = random.Random(7)
-    yield dict(ttl_ms=300, pause_ms=301, work_ms=100, workers=4)  # all things at one instant
+    yield dict(ttl_ms=300, pause_ms=301, work_ms=100, workers=4)  # simultaneous events
     yield dict(ttl_ms=100, pause_ms=0, work_ms=101, workers=3)
     yield dict(ttl_ms=100, pause_ms=0, work_ms=100, workers=3)
     for _ in range(n):
@@ -55,7 +55,7 @@ def settings(n):
 
 
 @pytest.mark.parametrize("given", list(settings(7)), ids=str)
-def test_the_simulator_says_the_same(given):
+def test_timings_and_final_count_match_the_simulator(given):
     run = lease_run(**given)
     paused = ("A", 2, (run.work_ms + run.pause_ms) / 1000) if run.pause_ms else None
     trace = simulate(
@@ -69,12 +69,12 @@ def test_the_simulator_says_the_same(given):
     assert count == len(run.sections) - len(run.lost)
 
 
-def test_a_crash_keeps_the_others_out_for_as_long_as_the_sentence_says():
+def test_a_crash_blocks_other_workers_until_the_lease_expires():
     trace = replay(as_worker(300, 200), "A B B B A! t B", partial=True)
     assert seen(trace)[0]["B"] == lease_run(ttl_ms=300).sections[0].expiry_ms == 301
 
 
-def test_the_sentence_says_who_was_late_who_was_inside_together_and_what_was_lost():
+def test_the_summary_reports_stale_writes_overlaps_and_lost_updates():
     said = str(lease_run(ttl_ms=300, pause_ms=600, work_ms=200, workers=2))
     assert "A's lease expires at 301 ms, but A still writes at 800 ms." in said
     assert "Overlap in the critical section: A and B from 301 to 501 ms." in said
@@ -82,13 +82,13 @@ def test_the_sentence_says_who_was_late_who_was_inside_together_and_what_was_los
     assert "blocked until 301 ms" in said
 
 
-def test_a_longer_ttl_only_moves_the_pause_that_is_too_long():
+def test_any_ttl_is_exceeded_by_a_long_enough_pause():
     for ttl in (100, 10_000, 3_600_000):
         assert not lease_run(ttl_ms=ttl, pause_ms=ttl - 50, work_ms=50).sections[0].is_stale
         assert lease_run(ttl_ms=ttl, pause_ms=ttl, work_ms=50).overlaps
 
 
-def test_in_time_and_alone():
+def test_the_summary_without_a_pause_or_a_second_worker():
     assert "No write is stale" in str(lease_run(pause_ms=0))
     assert "No update is lost: 2 workers each added 1, and the count is 2." in str(
         lease_run(pause_ms=0)
@@ -96,7 +96,7 @@ def test_in_time_and_alone():
     assert "There is no other worker" in str(lease_run(workers=1))
 
 
-def test_who_counted_on_what_a_late_write_undid_is_not_lost():
+def test_a_stale_write_that_is_overwritten_is_the_only_lost_update():
     run = lease_run(ttl_ms=300, pause_ms=600, work_ms=200, workers=4)
     assert run.lost == "A", "D read what B and C wrote, and writes last"
 
@@ -118,7 +118,7 @@ def test_who_counted_on_what_a_late_write_undid_is_not_lost():
         (dict(pause_ms=None), "pause_ms=None"),
     ],
 )
-def test_what_no_run_can_have_gets_a_sentence(given, part):
+def test_an_invalid_setting_gives_a_clear_error(given, part):
     with pytest.raises(LabkitError) as error:
         lease_run(**given)
     assert part in str(error.value)

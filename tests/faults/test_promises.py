@@ -1,4 +1,4 @@
-"""What frameworks promise: each order that is shown breaks what it is said to break."""
+"""Framework locking features: each schedule in the table violates its invariant."""
 
 import pytest
 
@@ -11,7 +11,7 @@ def test_the_schedule_violates_an_invariant(promise):
     assert promise.trace.broken
 
 
-def test_the_lines_of_one_framework_can_be_asked_for():
+def test_rows_can_be_filtered_by_framework():
     assert {line[0].split()[0] for line in frameworks("symfony").lines} == {"Symfony"}
     with pytest.raises(LabkitError, match='No feature matches "Rails". Known features: Laravel'):
         frameworks("Rails")

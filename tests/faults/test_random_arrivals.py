@@ -4,12 +4,12 @@ from locklab import explore, mutual_exclusion
 from locklab.faults.random_arrivals import WINDOW_MS, collisions, get_then_set, schedule_of
 
 
-def test_the_share_of_schedules_does_not_depend_on_the_gap():
+def test_get_then_set_fails_in_four_of_six_schedules():
     found = explore(get_then_set, check=mutual_exclusion, pauses=0)
     assert (found.schedules, found.violating) == (6, 4)
 
 
-def test_the_hits_grow_with_the_gap_as_arithmetic_says():
+def test_collisions_grow_with_the_gap_as_predicted():
     """Two arrivals are less than g apart with probability 1 - (1 - g/window)^2."""
     hits = collisions([0, 1, 50, 200], runs=10_000, seed=1)
     assert hits[0] == 0
@@ -18,7 +18,7 @@ def test_the_hits_grow_with_the_gap_as_arithmetic_says():
         assert abs(hits[gap] - expected) < 4 * expected**0.5
 
 
-def test_the_same_seed_gives_the_same_hits():
+def test_the_same_seed_gives_the_same_collisions():
     assert collisions([10], runs=500, seed=7) == collisions([10], runs=500, seed=7)
     assert collisions([100], runs=500, seed=7) != collisions([100], runs=500, seed=8)
 

@@ -1,4 +1,4 @@
-"""The traps of redis-py's own lock: each is what its run shows, and none of its own making."""
+"""Pitfalls of redis-py's lock: each can be reproduced, and correct usage avoids them."""
 
 import pytest
 
@@ -15,7 +15,7 @@ STOPS_EARLIER = {
 
 
 @pytest.mark.parametrize("call", BY_CALL)
-def test_each_trap_shows_what_it_says(call):
+def test_each_pitfall_is_reproduced_and_has_a_fix(call):
     trap = BY_CALL[call]
     assert trap.check is None or trap.trace.broken
     assert trap.outcome
@@ -23,7 +23,7 @@ def test_each_trap_shows_what_it_says(call):
 
 
 @pytest.mark.parametrize("call", sorted(BY_CALL.keys() - STOPS_EARLIER.keys()))
-def test_no_shorter_schedule_shows_it(call):
+def test_each_schedule_is_the_shortest_counterexample(call):
     trap = BY_CALL[call]
     faults = "!" if "!" in trap.schedule else ""
     pauses = trap.schedule.count("t")
@@ -33,15 +33,15 @@ def test_no_shorter_schedule_shows_it(call):
     assert str(found.counterexample.schedule) == trap.schedule
 
 
-def test_without_a_limit_it_asks_for_ever():
+def test_acquire_without_a_timeout_retries_forever():
     trap = BY_CALL['lock("x").acquire()']
     assert trap.outcome == "B has tried 4 times, and B sleeps for 100 ms"
     found = explore(trap.worker, check=lambda lab: None, faults="!", pauses=0, moves_max=200)
-    assert found.cut > 0  # there are schedules without an end
+    assert found.cut > 0  # some schedules never terminate
 
 
-def test_with_care_none_of_them_happens():
-    """The lock itself is right: a lease, a limit to the wait, an object for each attempt."""
+def test_correct_usage_avoids_the_pitfalls():
+    """The lock is correct with a TTL, a blocking timeout and a new object for each attempt."""
     from locklab.engine.invariants.builtin import freed_after_crash, only_the_owner_releases
     from locklab.faults.redis_py import locked
 
@@ -52,7 +52,7 @@ def test_with_care_none_of_them_happens():
         assert found.worked
 
 
-def test_each_trap_is_a_line_and_says_what_to_do_instead():
+def test_the_table_has_a_complete_row_for_each_pitfall():
     shown = traps()
     assert len(shown.lines) == 9
     assert all(all(line) for line in shown.lines)

@@ -1,4 +1,4 @@
-"""Each rule that cases share about numbers has a toy that breaks it and one that keeps it."""
+"""Each shared fencing and lease invariant has a worker that violates it and one that does not."""
 
 import pytest
 
@@ -147,7 +147,9 @@ TOYS = [
 
 
 @pytest.mark.parametrize(("rule", "breaker", "keeper", "schedule", "sentence"), TOYS)
-def test_a_rule_is_broken_by_one_toy_and_kept_by_another(rule, breaker, keeper, schedule, sentence):
+def test_an_invariant_fails_for_the_buggy_worker_and_holds_for_the_correct_one(
+    rule, breaker, keeper, schedule, sentence
+):
     broken = explore(breaker, check=rule, setup=stores).counterexample
     assert (str(broken.schedule), broken.reason) == (schedule, sentence)
     kept = explore(keeper, check=rule, setup=stores)

@@ -1,4 +1,4 @@
-"""A lock, tried in several cases: what is said about it."""
+"""The scorecard, which checks one lock against several catalogue cases."""
 
 import pytest
 
@@ -35,7 +35,7 @@ def asking_for_ever(redis, token):
 plain_delete = taking(take, lambda redis, token: redis.delete("lock"))
 
 
-def test_a_plain_delete_holds_in_three_of_the_four_first_cases():
+def test_a_plain_delete_passes_three_of_the_four_default_cases():
     card = score(plain_delete)
     assert [line.case.name for line in card.results] == list(DEFAULT_CASES)
     assert [line.summary for line in card.results] == ["holds", "holds", "holds", "A A t B A"]
@@ -46,7 +46,7 @@ def test_a_plain_delete_holds_in_three_of_the_four_first_cases():
     ]
 
 
-def test_each_line_says_in_how_many_schedules_there_was_danger():
+def test_each_result_counts_the_schedules_that_meet_its_coverage_condition():
     lines = [line.details for line in score(correct_worker).results]
     assert lines[0].endswith("in 4 of them a second worker found the lock busy")
     assert lines[-1].endswith("in 78 of them a stale holder's release was rejected")
@@ -60,7 +60,7 @@ def test_each_line_says_in_how_many_schedules_there_was_danger():
         lambda redis, token: redis.setnx("lock", token),
     ],
 )
-def test_a_refusal_counts_as_danger_in_any_form_of_the_command(take_it):
+def test_a_failed_acquire_counts_as_contention_for_any_command(take_it):
     card = score(taking(take_it, lambda redis, token: redis.delete("lock")), ["look-then-take"])
     assert "in 4 of them a second worker found the lock busy" in card.results[0].details
 
@@ -84,7 +84,7 @@ def test_a_refusal_counts_as_danger_in_any_form_of_the_command(take_it):
         ),
     ],
 )
-def test_what_is_no_lock_is_not_scored_and_told_why(worker, sentence):
+def test_an_unusable_lock_is_not_scored_and_the_reason_is_given(worker, sentence):
     card = score(worker)
     assert card.results == ()
     assert str(card).startswith("Not scored. ")
@@ -108,27 +108,27 @@ def test_what_is_no_lock_is_not_scored_and_told_why(worker, sentence):
         ),
     ],
 )
-def test_a_release_that_does_not_work_is_remarked(release, remark):
+def test_a_broken_release_is_reported(release, remark):
     assert remark in score(taking(take, release)).baseline_note
 
 
-def test_a_watched_release_is_in_danger_as_well():
+def test_a_release_with_watch_meets_the_coverage_condition():
     card = score(watch_release_worker(), ["late-delete"])
     assert "in 22 of them a stale holder's release was rejected" in card.results[0].details
 
 
-def test_a_crash_counts_whatever_the_token_looks_like():
+def test_a_holders_crash_is_counted_for_any_token_format():
     for token in "taken", "2cdd0fa547b417f29b79fa2e34e292d2":
         card = score(raw_lock_worker(token=lambda me, token=token: token), ["take-then-expire"])
         assert "in 14 of them a worker crashed while it held the lock" in card.results[0].details
 
 
-def test_a_case_that_does_not_exist_is_an_error_that_lists_them():
+def test_an_unknown_case_lists_the_known_cases():
     with pytest.raises(LabkitError, match='There is no case "late-delet". Known cases: look-then-'):
         score(correct_worker, ["late-delet"])
 
 
-def test_locks_side_by_side():
+def test_compare_shows_one_row_per_lock():
     table = str(
         compare({"DEL": plain_delete, "compare": correct_worker}, ["look-then-take", "late-delete"])
     )
@@ -139,13 +139,13 @@ def test_locks_side_by_side():
     ]
 
 
-def test_a_mutant_scores_worse_than_the_right_worker():
-    """In the cases so far, each part that is left out shows."""
+def test_a_mutant_scores_worse_than_the_correct_worker():
+    """The default cases detect each omitted safeguard."""
     for part in {"nx": False}, {"ttl_ms": None}, {"script": "return redis.call('DEL', KEYS[1])"}:
         assert (
             score(raw_lock_worker(**part)).passed_count < score(raw_lock_worker()).passed_count == 4
         )
 
 
-def test_the_cases_so_far_are_cases():
+def test_the_default_cases_exist_and_cover_three_bug_classes():
     assert {faults.named(name).fault for name in DEFAULT_CASES} == {"F01", "F02", "F04"}

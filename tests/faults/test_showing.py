@@ -1,4 +1,4 @@
-"""A case as a sentence and a picture; a PHP script from a cell."""
+"""Displaying a catalogue case, and checking a PHP script from a notebook cell."""
 
 from labkit import show_case
 from locklab import faults
@@ -6,7 +6,7 @@ from locklab.command import php
 from locklab.faults.showing import NEUTRAL_NAMES
 
 
-def test_a_case_says_what_breaks_it_and_that_its_repair_holds(capsys):
+def test_show_case_prints_the_counterexample_and_the_result_of_the_fix(capsys):
     picture = show_case("take-then-expire")
     assert capsys.readouterr().out == (
         "A A!: A crashed and left lock without an expiry.\n"
@@ -15,11 +15,11 @@ def test_a_case_says_what_breaks_it_and_that_its_repair_holds(capsys):
     assert picture.alt.startswith("timeline of schedule A A!")
 
 
-def test_a_name_that_gives_nothing_away_stands_for_a_case():
+def test_every_neutral_name_refers_to_a_case():
     assert set(NEUTRAL_NAMES.values()) <= {case.name for case in faults.every()}
 
 
-def test_without_php_the_cell_says_so_and_what_to_do(capsys, monkeypatch):
+def test_missing_php_gives_the_install_command(capsys, monkeypatch):
     monkeypatch.setattr(php, "has_php", lambda: False)
     php.check_php("<?php", "--check mutual-exclusion")
     assert "sudo apt-get install php-cli php-redis" in capsys.readouterr().out

@@ -1,4 +1,4 @@
-"""The nine ways in one table, and the two scenes that are counted in time."""
+"""The comparison of nine database techniques, and the timed scenarios that accompany it."""
 
 import pytest
 
@@ -17,24 +17,24 @@ def lines():
     return {line.name: line for line in nine_ways().lines}
 
 
-def test_the_gap_breaks_the_rule_and_no_way_does(lines):
+def test_check_then_act_fails_and_every_technique_holds(lines):
     gap, *others = lines.values()
     assert (gap.exploration.violating, gap.exploration.schedules) == (4, 6)
     assert {line.name for line in others} == set(ways("SQLite"))
     assert all(line.exploration.verdict == "holds within bounds" for line in others)
 
 
-def test_in_each_way_the_two_really_meet(lines):
-    """Somebody is refused, waits, or begins again."""
+def test_every_technique_is_exercised_under_contention(lines):
+    """In some schedule, a worker is rejected, waits or retries."""
     assert all(any(line.event_counts.values()) for line in list(lines.values())[1:])
 
 
-def test_the_cheapest_ways_need_one_statement_and_come_first(lines):
+def test_techniques_are_sorted_by_statement_count(lines):
     assert [lines[name].statements for name in lines][1:] == [1, 1, 2, 2, 4, 4, 4]
     assert lines["a transaction"].event_counts == {"refused": 0, "repeated": 0, "waited": 6}
 
 
-def test_the_readers_order_stands_beside_it():
+def test_the_readers_ranking_is_shown_in_an_extra_column():
     mine = sorted(WAYS)
     table = str(nine_ways(mine)).splitlines()
     assert table[0].endswith("yours")
@@ -43,12 +43,12 @@ def test_the_readers_order_stands_beside_it():
     )
 
 
-def test_a_list_that_lacks_a_way_is_refused_with_all_of_them():
+def test_an_incomplete_ranking_is_rejected():
     with pytest.raises(LabkitError, match="each technique once: a unique key, a condition in"):
         nine_ways(["a unique key"])
 
 
-def test_a_lease_saves_work_and_makes_nothing_right():
+def test_a_lease_reduces_duplicate_work_but_is_not_needed_for_correctness():
     without, with_one = nights(lease=False), nights(lease=True)
     assert all(night.right for night in [*without, *with_one])
     assert all(night.made == 2 for night in without)
@@ -76,7 +76,7 @@ def on_postgres():
 
 
 @pytest.mark.server
-def test_on_postgresql_all_nine_run_and_a_transaction_alone_is_broken(on_postgres):
+def test_on_postgresql_only_a_plain_transaction_fails(on_postgres):
     assert set(on_postgres) == {*WAYS, "(look, then pay)"}
     broken = {name for name, line in on_postgres.items() if line.exploration.violating}
     assert broken == {"(look, then pay)", "a transaction"}
@@ -84,7 +84,7 @@ def test_on_postgresql_all_nine_run_and_a_transaction_alone_is_broken(on_postgre
 
 
 @pytest.mark.server
-def test_what_one_statement_decides_is_the_same_on_both_engines(on_postgres, lines):
+def test_lock_free_techniques_behave_alike_on_sqlite_and_postgresql(on_postgres, lines):
     for name in ("a unique key", "a condition in the statement", "a version"):
         one, other = on_postgres[name], lines[name]
         assert (one.statements, one.exploration.schedules, one.event_counts) == (
@@ -95,7 +95,7 @@ def test_what_one_statement_decides_is_the_same_on_both_engines(on_postgres, lin
 
 
 @pytest.mark.server
-def test_on_postgresql_a_slow_call_holds_one_row_until_its_time_out(on_postgres):
+def test_on_postgresql_a_slow_call_blocks_one_row_until_the_timeout(on_postgres):
     assert ready_at_ms(inside=True, engine=postgres) == {"A": 2_000, "B": 0, "C": 2_000}
     limited = run(inside=True, engine=postgres, idle_in_transaction_session_timeout_ms=1_000)
     *_, freed, _, told = limited.steps
@@ -103,13 +103,13 @@ def test_on_postgresql_a_slow_call_holds_one_row_until_its_time_out(on_postgres)
     assert "IdleInTransactionSessionTimeout" in told.notes[-1]
 
 
-def test_an_engine_that_is_not_there_is_answered_with_those_that_are():
+def test_an_unknown_database_lists_the_choices():
     with pytest.raises(LabkitError, match='database "Oracle". Choose from: SQLite, PostgreSQL'):
         nine_ways(engine="Oracle")
 
 
 @pytest.mark.needs("mariadb")
-def test_on_mariadb_the_two_meet_in_each_way():
+def test_on_mariadb_every_technique_is_exercised_under_contention():
     gap, *others = nine_ways(engine="MariaDB").lines
     assert (gap.exploration.violating, gap.exploration.schedules) == (4, 6)
     assert len(others) == 9
@@ -146,7 +146,7 @@ def test_three_databases_side_by_side():
 
 
 @pytest.mark.needs("mariadb")
-def test_a_lock_does_not_refresh_what_mariadb_shows_by_default():
+def test_a_lock_does_not_refresh_a_mariadb_snapshot():
     assert [*count_lost_updates(read_before_lock_worker()).values()] == [
         "134 of 148",
         "0 of 148",

@@ -1,4 +1,4 @@
-"""Bring your own lock: each question, and a sentence for everything that is no lock."""
+"""Auditing a user's lock: each check, and the error messages for code that cannot be scored."""
 
 import secrets
 import xml.etree.ElementTree as ET
@@ -78,7 +78,7 @@ def broken(card):
         ),
     ],
 )
-def test_each_fault_breaks_its_own_question(functions, breaks):
+def test_each_bug_fails_the_matching_checks(functions, breaks):
     assert broken(audit_lock(*functions)) == breaks
 
 
@@ -90,7 +90,7 @@ def test_a_result_is_found_by_its_current_or_released_question(wording):
         audit_lock(take, free)["something else"]
 
 
-def test_the_badge_gives_the_bounds_and_never_says_safe(tmp_path):
+def test_the_badge_states_the_bounds_and_never_claims_safety(tmp_path):
     card = audit_lock(take, free)
     text = card.badge(tmp_path / "lock.svg").read_text("utf-8")
     assert ET.fromstring(text).get("aria-label") == f"lock: {card.summary}"
@@ -126,7 +126,7 @@ def sets_another_key(redis):
         ((lambda _: 3,), "Your function returns int, which has no acquire()"),
     ],
 )
-def test_what_is_no_lock_is_not_scored_and_says_why(functions, sentence):
+def test_an_unusable_lock_is_not_scored_and_the_reason_is_given(functions, sentence):
     card = audit_lock(*functions)
     assert str(card).startswith("Not scored.")
     assert sentence in str(card)
@@ -140,26 +140,26 @@ def test_a_lock_with_its_own_client_is_not_scored(closed_port):
     assert card.summary == "not scored"
 
 
-def test_a_loop_without_commands_is_ended(monkeypatch):
+def test_a_busy_loop_is_aborted(monkeypatch):
     monkeypatch.setattr("locklab.engine.runtime.process.BUSY_LOOP_LIMIT_S", 0.3)
     assert "without sending a command" in str(audit_lock(spins, free))
 
 
 @pytest.mark.parametrize("functions", [(3, free), (take, raises), (free, free), (take, free, 3)])
-def test_functions_that_cannot_be_called_are_refused_with_what_is_possible(functions):
+def test_wrong_signatures_are_rejected_with_a_usage_message(functions):
     with pytest.raises(
         LabkitError, match=r"cannot be called with \d arguments. audit_lock\(acquire"
     ):
         audit_lock(*functions)
 
 
-def test_a_stress_test_is_green_where_exploration_fails():
+def test_a_stress_test_misses_a_bug_that_exploration_finds():
     case = named("check-then-delete")
     assert stress_test(case.buggy, check=case.check) == "10,000 random runs: none failed."
     assert case.explore(case.buggy).violating == case.violation_counts[0] > 0
 
 
-def test_a_stress_test_finds_what_needs_no_pause():
+def test_a_stress_test_finds_a_race_that_needs_no_pause():
     case = named("look-then-take")
     assert stress_test(case.buggy, check=case.check, runs=1_000) == stress_test(
         case.buggy, check=case.check, runs=1_000

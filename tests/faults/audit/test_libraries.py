@@ -1,4 +1,4 @@
-"""The audit of libraries: the page says what runs say now."""
+"""The library audit, and its published results in docs/audit.md."""
 
 import re
 import sys
@@ -16,8 +16,8 @@ def without_versions(text):
 
 
 @pytest.mark.slow
-def test_the_page_is_what_the_audit_says():
-    """Versions are those of requirements.lock; another Python may have others."""
+def test_the_audit_page_is_up_to_date():
+    """Library versions are ignored, because they can differ between Python versions."""
     assert {library.package for library in installed()} == {one.package for one in LIBRARIES}
     assert without_versions(audit()) == without_versions(PAGE.read_text("utf-8")), (
         f"run: {Path(sys.executable).name} -m labkit audit > docs/audit.md"
@@ -26,12 +26,12 @@ def test_the_page_is_what_the_audit_says():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("library", LIBRARIES, ids=lambda library: library.name)
-def test_each_lock_does_its_work(library):
+def test_each_library_completes_its_work_without_errors(library):
     found = ask(library, QUESTIONS[0])
     assert found.worked == found.schedules
     assert not found.raised
 
 
-def test_what_no_lease_can_pass_none_of_them_passes():
+def test_the_page_shows_every_library_failing_the_last_check():
     last_column = re.findall(r"(?m)^\| \*\*.* \| (.*) \|$", PAGE.read_text("utf-8"))
     assert [answer[:6] for answer in last_column] == ["yes: `"] * len(LIBRARIES)

@@ -15,7 +15,7 @@ def failing(monkeypatch, job):
         try:
             test()
         except AssertionError as error:
-            said = str(error)  # the line that runs it again, or what never happened
+            said = str(error)  # has a replay call or a vacuity warning
             assert "replay(" in said or "The invariant was not exercised: " in said
             found.add(name.removeprefix("test_"))
     return found
@@ -57,7 +57,7 @@ def checks_no_number(me):
     return "done"
 
 
-def test_the_lock_that_comes_with_them_passes_all():
+def test_the_bundled_lock_passes_every_test():
     assert len(TESTS) == 6
     for test in TESTS.values():
         test()
@@ -81,10 +81,10 @@ def test_the_lock_that_comes_with_them_passes_all():
         (checks_no_number, "stale_write_is_rejected"),
     ],
 )
-def test_each_of_them_fails_for_a_lock_with_its_fault(monkeypatch, job, fails):
+def test_each_test_catches_its_bug(monkeypatch, job, fails):
     assert fails in failing(monkeypatch, job)
 
 
-def test_a_lock_without_numbers_passes_the_tests_of_a_lock(monkeypatch):
+def test_a_correct_lock_without_fencing_tokens_passes(monkeypatch):
     job = with_lock(lambda me: CompareAndDelete(me.redis, "lock", ttl_ms=100, token=me.token))
     assert failing(monkeypatch, job) == set()
