@@ -1,4 +1,4 @@
-"""The sliders and the chart of a busy lock, and what a stored notebook keeps of them."""
+"""The contention sliders and charts, and their static output in a saved notebook."""
 
 import xml.etree.ElementTree as ET
 
@@ -14,7 +14,7 @@ def shown(widget):
     return widget.children[-1].value
 
 
-def test_the_sliders_are_stored_as_a_sentence():
+def test_the_sliders_are_saved_as_text():
     sliders = contention_sliders(hold_ms=110)
     bundle = sliders._repr_mimebundle_()
     said = "contention sliders: arrivals_per_s 8, hold_ms 110, budget_ms 2000"
@@ -22,7 +22,7 @@ def test_the_sliders_are_stored_as_a_sentence():
     assert "<svg" not in bundle["text/html"] and "Utilization: 88%." in bundle["text/html"]
 
 
-def test_a_longer_retry_budget_is_drawn_and_said():
+def test_changing_the_retry_budget_updates_the_picture_and_summary():
     sliders = contention_sliders(hold_ms=110, budget_ms=0)
     assert "0.0 of 8 workers were waiting" in shown(sliders)
     sliders.sliders["budget_ms"].value = 10_000
@@ -42,7 +42,7 @@ def test_a_large_preset_widens_the_slider_and_an_invalid_one_is_rejected():
 
 
 @pytest.mark.parametrize("workers", [1, 8, 40])
-def test_the_picture_is_sound_to_scale_and_says_what_the_sentence_says(workers):
+def test_the_picture_is_labelled_described_and_within_its_viewbox(workers):
     found = contend(hold_ms=110, budget_ms=10_000, workers=workers)
     picture = contention_picture(found)
     root = ET.fromstring(picture.svg)
@@ -60,7 +60,7 @@ def test_a_shorter_hold_time_loses_fewer_requests():
     assert retry.split()[-2:] == ["0%", "29%"]
 
 
-def test_the_chart_comes_with_its_facts_and_says_where_theory_ends():
+def test_the_chart_has_a_text_table_that_marks_unbounded_waits():
     chart = contention_chart([50, 150, 300], arrivals_per_s=4)
     header, short, _, long = repr(chart).splitlines()
     assert chart.png.startswith(b"\x89PNG")

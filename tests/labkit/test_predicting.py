@@ -1,4 +1,4 @@
-"""Questions and their answers, without a browser."""
+"""Prediction questions and their feedback, without a browser."""
 
 import pytest
 
@@ -6,7 +6,7 @@ from labkit.predicting import Prediction, Predictions
 from locklab.engine.model.errors import LabkitError
 
 
-def test_the_answer_is_found_by_one_run_when_it_is_first_needed():
+def test_the_answer_is_computed_lazily_and_only_once():
     runs = []
     prediction = Prediction("How many?", [2, 4, 6], lambda: runs.append("run") or 4)
     assert prediction.verdict == "" and not runs
@@ -23,13 +23,13 @@ def test_the_first_answer_counts():
     assert prediction.verdict == "Correct." and not prediction.missed
 
 
-def test_choices_may_have_texts_of_their_own():
+def test_choices_can_have_custom_labels():
     prediction = Prediction("How many?", {2: "two", 4: "four"}, 4)
     prediction.choose("two")
     assert prediction.verdict == "Not quite.\nAnswer: four."
 
 
-def test_a_run_that_says_something_else_is_an_error_and_no_answer():
+def test_an_answer_outside_the_choices_is_an_error():
     prediction = Prediction("How many?", [2, 4], lambda: 5)
     with pytest.raises(LabkitError, match="The answer is 5, which is none of the choices: 2, 4"):
         prediction.choose("2")
@@ -37,12 +37,12 @@ def test_a_run_that_says_something_else_is_an_error_and_no_answer():
 
 
 @pytest.mark.parametrize("choices", [[], [1], [1, "1"]])
-def test_a_question_needs_different_choices(choices):
+def test_a_question_needs_two_distinct_choices(choices):
     with pytest.raises(LabkitError, match="two or more different choices"):
         Prediction("How many?", choices, 1)
 
 
-def test_one_prediction_is_not_several():
+def test_the_summary_uses_the_singular_for_one_prediction():
     page, only = Predictions(), Prediction("One?", [1, 2], 1)
     page.add(only)
     assert repr(page) == "You have not answered the prediction yet."
@@ -50,7 +50,7 @@ def test_one_prediction_is_not_several():
     assert repr(page) == "Of 1 prediction: 1 right, 0 wrong, 0 not answered."
 
 
-def test_the_page_lists_what_was_missed():
+def test_the_summary_lists_wrong_predictions():
     page = Predictions()
     assert repr(page) == "No prediction has been asked yet."
     first, second = Prediction("One?", [1, 2], 1), Prediction("Two?", [1, 2], 2)
@@ -61,7 +61,7 @@ def test_the_page_lists_what_was_missed():
     first.choose("1")
     second.choose("1")
     assert repr(page) == ("Of 2 predictions: 1 right, 1 wrong, 0 not answered.\n- Two? Answer: 2.")
-    page.add(Prediction("Two?", [1, 2], 2))  # asked afresh
+    page.add(Prediction("Two?", [1, 2], 2))  # asking again resets the answer
     assert (len(page.asked), len(page.answered), len(page.missed)) == (2, 1, 0)
 
 

@@ -1,4 +1,4 @@
-"""The lease sliders and the TTL chooser: thin views, and what a stored notebook keeps of them."""
+"""The lease sliders and the TTL chooser, and their static output in a saved notebook."""
 
 import xml.etree.ElementTree as ET
 from datetime import datetime
@@ -27,17 +27,17 @@ def shown(widget):
     return widget.children[-1].value
 
 
-def test_the_sliders_are_stored_as_a_sentence(sliders):
+def test_the_sliders_are_saved_as_text(sliders):
     bundle = sliders._repr_mimebundle_()
     assert VIEW in bundle
     said = "lease sliders: ttl_ms 300, pause_ms 600, work_ms 200, workers 2"
     assert bundle["text/plain"] == repr(sliders) == said
-    assert "<svg" not in bundle["text/html"]  # an untrusted notebook would show its words only
+    assert "<svg" not in bundle["text/html"]  # untrusted notebooks strip SVG markup
     assert "A and B from 301 to 501 ms" in bundle["text/html"]
     assert "Run this cell" in bundle["text/html"]
 
 
-def test_a_slider_redraws_picture_and_sentence_when_it_is_let_go(sliders):
+def test_releasing_a_slider_updates_the_picture_and_summary(sliders):
     assert all(not slider.continuous_update for slider in sliders.sliders.values())
     assert "still writes" in shown(sliders) and "<svg" in shown(sliders)
     sliders.sliders["ttl_ms"].value = 1_000
@@ -45,7 +45,7 @@ def test_a_slider_redraws_picture_and_sentence_when_it_is_let_go(sliders):
     assert sliders.run == lease_run(ttl_ms=1_000, pause_ms=600, work_ms=200, workers=2)
 
 
-def test_a_ttl_below_the_round_trip_is_a_sentence_and_the_next_value_works(sliders):
+def test_a_ttl_below_the_round_trip_shows_a_recoverable_error(sliders):
     sliders.sliders["ttl_ms"].value = 0
     assert "Invalid setting." in shown(sliders) and "server&#x27;s reply" in shown(sliders)
     sliders.sliders["ttl_ms"].value = 50
@@ -53,19 +53,19 @@ def test_a_ttl_below_the_round_trip_is_a_sentence_and_the_next_value_works(slide
 
 
 @pytest.mark.parametrize("given", [{"ttl_ms": "soon"}, {"ttl_ms": 0}, {"workers": 9}])
-def test_a_bad_value_from_code_is_a_sentence(given):
+def test_an_invalid_argument_gives_a_clear_error(given):
     with pytest.raises(LabkitError, match="must be a whole number from"):
         labkit.lease_sliders(**given)
 
 
-def test_a_value_beyond_the_scale_widens_the_scale():
+def test_a_large_value_widens_the_slider():
     sliders = labkit.lease_sliders(ttl_ms=3_600_000, pause_ms=10_000)
     assert sliders.run.ttl_ms == 3_600_000 and sliders.sliders["ttl_ms"].max == 3_600_000
 
 
 @pytest.mark.parametrize("workers", [1, 2, 3, 4])
 @pytest.mark.parametrize("work_ms", [1, 50, 997])
-def test_the_picture_is_sound_and_says_what_the_sentence_says(workers, work_ms):
+def test_the_picture_is_labelled_described_and_within_its_viewbox(workers, work_ms):
     run = lease_run(ttl_ms=50, pause_ms=1_950, work_ms=work_ms, workers=workers)
     picture = labkit.lease_picture(run)
     root = ET.fromstring(picture.svg)
@@ -86,14 +86,14 @@ def test_time_is_to_scale():
     assert (b - 80) / (a - 80) == pytest.approx(501 / 800, abs=0.001)
 
 
-def test_the_chooser_is_stored_as_its_result(chooser):
+def test_the_chooser_is_saved_as_its_recommendation(chooser):
     bundle = chooser._repr_mimebundle_()
     assert VIEW in bundle and len(bundle["text/plain"]) <= 110
     assert bundle["text/plain"].startswith("TTL chooser: Recommended: TTL 3,7")
     assert "p99.9" in bundle["text/html"] and "Run this cell" in bundle["text/html"]
 
 
-def test_what_is_typed_stays_and_is_answered(chooser):
+def test_invalid_input_is_kept_and_valid_input_updates_the_result(chooser):
     text, recover = chooser.controls["text"], chooser.controls["recover_ms"]
     text.value = "300 280 <soon>"
     assert text.value == "300 280 <soon>"
@@ -121,13 +121,13 @@ def test_a_file_is_loaded(chooser):
     assert "5 durations from 300 to 700 ms (column took_s of runs.csv)" in shown(chooser)
 
 
-def test_a_chooser_that_begins_with_a_mistake_says_so():
+def test_invalid_initial_input_is_reported():
     widget = labkit.ttl_chooser(text="soon")
     assert repr(widget).startswith('TTL chooser: Line 1, "soon"')
     assert "Invalid input." in shown(widget)
 
 
-def test_the_chart_comes_with_its_facts():
+def test_the_chart_has_a_text_equivalent():
     choice = choose_ttl(example_durations(), runs_per_day=20_000, recover_ms=5_000)
     chart = durations_chart(choice)
     assert chart.png.startswith(b"\x89PNG")

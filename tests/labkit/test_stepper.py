@@ -1,4 +1,4 @@
-"""Be the scheduler, without a browser: the schedule being written, and what can come of it."""
+"""The stepper's model, without a browser: available steps, editing a schedule, and hints."""
 
 import itertools
 import random
@@ -19,16 +19,16 @@ from locklab.faults import every
 from tests.labkit.traces import account, ask_twice, constant_value, look_then_take, sampled
 
 CASES = list(every())
-#: One of each class of fault: between them they use every kind of move, resource and rule.
+#: One case per bug class. Together they use every kind of step, resource and invariant.
 VARIED = list({case.fault: case for case in reversed(CASES)}.values())
-#: One for each kind of bound: pauses and faults are counted beside the machine here, not by it.
+#: One case per combination of bounds, because the stepper counts pauses and faults itself.
 BOUNDS = list({(case.pauses, str(case.faults)): case for case in reversed(CASES)}.values())
-MOVES = 25  # random moves for each worker of a case
+MOVES = 25  # random steps for each worker of a case
 
 
 @pytest.fixture(autouse=True)
 def patient(monkeypatch):
-    """A busy machine takes longer than a reader waits."""
+    """Remove the vacuity check's time limit, which a busy machine could exceed."""
     monkeypatch.setattr("locklab.drawing.stepper.model._VACUITY_CHECK_S", None)
 
 
@@ -61,8 +61,8 @@ def offered(model):
 # -- options --------------------------------------------------------------------------------------
 
 
-def test_a_worker_that_never_gets_in_keeps_no_rule():
-    """The stepper says what `explore` says."""
+def test_an_unreached_critical_section_is_inconclusive():
+    """The stepper agrees with `explore`."""
 
     def never(me):
         if me.redis.get("a key that nobody sets"):
@@ -73,7 +73,7 @@ def test_a_worker_that_never_gets_in_keeps_no_rule():
     assert "inconclusive. The invariant was not exercised: worker A never" in page.hint(model)
 
 
-def test_it_offers_every_move_with_its_command_or_the_reason_against_it():
+def test_each_option_shows_its_command_or_why_it_is_disabled():
     found = offered(stepper("A B"))
     assert found["A"] == ("SET lock A", True)
     assert found["B"] == ("SET lock B", True)
@@ -92,7 +92,7 @@ def test_time_and_faults_can_be_chosen():
     assert model.schedule == "A A!" and not model.options[0].enabled
 
 
-def test_a_reason_is_said_once_for_each_worker():
+def test_a_finished_worker_has_no_fault_options():
     found = offered(Stepper(constant_value, "A!", faults="?~!"))
     assert found["A"] == ("A has already finished (crashed)", False)
     assert not {"A?", "A~", "A!"} & set(found) and "B?" in found
@@ -105,14 +105,14 @@ def test_faults_that_are_not_allowed_are_neither_offered_nor_possible():
     assert model.schedule == "" and "is not possible" in model.error
 
 
-def test_it_ends_when_all_have_ended():
+def test_the_schedule_is_complete_when_all_workers_have_finished():
     model = stepper("A A A A A B B B B B")
     assert model.trace.complete and model.trace.broken is None
     assert not any(option.enabled for option in model.options)
     assert model.options[0].text == "A has already finished (returned)"
 
 
-def test_every_move_keeps_a_key_of_its_own():
+def test_shortcut_keys_are_unique_and_stable():
     letters = [Move("", letter) for letter in "ABTH"]
     faults = [Move(kind, letter) for letter in "ABTH" for kind in "?~"]
     keys = Keys()
@@ -129,7 +129,7 @@ def test_every_move_keeps_a_key_of_its_own():
 # -- the schedule ---------------------------------------------------------------------------------
 
 
-def test_moves_are_added_taken_back_and_made_again():
+def test_play_undo_restart_and_redo():
     model = stepper("A B A")
     model.play(Move("", "B"))
     assert (
@@ -139,7 +139,7 @@ def test_moves_are_added_taken_back_and_made_again():
     model.undo()
     assert model.schedule == "A B A" and model.trace.broken is None and model.can_redo
     model.restart()
-    model.undo()  # nothing left: nothing happens
+    model.undo()  # nothing to undo
     assert model.schedule == "" and model.trace.about_to.startswith("A will run: GET lock")
     for _ in range(4):
         model.redo()
@@ -148,7 +148,7 @@ def test_moves_are_added_taken_back_and_made_again():
     assert model.schedule == "A B A B" and model.error == ""
 
 
-def test_a_new_move_forgets_what_was_taken_back():
+def test_a_new_step_clears_the_redo_history():
     model = stepper("A B A")
     model.undo()
     model.play(Move("", "B"))
@@ -167,7 +167,7 @@ def test_a_new_move_forgets_what_was_taken_back():
         ("A " * 300, "is not possible"),
     ],
 )
-def test_a_wrong_schedule_is_a_sentence_and_nothing_is_lost(text, error):
+def test_an_invalid_schedule_shows_an_error_and_keeps_the_state(text, error):
     model = stepper("A B A")
     model.undo()
     before = (model.schedule, model.trace, model.options, model.contents)
@@ -179,19 +179,19 @@ def test_a_wrong_schedule_is_a_sentence_and_nothing_is_lost(text, error):
     assert model.schedule == "A B A B" and model.error == ""
 
 
-def test_a_schedule_that_does_not_fit_at_the_beginning_is_said():
+def test_an_invalid_initial_schedule_is_reported():
     model = stepper("A B t")
     assert model.schedule == "" and model.error.startswith('Step 3, "t"')
 
 
-def test_the_contents_are_those_after_the_last_move():
+def test_the_stored_data_reflects_the_last_step():
     model = stepper()
     assert {key: value.text for key, value in model.contents.items()} == {"balance": "100"}
     model.set_schedule("A A")
     assert model.contents["lock"].text == "A"
 
 
-# -- workers that a reader writes -----------------------------------------------------------------
+# -- faulty workers -------------------------------------------------------------------------------
 
 
 def raises_at_once(me):
@@ -219,21 +219,21 @@ def spins(me):
         pass
 
 
-def test_a_worker_that_raises_is_a_sentence():
+def test_a_workers_exception_is_reported():
     model = Stepper(raises_at_once)
     assert "raised ValueError" in model.options[0].text and model.trace.complete
     model = Stepper(raises_later, "A")
     assert "raised ZeroDivisionError" in page.describe_last_step(model) and model.error == ""
 
 
-def test_a_worker_that_never_comes_back_is_a_sentence(monkeypatch):
+def test_a_busy_loop_gives_a_clear_error(monkeypatch):
     monkeypatch.setattr("locklab.engine.runtime.process.BUSY_LOOP_LIMIT_S", 0.3)
     with pytest.raises(LabkitError, match="without sending a command or sleeping") as raised:
         Stepper(for_ever)
     assert len(raised.value._render_traceback_()) == 1
 
 
-def test_a_command_that_is_not_modelled_is_a_sentence_and_nothing_is_lost():
+def test_an_unsupported_command_shows_a_recoverable_error():
     model = Stepper(not_modelled, check=mutual_exclusion)
     model.play(Move("", "A"))
     assert "WAIT" in model.error and model.schedule == ""
@@ -242,19 +242,19 @@ def test_a_command_that_is_not_modelled_is_a_sentence_and_nothing_is_lost():
     assert model.error == "" and model.schedule == ""
 
 
-def test_a_search_that_meets_an_error_says_so():
+def test_an_error_during_the_search_is_reported():
     model = search(Stepper(not_modelled, check=mutual_exclusion))
     assert "stopped at an error: " in page.hint(model) and "WAIT" in page.hint(model)
 
 
-def test_a_worker_that_spins_makes_the_search_give_up():
+def test_endless_polling_stops_the_search_at_the_step_limit():
     model = search(Stepper(spins, workers="A", check=mutual_exclusion))
     assert model.full_search.stopped == "200 moves"
     assert "one may still exist" in page.hint(model)
     assert page.counts(model).startswith("At least 0 of at least 0")
 
 
-def test_a_worker_without_commands_and_a_check_that_fails_itself():
+def test_an_empty_worker_and_a_check_that_raises():
     assert Stepper(lambda me: None).trace.complete
 
     def nonsense(lab):
@@ -277,7 +277,7 @@ def test_a_worker_without_commands_and_a_check_that_fails_itself():
         ({"check": 3}, "check=3 is neither"),
     ],
 )
-def test_settings_that_make_no_sense(settings, error):
+def test_invalid_settings_are_rejected(settings, error):
     with pytest.raises(LabkitError) as raised:
         Stepper(look_then_take, **({"setup": account} | settings))
     assert error in str(raised.value)
@@ -287,7 +287,7 @@ def test_settings_that_make_no_sense(settings, error):
 
 
 @pytest.mark.parametrize("case", sampled(BOUNDS), ids=lambda case: case.name)
-def test_what_may_happen_is_counted_as_explore_counts_it(case):
+def test_case_counts_and_counterexamples_match_the_catalogue(case):
     model = search(of_case(case))
     assert (model.full_search.violating, model.full_search.schedules) == case.violation_counts
     assert str(model.shortest) == case.counterexample
@@ -299,7 +299,7 @@ def test_what_may_happen_is_counted_as_explore_counts_it(case):
 
 
 @pytest.mark.parametrize("case", sampled(VARIED), ids=lambda case: case.name)
-def test_random_moves_never_raise_undo_is_exact_and_hints_are_true(case):
+def test_random_steps_never_raise_undo_is_exact_and_hints_are_correct(case):
     choose = random.Random(case.name)
     for worker in (case.buggy, case.fixed):
         model = search(of_case(case, worker))
@@ -324,7 +324,7 @@ def check_hint(model, case):
     there = of_case(case, model._program.worker, " ".join([model.schedule, str(path)]))
     assert there.error == "" and there.trace.broken is not None
     assert there.trace.broken_at == len(there.trace.schedule)
-    while path:  # from each next place, it is one move less
+    while path:  # no shorter prefix violates the invariant
         there.undo()
         path = path[:-1]
         assert there.trace.broken is None
@@ -333,13 +333,13 @@ def check_hint(model, case):
 # -- hints, counts, score -------------------------------------------------------------------------
 
 
-def test_a_hint_names_the_shortest_way_from_here():
+def test_a_hint_gives_the_shortest_path_to_a_violation():
     model = search(stepper("A B"))
     assert page.hint(model) == "A violation is 2 steps away: A B. Start with A: SET lock A."
     assert model.path_to_violation[0] == Schedule.parse("A B")
 
 
-def test_a_hint_takes_back_moves_that_lead_nowhere():
+def test_a_hint_suggests_undo_when_no_violation_is_reachable():
     model = search(stepper("A A A A A"))
     assert page.hint(model) == (
         "No violation is reachable from here (2 workers, 1 pause, no injected failures). "
@@ -347,7 +347,7 @@ def test_a_hint_takes_back_moves_that_lead_nowhere():
     )
 
 
-def test_what_holds_is_said_with_what_was_not_tried():
+def test_a_passing_search_lists_what_was_not_tested():
     model = search(Stepper(constant_value, check=mutual_exclusion, pauses=0))
     assert page.hint(model) == (
         "The invariant holds in every schedule (2 workers, no pauses, no injected failures). "
@@ -355,18 +355,18 @@ def test_what_holds_is_said_with_what_was_not_tried():
     )
 
 
-def test_one_worker_alone_proves_nothing():
+def test_a_single_worker_is_inconclusive():
     model = search(Stepper(look_then_take, setup=account, check=mutual_exclusion, workers="A"))
     assert "the result is inconclusive. At most 1 of the workers" in page.hint(model)
 
 
-def test_a_rule_of_which_too_little_is_known_does_not_hold(monkeypatch):
+def test_a_timed_out_vacuity_check_is_inconclusive(monkeypatch):
     monkeypatch.setattr("locklab.drawing.stepper.model._VACUITY_CHECK_S", 1e-9)
     model = search(Stepper(constant_value, check=mutual_exclusion, pauses=0, workers="ABC"))
     assert "inconclusive. The check stopped early" in page.hint(model)
 
 
-def test_nothing_is_said_before_the_search_is_over_nor_without_a_rule():
+def test_no_verdict_during_the_search_or_without_an_invariant():
     model = stepper()
     assert page.hint(model).startswith("Searching: 0 states")
     assert page.counts(model).startswith("Searching")
@@ -376,8 +376,8 @@ def test_nothing_is_said_before_the_search_is_over_nor_without_a_rule():
     assert page.score(model).endswith("took 4 steps; searching for a shorter schedule.")
 
 
-def test_a_schedule_is_shown_as_soon_as_one_is_known():
-    """The search goes by the length of schedules, so the first that it finds is a shortest one."""
+def test_a_counterexample_is_shown_before_the_search_finishes():
+    """The search is breadth-first, so its first counterexample is a shortest one."""
     model = Stepper(look_then_take, check=mutual_exclusion, workers="ABC")
     while model.shortest is None:
         model.search(0)
@@ -392,7 +392,7 @@ def test_a_schedule_is_shown_as_soon_as_one_is_known():
     assert page.hint(model) == early
 
 
-def test_the_score_stands_beside_the_shortest():
+def test_the_score_compares_with_the_shortest_counterexample():
     model = search(stepper("A A A B"))
     assert page.score(model) == ""
     model = search(Stepper(look_then_take, "A B B B A", setup=account, check=mutual_exclusion))
@@ -412,7 +412,7 @@ def expires(me):
             me.redis.get("y")
 
 
-def test_whoever_goes_beyond_the_bounds_is_told():
+def test_a_violation_beyond_the_bounds_is_explained():
     model = search(Stepper(expires, check=mutual_exclusion, pauses=0))
     assert page.hint(model).startswith("The invariant holds in every schedule (2 workers")
     model.set_schedule("A t")
@@ -425,7 +425,7 @@ def test_whoever_goes_beyond_the_bounds_is_told():
     )
 
 
-def test_counts_are_those_of_explore():
+def test_counts_match_explore():
     settings = {"setup": account, "check": mutual_exclusion, "pauses": 2, "faults": "?~!"}
     found = explore(look_then_take, **settings)
     model = search(Stepper(look_then_take, **settings))
@@ -437,8 +437,8 @@ def test_counts_are_those_of_explore():
     assert f"{found.violating:,} of {found.schedules:,} schedules" in page.counts(model)
 
 
-def test_the_search_gives_way(monkeypatch):
-    """Each reading of the clock takes one second, so a slice is ten steps of the search."""
+def test_the_search_yields_between_time_slices(monkeypatch):
+    """The fake clock advances one second per reading, so a slice is ten search steps."""
     clock = SimpleNamespace(perf_counter=itertools.count().__next__)
     monkeypatch.setattr("locklab.drawing.stepper.model.time", clock)
     model = Stepper(look_then_take, setup=account, check=mutual_exclusion, workers="ABC", pauses=2)
@@ -446,7 +446,7 @@ def test_the_search_gives_way(monkeypatch):
     while not model.searched:
         model.search(10)
         parts += 1
-        model.play(model.options[0].move)  # somebody clicks meanwhile
+        model.play(model.options[0].move)  # a click during the search
         model.undo()
     assert parts >= 5
     assert str(model.shortest) == "A B B A"
@@ -463,7 +463,7 @@ def test_with_the_server_hidden_a_lost_reply_and_a_lost_request_look_the_same():
     assert rows(lost_reply, {"server"})[0][1::3] == ("A", "(no reply)")
 
 
-def test_a_hidden_worker_and_what_expires_cannot_be_seen():
+def test_hidden_lanes_conceal_a_workers_steps_and_key_expiry():
     trace = replay(constant_value, "A A t B A", partial=True)
     assert [row[1] for row in rows(trace, {"B"})] == ["A", "A", "t", "A"]
     assert "lock expires" in rows(trace)[2][-1]
@@ -471,7 +471,7 @@ def test_a_hidden_worker_and_what_expires_cannot_be_seen():
     assert not any("B " in cell for row in rows(trace, {"B"}) for cell in row)
 
 
-def test_a_lane_that_does_not_exist():
+def test_an_unknown_lane_is_rejected():
     assert hidden_lanes("server B", "AB") == {"server", "B"}
     with pytest.raises(LabkitError, match='there is no lane "C". Choose from: server, A, B'):
         hidden_lanes("C", "AB")

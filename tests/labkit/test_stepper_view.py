@@ -1,4 +1,4 @@
-"""Be the scheduler: the widget, used as the browser uses it."""
+"""The stepper widget, driven through its buttons and fields."""
 
 import asyncio
 import re
@@ -67,23 +67,23 @@ def screen(schedule="", worker=look_then_take, **settings):
     return Screen(be_the_scheduler(worker, schedule, **settings))
 
 
-def test_it_is_stored_as_text():
+def test_the_widget_is_saved_as_static_text():
     bundle = screen("A B A").twin._repr_mimebundle_()
     assert VIEW in bundle
     assert bundle["text/plain"] == (
         "be the scheduler: A B A; A will run: GET balance · B will run: SET lock B"
     )
-    assert "<svg" not in bundle["text/html"]  # an untrusted notebook would show its words only
+    assert "<svg" not in bundle["text/html"]  # untrusted notebooks strip SVG markup
     for text in ("SET lock A", "Run this cell", "Stored data", "A▶", "B▶", 'scope="col"'):
         assert text in bundle["text/html"]
     assert bundle == {**screen("A B A").twin._repr_mimebundle_(), VIEW: bundle[VIEW]}
 
 
-def test_the_stored_text_of_a_wrong_beginning_says_so():
+def test_the_static_form_reports_an_invalid_initial_schedule():
     assert "Error:" in screen("A B t").twin._repr_mimebundle_()["text/html"]
 
 
-def test_buttons_show_what_each_move_does():
+def test_buttons_show_and_run_each_step():
     s = screen("A B A")
     assert s.lines[0] == ["A: GET balance"] and s.lines[1] == ["B: SET lock B"]
     assert s.move("t").disabled and "no key has a TTL" in s.move("t").tooltip
@@ -99,7 +99,7 @@ def test_buttons_show_what_each_move_does():
     assert s.schedule == "A"
 
 
-def test_a_line_for_each_worker_and_one_for_the_world():
+def test_there_is_a_row_of_buttons_for_each_worker_and_one_for_time():
     s = screen("A", constant_value, faults="?!")
     assert [[text.split(":")[0] for text in line] for line in s.lines] == [
         ["A", "A?", "A!"],
@@ -113,7 +113,7 @@ def test_a_line_for_each_worker_and_one_for_the_world():
     assert s.move("A ") is a, "a new button would lose the keyboard's focus"
 
 
-def test_a_pasted_mistake_stays_to_be_corrected_and_nothing_is_lost():
+def test_an_invalid_schedule_stays_editable_and_keeps_the_state():
     s = screen("A B A")
     s.named["Schedule"].value = "A B <b>"
     assert s.schedule == "A B <b>" and s.says("Error:") and "<b>&quot;" not in s.report.value
@@ -121,11 +121,11 @@ def test_a_pasted_mistake_stays_to_be_corrected_and_nothing_is_lost():
     s.named["Schedule"].value = "AB"
     assert s.schedule == "A B" and not s.says("Error:")
     s.named["Schedule"].value = "what"
-    s.click("A")  # goes on from the last good one
+    s.click("A")  # continues from the last valid schedule
     assert s.schedule == "A B A" and not s.says("Error:")
 
 
-def test_hint_and_counts_come_when_they_are_asked_for():
+def test_hints_and_counts_are_shown_on_request():
     s = screen()
     assert not s.says("Hint:") and not s.says("Counts:")
     s.click("Hint")
@@ -156,7 +156,7 @@ def test_the_search_runs_between_two_clicks(monkeypatch):
     assert s.schedule == "A" and s.says("A violation is 3 steps away: B B A.")
 
 
-def test_an_exception_that_nobody_expects_is_shown(monkeypatch):
+def test_an_unexpected_exception_is_shown(monkeypatch):
     s = screen()
     monkeypatch.setattr(stepper, "report", lambda *_: 1 / 0)
     s.click("A")
@@ -173,7 +173,7 @@ def test_everything_is_escaped():
 # -- cases ----------------------------------------------------------------------------------------
 
 
-def test_a_case_brings_its_worker_rule_and_bounds():
+def test_a_case_supplies_its_worker_invariant_and_bounds():
     case = named("late-delete")
     s = Screen(be_the_scheduler(case, case.counterexample))
     assert s.says("took 5 steps, the fewest possible.")
@@ -192,10 +192,10 @@ def test_every_case_can_be_shown(case):
     assert len(repr(s.twin)) <= 110
 
 
-# -- a room ---------------------------------------------------------------------------------------
+# -- presenter mode -------------------------------------------------------------------------------
 
 
-def test_one_key_for_each_move_in_a_room():
+def test_presenter_mode_has_a_shortcut_for_each_step():
     s = screen(worker=constant_value, check=mutual_exclusion, faults="?", present=True)
     assert s.lines == [
         ["[a] A: SET lock 1 NX PX 100", "[1] lose reply"],
@@ -206,7 +206,7 @@ def test_one_key_for_each_move_in_a_room():
     keys = s.named["Keys"]
     keys.value = "a"
     assert s.schedule == "A"
-    keys.value = "at2"  # two keys that came in one message
+    keys.value = "at2"  # two keystrokes in one update
     assert s.schedule == "A t B?"
     keys.value = "at"
     assert s.schedule == "A t"
@@ -214,14 +214,14 @@ def test_one_key_for_each_move_in_a_room():
     assert s.schedule == "A t B" and s.says("A and B are both in the critical section.")
     keys.value = "atbx"
     assert s.says('"x" is not a shortcut. Use a = A, b = B, t = t, 1 = A?, 2 = B?.')
-    keys.value = "at"  # takes back one move for each: x was none
+    keys.value = "at"  # undoes one step per deleted key, even for x
     assert s.schedule == "A" and not s.says("Error:")
     keys.value = "ath"
     assert s.says("A violation is 2 steps away: t B.")
     assert s.schedule == "A"
 
 
-def test_a_key_whose_move_is_not_possible_says_why():
+def test_a_shortcut_for_an_impossible_step_gives_the_reason():
     s = screen(present=True)
     s.named["Keys"].value = "t"
     assert s.schedule == "" and s.says("no key has a TTL")
@@ -230,7 +230,7 @@ def test_a_key_whose_move_is_not_possible_says_why():
 # -- hidden lanes ---------------------------------------------------------------------------------
 
 
-def test_the_lane_of_the_server_is_shown_on_demand():
+def test_the_server_lane_is_revealed_on_demand():
     for fault in ("?", "~"):
         s = screen(f"A{fault}", ask_twice, faults="?~", hide="server", check=mutual_exclusion)
         seen = (
@@ -265,7 +265,7 @@ def test_the_button_of_a_hidden_worker_does_not_reveal_that_it_has_finished():
     assert not s.says("Error:")
 
 
-def test_a_hidden_worker_keeps_its_command_to_itself():
+def test_a_hidden_workers_command_is_not_shown():
     s = screen("A", hide="B")
     assert s.lines[1] == ["B: (hidden)"]
     s.click("B")
@@ -273,7 +273,7 @@ def test_a_hidden_worker_keeps_its_command_to_itself():
     assert s.named["Hint"].disabled and s.named["Counts"].disabled
 
 
-def test_lanes_and_settings_that_do_not_exist():
+def test_invalid_lanes_settings_and_workers_are_rejected():
     with pytest.raises(LabkitError, match='hide="C": there is no lane "C"'):
         screen(hide="C")
     with pytest.raises(LabkitError, match="no setting hid="):

@@ -48,7 +48,7 @@ def test_schedules_of_different_lengths_share_one_table(capsys):
     assert len(capsys.readouterr().out.splitlines()) == len(found) + 1
 
 
-def test_too_many_schedules_are_refused():
+def test_too_many_schedules_raise_an_error():
     with pytest.raises(LabkitError, match="more than limit=5"):
         all_schedules(withdraw, setup=account, limit=5)
 

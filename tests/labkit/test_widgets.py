@@ -1,4 +1,4 @@
-"""The widgets: thin views, and the twins that a stored notebook keeps."""
+"""The prediction widget, and its static output in a saved notebook."""
 
 import ast
 from pathlib import Path
@@ -31,7 +31,7 @@ def test_the_plain_text_of_a_long_question_is_short():
     assert len(widget._repr_mimebundle_()["text/plain"]) == 110
 
 
-def test_a_reader_chooses_then_says_it_and_is_told(question):
+def test_submitting_a_choice_shows_feedback(question):
     _, choices, button, verdict = question.children
     assert button.disabled and choices.value is None and verdict.value == ""
     choices.value = "70"
@@ -42,7 +42,7 @@ def test_a_reader_chooses_then_says_it_and_is_told(question):
     assert "What is left of <100>? Answer: 40." in repr(predictions())
 
 
-def test_a_failing_run_is_shown_where_the_reader_looks():
+def test_an_error_while_computing_the_answer_is_shown_in_the_widget():
     widget = predict("Well?", [1, 2], answer=lambda: 1 / 0)
     assert "Show the answer" not in widget._repr_mimebundle_()["text/html"]
     _, choices, button, verdict = widget.children
@@ -51,7 +51,7 @@ def test_a_failing_run_is_shown_where_the_reader_looks():
     assert "ZeroDivisionError" in verdict.value and not button.disabled
 
 
-def test_no_widget_that_strict_nbval_fails_on():
+def test_labkit_uses_no_widget_api_that_breaks_nbval():
     for module in Path(labkit.__file__).parent.rglob("*.py"):
         for node in ast.walk(ast.parse(module.read_text("utf-8"))):
             name = getattr(node, "attr", getattr(node, "id", ""))

@@ -1,8 +1,8 @@
-"""Where the example of `labkit.ttl` comes from: a seeded generator, so that all can make it again.
+"""The seeded generator that produces the example durations in `labkit.ttl`.
 
-A report job, 2,000 runs: most take what a log-normal distribution says, one in fifty waits for
-something slow (a Pareto tail), and a few processes are stopped for seconds, as a garbage collector
-or a busy host would do. Real measurements look like this; real ones are always better.
+It models 2,000 runs of a report job. Most durations are log-normal, one in fifty comes from a
+Pareto tail, and a few include a pause of several seconds, as from garbage collection or a busy
+host. The shape is realistic, but real measurements are always preferable.
 """
 
 from __future__ import annotations

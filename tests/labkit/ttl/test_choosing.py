@@ -1,4 +1,4 @@
-"""The TTLs compared, the recommendation and its reasons."""
+"""Choosing a TTL: the comparison table, the recommendation and its reasons."""
 
 import math
 
@@ -20,7 +20,7 @@ def row_of(choice, ttl_ms):
     return next(row for row in choice.rows if row.ttl_ms == ttl_ms)
 
 
-def test_the_ttl_is_the_decision_s():
+def test_the_ttl_matches_the_checklists_formula():
     extras = {"pause_ms": 40, "final_write_p99_ms": 10, "redis_p999_ms": 5}
     choice = choose_ttl(HUNDRED, **DAY, **extras)
     # the work bound is twice p99 (199): more than the longest run
@@ -31,7 +31,7 @@ def test_the_ttl_is_the_decision_s():
 
 
 @pytest.mark.parametrize("work_ms", [101, 150, 199])
-def test_a_run_outlasts_a_ttl_that_is_shorter_than_the_decision_asks_for(work_ms):
+def test_a_run_outlasts_a_ttl_one_millisecond_below_the_formula(work_ms):
     extras = {"pause_ms": 40, "redis_p999_ms": 5}
     enough = ttl({"work_bound_ms": work_ms, **extras})
     choice = choose_ttl(HUNDRED, **DAY, **extras, ttls_ms=[enough, enough - 1])
@@ -39,8 +39,8 @@ def test_a_run_outlasts_a_ttl_that_is_shorter_than_the_decision_asks_for(work_ms
     assert row_of(choice, enough - 1).expired_runs == 200 - work_ms + 1
 
 
-def test_the_decision_takes_the_numbers_with_the_mean_run():
-    """The mean, and not the median, says how long others wait."""
+def test_the_checklist_receives_the_mean_duration():
+    """Waiting time depends on the mean, not the median."""
     choice = choose_ttl([*HUNDRED, 5_000], **DAY, arrivals_per_s=2, pause_ms=40)
     assert choice.numbers["work_mean_ms"] == pytest.approx((15_050 + 5_000) / 101)
     decision = decide({"goal": "correct", "scope": "one_db", "busy": "wait"} | choice.numbers)
@@ -49,7 +49,7 @@ def test_the_decision_takes_the_numbers_with_the_mean_run():
     assert found["work_bound_ms"] == 5_000
 
 
-def test_expiries_a_day_and_their_limits():
+def test_expiries_per_day_and_their_confidence_bounds():
     choice = choose_ttl(HUNDRED * 20, **DAY, ttls_ms=[190])
     row = row_of(choice, 190)  # room for 188.1 ms: 12 of 100 outlast it
     assert (row.expired_runs, row.expiries_per_day) == (240, 120)
@@ -61,14 +61,14 @@ def test_expiries_a_day_and_their_limits():
     assert none_seen.expiries_per_day_high == pytest.approx(1_000 * 3 / 2_000, rel=0.003)
 
 
-def test_a_crash_blocks_for_the_ttl_and_callers_come_meanwhile():
+def test_callers_accumulate_for_one_ttl_after_a_crash():
     row = row_of(choose_ttl(HUNDRED, **DAY, arrivals_per_s=4), 5_000)
     assert row.waiting == 20
     spread = choose_ttl(HUNDRED, runs_per_day=86_400, recover_ms=5_000)
     assert row_of(spread, 5_000).waiting == 5 and "1 per second" in str(spread)
 
 
-def test_a_ttl_long_enough_that_costs_too_much_means_another_design():
+def test_renewal_is_recommended_when_the_ttl_would_delay_recovery():
     choice = choose_ttl(HUNDRED, runs_per_day=1_000, recover_ms=300, harm=False)
     assert (choice.ttl_ms, choice.renew_every_ms, choice.change_design) == (300, 100, True)
     assert "renewed every 100 ms" in choice.recommendation
@@ -76,13 +76,13 @@ def test_a_ttl_long_enough_that_costs_too_much_means_another_design():
     assert "No TTL rules out" not in str(choice), "nothing is harmed here"
 
 
-def test_a_long_tail_means_another_design():
+def test_a_long_tail_calls_for_another_design():
     choice = choose_ttl([*HUNDRED, 4_000], **DAY, harm=False)
     assert choice.change_design and "times as long as the median" in choice.changes[0]
     assert not choose_ttl([*HUNDRED, 4_000], **DAY, harm=False, hard_cap_ms=500).change_design
 
 
-def test_harm_means_another_design_whatever_the_ttl():
+def test_harmful_overlap_calls_for_rejecting_stale_writes():
     choice = choose_ttl(HUNDRED, **DAY)
     assert "reject stale writes" in choice.recommendation
     (change,) = choice.changes
@@ -91,7 +91,7 @@ def test_harm_means_another_design_whatever_the_ttl():
     assert not choose_ttl(HUNDRED, **DAY, harm=False).change_design
 
 
-def test_what_a_small_sample_cannot_say_is_said():
+def test_the_limits_of_a_small_sample_are_reported():
     text = " ".join(str(choose_ttl(HUNDRED, **DAY)).split())
     assert "unknown: needs 299 runs" in text and "unknown: needs 2,995 runs" in text
     assert "100 runs are too few for an upper bound on p99 (needs 299), p99.9 (needs 2,995)" in text
@@ -99,7 +99,7 @@ def test_what_a_small_sample_cannot_say_is_said():
     assert "a guess" not in str(choose_ttl(example_durations(), **DAY))
 
 
-def test_the_text_of_the_example_has_every_part():
+def test_the_report_has_every_section():
     text = str(choose_ttl(example_durations(), runs_per_day=20_000, recover_ms=5_000))
     for part in (
         "2,000 durations",
@@ -130,22 +130,22 @@ def test_the_text_of_the_example_has_every_part():
         (dict(harm="yes"), "harm='yes'"),
     ],
 )
-def test_numbers_that_cannot_be_are_named(given, part):
+def test_an_invalid_argument_is_named(given, part):
     with pytest.raises(LabkitError) as error:
         choose_ttl(HUNDRED, **{**DAY, **given})
     assert part in str(error.value)
 
 
-def test_a_million_runs_are_no_trouble():
+def test_a_million_durations_are_supported():
     values = np.random.default_rng(5).lognormal(5, 1, 1_000_000).tolist()
     text = str(choose_ttl(values, **DAY))
     assert "unknown: needs" not in text and "1,000,000 durations" in text
 
 
-# -- what the widget knows ------------------------------------------------------------------------
+# -- the widget's model ---------------------------------------------------------------------------
 
 
-def test_nothing_typed_is_lost():
+def test_invalid_input_is_kept_along_with_the_last_valid_result():
     chooser = Chooser()
     example = chooser.choice
     assert example is not None and "the example" in str(example)
@@ -164,12 +164,12 @@ def test_nothing_typed_is_lost():
 
 
 @pytest.mark.parametrize("text", ["20.000", "20,000", "1.200,5"])
-def test_a_number_that_can_be_two_is_asked_about(text):
+def test_an_ambiguous_number_is_rejected(text):
     chooser = Chooser(runs_per_day=text)
     assert f'"{text}" is ambiguous or not a number' in chooser.error and chooser.choice is None
 
 
-def test_a_doubt_is_settled_before_anything_is_recommended():
+def test_a_doubtful_unit_must_be_confirmed_before_a_recommendation():
     seconds = "0.3 0.28 0.31 0.29 0.305"
     with pytest.raises(LabkitError, match=r'unit="s" if they are seconds.*confirmed'):
         choose_ttl(read_durations(seconds), **DAY)
@@ -187,7 +187,7 @@ def test_a_doubt_is_settled_before_anything_is_recommended():
     assert chooser.warnings, "another number is another question"
 
 
-def test_a_file_counts_until_something_is_typed():
+def test_an_uploaded_file_is_used_until_text_is_entered():
     chooser = Chooser(text="300 280 310 290 305")
     chooser.upload("runs.csv", b"db_ms,all_ms\n1,10\n2,10\n3,10\n4,10\n5,10")
     assert "Several columns" in chooser.error
