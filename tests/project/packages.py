@@ -1,7 +1,7 @@
-"""What pyproject.toml, the lock and a conda file ask for, and where they contradict each other.
+"""Find conflicts between pyproject.toml, the lock file and a conda environment file.
 
-A version that one file allows and another forbids is a contradiction. So the files must give the
-same range, and the lock a version inside it: then no reader has packages that no test has seen.
+The files must specify the same version ranges, and the locked versions must lie within them, so
+that every installation method allows the same versions.
 """
 
 import re
@@ -14,9 +14,9 @@ from packaging.specifiers import SpecifierSet
 from packaging.utils import canonicalize_name
 from packaging.version import Version
 
-# Where conda-forge has another name for a package of ours.
+# Dependencies that have a different name on conda-forge.
 CONDA_NAMES = {"redis": "redis-py", "prometheus-client": "prometheus_client"}
-# What only the conda file names: pip itself and what comes by itself with pip but not there.
+# Listed only in the conda file: pip, and packages that a pip installation gets indirectly.
 CONDA_ONLY = {"pip", "lupa", "redis-server", "postgresql"}
 
 

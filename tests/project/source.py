@@ -1,4 +1,4 @@
-"""The files of the project, and what the modules of its two packages import and hold."""
+"""List the project's files, and analyze the imports and functions of its two packages."""
 
 import ast
 import io

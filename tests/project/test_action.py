@@ -1,4 +1,4 @@
-"""The GitHub Action: what its step does is run here, with a lock that many have written."""
+"""Run the GitHub Action's shell step locally, against a common buggy lock."""
 
 import os
 import subprocess
@@ -14,7 +14,7 @@ RELEASE = """$redis->eval('if redis.call("GET", KEYS[1]) == ARGV[1] then
 ACTION = yaml.safe_load((ROOT / "action.yml").read_text("utf-8"))
 
 
-def test_its_inputs_reach_the_shell_as_text_and_not_as_code():
+def test_inputs_reach_the_shell_only_through_environment_variables():
     (step, *_) = ACTION["runs"]["steps"]
     assert len(ACTION["inputs"]) == 3 and "${{" not in step["run"]
     assert {f"${{{{ inputs.{name} }}}}" for name in ACTION["inputs"]} == set(step["env"].values())
@@ -23,7 +23,7 @@ def test_its_inputs_reach_the_shell_as_text_and_not_as_code():
 
 @pytest.mark.needs("php", "downloads")
 @pytest.mark.skipif(sys.platform != "linux", reason="the GitHub Action (its runners are Linux)")
-def test_the_schedule_that_breaks_stands_in_the_summary_and_in_a_test(tmp_path):
+def test_a_counterexample_produces_a_summary_and_a_regression_test(tmp_path):
     worker = (ROOT / "examples/php/sell.php").read_text("utf-8")
     (tmp_path / "worker.php").write_text(worker)
     summary, results = tmp_path / "summary.md", tmp_path / "lock-lab"

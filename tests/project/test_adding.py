@@ -1,4 +1,4 @@
-"""The command that adds an extra: from where Lock Lab came, with the installer that is there."""
+"""The command that installs an extra uses Lock Lab's original source and an available installer."""
 
 import importlib.metadata
 import importlib.util
@@ -30,7 +30,7 @@ GIT = {"vcs_info": {"vcs": "git", "commit_id": "0"}}
     ],
 )
 @pytest.mark.parametrize("pip", [True, False])
-def test_it_names_the_place_that_lock_lab_came_from(monkeypatch, noted, wanted, pip):
+def test_the_install_command_uses_the_original_source(monkeypatch, noted, wanted, pip):
     record = SimpleNamespace(read_text=lambda name: noted and json.dumps(noted))
     monkeypatch.setattr(importlib.metadata, "distribution", lambda name: record)
     monkeypatch.setattr(importlib.util, "find_spec", lambda name: pip or None)

@@ -1,4 +1,4 @@
-"""`python -m labkit`: one screen, whatever is missing, with nothing in it that is private."""
+"""The installation check always fits on one screen and shows no private data."""
 
 import ast
 import importlib
@@ -64,7 +64,7 @@ def test_this_machine_is_ready_and_every_version_is_shown():
 
 
 @pytest.mark.parametrize("package", checkup.NEEDED)
-def test_without_any_one_package_it_is_not_ready_and_the_package_is_named(monkeypatch, package):
+def test_a_missing_package_is_named_and_fails_the_check(monkeypatch, package):
     break_package(monkeypatch, checkup.MISSING, package)
     shown, code = screen()
     assert code == 1
@@ -72,7 +72,7 @@ def test_without_any_one_package_it_is_not_ready_and_the_package_is_named(monkey
     assert shown.splitlines()[-1] == checkup.NOT_READY
 
 
-def test_the_tool_without_the_notebooks_is_ready_and_says_how_to_add_them(monkeypatch):
+def test_the_checker_alone_is_ready_without_the_workbook(monkeypatch):
     state = checkup._state
     monkeypatch.setattr(
         checkup,
@@ -88,21 +88,21 @@ def test_the_tool_without_the_notebooks_is_ready_and_says_how_to_add_them(monkey
     assert shown.splitlines()[-1] == checkup.READY_CHECKER_ONLY
 
 
-def test_an_old_package_is_named_with_what_is_needed(monkeypatch):
+def test_an_old_package_is_reported_with_the_minimum_version(monkeypatch):
     break_package(monkeypatch, checkup.TOO_OLD, "redis")
     shown, code = screen()
     assert code == 1
     assert "Too old: redis (0.0.1rc1, requires 8.0)." in shown
 
 
-def test_a_package_that_labkit_does_not_know_yet_is_named_too(monkeypatch):
+def test_a_too_new_package_is_reported_with_the_upper_bound(monkeypatch):
     break_package(monkeypatch, checkup.TOO_NEW, "redis")
     shown, code = screen()
     assert code == 1
     assert "Too new: redis (99.0, requires a version below 8.3)." in shown
 
 
-def test_a_package_that_cannot_be_loaded_is_named_without_its_folder(monkeypatch):
+def test_an_import_error_is_reported_without_its_path(monkeypatch):
     break_package(monkeypatch, checkup.BROKEN, "hiredis")
     shown, code = screen()
     assert code == 1
@@ -168,8 +168,8 @@ def test_the_worst_case_fits_one_screen(monkeypatch):
         "locklab/command/commands",
     ],
 )
-def test_a_python_that_is_too_old_can_read_it(module):
-    """At least as far as to say so. macOS still brings Python 3.9."""
+def test_entry_points_parse_on_python_3_9(module):
+    """macOS still ships Python 3.9, which must get far enough to report that it is too old."""
     ast.parse((ROOT / f"{module}.py").read_text("utf-8"), feature_version=(3, 9))
 
 
@@ -191,7 +191,7 @@ def test_nothing_private_is_shown(monkeypatch, tmp_path):
 
 
 @pytest.mark.skipif(os.name == "nt", reason="a PHP that does not work (its double is a script)")
-def test_a_php_that_does_not_work_does_no_harm(monkeypatch, tmp_path):
+def test_a_broken_php_does_not_fail_the_check(monkeypatch, tmp_path):
     for script in ("exit 1", "echo PHP Warning: no ini"):
         (tmp_path / "php").write_text(f"#!/bin/sh\n{script}\n")
         (tmp_path / "php").chmod(0o755)
@@ -208,9 +208,7 @@ def test_a_php_that_does_not_work_does_no_harm(monkeypatch, tmp_path):
         ("Windows", ["set LABKIT_REDIS_URL", "Google Chrome or Edge", "untested on Windows"]),
     ],
 )
-def test_what_is_missing_comes_with_how_to_get_it_and_is_no_reason_to_wait(
-    monkeypatch, system, advice
-):
+def test_missing_optional_programs_get_install_advice_and_pass(monkeypatch, system, advice):
     from locklab import servers
 
     monkeypatch.setattr(platform, "system", lambda: system)
@@ -223,7 +221,7 @@ def test_what_is_missing_comes_with_how_to_get_it_and_is_no_reason_to_wait(
     assert [text for text in advice if text not in shown] == []
 
 
-def test_the_versions_that_will_do_are_those_of_the_project():
+def test_accepted_versions_match_pyproject():
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
     asked = {r.name: r.specifier for r in requirements(project, "workbook")}
     assert checkup.NEEDED.keys() - {"lupa"} <= asked.keys()
@@ -233,7 +231,7 @@ def test_the_versions_that_will_do_are_those_of_the_project():
     assert checkup.NEEDED.keys() <= locked((ROOT / "requirements.lock").read_text("utf-8")).keys()
 
 
-def test_both_ways_to_ask_give_the_same_screen(capsys):
+def test_check_is_the_default_command(capsys):
     code = __main__.main([])
     without = capsys.readouterr().out
     assert __main__.main(["check"]) == code
@@ -241,7 +239,7 @@ def test_both_ways_to_ask_give_the_same_screen(capsys):
     assert f"locklab {labkit.__version__}" in without
 
 
-def test_a_further_command_gets_its_arguments_and_returns_its_code(monkeypatch, capsys):
+def test_a_subcommand_gets_its_arguments_and_returns_its_exit_code(monkeypatch, capsys):
     command = (lambda chosen: int(chosen.number), "x", lambda parser: parser.add_argument("number"))
     monkeypatch.setitem(__main__.COMMANDS, "decide", command)
     assert __main__.main(["decide", "7"]) == 7
@@ -250,7 +248,7 @@ def test_a_further_command_gets_its_arguments_and_returns_its_code(monkeypatch, 
     assert "decide" in capsys.readouterr().out
 
 
-def test_an_unknown_command_is_answered_with_the_known_ones(capsys):
+def test_an_unknown_command_lists_the_choices(capsys):
     with pytest.raises(SystemExit, match="2"):
         __main__.main(["chekc"])
     assert "check" in capsys.readouterr().err

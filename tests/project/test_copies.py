@@ -1,4 +1,4 @@
-"""The readers' copy follows the originals, and never loses what a reader made."""
+"""The reader's copies are updated from the originals without losing the reader's work."""
 
 import json
 import os
@@ -34,7 +34,7 @@ class Project:
     def __init__(self, folder: Path) -> None:
         self.source, self.copies = folder / "notebooks", folder / "my-notebooks"
         self.source.mkdir()
-        (folder / "lab.py").touch()  # by this the project's own folder is known
+        (folder / "lab.py").touch()  # marks the project folder
         self.original, self.mine = self.source / NAME, self.copies / NAME
         self.publish("print(1)")
 
@@ -60,7 +60,7 @@ def project(tmp_path: Path) -> Project:
     return Project(tmp_path)
 
 
-def test_a_reader_starts_without_outputs_and_counts(project):
+def test_a_new_copy_has_no_outputs_or_execution_counts(project):
     assert project.update() == []
     (cell,) = json.loads(project.mine.read_text())["cells"]
     assert (cell["outputs"], cell["execution_count"]) == ([], None)
@@ -74,7 +74,7 @@ def test_a_second_update_changes_nothing(project):
     assert {path: path.read_bytes() for path in project.copies.iterdir()} == before
 
 
-def test_an_untouched_copy_follows_its_original(project):
+def test_an_untouched_copy_is_updated(project):
     project.update()
     project.publish("print(2)")
     assert project.update() == [f"{NAME} was updated to the latest version."]
@@ -82,7 +82,7 @@ def test_an_untouched_copy_follows_its_original(project):
     assert project.aside() == {}
 
 
-def test_a_copy_that_was_only_run_follows_and_its_results_are_set_aside(project):
+def test_a_copy_that_was_only_run_is_updated_and_backed_up(project):
     project.update()
     ran = notebook("print(1)", "my result\n")
     project.mine.write_text(ran)
@@ -99,14 +99,14 @@ def test_an_edited_copy_is_kept(project):
     project.mine.write_text(edited)
     assert project.update() == []
     project.publish("print(2)")
-    for _ in range(2):  # it is said every time, until the reader decides
+    for _ in range(2):  # the notice repeats until the copy is reset
         (line,) = project.update()
         assert "yours is kept" in line
         assert "python3 lab.py reset 01" in line
         assert project.mine.read_text() == edited
 
 
-def test_a_copy_is_kept_when_nobody_knows_what_was_handed_out(project):
+def test_an_edited_copy_is_kept_when_the_checksum_record_is_damaged(project):
     project.update()
     edited = notebook("print('mine')")
     project.mine.write_text(edited)
@@ -118,7 +118,7 @@ def test_a_copy_is_kept_when_nobody_knows_what_was_handed_out(project):
 
 
 @pytest.mark.parametrize("broken", ["", "{", "[]", '{"cells": 3}', "\x00\xff"])
-def test_a_file_that_is_no_notebook_any_more_is_the_readers_too(project, broken):
+def test_a_corrupt_notebook_is_kept_and_backed_up_on_reset(project, broken):
     project.update()
     project.mine.write_text(broken, encoding="utf-8")
     project.publish("print(2)")
@@ -138,14 +138,14 @@ def test_other_files_of_the_reader_are_left_alone(project):
     assert (project.copies / "notes.ipynb").read_text() == "mine"
 
 
-def test_a_deleted_copy_comes_back(project):
+def test_a_deleted_copy_is_restored(project):
     project.update()
     project.mine.unlink()
     project.update()
     assert project.code() == "print(1)"
 
 
-def test_reset_sets_every_old_version_aside_under_its_own_name(project):
+def test_each_reset_creates_a_new_backup(project):
     project.update()
     for version in ("first", "second"):
         project.mine.write_text(notebook(version))
@@ -156,7 +156,7 @@ def test_reset_sets_every_old_version_aside_under_its_own_name(project):
     assert project.update() == []
 
 
-def test_reset_of_an_untouched_copy_leaves_nothing_behind(project):
+def test_reset_of_an_untouched_copy_creates_no_backup(project):
     project.update()
     assert project.reset() == [f"my-notebooks/{NAME} was reset."]
     assert project.aside() == {}
@@ -172,20 +172,18 @@ def test_a_notebook_is_found_by_number_or_name(project, name):
     assert find_by_number(name, originals(project.source)) == project.original
 
 
-def test_an_unknown_number_is_answered_with_the_known_ones(project):
+def test_an_unknown_number_lists_the_choices(project):
     with pytest.raises(WorkbookError, match=r"no notebook '7'. Choose from: 01\."):
         project.reset("7")
 
 
-def test_the_command_line_says_what_is_wrong_without_a_traceback(tmp_path, monkeypatch, capsys):
+def test_the_command_line_reports_errors_without_a_traceback(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     assert main(["regenerate"]) == 1
     assert "Run this in the project folder" in capsys.readouterr().err
 
 
-def test_in_any_other_folder_a_reader_gets_the_notebooks_of_the_package(
-    tmp_path, monkeypatch, capsys
-):
+def test_outside_the_project_the_packaged_notebooks_are_copied(tmp_path, monkeypatch, capsys):
     (tmp_path / "notebooks").mkdir()
     (tmp_path / "notebooks" / "01-of-somebody-else.ipynb").touch()
     monkeypatch.chdir(tmp_path)
@@ -199,7 +197,7 @@ def test_in_any_other_folder_a_reader_gets_the_notebooks_of_the_package(
     assert not (tmp_path / "my-notebooks" / "01-of-somebody-else.ipynb").exists()
 
 
-def test_reset_without_a_number_is_answered_with_the_known_ones(project, monkeypatch, capsys):
+def test_reset_without_a_number_lists_the_choices(project, monkeypatch, capsys):
     monkeypatch.chdir(project.source.parent)
     assert main(["reset"]) == 1
     assert "which notebook? Choose from: 01." in capsys.readouterr().err
@@ -242,7 +240,7 @@ def links(folder: Path) -> list[tuple[Path, str]]:
 
 @pytest.fixture
 def reader(tmp_path: Path) -> Path:
-    """Where a reader without a clone gets their copy."""
+    """The notebook folder of a reader who has no clone."""
     return tmp_path / "my-notebooks"
 
 
@@ -274,7 +272,7 @@ def test_work_in_the_old_subfolder_is_kept_and_mentioned_once(project):
     assert project.update() == []
 
 
-def test_the_notebook_that_the_reader_has_worked_on_last_is_known(reader):
+def test_the_most_recently_edited_notebook_is_found(reader):
     assert copies.most_recently_used(reader) is None
     copies.update(ROOT / "notebooks", reader)
     assert copies.most_recently_used(reader) is None

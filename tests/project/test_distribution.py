@@ -1,4 +1,4 @@
-"""The distribution `locklab`: a wheel and an sdist that hold everything, and work by themselves."""
+"""The wheel and the sdist are complete, and work without a checkout."""
 
 import json
 import os
@@ -88,7 +88,7 @@ def files_of_the_packages() -> set[str]:
 
 
 @pytest.mark.slow
-def test_the_wheel_holds_both_packages_with_data_and_notebooks_and_nothing_else(wheel):
+def test_the_wheel_contains_exactly_the_packages_data_and_notebooks(wheel):
     names = set(zipfile.ZipFile(wheel).namelist())
     ours = {name for name in names if ".dist-info/" not in name}
     assert ours == files_of_the_packages()
@@ -98,7 +98,7 @@ def test_the_wheel_holds_both_packages_with_data_and_notebooks_and_nothing_else(
 
 
 @pytest.mark.slow
-def test_the_sdist_holds_what_lab_py_needs_and_no_reader_s_work(unpacked):
+def test_the_sdist_contains_the_project_and_no_local_files(unpacked):
     top = {path.name for path in unpacked.iterdir()}
     assert top >= {
         "lab.py",
@@ -124,7 +124,7 @@ def test_the_wheel_from_the_sdist_is_the_same(unpacked, wheel, tmp_path):
     assert contents[0] == contents[1]
 
 
-# --- as somebody has it who has no checkout -----------------------------------------------------
+# --- installed without a checkout ---------------------------------------------------------------
 
 
 class Installed:
@@ -169,7 +169,7 @@ def tool(wheel, tmp_path_factory) -> Installed:
 
 
 @pytest.mark.slow
-def test_the_tool_brings_thirteen_packages_at_most_and_says_how_to_add_the_workbook(tool):
+def test_the_light_install_is_small_and_explains_how_to_add_the_workbook(tool):
     packages = uv("pip", "list", "--format=json", "--python", tool.python).stdout
     assert len(json.loads(packages)) <= 13
     alone = tool.run()
@@ -181,7 +181,7 @@ def test_the_tool_brings_thirteen_packages_at_most_and_says_how_to_add_the_workb
 
 @pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="programs as workers (they need Linux, macOS)")
-def test_the_tool_explores_a_program_and_says_how_to_see_the_schedule_again(tool):
+def test_the_light_install_explores_a_program_and_prints_a_replay_command(tool):
     (tool.folder / "worker.py").write_text(WORKER)
     found = tool.run(
         "explore",
@@ -201,7 +201,7 @@ def test_the_tool_explores_a_program_and_says_how_to_see_the_schedule_again(tool
 
 
 @pytest.mark.slow
-def test_the_tool_decides_and_writes_the_site(tool):
+def test_the_light_install_checks_a_record_and_builds_the_site(tool):
     record = ROOT / "tests" / "decision" / "saved" / "model-2.json"
     decided = tool.run("decide", "--check", str(record))
     assert "Reconciliation before retry" in decided.stdout, decided.stderr
@@ -211,8 +211,8 @@ def test_the_tool_decides_and_writes_the_site(tool):
 
 
 @pytest.mark.slow
-def test_every_module_of_the_tool_can_be_imported_without_jupyter_and_numpy(tool):
-    """One, made to be copied into a service, says that it needs prometheus-client."""
+def test_every_locklab_module_imports_in_the_light_install(tool):
+    """Only the metrics module, which is meant to be copied, also needs prometheus-client."""
     tool.install("prometheus-client")
     ran = subprocess.run([tool.python, "-I", "-c", IMPORT_ALL], capture_output=True, text=True)
     assert ran.returncode == 0, ran.stderr
@@ -220,7 +220,7 @@ def test_every_module_of_the_tool_can_be_imported_without_jupyter_and_numpy(tool
 
 
 @pytest.mark.slow
-def test_from_a_git_address_comes_the_workbook_and_opens_in_the_reader_s_folder(tmp_path):
+def test_the_workbook_installs_from_git_and_opens_in_the_current_folder(tmp_path):
     repository = tmp_path / "repository"
     for path in project_files():
         there = repository / path.relative_to(ROOT)
@@ -246,7 +246,7 @@ def test_from_a_git_address_comes_the_workbook_and_opens_in_the_reader_s_folder(
         said = ""
         while f"http://127.0.0.1:{port}/lab" not in said and (line := jupyter.stdout.readline()):
             said += line
-        while jupyter.poll() is None:  # Jupyter forgets a signal that comes before its loop runs
+        while jupyter.poll() is None:  # Jupyter ignores signals until its event loop starts
             jupyter.terminate()
             time.sleep(0.5)
     assert f"http://127.0.0.1:{port}/lab" in said, said

@@ -1,4 +1,4 @@
-"""Examples in docstrings do what they say, and every function that is offered has one."""
+"""Doctests pass, and every public function has an example."""
 
 import doctest
 import importlib
@@ -27,13 +27,13 @@ HARD = (
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=[pytest.mark.slow] * (name == SLOW)) for name in MODULES]
 )
-def test_examples_do_what_they_say(name):
+def test_doctests_pass(name):
     found = doctest.testmod(importlib.import_module(name), extraglobs={"__name__": "__main__"})
     assert found.attempted and not found.failed
 
 
 @pytest.mark.parametrize("name", sorted(locklab.EXPORTS))
-def test_what_is_offered_has_an_example(name):
+def test_every_export_has_an_example(name):
     thing = getattr(locklab, name)
     if isinstance(thing, type) and issubclass(thing, Exception):
         return
@@ -41,5 +41,5 @@ def test_what_is_offered_has_an_example(name):
     assert PROMPT in (thing.__doc__ or "") or f"({name}" in home.__doc__
 
 
-def test_hard_places_have_examples():
+def test_complex_modules_have_examples():
     assert set(HARD) <= set(MODULES)

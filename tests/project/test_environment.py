@@ -1,4 +1,4 @@
-"""pyproject.toml, the lock and the two conda files ask for the same packages, and all are used."""
+"""pyproject.toml, the lock file and the conda files agree, and declare every imported package."""
 
 import ast
 import re
@@ -25,12 +25,12 @@ def text_of(name: str) -> str:
 
 
 @pytest.mark.parametrize("conda", CONDA_FILES)
-def test_no_file_forbids_a_version_that_another_has(conda):
+def test_version_ranges_agree_across_files(conda):
     found = disagreements(text_of("pyproject.toml"), text_of("requirements.lock"), text_of(conda))
     assert not found, "\n".join([*found, "After a change in pyproject.toml: python3 lab.py lock"])
 
 
-def test_the_six_packages_of_the_plan_are_named_in_every_file():
+def test_the_core_packages_are_listed_in_every_file():
     project = tomllib.loads(text_of("pyproject.toml"))["project"]
     assert {requirement.name for requirement in requirements(project, "workbook")} >= PLAN
     assert locked(text_of("requirements.lock")).keys() >= PLAN
@@ -40,18 +40,18 @@ def test_the_six_packages_of_the_plan_are_named_in_every_file():
         assert named >= {"lupa"} | PROGRAMS, "what pip brings by itself has to be spelled out here"
 
 
-def test_who_needs_the_checker_alone_gets_the_same_versions():
+def test_the_examples_requirements_match_pyproject():
     project = tomllib.loads(text_of("pyproject.toml"))["project"]
     lines = [line for line in text_of("examples/requirements.txt").splitlines() if line[0] != "#"]
     assert set(lines) <= set(project["dependencies"])
 
 
-def test_conda_takes_everything_from_conda_forge():
+def test_conda_uses_only_conda_forge():
     for file in CONDA_FILES:
         assert yaml.safe_load(text_of(file))["channels"] == ["conda-forge", "nodefaults"]
 
 
-def test_the_lock_has_a_hash_for_everything_and_no_address():
+def test_the_lock_file_has_hashes_and_no_urls():
     text = text_of("requirements.lock")
     entries = re.split(r"(?m)^(?=[\w.-]+==)", text)[1:]
     assert len(entries) > 100
@@ -59,7 +59,7 @@ def test_the_lock_has_a_hash_for_everything_and_no_address():
     assert "://" not in text
 
 
-# --- what is asked for is used ------------------------------------------------------------------
+# --- imports are declared -----------------------------------------------------------------------
 
 
 def imported(code: str) -> set[str]:
@@ -73,7 +73,7 @@ def imported(code: str) -> set[str]:
     return modules
 
 
-def test_each_package_that_labkit_imports_is_asked_for():
+def test_every_imported_package_is_a_declared_dependency():
     project = tomllib.loads(text_of("pyproject.toml"))["project"]
     asked = {r.name.replace("-", "_") for r in requirements(project, "workbook")}
     known = asked | {"labkit", "locklab", *sys.stdlib_module_names}
@@ -99,14 +99,14 @@ def test_binder_gets_the_same_file():
 
 
 @pytest.mark.parametrize("script", ["binder/postBuild", ".ci/run", ".ci/install"])
-def test_scripts_can_be_run(script):
-    """Asked of git, because Windows has no such mode: what it stores is what Linux gets."""
+def test_scripts_are_executable(script):
+    """Check the mode stored in git, because Windows has no executable bit."""
     listed = subprocess.run(["git", "ls-files", "--stage", script], cwd=ROOT, capture_output=True)
     assert listed.stdout.startswith(b"100755"), f"git update-index --chmod=+x {script}"
 
 
 @pytest.mark.parametrize("script", ["binder/postBuild", ".ci/run", ".ci/install"])
-def test_scripts_have_no_error_that_bash_can_see(script):
+def test_scripts_have_valid_bash_syntax(script):
     if sys.platform == "win32":
         pytest.skip("the syntax of the scripts that only run on Linux (no bash)")
     assert subprocess.call(["bash", "-n", str(ROOT / script)]) == 0

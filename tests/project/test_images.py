@@ -1,9 +1,9 @@
-"""The image for Binder and the container for a class without internet, as far as that goes here.
+"""Check the Binder image and the offline classroom container without building them.
 
-No image is built here: that needs a container engine. Checked are the file that repo2docker would
-build from, and the commands of container/Containerfile that collect and install wheels, with a part
-of the lock and in a folder, not an image. Not checked: that conda finds the packages, and that
-postBuild runs to its end. `.github/workflows/images.yml` builds both, once a week.
+Building needs a container engine. These tests check the build file that repo2docker generates, and
+run the wheel commands of container/Containerfile in a temporary folder, on part of the lock file.
+They do not check that conda resolves the packages or that postBuild succeeds.
+`.github/workflows/images.yml` builds both images once a week.
 """
 
 import importlib.util
@@ -18,7 +18,7 @@ import pytest
 
 from tests.project.source import ROOT
 
-# In an environment of its own: with its 40 packages it has no place in our lock.
+# Runs in a separate environment, to keep its 40 dependencies out of the lock file.
 REPO2DOCKER = "jupyter-repo2docker==2026.4.0"
 CONTAINERFILE = ROOT / "container" / "Containerfile"
 each_containerfile = pytest.mark.parametrize(
@@ -42,7 +42,7 @@ def uv(*arguments: str, **settings) -> subprocess.CompletedProcess:
 @on_linux
 @pytest.mark.weekly
 @pytest.mark.needs("downloads")
-def test_repo2docker_takes_our_python_our_packages_and_our_script():
+def test_repo2docker_uses_our_python_environment_and_post_build_script():
     dry = ["repo2docker", "--no-build", "--debug", "--user-id=1000", "--user-name=reader", "."]
     run = ["tool", "run", "--python", sys.executable, "--from", REPO2DOCKER, *dry]
     ran = uv(*run, cwd=ROOT, timeout=300)
@@ -98,10 +98,10 @@ def part_of_the_lock(*names: str) -> str:
 @on_linux
 @pytest.mark.weekly
 @pytest.mark.needs("downloads")
-def test_the_wheels_that_the_containerfile_collects_are_all_that_installing_needs(tmp_path):
-    """Its own commands, on the part of the lock that the simulation needs; all of it takes 200 s.
+def test_the_collected_wheels_suffice_for_an_offline_install(tmp_path):
+    """Run the Containerfile's commands on the simulator's packages. The full lock takes 200 s.
 
-    Only the folders are replaced, and uv installs: the environment has no pip.
+    Only the paths are replaced. uv does the installation, because the environment has no pip.
     """
     lock, wheels = tmp_path / "requirements.lock", tmp_path / "wheels"
     names = ("redis", "hiredis", "fakeredis", "sortedcontainers", "lupa", "greenlet")

@@ -1,4 +1,4 @@
-"""Imports go one way, the tool needs no Jupyter, and to import a package costs next to nothing."""
+"""Imports are acyclic, locklab does not need Jupyter, and importing either package is cheap."""
 
 import ast
 import importlib
@@ -13,7 +13,7 @@ import labkit.ttl
 from tests.project.source import LABKIT, LOCKLAB, ROOT, import_table, imported_rooms, room_of
 
 HEAVY = {"redis", "fakeredis", "matplotlib", "ipywidgets", "greenlet", "numpy", "IPython"}
-#: What only notebooks need.
+#: Packages that only the notebooks need.
 OF_NOTEBOOKS = {
     "IPython",
     "ipykernel",
@@ -25,7 +25,7 @@ OF_NOTEBOOKS = {
     "numpy",
     "traitlets",
 }
-# They may use everything, and nothing may use them.
+# Entry points may import any subpackage, and are not listed in the import table.
 ENTRANCES = {"__init__", "__main__", "tests_to_copy", "compat"}
 #: These modules take released names from the compatibility layer.
 USE_COMPAT = {
@@ -52,11 +52,11 @@ def tool() -> list:
     return sorted(LOCKLAB.rglob("*.py"))
 
 
-def test_the_table_names_exactly_the_rooms_that_exist(table):
+def test_the_import_table_lists_exactly_the_existing_subpackages(table):
     assert set(table) == {room_of(module) for module in tool()} - ENTRANCES
 
 
-def test_the_table_goes_one_way(table):
+def test_the_import_table_is_acyclic(table):
     left = dict(table)
     while free := [part for part, allowed in left.items() if not allowed & left.keys()]:
         for part in free:
@@ -71,7 +71,7 @@ def test_every_import_is_in_the_table(table):
         where = module.relative_to(LOCKLAB.parent)
         package = ".".join(where.parent.parts)
         for target in imported_rooms(module.read_text("utf-8"), package):
-            allowed = table.get(room, set()) | {room, "__version__"}  # which is nothing but a text
+            allowed = table.get(room, set()) | {room, "__version__"}  # a plain string
             if where.as_posix() in USE_COMPAT:
                 allowed.add("compat")
             if target == "labkit" or room not in ENTRANCES and target not in allowed:
@@ -102,8 +102,8 @@ def imported_names(code, package):
             yield from (f"{module}.{alias.name}" for alias in node.names)
 
 
-def test_the_tool_can_be_imported_without_what_notebooks_need():
-    """Every module of it, in a Python in which Jupyter, matplotlib and numpy cannot be found."""
+def test_locklab_imports_without_the_notebook_packages():
+    """Import every module with Jupyter, matplotlib and numpy blocked."""
     names = [
         ".".join(module.relative_to(LOCKLAB.parent).with_suffix("").parts)
         for module in tool()
@@ -139,7 +139,7 @@ print("all")
         ("import labkitchen, redis\nfrom redis import Redis", []),
     ],
 )
-def test_imports_are_seen_in_every_form(code, rooms):
+def test_every_form_of_import_is_detected(code, rooms):
     assert list(imported_rooms(code, "locklab.drawing")) == rooms
 
 
@@ -149,14 +149,14 @@ def test_the_table_is_read_from_a_docstring():
 
 
 @pytest.mark.parametrize("package", ["locklab", "labkit"])
-def test_to_import_a_package_loads_nothing_heavy(package):
+def test_importing_a_package_loads_no_heavy_dependency(package):
     code = f"import {package}, sys; print(*sorted({HEAVY} & sys.modules.keys()))"
     ran = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert ran.stdout.split() == []
 
 
-def test_a_lazy_name_is_never_the_module_that_defines_it():
-    """A module of the same name would stand in its place once it has been loaded."""
+def test_no_lazy_export_has_the_name_of_a_submodule():
+    """Importing the submodule would shadow the export."""
     shadowed = []
     for init in [*LOCKLAB.rglob("__init__.py"), *LABKIT.rglob("__init__.py")]:
         package = importlib.import_module(".".join(init.parent.relative_to(ROOT).parts))
@@ -169,13 +169,13 @@ def test_a_lazy_name_is_never_the_module_that_defines_it():
     assert not shadowed
 
 
-def test_an_unknown_name_of_a_package_is_an_error_that_lists_the_others():
+def test_an_unknown_attribute_lists_the_exports():
     with pytest.raises(AttributeError, match=r"labkit\.ttl has no 'choose'\. It has: choose_ttl, "):
         labkit.ttl.choose  # noqa: B018
 
 
 @pytest.mark.parametrize("room", sorted(path.parent.name for path in LOCKLAB.glob("*/__init__.py")))
-def test_a_room_says_what_each_of_its_files_is_for(room):
+def test_a_package_docstring_mentions_each_of_its_modules(room):
     folder = LOCKLAB / room
     said = ast.get_docstring(ast.parse((folder / "__init__.py").read_text("utf-8"))) or ""
     files = {path.stem for path in folder.glob("*.py")} - {"__init__", "__main__"}

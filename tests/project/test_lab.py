@@ -1,4 +1,4 @@
-"""lab.py: what it says, which Python it takes, how it starts Jupyter, when it sets up."""
+"""lab.py: its commands, error messages, choice of Python and environment setup."""
 
 import os
 import subprocess
@@ -27,7 +27,7 @@ def no_set_up(monkeypatch):
 
 @pytest.fixture
 def calls(monkeypatch, no_set_up) -> list[tuple[str, ...]]:
-    """What lab.py would run in the project's Python, or become."""
+    """Record the commands that lab.py would run or exec."""
     made: list[tuple[str, ...]] = []
     monkeypatch.setattr(lab, "python", lambda *arguments: made.append(arguments) or 0)
     monkeypatch.setattr(lab, "exec_program", lambda command: made.append(tuple(command)) or 0)
@@ -41,7 +41,7 @@ def test_help_names_every_command(monkeypatch, capsys):
     assert [name for name in lab.COMMANDS if f"python3 lab.py {name}".rstrip() not in shown] == []
 
 
-def test_an_unknown_command_is_answered_with_the_known_ones(monkeypatch, capsys, calls):
+def test_an_unknown_command_lists_the_choices(monkeypatch, capsys, calls):
     assert run_main(monkeypatch, "tset") == 1
     said = capsys.readouterr().err
     assert "no command 'tset'" in said
@@ -49,7 +49,7 @@ def test_an_unknown_command_is_answered_with_the_known_ones(monkeypatch, capsys,
     assert calls == []
 
 
-def test_a_superfluous_word_is_refused(monkeypatch, capsys, calls):
+def test_an_extra_argument_is_rejected(monkeypatch, capsys, calls):
     assert run_main(monkeypatch, "--edit", "01") == 1
     assert "'--edit' takes no arguments, but got '01'" in capsys.readouterr().err
     assert calls == []
@@ -71,7 +71,7 @@ def test_a_superfluous_word_is_refused(monkeypatch, capsys, calls):
         (["test", "tests/engine", "-k", "replay"], ("-m", "tests", "tests/engine", "-k", "replay")),
     ],
 )
-def test_each_command_runs_the_right_thing(monkeypatch, calls, typed, expected):
+def test_each_command_runs_the_expected_program(monkeypatch, calls, typed, expected):
     assert run_main(monkeypatch, *typed) == 0
     assert calls == [expected]
 
@@ -129,7 +129,7 @@ def test_a_supported_python_on_the_path_takes_over_if_it_runs(monkeypatch, calls
 
 @pytest.fixture
 def installs(monkeypatch, fake_project) -> list[str]:
-    """A set-up in which nothing is installed; what it tried, in order."""
+    """Record the setup commands in order, without installing anything."""
     tried: list[str] = []
 
     def call(command: list[str], **_: object) -> int:
@@ -155,7 +155,7 @@ def test_set_up_installs_the_lock_and_then_labkit_once(installs):
 
 
 @pytest.mark.parametrize("changed", ["requirements.lock", "pyproject.toml"])
-def test_set_up_runs_again_when_what_is_wanted_changes(installs, fake_project, changed):
+def test_set_up_runs_again_when_the_requirements_change(installs, fake_project, changed):
     lab.set_up()
     del installs[:]
     (fake_project / changed).write_text("two==2\n")
@@ -173,27 +173,27 @@ def test_set_up_runs_again_in_a_folder_that_was_moved(installs, fake_project, mo
     assert installs
 
 
-def test_pip_helps_out_when_uv_cannot(installs, monkeypatch):
+def test_pip_is_the_fallback_when_uv_fails(installs, monkeypatch):
     monkeypatch.setattr(lab, "install_with_uv", lambda: 1)
     assert lab.set_up() == 0
     assert any(line.startswith("-m pip install --quiet --require-hashes") for line in installs)
 
 
-def test_a_failed_set_up_says_so_and_is_tried_again(installs, monkeypatch, capsys):
+def test_a_failed_set_up_is_reported_and_not_marked_as_done(installs, monkeypatch, capsys):
     monkeypatch.setattr(lab, "install", lambda *_: 1)
     assert lab.set_up() == 1
     assert "could not be installed" in capsys.readouterr().err
     assert not lab.STAMP.exists()
 
 
-def test_a_python_without_venv_says_which_package_brings_it(installs, monkeypatch, capsys):
+def test_a_missing_venv_module_names_the_package_to_install(installs, monkeypatch, capsys):
     monkeypatch.setattr(lab.importlib.util, "find_spec", lambda name: None)
     assert lab.set_up() == 1
     assert "python3-venv" in capsys.readouterr().err
     assert installs == []
 
 
-def test_a_warning_that_a_reader_cannot_act_on_is_not_printed(monkeypatch, recwarn):
+def test_jupyters_deprecation_warning_is_suppressed(monkeypatch, recwarn):
     def jupyter(*_, **__):
         said = "ServerApp.token config is deprecated in jupyter-server 2.0"
         warnings.warn_explicit(said, DeprecationWarning, "traitlets.py", 1, "traitlets.traitlets")

@@ -1,4 +1,4 @@
-"""What lies where, how long a function is, and what no file may contain."""
+"""The repository's layout, the length of functions, and forbidden file contents."""
 
 from tests.project.source import (
     ROOT,
@@ -14,11 +14,11 @@ ALLOWED = NEEDED | {
     *("action.yml", "examples", "pyproject.toml", "requirements.lock"),
 }
 HOSTS = ("pypi" + ".org", "python" + "hosted.org", "registry." + "npmjs", "deb." + "debian.org")
-#: A function longer than a screen wants a reason.
+#: A function should fit on one screen.
 FUNCTION_LINES = 60
 
 
-def test_the_top_level_holds_what_it_should_and_no_more():
+def test_the_top_level_has_only_the_expected_entries():
     top = {path.relative_to(ROOT).parts[0] for path in project_files()}
     assert top - ALLOWED == set(), "new at the top level: put it into a folder, or allow it here"
     assert NEEDED - top == set(), "missing at the top level"
@@ -30,7 +30,7 @@ def test_no_file_names_a_package_registry():
     assert not named
 
 
-def test_no_file_has_windows_line_ends():
+def test_no_file_has_windows_line_endings():
     crlf = [p for p in project_files() if p.suffix != ".png" and b"\r\n" in p.read_bytes()]
     assert not crlf
 

@@ -1,4 +1,4 @@
-"""Which program `python -m labkit.workbook` becomes, and with which options."""
+"""Which program `python -m labkit.workbook` starts, and with which options."""
 
 import os
 import runpy
@@ -14,7 +14,7 @@ from locklab.command import screen
 
 @pytest.fixture
 def became(tmp_path, monkeypatch) -> list[str]:
-    """A project's folder, and the program that the commands below have become, with its options."""
+    """Create a project folder, and record the program that is started and its options."""
     for folder in ("notebooks", "my-notebooks"):
         (tmp_path / folder).mkdir()
     for name in ("02-second.ipynb", "01-first.ipynb"):
@@ -53,7 +53,9 @@ def test_the_originals_are_opened_with_a_warning_and_nothing_is_copied(became, t
     assert list((tmp_path / "my-notebooks").iterdir()) == []
 
 
-def test_without_originals_it_says_so_and_opens_nothing(became, tmp_path, monkeypatch, capsys):
+def test_opening_the_originals_outside_the_project_is_an_error(
+    became, tmp_path, monkeypatch, capsys
+):
     monkeypatch.chdir(tmp_path / "my-notebooks")
     assert main(["open", "--originals"]) == 1
     assert "Run this in the project folder" in capsys.readouterr().err
@@ -80,7 +82,7 @@ def test_a_browser_is_opened_only_where_there_is_a_desktop(
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows has no root user")
 @pytest.mark.parametrize("user", [0, 1000])
-def test_jupyter_may_run_as_root_and_only_on_this_machine(monkeypatch, user):
+def test_jupyter_may_run_as_root_and_listens_only_on_localhost(monkeypatch, user):
     monkeypatch.setattr(os, "geteuid", lambda: user)
     options = opening.jupyter_options(Path("notebooks"))
     assert ("--allow-root" in options) == (user == 0)

@@ -62,7 +62,7 @@ def test_no_other_file_uses_private_names_of_other_packages():
     assert len(private_names_used(wrappers) - own) > 20
 
 
-def test_attributes_and_imports_are_seen():
+def test_private_attributes_and_imports_are_detected():
     tree = ast.parse("import _a\nfrom b._c import _d\nself._own = x._e.__f\ny._replace()\n")
     assert private_names_used(tree) - defined(tree) == {"_a", "_c", "_d", "_e"}
 

@@ -1,4 +1,4 @@
-"""Running the notebooks again stores what repeats, and only that."""
+"""Regenerating a notebook stores only reproducible output."""
 
 import nbformat
 import pytest
@@ -34,7 +34,7 @@ def path(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_second_run_changes_no_byte(path, monkeypatch, capfd):
+def test_regeneration_is_idempotent(path, monkeypatch, capfd):
     monkeypatch.chdir(path.parents[1])
     assert main(["regenerate"]) == 0
     first = path.read_bytes()

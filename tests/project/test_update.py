@@ -1,4 +1,4 @@
-"""An update never collides with what a reader wrote: with a real clone and a real `git pull`."""
+"""Updating with `git pull` in a real clone never overwrites the reader's work."""
 
 import json
 import shutil
@@ -89,7 +89,7 @@ def reader(tmp_path: Path, upstream: Upstream) -> Reader:
     return Reader(tmp_path / "clone", upstream)
 
 
-def test_git_never_sees_what_a_reader_does_in_the_copy(reader):
+def test_git_ignores_the_readers_copies(reader):
     put_first(reader.mine / FIRST, "mine")
     (reader.mine / "notes.ipynb").write_text("mine")
     (reader.mine / ".ipynb_checkpoints").mkdir()
@@ -98,7 +98,7 @@ def test_git_never_sees_what_a_reader_does_in_the_copy(reader):
     assert reader.changes() == ""
 
 
-def test_an_update_leaves_an_edited_copy_alone_and_reset_brings_the_new_one(reader, upstream):
+def test_an_edited_copy_survives_an_update_until_it_is_reset(reader, upstream):
     put_first(reader.mine / FIRST, "what I found out")
     mine = (reader.mine / FIRST).read_bytes()
     upstream.change(FIRST, "a better text")
@@ -118,7 +118,7 @@ def test_an_update_leaves_an_edited_copy_alone_and_reset_brings_the_new_one(read
     assert reader.changes() == ""
 
 
-def test_an_untouched_copy_follows_an_update(reader, upstream):
+def test_an_untouched_copy_is_updated(reader, upstream):
     upstream.change(FIRST, "a better text")
     reader.pull()
     assert "was updated to the latest version" in reader.copy()
@@ -126,7 +126,7 @@ def test_an_untouched_copy_follows_an_update(reader, upstream):
 
 
 @pytest.mark.parametrize("renamed", [True, False])
-def test_work_in_a_notebook_that_is_renamed_or_removed_stays(reader, upstream, renamed):
+def test_work_in_a_renamed_or_removed_notebook_is_kept(reader, upstream, renamed):
     put_first(reader.mine / FIRST, "what I found out")
     old = upstream.folder / "notebooks" / FIRST
     old.rename(old.with_name(OTHER if renamed else "09-something-else.ipynb"))
@@ -137,8 +137,8 @@ def test_work_in_a_notebook_that_is_renamed_or_removed_stays(reader, upstream, r
     assert (reader.mine / OTHER).exists() == renamed
 
 
-def test_an_edited_original_is_the_one_thing_that_git_sees_and_does_not_overwrite(reader, upstream):
-    """`--edit` is for authors. Git stops rather than lose anything, and lab.py says so before."""
+def test_git_refuses_to_overwrite_an_edited_original(reader, upstream):
+    """`--edit` is for authors, and lab.py warns that such edits may conflict with updates."""
     put_first(reader.folder / "notebooks" / FIRST, "mine")
     upstream.change(FIRST, "a better text")
     assert f"notebooks/{FIRST}" in reader.changes()
