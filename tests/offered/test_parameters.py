@@ -26,8 +26,8 @@ REPORT = {
 }
 
 
-def test_the_report_of_the_model(answers):
-    """p99 40 s, longest 70 s, pause 10 s, last write 2 s: bound 80 s, TTL 92 / 0.99 = 92.93 s."""
+def test_ttl_and_deadline_for_a_report_job(answers):
+    """p99 40 s, max 70 s, pause 10 s, final write 2 s: bound 80 s, TTL 92 / 0.99 = 92.93 s."""
     found = values(answers, "S01", **REPORT)
     assert found["work_bound_ms"] == 80_000
     assert found["ttl_ms"] == 92_930  # 92,929.29 rounded up
@@ -36,15 +36,15 @@ def test_the_report_of_the_model(answers):
     assert (capped["work_bound_ms"], capped["ttl_ms"]) == (60_000, 72_728)  # 72,000 / 0.99
 
 
-def test_the_longest_run_seen_wins_over_twice_the_99_percent_mark(answers):
+def test_the_work_bound_is_the_maximum_if_that_exceeds_twice_p99(answers):
     assert values(answers, "S01", work_p99_ms=300, work_max_ms=700)["work_bound_ms"] == 700
 
 
-def test_the_way_to_redis_is_part_of_the_ttl(answers):
+def test_the_ttl_includes_the_redis_round_trip(answers):
     assert values(answers, "S01", hard_cap_ms=980, redis_p999_ms=10)["ttl_ms"] == 1_000
 
 
-def test_what_was_not_given_is_named(answers):
+def test_assumed_and_missing_inputs_are_listed(answers):
     ttl = parameter(answers, "ttl_ms", "S01", hard_cap_ms=99)
     assert ttl.value == 100
     assert ttl.assumed == ("pause_ms", "final_write_p99_ms", "redis_p999_ms")
@@ -55,8 +55,8 @@ def test_what_was_not_given_is_named(answers):
 RENEWED = {"recover_ms": 30_000, "redis_p999_ms": 500, "final_write_p99_ms": 1_000}
 
 
-def test_renewal_of_the_model(answers):
-    """TTL 30 s, time-out 0.5 s, last write 1 s: renew every 10, stop at 28.7, tolerate 18.2."""
+def test_renewal_timings(answers):
+    """TTL 30 s, timeout 0.5 s, final write 1 s: renew every 10, stop at 28.7, tolerate 18.2."""
     found = values(answers, "S16", **RENEWED)
     assert found["ttl_ms"] == 30_000
     assert found["renew_every_ms"] == 10_000
@@ -81,13 +81,13 @@ def test_the_client_times_out_long_before_the_ttl(answers):
     assert found["client_timeout_ms"] == 121  # 120.3 rounded up
 
 
-def test_a_ttl_that_blocks_too_long_after_a_crash(answers):
+def test_a_ttl_that_delays_crash_recovery_is_noted(answers):
     ttl = parameter(answers, "ttl_ms", "S06", hard_cap_ms=990, recover_ms=900)
     assert ttl.notes == ("blocks_too_long",)
 
 
-def test_load_and_busy(answers):
-    """0.5/s x 2 s: load 1, half of the attempts find it taken, and a line only grows."""
+def test_load_and_busy_share(answers):
+    """0.5/s x 2 s: load 1, so half of the attempts fail and a queue grows without bound."""
     found = values(answers, "S01", arrivals_per_s=0.5, work_mean_ms=2_000)
     assert (found["load"], found["busy_share"]) == (1, 0.5)
     assert values(answers, "S01", arrivals_per_s=0.3, work_mean_ms=1_000)[
@@ -97,14 +97,14 @@ def test_load_and_busy(answers):
     assert (wait.value, wait.notes) == (None, ("no_end",))
 
 
-def test_waiting_in_line(answers):
-    """Load 0.5, 100 ms each: 0.5 x 100 / 0.5 = 100 ms; five workers, 99 % in 300 ms: 4 x 300."""
+def test_mean_and_worst_queue_wait(answers):
+    """Load 0.5, 100 ms each: 0.5 x 100 / 0.5 = 100 ms. Five workers, p99 300 ms: 4 x 300."""
     found = values(answers, "S12", arrivals_per_s=5, work_mean_ms=100, work_p99_ms=300, workers=5)
     assert found["queue_wait_ms"] == 100
     assert found["worst_wait_ms"] == 1_200
 
 
-def test_the_limit_for_waiting(answers):
+def test_the_wait_limit(answers):
     """2,000 - 300 - 50 = 1,650; with a pool of 20 and 5 x 0.5 conflicts: 2 / 2.5 = 0.8 s."""
     numbers = {"caller_deadline_ms": 2_000, "work_p99_ms": 300, "final_write_p99_ms": 50}
     assert values(answers, "S03", **numbers)["wait_limit_ms"] == 1_650
@@ -136,14 +136,14 @@ def test_retries_with_full_jitter(answers):
     [(0.2, 1.25, ()), (0.5, 2, ("too_many_tries",)), (2, None, ("no_end",))],
 )
 def test_optimistic_attempts(answers, rate, tries, notes):
-    """While somebody works on it, a second write is refused: 1 / (1 - load)."""
+    """A concurrent write forces a retry, so the expected attempts are 1 / (1 - load)."""
     answers = answers("S19", arrivals_per_s=rate, work_mean_ms=1_000)
     found = {p.id: p for p in decide(answers).instead("D04").parameters}["optimistic_attempts"]
     assert (found.value, found.notes) == (tries, notes)
 
 
-def test_retries_end_before_the_receiver_forgets(answers):
-    """A quarter of an hour: 13.5 minutes."""
+def test_retries_end_before_the_idempotency_key_expires(answers):
+    """A key that is retained for 15 minutes allows retries for 13.5 minutes."""
     found = values(answers, "S02", key_retention_ms=900_000)
     assert found["retry_horizon_ms"] == 810_000
     assert found["own_key_retention_ms"] == 72 * 3_600_000
@@ -151,7 +151,7 @@ def test_retries_end_before_the_receiver_forgets(answers):
     assert month["own_key_retention_ms"] == 27 * 86_400_000 + 5_000
 
 
-def test_a_message_comes_back_after_the_work(answers):
+def test_the_visibility_timeout_exceeds_the_work(answers):
     assert values(answers, "S12", hard_cap_ms=960, pause_ms=30)["visibility_ms"] == 1_000
 
 
@@ -170,23 +170,23 @@ def test_transactions_are_short(answers):
         ({"hard_cap_ms": 9_901, "recover_ms": 10_000}, "long"),
     ],
 )
-def test_the_class_of_the_duration(numbers, dur):
+def test_duration_categories(numbers, dur):
     assert decide(numbers).used.values["dur"] == dur
 
 
 @pytest.mark.parametrize(("rate", "cont"), [(0.29, "low"), (0.3, "high")])
-def test_the_class_of_contention(rate, cont):
+def test_contention_categories(rate, cont):
     used = decide({"arrivals_per_s": rate, "work_mean_ms": 1_000}).used
     assert used.values["cont"] == cont
 
 
 @pytest.mark.parametrize(("rate", "saturated"), [(0.79, False), (0.8, True)])
-def test_a_saturated_key_is_warned_of(rate, saturated):
+def test_a_saturated_key_gets_a_warning(rate, saturated):
     warnings = decide({"arrivals_per_s": rate, "work_mean_ms": 1_000}).warnings
     assert ("W09_SATURATED_KEY" in warnings) == saturated
 
 
-def test_a_parameter_as_a_line(answers):
+def test_a_parameter_is_shown_with_its_formula(answers):
     decision = decide(answers("S01", hard_cap_ms=99, pause_ms=0, redis_p999_ms=1))
     line = decision.explanation.parameter(decision.parameters[1])
     assert line == (

@@ -1,4 +1,4 @@
-"""A choice of workers, each explored when it is asked for."""
+"""The widget that offers a choice of workers and explores one on request."""
 
 import pytest
 
@@ -26,7 +26,7 @@ def controls(twin):
     return question, dropdown, button, shown
 
 
-def test_nothing_is_tried_before_it_is_asked_for():
+def test_a_worker_is_explored_only_on_request():
     _, dropdown, button, shown = controls(select("Which?", CHOICES, check=mutual_exclusion))
     assert "def without_a_lock" in shown.value
     assert "Result:" not in shown.value
@@ -40,12 +40,12 @@ def test_nothing_is_tried_before_it_is_asked_for():
     assert "holds within bounds" in shown.value
 
 
-def test_each_is_explored_once():
+def test_explorations_are_cached():
     selection = Selection(CHOICES, make=lambda worker: worker, check=mutual_exclusion)
     assert selection.explore("no lock") is selection.explore("no lock")
 
 
-def test_what_a_reader_writes_is_escaped():
+def test_user_text_is_escaped():
     twin = select("<Which>?", CHOICES, check=mutual_exclusion)
     question, _, button, shown = controls(twin)
     button.click()
@@ -55,14 +55,14 @@ def test_what_a_reader_writes_is_escaped():
     assert "<summary>a &lt;lock&gt;</summary>" in html
 
 
-def test_a_stored_notebook_holds_the_code_of_each_choice_folded():
+def test_the_static_form_has_the_folded_code_of_each_choice():
     html = select("Which?", CHOICES, check=mutual_exclusion)._repr_mimebundle_()["text/html"]
     for code in "def without_a_lock(me)", "def with_a_lock(me)":
         assert code in html
     assert html.count("<li><details><summary>") == len(CHOICES)
 
 
-def test_its_text_names_the_choices():
+def test_repr_lists_the_choices():
     assert repr(select("Which?", CHOICES, check=mutual_exclusion)) == (
         "select: Which? (no lock | a <lock>)"
     )
@@ -77,12 +77,12 @@ def test_a_worker_that_cannot_be_explored_is_undecided():
     assert "UNDECIDED: MONITOR" in shown.value
 
 
-def test_without_choices_it_says_what_to_give():
+def test_empty_choices_give_a_usage_message():
     with pytest.raises(LabkitError, match="Give label: worker"):
         select("Which?", {}, check=mutual_exclusion)
 
 
-def test_a_choice_may_be_the_part_that_differs():
+def test_make_builds_a_worker_from_the_choice():
     def work(me):
         me.redis.incr("work")
 

@@ -1,6 +1,6 @@
-"""Answers of many kinds, as readers write them: three right ones at least, and five wrong ones.
+"""A range of correct and incorrect answers to the exercises in the released notebooks.
 
-What is said to a wrong one stands in the test of its notebook; here it is only judged.
+Only the grade is checked here. Each notebook's own test module checks the feedback.
 """
 
 import contextlib
@@ -36,7 +36,7 @@ def answer(mark, solved, make=lambda worker: worker):
     return add
 
 
-# -- 00: repair it, without a lock ----------------------------------------------------------------
+# -- 00: fix the lost update without a lock -------------------------------------------------------
 
 nb00 = exercises.nb00
 
@@ -176,7 +176,7 @@ def takes_a_lock_in_redis(me):
     return balance >= 30
 
 
-# -- 01: a crash leaves no lock for ever; patience ------------------------------------------------
+# -- 01: expiry after a crash; retries ------------------------------------------------------------
 
 
 def work(me):
@@ -277,7 +277,7 @@ def goes_in_before_it_has_ended(me):
     return me.redis.set("lock", me.name, nx=True, px=100) or me.redis.pttl("lock") < 50
 
 
-# -- 02: renew it; ask again ----------------------------------------------------------------------
+# -- 02: renewal; retrying after a timeout --------------------------------------------------------
 
 nb02 = exercises.nb02
 
@@ -359,7 +359,7 @@ def deletes_and_asks_again(me, token):
         return bool(me.redis.set("lock", token, nx=True, px=100))
 
 
-# -- 04: refuse the late one ----------------------------------------------------------------------
+# -- 04: reject the stale write -------------------------------------------------------------------
 
 nb04 = exercises.nb04
 SAVE = "UPDATE page SET text = ?, fence = ? WHERE id = 1"
@@ -458,7 +458,7 @@ def replaces_the_payout(me):
     return "paid"
 
 
-# -- 05b: let both in; 07: pay once ---------------------------------------------------------------
+# -- 05b: concurrent withdrawals; 07: pay once ----------------------------------------------------
 
 nb05b, nb07 = exercises.nb05b, exercises.nb07
 
@@ -514,7 +514,7 @@ def takes_a_new_key(me):
     return "paid"
 
 
-# -- a third right answer where the other tests have two ------------------------------------------
+# -- additional correct answers -------------------------------------------------------------------
 
 nb03, nb06, nb08 = exercises.nb03, exercises.nb06, exercises.nb08
 
@@ -616,6 +616,6 @@ def renews_before_it_writes(me):
 
 
 @pytest.mark.parametrize(("mark", "worker", "solved"), ANSWERS)
-def test_an_answer_is_judged_by_what_it_does(mark, worker, solved):
+def test_answers_are_graded_by_behavior(mark, worker, solved):
     found = mark(worker)
     assert found.solved == solved, found

@@ -1,4 +1,4 @@
-"""The opening and each exercise: several right answers, and wrong ones told apart."""
+"""The graders of released notebook 00 accept correct answers and explain wrong ones."""
 
 import contextlib
 
@@ -11,7 +11,7 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize("schedules", [("A A B B", "B B A A"), ("bbaa".upper(), "AABB")])
-def test_both_orders_solve_the_opening(schedules):
+def test_both_serial_schedules_solve_the_opening(schedules):
     mark = nb00.keep_the_money(*schedules)
     assert mark.solved
     assert "the 2 of 6 schedules" in mark.sentence
@@ -28,7 +28,7 @@ def test_both_orders_solve_the_opening(schedules):
         ((), "You have found 0."),
     ],
 )
-def test_what_is_missing_or_wrong_is_said(schedules, sentence):
+def test_missing_or_wrong_schedules_get_specific_feedback(schedules, sentence):
     mark = nb00.keep_the_money(*schedules)
     assert not mark.solved
     assert sentence in str(mark) and "partial" not in str(mark)
@@ -55,7 +55,7 @@ def watching(me):
 
 
 @pytest.mark.parametrize("worker", [one_command, one_script, watching])
-def test_every_right_repair_is_praised_for_what_it_is(worker):
+def test_correct_fixes_pass_with_matching_feedback(worker):
     mark = nb00.repair_it(worker)
     assert mark.solved
     assert ("With one command there is no gap" in mark.sentence) == (worker is not watching)
@@ -93,13 +93,13 @@ def takes_too_much(me):
         (takes_too_much, "and 40 is left instead of 70"),
     ],
 )
-def test_wrong_repairs_get_their_own_sentence(worker, sentence):
+def test_wrong_fixes_get_specific_feedback(worker, sentence):
     mark = nb00.repair_it(worker)
     assert not mark.solved
     assert sentence in mark.sentence
 
 
-def test_orders_are_counted_by_running_them():
+def test_schedule_counts_are_checked_by_exploration():
     assert "6 of 90: 7 %" in nb00.count_them(3, orders=90, right=6).sentence
     assert "right for 4. Here it is three" in nb00.count_them(4, orders=2_520, right=24).sentence
 
@@ -112,7 +112,7 @@ def test_orders_are_counted_by_running_them():
         (90, 90, "not 90 of them"),
     ],
 )
-def test_wrong_counts_say_which_one(orders, right, sentence):
+def test_feedback_names_the_wrong_count(orders, right, sentence):
     mark = nb00.count_them(3, orders=orders, right=right)
     assert not mark.solved
     assert sentence in mark.sentence

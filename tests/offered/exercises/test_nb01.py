@@ -1,4 +1,4 @@
-"""Each exercise takes several right answers, and tells wrong ones apart."""
+"""The graders of released notebook 01 accept correct answers and explain wrong ones."""
 
 import pytest
 
@@ -30,7 +30,7 @@ def always_says_yes(me):
         (always_says_yes, "the account held 30, 2 workers took 30 each, and 0 is left"),
     ],
 )
-def test_the_last_30_are_given_to_one(worker, reason):
+def test_mishandling_the_last_30_gets_specific_feedback(worker, reason):
     mark = str(nb01.one_statement(worker))
     assert "there is only enough money for one of them." in mark
     assert reason in mark
@@ -39,19 +39,19 @@ def test_the_last_30_are_given_to_one(worker, reason):
 # -- exercise 1 -----------------------------------------------------------------------------------
 
 
-def test_the_shortest_schedule_is_as_long_as_the_search_says():
+def test_the_stored_shortest_schedule_matches_the_search():
     found = explore(nb01.looks_twice, check=mutual_exclusion, pauses=0).counterexample
     assert str(found.schedule) == nb01.SHORTEST_LOOKS_TWICE
 
 
 @pytest.mark.parametrize("schedule", ["AABBBA", "A B A B A B", "B B A A A B"])
-def test_any_breaking_schedule_solves_the_first_exercise(schedule):
+def test_any_counterexample_solves_the_first_exercise(schedule):
     mark = nb01.break_it(schedule)
     assert mark.solved
     assert "Your schedule has 6 steps, and none is shorter." in mark.sentence
 
 
-def test_a_longer_breaking_schedule_is_told_the_shortest_length(monkeypatch):
+def test_feedback_on_a_longer_counterexample_gives_the_shortest_length(monkeypatch):
     monkeypatch.setattr(nb01, "SHORTEST_LOOKS_TWICE", "A B A B")
     assert "has 6 steps, and the shortest has 4." in nb01.break_it("A B A B A B").sentence
 
@@ -65,7 +65,7 @@ def test_a_longer_breaking_schedule_is_told_the_shortest_length(monkeypatch):
         ("A x", '"x" is not a valid step'),
     ],
 )
-def test_schedules_that_break_nothing_get_a_sentence_that_helps(schedule, sentence):
+def test_schedules_without_a_violation_get_a_hint(schedule, sentence):
     mark = nb01.break_it(schedule)
     assert not mark.solved
     assert sentence in str(mark)
@@ -127,7 +127,7 @@ def without_a_section(me):
 
 
 @pytest.mark.parametrize("worker", [one_command, one_transaction, one_script])
-def test_every_right_repair_solves_the_second_exercise(worker):
+def test_atomic_acquires_solve_the_second_exercise(worker):
     mark = nb01.repair_it(worker)
     assert mark.solved, mark
     assert "The invariant holds in all" in mark.sentence
@@ -173,7 +173,7 @@ def slip_of_the_pen(me):
         ),
     ],
 )
-def test_each_typical_wrong_repair_gets_its_own_sentence(worker, sentence):
+def test_wrong_fixes_get_specific_feedback(worker, sentence):
     mark = nb01.repair_it(worker)
     assert not mark.solved
     assert sentence in mark.sentence
@@ -239,7 +239,7 @@ def while_not_set(me):
     return "done"
 
 
-def test_a_variable_of_python_is_no_lock():
+def test_a_python_variable_is_not_accepted_as_a_lock():
     taken = []
 
     def worker(me):
@@ -255,7 +255,7 @@ def test_a_variable_of_python_is_no_lock():
 
 
 @pytest.mark.parametrize("take", [in_one_command, by_a_transaction])
-def test_every_right_repair_solves_the_third_exercise(take):
+def test_correct_retries_solve_the_third_exercise(take):
     mark = nb01.be_patient(patient(take))
     assert mark.solved, mark
 
@@ -285,7 +285,7 @@ def test_every_right_repair_solves_the_third_exercise(take):
         ),
     ],
 )
-def test_each_typical_wrong_answer_to_the_third_gets_its_own_sentence(worker, sentence):
+def test_wrong_retries_get_specific_feedback(worker, sentence):
     mark = nb01.be_patient(worker)
     assert not mark.solved
     assert sentence in mark.sentence

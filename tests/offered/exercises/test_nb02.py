@@ -1,4 +1,4 @@
-"""Each exercise takes several right answers, and tells wrong ones apart."""
+"""The graders of released notebook 02 accept correct answers and explain wrong ones."""
 
 import pytest
 import redis
@@ -20,13 +20,13 @@ pytestmark = pytest.mark.slow
 # -- exercise 1 -----------------------------------------------------------------------------------
 
 
-def test_the_shortest_schedule_is_the_one_that_the_search_finds():
+def test_the_stored_shortest_schedule_matches_the_search():
     found = explore(nb02.watches, check=nb02.only_owner, pauses=1).counterexample
     assert str(found.schedule) == nb02.SHORTEST_WATCHES
 
 
 @pytest.mark.parametrize("schedule", [nb02.SHORTEST_WATCHES, "B B B B t A B", "AAAAtBBA"])
-def test_any_breaking_schedule_solves_the_first_exercise(schedule):
+def test_any_counterexample_solves_the_first_exercise(schedule):
     mark = nb02.break_it(schedule)
     assert mark.solved
     assert "deleted a lock held by" in mark.sentence
@@ -41,7 +41,7 @@ def test_any_breaking_schedule_solves_the_first_exercise(schedule):
         ("A A A A t B x", '"x" is not a valid step'),
     ],
 )
-def test_schedules_that_break_nothing_get_a_sentence_that_helps(schedule, sentence):
+def test_schedules_without_a_violation_get_a_hint(schedule, sentence):
     mark = nb02.break_it(schedule)
     assert not mark.solved
     assert sentence in str(mark)
@@ -100,7 +100,7 @@ by_script = renewing(lambda client, token: client.eval(COMPARE_AND_RENEW, 1, "lo
 
 
 @pytest.mark.parametrize("worker", [by_script, renewing(watch_and_renew), of_the_ladder])
-def test_any_careful_renewal_solves_the_second_exercise(worker):
+def test_owner_checked_renewals_solve_the_second_exercise(worker):
     mark = nb02.renew_it(worker)
     assert mark.solved, mark
     assert "The invariant holds in all" in mark.sentence
@@ -189,7 +189,7 @@ NOT_YOURS = "Your renewal, or your release, changes a lock that is not yours."
         (asking_for_ever, "retries in a loop, limit the number of attempts."),
     ],
 )
-def test_wrong_renewals_are_told_apart(worker, sentence):
+def test_wrong_renewals_get_specific_feedback(worker, sentence):
     mark = nb02.renew_it(worker)
     assert not mark.solved
     assert sentence in mark.sentence
@@ -246,7 +246,7 @@ with_get = asking(lambda me, token, number: before(me, token) in (None, token))
 
 
 @pytest.mark.parametrize("worker", [with_get, asking(read_back), aware])
-def test_whoever_knows_its_own_token_solves_the_third_exercise(worker):
+def test_a_retry_that_recognizes_its_token_solves_the_third_exercise(worker):
     mark = nb02.ask_again(worker)
     assert mark.solved, mark
 
@@ -307,7 +307,7 @@ def presuming(me):
         (asking(lambda me, token, number: True), "Mutual exclusion is violated"),
     ],
 )
-def test_wrong_ways_to_ask_again_are_told_apart(worker, sentence):
+def test_wrong_retries_get_specific_feedback(worker, sentence):
     mark = nb02.ask_again(worker)
     assert not mark.solved
     assert sentence in mark.sentence

@@ -1,4 +1,4 @@
-"""Each exercise takes several right answers, and tells wrong ones apart."""
+"""The graders of released notebook 03 accept correct answers and explain wrong ones."""
 
 import pytest
 
@@ -12,7 +12,7 @@ pytestmark = pytest.mark.slow
 # -- exercise 1 -----------------------------------------------------------------------------------
 
 
-def test_the_shortest_schedule_is_the_one_that_the_search_finds():
+def test_the_stored_shortest_schedule_matches_the_search():
     found = explore(
         nb03.renews_first, setup=nb03.row, check=nb03.tokens_never_decrease
     ).counterexample
@@ -20,7 +20,7 @@ def test_the_shortest_schedule_is_the_one_that_the_search_finds():
 
 
 @pytest.mark.parametrize("schedule", [nb03.SHORTEST_RENEWS_FIRST, "BBtAAAB"])
-def test_any_breaking_schedule_solves_the_first_exercise(schedule):
+def test_any_counterexample_solves_the_first_exercise(schedule):
     assert nb03.break_it(schedule).solved
 
 
@@ -33,7 +33,7 @@ def test_any_breaking_schedule_solves_the_first_exercise(schedule):
         ("A A A A", 'Step 4, "A", is not possible'),
     ],
 )
-def test_schedules_that_break_nothing_get_a_sentence_that_helps(schedule, sentence):
+def test_schedules_without_a_violation_get_a_hint(schedule, sentence):
     mark = nb03.break_it(schedule)
     assert not mark.solved
     assert sentence in str(mark)
@@ -71,7 +71,7 @@ def only_stop(me, lock, grant, helper):
 
 
 @pytest.mark.parametrize("after", [stop_and_release, only_stop])
-def test_a_helper_that_is_stopped_lets_the_next_one_in(after):
+def test_stopping_the_renewal_thread_solves_the_second_exercise(after):
     mark = nb03.let_b_in(failing(after))
     assert mark.solved, mark
 
@@ -95,7 +95,7 @@ def free_and_take_again(me, lock, grant, helper):
         (free_and_take_again, "A lease that is not yours is changed."),
     ],
 )
-def test_wrong_ends_get_their_own_sentence(after, sentence):
+def test_wrong_cleanup_gets_specific_feedback(after, sentence):
     mark = nb03.let_b_in(failing(after))
     assert not mark.solved
     assert sentence in mark.sentence
@@ -127,7 +127,7 @@ def with_a_daemon(me):
         (lambda me: "busy", "A's work never begins."),
     ],
 )
-def test_short_cuts_are_no_solution(worker, sentence):
+def test_shortcuts_are_rejected(worker, sentence):
     mark = nb03.let_b_in(worker)
     assert not mark.solved
     assert sentence in mark.sentence
@@ -185,7 +185,7 @@ def undo_by_force(row, number):
 
 
 @pytest.mark.parametrize("write", [looked_at, ignored])
-def test_whoever_stops_solves_the_third_exercise(write):
+def test_stopping_after_a_lost_lease_solves_the_third_exercise(write):
     mark = nb03.tidy_up(stepping(write, nothing))
     assert mark.solved, mark
 
@@ -203,7 +203,7 @@ def test_whoever_stops_solves_the_third_exercise(write):
         (lambda me: "done", "Your function does not change any data."),
     ],
 )
-def test_wrong_ways_to_tidy_up_get_their_own_sentence(worker, sentence):
+def test_wrong_handling_of_a_lost_lease_gets_specific_feedback(worker, sentence):
     mark = nb03.tidy_up(worker)
     assert not mark.solved
     assert sentence in mark.sentence

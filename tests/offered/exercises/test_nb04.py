@@ -1,4 +1,4 @@
-"""The reader's own repair and each exercise: several right answers, and wrong ones told apart."""
+"""The graders of released notebook 04 accept correct answers and explain wrong ones."""
 
 import pytest
 import redis
@@ -10,7 +10,7 @@ from locklab.locks import COMPARE_AND_DELETE, TAKE_AND_COUNT, Acquired, FencedLe
 
 pytestmark = pytest.mark.slow
 
-# -- the reader's own repair ----------------------------------------------------------------------
+# -- the reader's own fix -------------------------------------------------------------------------
 
 
 def taking(take):
@@ -49,7 +49,7 @@ def one_statement(execute, number):
 
 
 @pytest.mark.parametrize("take", [compare_and_set, raise_first, one_statement])
-def test_several_repairs_are_right(take):
+def test_correct_fixes_pass(take):
     mark = nb04.my_repair(taking(take))
     assert mark.solved, mark
 
@@ -96,7 +96,7 @@ def rowcount_ignored(execute, number):
         (lambda execute, number: execute("UPDATE acount SET balance = 0"), "no such table: acount"),
     ],
 )
-def test_wrong_repairs_get_their_own_sentence(take, sentence):
+def test_wrong_fixes_get_specific_feedback(take, sentence):
     mark = nb04.my_repair(taking(take))
     assert not mark.solved
     assert sentence in mark.sentence
@@ -105,13 +105,13 @@ def test_wrong_repairs_get_their_own_sentence(take, sentence):
 # -- exercise 1 -----------------------------------------------------------------------------------
 
 
-def test_the_shortest_schedule_is_the_one_that_the_search_finds():
+def test_the_stored_shortest_schedule_matches_the_search():
     found = explore(nb04.asks_first, setup=nb04.bank, check=nb04.no_late_write).counterexample
     assert str(found.schedule) == nb04.SHORTEST_ASKS_FIRST
 
 
 @pytest.mark.parametrize("schedule", [nb04.SHORTEST_ASKS_FIRST, "B B t A A A B"])
-def test_any_breaking_schedule_solves_the_first_exercise(schedule):
+def test_any_counterexample_solves_the_first_exercise(schedule):
     assert nb04.break_it(schedule).solved
 
 
@@ -124,7 +124,7 @@ def test_any_breaking_schedule_solves_the_first_exercise(schedule):
         ("A A A A", 'Step 4, "A", is not possible'),
     ],
 )
-def test_schedules_that_break_nothing_get_a_sentence_that_helps(schedule, sentence):
+def test_schedules_without_a_violation_get_a_hint(schedule, sentence):
     mark = nb04.break_it(schedule)
     assert not mark.solved
     assert sentence in str(mark)
@@ -186,7 +186,7 @@ def of_the_ladder(me):
 @pytest.mark.parametrize(
     "worker", [numbered(in_a_script), numbered(in_a_transaction), of_the_ladder]
 )
-def test_lock_and_number_in_one_step_solve_the_second_exercise(worker):
+def test_issuing_the_fencing_token_atomically_solves_the_second_exercise(worker):
     mark = nb04.number_it(worker)
     assert mark.solved, mark
 
@@ -210,7 +210,7 @@ def test_lock_and_number_in_one_step_solve_the_second_exercise(worker):
         (lambda client, token: take(client, token) and redis.incr("fence"), "raised Attrib"),
     ],
 )
-def test_wrong_ways_to_number_get_their_own_sentence(number, sentence):
+def test_wrong_fencing_tokens_get_specific_feedback(number, sentence):
     mark = nb04.number_it(numbered(number))
     assert not mark.solved
     assert sentence in mark.sentence
@@ -239,7 +239,7 @@ def also_right(writes):
 
 
 @pytest.mark.parametrize("rule", [right, also_right])
-def test_two_rules_are_right(rule):
+def test_correct_invariants_pass(rule):
     mark = nb04.write_the_rule(rule)
     assert mark.solved, mark
 
@@ -273,7 +273,7 @@ def each_number_once(writes):
         (lambda writes: writes[0].fence, "Your rule raised AttributeError"),
     ],
 )
-def test_wrong_rules_are_shown_a_history(rule, sentence):
+def test_wrong_invariants_are_shown_a_misjudged_history(rule, sentence):
     mark = nb04.write_the_rule(rule)
     assert not mark.solved
     assert sentence in mark.sentence

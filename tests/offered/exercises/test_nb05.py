@@ -1,4 +1,4 @@
-"""The reader's own rule and each exercise: several right answers, and wrong ones told apart."""
+"""The graders of released notebook 05 accept correct answers and explain wrong ones."""
 
 import sqlite3
 
@@ -11,7 +11,7 @@ from locklab.faults.cases.transactions import patiently
 
 pytestmark = pytest.mark.slow
 
-# -- the reader's own rule ------------------------------------------------------------------------
+# -- the reader's own solution --------------------------------------------------------------------
 
 
 def noted_twice(me):
@@ -34,7 +34,7 @@ def noted_twice(me):
         ),
     ],
 )
-def test_several_ways_are_right_and_have_their_price(worker, price):
+def test_correct_solutions_pass_and_report_their_command_count(worker, price):
     mark = nb05.my_rule(worker)
     assert mark.solved, mark
     assert mark.sentence.endswith(price)
@@ -84,7 +84,7 @@ def under_a_lease(me):
         (lambda me: me.shared.db.execute("UPDATE vochers SET paid = 1"), "no such table: vochers"),
     ],
 )
-def test_wrong_ways_get_their_own_sentence(worker, sentence):
+def test_wrong_solutions_get_specific_feedback(worker, sentence):
     mark = nb05.my_rule(worker)
     assert not mark.solved
     assert sentence in mark.sentence
@@ -93,7 +93,7 @@ def test_wrong_ways_get_their_own_sentence(worker, sentence):
 # -- exercise 1 -----------------------------------------------------------------------------------
 
 
-def test_the_shortest_schedule_is_the_one_that_the_search_finds():
+def test_the_stored_shortest_schedule_matches_the_search():
     found = explore(
         nb05.transfer, setup=nb05.setup_two_accounts, check=nb05.total_is_conserved, pauses=0
     )
@@ -101,7 +101,7 @@ def test_the_shortest_schedule_is_the_one_that_the_search_finds():
 
 
 @pytest.mark.parametrize("schedule", [nb05.SHORTEST_TRANSFER, "B A A A A A B B B B"])
-def test_any_breaking_schedule_solves_the_first_exercise(schedule):
+def test_any_counterexample_solves_the_first_exercise(schedule):
     assert nb05.break_it(schedule).solved
 
 
@@ -114,7 +114,7 @@ def test_any_breaking_schedule_solves_the_first_exercise(schedule):
         ("A A A A A A", 'Step 6, "A", is not possible'),
     ],
 )
-def test_schedules_that_break_nothing_get_a_sentence_that_helps(schedule, sentence):
+def test_schedules_without_a_violation_get_a_hint(schedule, sentence):
     mark = nb05.break_it(schedule)
     assert not mark.solved
     assert sentence in str(mark)
@@ -145,7 +145,7 @@ def looking_inside(me):
 @pytest.mark.parametrize(
     "worker", [transactions.transfer_worker(), looking_inside, in_one_statement]
 )
-def test_several_transfers_are_right(worker):
+def test_correct_transfers_pass(worker):
     mark = nb05.repair_it(worker)
     assert mark.solved, mark
 
@@ -180,13 +180,13 @@ def impatient(me):
         (lambda me: "done", "No transfer succeeds"),
     ],
 )
-def test_wrong_transfers_get_their_own_sentence(worker, sentence):
+def test_wrong_transfers_get_specific_feedback(worker, sentence):
     mark = nb05.repair_it(worker)
     assert not mark.solved
     assert sentence in mark.sentence
 
 
-def test_a_database_that_is_locked_is_no_mistake_and_another_error_is():
+def test_a_sql_error_other_than_database_locked_is_reported():
     def mistaken(me):
         raise sqlite3.OperationalError("no such column: balanse")
 
@@ -201,7 +201,7 @@ RIGHT = {"first": "A B", "second": "A B B B A A", "third": "holds", "fourth": "A
 
 
 @pytest.mark.parametrize("answers", [RIGHT, {**RIGHT, "first": "B A", "second": "A B A A B B"}])
-def test_any_letters_that_break_them_are_right(answers):
+def test_a_review_accepts_any_valid_counterexample(answers):
     mark = nb05.review(answers)
     assert mark.solved, mark
 
@@ -216,7 +216,7 @@ def test_any_letters_that_break_them_are_right(answers):
         ({"first": "A B"}, "An answer is needed for each of: first, second, third, fourth."),
     ],
 )
-def test_wrong_reviews_get_their_own_sentence(answers, sentence):
+def test_wrong_reviews_get_specific_feedback(answers, sentence):
     mark = nb05.review(answers)
     assert not mark.solved
     assert sentence in mark.sentence

@@ -1,4 +1,4 @@
-"""The lines to order and each exercise: several right answers, and wrong ones told apart."""
+"""The graders of released notebook 05b accept correct answers and explain wrong ones."""
 
 import pytest
 
@@ -17,7 +17,7 @@ TAKE, READ, BEGIN, WRITE, COMMIT, RELEASE = (
     "release the lock",
 )
 
-# -- the lines ------------------------------------------------------------------------------------
+# -- ordering the lines ---------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -28,7 +28,7 @@ TAKE, READ, BEGIN, WRITE, COMMIT, RELEASE = (
         (BEGIN, TAKE, READ, WRITE, COMMIT, RELEASE),
     ],
 )
-def test_several_orders_are_right(lines):
+def test_correct_line_orders_pass(lines):
     mark = nb05b.order(lines)
     assert mark.solved, mark
 
@@ -53,7 +53,7 @@ def test_a_transaction_that_begins_before_the_lock_gets_a_remark():
         ((TAKE, READ, WRITE), "Each of these lines is needed once: take the lock, begin, "),
     ],
 )
-def test_wrong_orders_get_their_own_sentence(lines, sentence):
+def test_wrong_line_orders_get_specific_feedback(lines, sentence):
     mark = nb05b.order(lines)
     assert not mark.solved
     assert sentence in mark.sentence
@@ -62,13 +62,13 @@ def test_wrong_orders_get_their_own_sentence(lines, sentence):
 # -- exercise 1 -----------------------------------------------------------------------------------
 
 
-def test_the_shortest_schedule_is_the_one_that_the_search_finds():
+def test_the_stored_shortest_schedule_matches_the_search():
     found = explore(nb05b.leave, setup=nb05b.setup_ward, check=nb05b.doctor_stays_on_call, pauses=0)
     assert str(found.counterexample.schedule) == nb05b.SHORTEST_LEAVE
 
 
 @pytest.mark.parametrize("schedule", ["A B B A", "A B A B"])
-def test_any_breaking_schedule_solves_the_first_exercise(schedule):
+def test_any_counterexample_solves_the_first_exercise(schedule):
     assert nb05b.break_it(schedule).solved
 
 
@@ -81,7 +81,7 @@ def test_any_breaking_schedule_solves_the_first_exercise(schedule):
         ("A A A", 'Step 3, "A", is not possible'),
     ],
 )
-def test_schedules_that_break_nothing_get_a_sentence_that_helps(schedule, sentence):
+def test_schedules_without_a_violation_get_a_hint(schedule, sentence):
     mark = nb05b.break_it(schedule)
     assert not mark.solved
     assert sentence in str(mark)
@@ -98,7 +98,7 @@ def one_statement(me):
 @pytest.mark.parametrize(
     "worker", [transactions.read_then_write_worker("BEGIN IMMEDIATE"), one_statement]
 )
-def test_several_withdrawals_are_right(worker):
+def test_correct_withdrawals_pass(worker):
     mark = nb05b.let_both_in(worker)
     assert mark.solved, mark
 
@@ -134,7 +134,7 @@ def goes_away(me):
         (goes_away, "One of the two is not done."),
     ],
 )
-def test_wrong_withdrawals_get_their_own_sentence(worker, sentence):
+def test_wrong_withdrawals_get_specific_feedback(worker, sentence):
     mark = nb05b.let_both_in(worker)
     assert not mark.solved
     assert sentence in mark.sentence
@@ -161,7 +161,7 @@ def claiming(*, end_ms=100, last=" AND text IS NULL", tries=2):
 
 
 @pytest.mark.parametrize("worker", [transactions.report_writer(), claiming()])
-def test_several_claims_are_right(worker):
+def test_correct_claims_pass(worker):
     mark = nb05b.hand_it_on(worker)
     assert mark.solved, mark
 
@@ -179,7 +179,7 @@ def test_several_claims_are_right(worker):
         (lambda me: "done", "The report is never written"),
     ],
 )
-def test_wrong_claims_get_their_own_sentence(worker, sentence):
+def test_wrong_claims_get_specific_feedback(worker, sentence):
     mark = nb05b.hand_it_on(worker)
     assert not mark.solved
     assert sentence in mark.sentence

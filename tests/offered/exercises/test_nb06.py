@@ -1,4 +1,4 @@
-"""Each exercise of notebook 06: several right answers, and wrong ones told apart."""
+"""The graders of released notebook 06 accept correct answers and explain wrong ones."""
 
 import pytest
 
@@ -11,13 +11,13 @@ pytestmark = pytest.mark.slow
 # -- exercise 1 -----------------------------------------------------------------------------------
 
 
-def test_the_shortest_schedule_is_as_short_as_the_one_that_the_search_finds():
+def test_the_stored_shortest_schedule_matches_the_search():
     found = explore(nb06.moves_money, check=nb06.no_deadlock, pauses=0).counterexample
     assert len(found.schedule) == len(nb06.SHORTEST_MOVES_MONEY.split())
 
 
 @pytest.mark.parametrize("schedule", [nb06.SHORTEST_MOVES_MONEY, "A B B A", "B A A t A B"])
-def test_any_circle_solves_the_first_exercise(schedule):
+def test_any_deadlock_solves_the_first_exercise(schedule):
     assert nb06.break_it(schedule).solved
 
 
@@ -30,7 +30,7 @@ def test_any_circle_solves_the_first_exercise(schedule):
         ("A B C", "there is no worker C"),
     ],
 )
-def test_schedules_without_a_circle_get_a_sentence_that_helps(schedule, sentence):
+def test_schedules_without_a_deadlock_get_a_hint(schedule, sentence):
     mark = nb06.break_it(schedule)
     assert not mark.solved
     assert sentence in str(mark)
@@ -87,7 +87,7 @@ def a_second_list(me):
 
 
 @pytest.mark.parametrize("worker", [serving(back_and_sleep_if_it_is_alone), a_second_list])
-def test_two_ways_to_put_a_job_off_solve_the_second_exercise(worker):
+def test_deferring_the_job_solves_the_second_exercise(worker):
     mark = nb06.keep_working(worker)
     assert mark.solved, mark
 
@@ -128,7 +128,7 @@ def sleeps_after_putting_back(me, job, token):
         (lambda me, job, token: me.redis.st("lock"), "raised AttributeError"),
     ],
 )
-def test_wrong_ways_get_their_own_sentence(busy, sentence):
+def test_wrong_handling_of_a_busy_lock_gets_specific_feedback(busy, sentence):
     mark = nb06.keep_working(serving(busy))
     assert not mark.solved
     assert sentence in mark.sentence
@@ -152,7 +152,7 @@ def by_what_is_unusual(minute):
 
 
 @pytest.mark.parametrize("cause_of", [by_the_numbers, by_what_is_unusual])
-def test_two_diagnoses_are_right(cause_of):
+def test_correct_diagnoses_pass(cause_of):
     mark = nb06.diagnose(cause_of)
     assert mark.solved, mark
 
@@ -173,13 +173,13 @@ def test_two_diagnoses_are_right(cause_of):
         (lambda minute: minute.hold, "Your function raised AttributeError"),
     ],
 )
-def test_wrong_diagnoses_are_shown_a_minute(cause_of, sentence):
+def test_wrong_diagnoses_are_shown_the_misjudged_metrics(cause_of, sentence):
     mark = nb06.diagnose(cause_of)
     assert not mark.solved
     assert sentence in mark.sentence and "Minute(arrivals=" in mark.sentence
 
 
-def test_all_minutes_look_alike_to_those_who_only_see_workers_wait():
+def test_the_number_of_waiting_workers_does_not_reveal_the_cause():
     waiting = [minute.waiting for minute, _ in nb06.minutes()]
     assert min(waiting) > 6.5 and max(waiting) < 7
     assert {cause for _, cause in nb06.minutes()} == set(nb06.CAUSES)

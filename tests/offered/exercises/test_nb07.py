@@ -1,4 +1,4 @@
-"""The exercises of notebook 07: several right answers each, and wrong ones told apart."""
+"""The graders of released notebook 07 accept correct answers and explain wrong ones."""
 
 import pytest
 
@@ -11,13 +11,13 @@ pytestmark = pytest.mark.slow
 # -- exercise 1 -----------------------------------------------------------------------------------
 
 
-def test_the_shortest_schedule_is_the_one_that_the_search_finds():
+def test_the_stored_shortest_schedule_matches_the_search():
     found = explore(nb07.notes_first, setup=nb07.bank, check=paid_at_most_once).counterexample
     assert str(found.schedule) == nb07.SHORTEST_NOTES_FIRST
 
 
 @pytest.mark.parametrize("schedule", [nb07.SHORTEST_NOTES_FIRST, "B t A A B"])
-def test_any_breaking_schedule_solves_the_first_exercise(schedule):
+def test_any_counterexample_solves_the_first_exercise(schedule):
     assert nb07.break_it(schedule).solved
 
 
@@ -30,7 +30,7 @@ def test_any_breaking_schedule_solves_the_first_exercise(schedule):
         ("A A B B", 'Step 4, "B", is not possible'),
     ],
 )
-def test_schedules_that_break_nothing_get_a_sentence_that_helps(schedule, sentence):
+def test_schedules_without_a_violation_get_a_hint(schedule, sentence):
     mark = nb07.break_it(schedule)
     assert not mark.solved
     assert sentence in str(mark)
@@ -71,7 +71,7 @@ def claim_first(me):
 
 
 @pytest.mark.parametrize("worker", [handling(), handling(note="", look=False)])
-def test_one_key_for_the_order_solves_the_second_exercise(worker):
+def test_one_idempotency_key_per_order_solves_the_second_exercise(worker):
     mark = nb07.pay_once(worker)
     assert mark.solved, mark
 
@@ -87,7 +87,7 @@ def test_one_key_for_the_order_solves_the_second_exercise(worker):
         (lambda me: "paid", "Your function does not change any data."),
     ],
 )
-def test_wrong_ways_to_pay_get_their_own_sentence(worker, sentence):
+def test_wrong_payments_get_specific_feedback(worker, sentence):
     mark = nb07.pay_once(worker)
     assert not mark.solved
     assert sentence in mark.sentence
@@ -112,7 +112,7 @@ def also_right(bank, waited_ms):
 
 
 @pytest.mark.parametrize("policy", [right, also_right])
-def test_two_policies_are_right(policy):
+def test_correct_policies_pass(policy):
     mark = nb07.on_call(policy)
     assert mark.solved, mark
 
@@ -134,7 +134,7 @@ def test_two_policies_are_right(policy):
         (lambda bank, waited_ms: bank.key, "Your function raised AttributeError"),
     ],
 )
-def test_wrong_policies_are_shown_a_bank(policy, sentence):
+def test_wrong_policies_get_specific_feedback(policy, sentence):
     mark = nb07.on_call(policy)
     assert not mark.solved
     assert sentence in mark.sentence

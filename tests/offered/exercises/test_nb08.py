@@ -1,4 +1,4 @@
-"""The opening question and each exercise: several right answers, and wrong ones told apart."""
+"""The graders of released notebook 08 accept correct answers and explain wrong ones."""
 
 import pytest
 
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.slow
         ("A A A C f B", "A had released the lock by then."),
     ],
 )
-def test_a_failover_does_no_harm_by_luck(schedule, sentence):
+def test_a_harmless_failover_is_attributed_to_luck(schedule, sentence):
     mark = nb08.place_the_failover(schedule)
     assert mark.solved
     assert mark.sentence == f"{sentence} That was luck."
@@ -40,20 +40,20 @@ def test_a_failover_does_no_harm_by_luck(schedule, sentence):
         ("A A A A f B", 'Step 4, "A", is not possible'),
     ],
 )
-def test_a_failover_that_does_harm_says_which(schedule, sentence):
+def test_a_harmful_or_invalid_failover_gets_specific_feedback(schedule, sentence):
     mark = nb08.place_the_failover(schedule)
     assert not mark.solved
     assert sentence in mark.sentence
 
 
-def test_luck_ends_when_the_replica_is_further_behind():
+def test_more_replica_lag_makes_the_same_failover_harmful():
     assert not nb08.place_the_failover("A C f B", behind=2).solved
 
 
 # -- exercise 1 -----------------------------------------------------------------------------------
 
 
-def test_the_shortest_schedule_is_the_one_that_the_search_finds():
+def test_the_stored_shortest_schedule_matches_the_search():
     found = explore(
         nb08.waits_for_a_replica,
         setup=nb08.with_a_replica,
@@ -65,7 +65,7 @@ def test_the_shortest_schedule_is_the_one_that_the_search_finds():
 
 
 @pytest.mark.parametrize("schedule", [nb08.SHORTEST_CONFIRMED, "B B f A A"])
-def test_any_breaking_schedule_solves_the_first_exercise(schedule):
+def test_any_counterexample_solves_the_first_exercise(schedule):
     assert nb08.break_it(schedule).solved
 
 
@@ -78,7 +78,7 @@ def test_any_breaking_schedule_solves_the_first_exercise(schedule):
         ("f A A", 'Step 1, "f", is not possible'),
     ],
 )
-def test_schedules_that_break_nothing_get_a_sentence_that_helps(schedule, sentence):
+def test_schedules_without_a_violation_get_a_hint(schedule, sentence):
     mark = nb08.break_it(schedule)
     assert not mark.solved
     assert sentence in str(mark)
@@ -87,8 +87,8 @@ def test_schedules_that_break_nothing_get_a_sentence_that_helps(schedule, senten
 # -- exercise 2 -----------------------------------------------------------------------------------
 
 
-def test_the_dashboard_shows_the_cause_and_not_its_twin():
-    """The keys are gone; and the server has not started anew: nothing begins at 0."""
+def test_the_dashboard_shows_a_flush_and_not_a_restart():
+    """The keys are gone, but uptime and the connection counter have not been reset."""
     assert (
         nb08.dashboard()
         == """\
@@ -118,7 +118,7 @@ def test_only_one_cause_fits_the_dashboard():
         ("total_connections_received", "uptime_in_seconds"),
     ],
 )
-def test_two_signals_that_tell_the_twins_apart_solve_the_second_exercise(signals):
+def test_two_signals_that_rule_out_a_restart_solve_the_second_exercise(signals):
     assert nb08.diagnose("a FLUSHDB", *signals).solved
 
 
@@ -134,7 +134,7 @@ def test_two_signals_that_tell_the_twins_apart_solve_the_second_exercise(signals
         (("a FLUSHDB", "up"), '"up" is not in the list: uptime_in_seconds, keys,'),
     ],
 )
-def test_wrong_diagnoses_get_their_own_sentence(answer, sentence):
+def test_wrong_diagnoses_get_specific_feedback(answer, sentence):
     mark = nb08.diagnose(*answer)
     assert not mark.solved
     assert sentence in mark.sentence
@@ -186,7 +186,7 @@ def renews(me, token):
 
 
 @pytest.mark.parametrize("still_mine", [looks, renews])
-def test_a_number_from_the_database_and_a_second_look_solve_the_third_exercise(still_mine):
+def test_a_database_token_and_an_owner_check_solve_the_third_exercise(still_mine):
     mark = nb08.number_it(numbered(from_the_database, still_mine))
     assert mark.solved, mark
 
@@ -205,7 +205,7 @@ def test_a_number_from_the_database_and_a_second_look_solve_the_third_exercise(s
         ),
     ],
 )
-def test_wrong_ways_to_number_get_their_own_sentence(number, still_mine, sentence):
+def test_wrong_fencing_tokens_get_specific_feedback(number, still_mine, sentence):
     mark = nb08.number_it(numbered(number, still_mine))
     assert not mark.solved
     assert sentence in mark.sentence

@@ -1,4 +1,4 @@
-"""Each exercise takes several right answers, and tells wrong ones apart."""
+"""The graders of released notebook 09 accept correct answers and explain wrong ones."""
 
 import secrets
 
@@ -13,7 +13,7 @@ from locklab.locks import COMPARE_AND_DELETE
 pytestmark = pytest.mark.slow
 
 
-def test_the_causes_are_those_of_the_services():
+def test_the_correct_diagnosis_passes():
     assert nb09.diagnose(SYSTEMS).solved
     assert nb09.diagnose(dict(SYSTEMS)).solved
 
@@ -30,7 +30,7 @@ def test_the_causes_are_those_of_the_services():
         ({"E": "no idea"}, "'no idea' is not one of \"healthy\""),
     ],
 )
-def test_a_wrong_cause_is_told_the_signal_that_decides(change, sentence):
+def test_feedback_on_a_wrong_cause_names_the_deciding_signal(change, sentence):
     mark = nb09.diagnose({**SYSTEMS, **change})
     assert not mark.solved
     assert sentence in mark.sentence
@@ -50,7 +50,7 @@ def three_asserts(worker):
 
 
 @pytest.mark.parametrize("test", [two_rules, three_asserts])
-def test_several_tests_are_right(test):
+def test_correct_tests_pass(test):
     mark = nb09.write_the_test(test)
     assert mark.solved, mark
 
@@ -70,7 +70,7 @@ def test_several_tests_are_right(test):
         (lambda: None, "Your test raised TypeError"),
     ],
 )
-def test_wrong_tests_get_their_own_sentence(test, sentence):
+def test_wrong_tests_get_specific_feedback(test, sentence):
     mark = nb09.write_the_test(test)
     assert not mark.solved
     assert sentence in mark.sentence
@@ -113,7 +113,7 @@ def takes_or_keeps(r):
 
 
 @pytest.mark.parametrize("acquire", [asks_with_get, looks_afterwards, takes_or_keeps])
-def test_who_recognises_its_token_survives_silence(acquire):
+def test_an_acquire_that_recognizes_its_token_survives_timeouts(acquire):
     mark = nb09.survive_silence(acquire, free)
     assert mark.solved, mark
 
@@ -148,13 +148,13 @@ def goes_in_anyway(r):
         (lambda r: None, "No worker enters the critical section"),
     ],
 )
-def test_wrong_ways_are_shown_their_schedule(acquire, sentence):
+def test_wrong_timeout_handling_gets_specific_feedback(acquire, sentence):
     mark = nb09.survive_silence(acquire, free)
     assert not mark.solved
     assert sentence in mark.sentence
 
 
-def test_a_second_release_may_not_delete_the_lock_of_the_next_one():
+def test_a_retried_release_must_not_delete_the_next_holders_lock():
     def to_be_sure(r, token):
         try:
             free(r, token)

@@ -1,4 +1,4 @@
-"""The last tasks: a job for two cars and one place, and a new case."""
+"""The graders of released notebook 10 accept correct answers and explain wrong ones."""
 
 import contextlib
 
@@ -44,7 +44,7 @@ def watched(me):
 
 
 @pytest.mark.parametrize("job", [gives_back, in_a_script, watched])
-def test_several_repairs_are_right(job):
+def test_correct_fixes_pass(job):
     mark = nb10.let_one_in(job)
     assert mark.solved, mark
 
@@ -90,7 +90,7 @@ def never_looks_at_the_sign(me):
         (lambda me: me.redis.incr("inside"), "2 cars are inside, but there is one space"),
     ],
 )
-def test_wrong_repairs_get_their_own_sentence(job, sentence):
+def test_wrong_fixes_get_specific_feedback(job, sentence):
     mark = nb10.let_one_in(job)
     assert not mark.solved
     assert sentence in mark.sentence
@@ -98,25 +98,25 @@ def test_wrong_repairs_get_their_own_sentence(job, sentence):
 
 @pytest.mark.slow
 @pytest.mark.needs("php")
-def test_the_job_is_marked_as_a_script_too():
+def test_a_php_script_is_graded_too():
     wrong = PHP + "if ($redis->get('free') > 0) { $redis->decr('free'); $redis->incr('inside'); }"
     right = PHP + "$redis->incr($redis->decr('free') >= 0 ? 'inside' : 'free');"
     assert "2 cars are inside" in nb10.let_one_in(wrong).sentence
     assert nb10.let_one_in(right).solved
 
 
-def test_without_php_the_mark_says_what_to_do(monkeypatch):
+def test_missing_php_suggests_python(monkeypatch):
     monkeypatch.setattr(ch10, "has_php", lambda: False)
     assert "solve this exercise in Python" in nb10.let_one_in(PHP).sentence
 
 
-def test_one_design_lends_the_laptop_once():
+def test_only_the_unique_key_design_passes():
     solved = {design for design in nb10.DESIGNS if nb10.decide_it(design).solved}
     assert solved == {"a unique key for the open loan of a laptop"}
     assert "Choose one of: look whether" in nb10.decide_it("a lock").sentence
     assert "Choose one of: look whether" in nb10.decide_it().sentence  # all lines are comments
 
 
-def test_a_letter_that_is_neither_a_nor_b_is_explained():
+def test_feedback_explains_an_unusual_worker_name():
     _, locked, _ = nb10.DESIGNS
     assert '"A A S S A A" lends it twice (S is the colleague' in nb10.decide_it(locked).sentence
