@@ -1,9 +1,8 @@
-"""What a notebook of this workbook may and may not contain, one small function for each rule.
+"""The notebook policy, with one function per rule.
 
-A rule takes the notebook as the dict that its file holds and returns findings, one sentence each.
-nbval checks that the stored outputs are right; these rules check that nbval has something to
-check, that a reader can follow, and that a second run changes nothing. `RULES` lists them all;
-`test_policy.py` applies them.
+A rule takes a notebook's parsed JSON and yields one message per violation. nbval checks the stored
+outputs. These rules check that nbval can compare them, that the notebook is readable, and that it
+is reproducible. `RULES` lists them, and `test_policy.py` applies them.
 """
 
 import json

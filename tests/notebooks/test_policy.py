@@ -1,4 +1,4 @@
-"""Every notebook keeps the rules of `rules.py`."""
+"""Every notebook follows the rules in `rules.py`."""
 
 import json
 import re
@@ -33,7 +33,7 @@ def test_rule(rule, notebooks):
     assert not findings, "\n" + "\n".join(findings)
 
 
-def test_links_lead_somewhere(notebooks):
+def test_relative_links_resolve(notebooks):
     findings = [f"{n}: {line}" for n, nb in notebooks.items() for line in live_links(nb, FOLDER)]
     assert not findings, "\n" + "\n".join(findings)
 

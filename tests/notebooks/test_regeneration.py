@@ -1,7 +1,7 @@
-"""What is stored is, byte for byte, what `python3 lab.py notebooks` would store now.
+"""The stored notebooks are byte-identical to the output of `python3 lab.py notebooks`.
 
-Strict nbval compares every output but pictures, and the policy all the rest of the file; so only
-the notebooks with a picture are run once more here.
+nbval compares every output except images, and the policy tests cover the rest of the file, so only
+notebooks with images are rerun here.
 """
 
 import json
@@ -18,14 +18,14 @@ FOLDER = Path(__file__).resolve().parents[2] / "notebooks"
 WITH_PICTURES = [
     path for path in sorted(FOLDER.glob("*.ipynb")) if '"image/png"' in path.read_text("utf-8")
 ]
-# Elsewhere a figure has other bytes, though it looks the same.
+# On other platforms, a figure looks the same but its bytes differ.
 SAME_PNG = sys.platform == "linux" and platform.machine() == "x86_64"
 
 
 @pytest.mark.weekly
 @pytest.mark.needs("php", "mariadb")
 @pytest.mark.parametrize("path", WITH_PICTURES, ids=lambda path: path.name)
-def test_running_it_again_changes_no_byte(path):
+def test_regeneration_reproduces_the_stored_notebook(path):
     stored = path.read_text("utf-8")
     again = rerun(stored, path)
     if not SAME_PNG:
