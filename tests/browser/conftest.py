@@ -32,15 +32,15 @@ from tests.requirements import firefox_path
 
 TOKEN = "only-for-the-tests"
 TALLEST = 16_000  # pixels; Chromium draws no taller picture
-SECONDS = 300  # for anything to happen on a busy machine
+SECONDS = 300  # generous timeout for a busy machine
 QUIET = ["--disable-quic", "--disable-background-networking", "--disable-component-update"]
-# In JupyterLab itself, since the kernel is attached some time after the notebook is shown.
+# Query JupyterLab itself, because the kernel connects some time after the notebook is shown.
 READY = """() => {
     const context = window.jupyterapp?.shell.currentWidget?.sessionContext;
     const kernel = context?.isReady && context.session?.kernel;
     return kernel && kernel.status === 'idle' && kernel.connectionStatus === 'connected';
 }"""
-# A notebook that has the focus when it is run takes it again later, and the keys of a test with it.
+# Blur first: a notebook that is run while focused later steals the focus, and a test's keystrokes.
 RUN_ALL = """() => {
     document.activeElement.blur();
     void jupyterapp.commands.execute('notebook:run-all-cells');
@@ -185,7 +185,7 @@ def one_firefox(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Firefox]:
 
 @pytest.fixture
 def tab(one_firefox: Firefox) -> Iterator[Firefox]:
-    """The tab of Firefox, in which nothing may go wrong."""
+    """A blank Firefox tab. Any console error fails the test."""
     one_firefox.open("about:blank")  # the previous test's JupyterLab may still be sending requests
     one_firefox.requests.clear()
     yield one_firefox

@@ -1,6 +1,6 @@
-"""Firefox, as far as a test needs it: WebDriver BiDi over the port that it opens for us.
+"""A minimal Firefox driver that uses WebDriver BiDi over the remote debugging port.
 
-Playwright drives only a Firefox that it has changed and downloaded.
+Playwright can drive only its own patched build of Firefox.
 """
 
 import itertools
@@ -12,7 +12,7 @@ from contextlib import contextmanager
 
 import websocket
 
-SECONDS = 60  # for an answer on a slow machine
+SECONDS = 60  # reply timeout for a slow machine
 CLICK = """text => {
     const found = [...document.querySelectorAll('button')]
         .find(button => button.innerText.startsWith(text) && !button.disabled);

@@ -1,4 +1,4 @@
-"""What several browser tests share: a notebook of some cells, and what axe-core says of a page."""
+"""Shared helpers for the browser tests: temporary notebooks and axe-core accessibility checks."""
 
 import json
 from pathlib import Path
@@ -6,7 +6,7 @@ from pathlib import Path
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Locator, Page
 
-#: ipywidgets gives the handle of a slider no name, and Python cannot; its label stands beside it.
+#: ipywidgets gives slider handles no accessible name, and it cannot be set from Python.
 NOT_OURS = ".noUi-handle"
 #: The checklist's facts for a repeated webhook that credits a wallet twice.
 WEBHOOK = {

@@ -1,6 +1,6 @@
-"""How soon a change is drawn, in a real JupyterLab: `benchmarks/browser.py` runs this.
+"""Measure widget latency in a real JupyterLab. `benchmarks/browser.py` runs this module.
 
-Its name does not begin with test_: how quick a machine is proves nothing about the code.
+Its name has no test_ prefix, because timings depend on the machine and are not asserted.
 """
 
 import json
@@ -11,7 +11,7 @@ import pytest
 from tests.browser.helpers import notebook
 from tests.browser.test_stepper import SCHEDULER, button
 
-#: From a press of the mouse or a key until the changed page has been drawn.
+#: Measures the time from a click or keystroke until the page has been repainted.
 TIMED = """() => {
     window.drawn = [];
     const report = document.querySelectorAll('.jp-OutputArea-output .widget-html-content');
@@ -25,7 +25,7 @@ TIMED = """() => {
         pressed = 0;
     }, 0))).observe(last, {childList: true, subtree: true, characterData: true});
 }"""
-#: How long the kernel needs for each click, by the clock and of its processor's time.
+#: Records the kernel's wall-clock time and CPU time for each click.
 KERNEL = """
 import time
 from labkit import stepper as view
@@ -65,7 +65,7 @@ floor, text = widgets.IntSlider(50, continuous_update=False), widgets.HTML("<i>f
 floor.observe(lambda change: setattr(text, "value", f"<i>{change['new']}</i>"), "value")
 widgets.VBox([sliders, report, shown, floor, text])
 """
-# From the key to the first frame after what is shown has changed.
+# Measures the time from a keystroke to the first frame after the output changes.
 MEASURE = """async ([handle, inside]) => {
     const shown = inside.closest('.widget-html-content');
     const times = [];
@@ -109,7 +109,7 @@ def test_a_key_on_the_sliders(open_notebook, tmp_path):
     page = open_notebook(notebook(tmp_path, SLIDERS)).page
     page.locator("p", has_text="A still writes at 800 ms").wait_for()
     handles = page.locator(".widget-slider .noUi-handle")
-    # Beside the time of a slider that draws nothing: the rest is what the picture costs.
+    # A text-only slider is the baseline, so the difference is the cost of the picture.
     report("text alone", measure(page, handles.last, page.locator(".widget-html-content i")))
     report("drawn after", measure(page, handles.first, page.locator(".widget-html-content svg")))
     page.get_by_role("button", name="Kernel times").click()

@@ -1,4 +1,4 @@
-"""`locklab decide --page`, which is `lab.py app`, too: a page for this machine alone."""
+"""`locklab decide --page` (also `lab.py app`) serves the checklist on localhost."""
 
 import re
 import subprocess
@@ -11,7 +11,7 @@ from tests.project.source import ROOT
 pytestmark = pytest.mark.browser
 
 
-def test_the_decision_is_a_page_of_its_own(browser, monkeypatch):
+def test_the_checklist_is_served_as_a_standalone_page(browser, monkeypatch):
     monkeypatch.delenv("DISPLAY", raising=False)
     monkeypatch.delenv("WAYLAND_DISPLAY", raising=False)
     command = [sys.executable, "-u", "-m", "locklab", "decide", "--page"]

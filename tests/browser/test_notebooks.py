@@ -1,4 +1,4 @@
-"""Every notebook runs to its end in a real JupyterLab, as a reader runs it."""
+"""Every notebook runs to completion in a real JupyterLab."""
 
 import pytest
 
@@ -32,7 +32,7 @@ def check(opened) -> None:
         for name in NAMES
     ],
 )
-def test_runs_to_the_end(open_notebook, name):
+def test_notebook_runs_without_errors(open_notebook, name):
     opened = open_notebook(name)
     opened.show_all()
     check(opened)
@@ -41,15 +41,15 @@ def test_runs_to_the_end(open_notebook, name):
     opened.screenshot(name)
 
 
-def test_a_stepper_and_the_decision_work_in_firefox(lab_server, tab, tmp_path):
-    # In one cell: JupyterLab takes cells that are out of sight out of the page.
+def test_the_stepper_and_the_checklist_work_in_firefox(lab_server, tab, tmp_path):
+    # Use one cell, because JupyterLab removes off-screen cells from the DOM.
     path = notebook(
         tmp_path,
         "from labkit import checklist, exercises\ndisplay(exercises.nb00.by_hand(), checklist())",
     )
     tab.open(lab_server.add(path.read_text("utf-8"), path.name))
     tab.until("document.querySelector('.jp-NotebookPanel .jp-CodeCell')")
-    # Without a window it never has the focus, and JupyterLab runs what has the focus.
+    # Headless Firefox never gets the focus, and JupyterLab runs only the focused notebook.
     panel = "document.querySelector('.jp-NotebookPanel')"
     tab.evaluate(f"{panel}.dispatchEvent(new FocusEvent('focus'))")
     tab.until(f"({READY})()")

@@ -91,7 +91,7 @@ HANDLE = """(value) => {
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
-    """The site as it is published, with one of its faults."""
+    """The published site, with one bug class."""
     folder = tmp_path_factory.mktemp("site")
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv(previews.URL, f"{PUBLISHED}/")
@@ -156,7 +156,7 @@ def assert_same(stepper, seen):
     drawn = [timeline(stepper.trace, **look).svg for look in LOOKS]
     assert seen["pictures"] == [re.sub("tl[0-9a-f]{8}", "timeline", svg) for svg in drawn]
     for ours, (move, text, enabled) in zip(stepper.options, seen["options"], strict=True):
-        if ours.enabled and not enabled:  # a page keeps to the bounds of its case
+        if ours.enabled and not enabled:  # the page enforces the case's bounds
             assert "is limited to" in text
         else:
             assert (str(ours.move), ours.text, ours.enabled) == (move, text, enabled)
@@ -181,7 +181,7 @@ def test_a_link_restores_its_schedule_or_explains_why_it_is_invalid(visit):
     stepper.set_schedule("AAtC")
     assert stepper.error in message.inner_text()
     assert page.get_by_role("textbox", name="Schedule").input_value() == "AAtC"
-    visit("cases/F04.html#check-then-delete:AAAtBA).")  # the end of the sentence that it stood in
+    visit("cases/F04.html#check-then-delete:AAAtBA).")  # with trailing punctuation
     assert "That took 6 steps" in message.inner_text()
     for name in ("late-write", "toString"):
         visit(f"cases/F04.html#{name}:A")
@@ -200,7 +200,7 @@ def test_a_lock_is_broken_with_the_keyboard_alone(visit):
     page.get_by_role("button", name="A: SET").focus()
     for key in "aatb":
         page.keyboard.press(key)
-    page.keyboard.press("Enter")  # B's button has the focus: one move too many
+    page.keyboard.press("Enter")  # B's button has the focus: one step too many
     page.keyboard.press("Backspace")
     page.keyboard.press("a")
     assert "That took 5 steps" in page.locator("#status").inner_text()

@@ -1,4 +1,4 @@
-"""The lease sliders and the chooser of a TTL in a real browser, used by keyboard."""
+"""The lease sliders and the TTL chooser in a real browser, operated by keyboard."""
 
 import pytest
 
@@ -17,7 +17,7 @@ chooser
 """
 
 
-def test_the_sliders_are_moved_by_keyboard_and_drawn(open_notebook, tmp_path):
+def test_the_sliders_respond_to_the_keyboard(open_notebook, tmp_path):
     opened = open_notebook(notebook(tmp_path, SLIDERS))
     page = opened.page
     ttl = page.locator(".widget-slider .noUi-handle").first
@@ -33,7 +33,7 @@ def test_the_sliders_are_moved_by_keyboard_and_drawn(open_notebook, tmp_path):
     assert opened.page_errors == [] and opened.requests_elsewhere() == []
 
 
-def test_the_chooser_keeps_what_is_typed(open_notebook, tmp_path):
+def test_the_chooser_keeps_invalid_input_and_loads_a_csv_file(open_notebook, tmp_path):
     opened = open_notebook(notebook(tmp_path, CHOOSER))
     page = opened.page
     text = page.get_by_label("Durations: paste numbers or a table")

@@ -1,4 +1,4 @@
-"""Be the scheduler in a real browser: click, undo, paste, keyboard only, and a room."""
+"""The stepper in a real browser: mouse, keyboard, pasted schedules and presenter mode."""
 
 import re
 
@@ -34,7 +34,7 @@ be_the_scheduler(mine, check=mutual_exclusion{settings})
 
 @pytest.fixture
 def scheduler(open_notebook, tmp_path):
-    """Open a notebook of one or more cells; the page of the widget in its first."""
+    """Open a notebook with the given cells, and wait for its first stepper."""
 
     def open_it(*sources):
         opened = open_notebook(notebook(tmp_path, *sources))
@@ -121,7 +121,7 @@ def test_with_the_keyboard_only(scheduler):
     assert opened.cells()[0]["errors"] == [] and len(opened.cells()) == 1
 
 
-def test_in_a_room_one_key_is_one_move(scheduler):
+def test_presenter_mode_plays_one_step_per_keystroke(scheduler):
     opened = scheduler(SCHEDULER.format(settings=", present=True"))
     field(opened, "Keys").click()
     opened.page.keyboard.type("aatba", delay=5)

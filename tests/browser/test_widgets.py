@@ -1,4 +1,4 @@
-"""The other widgets, used with the keyboard; and all of them, as axe-core sees them."""
+"""Keyboard use of the remaining widgets, and an axe-core accessibility check of all of them."""
 
 import pytest
 
@@ -56,7 +56,7 @@ def choose_a_ttl(page):
     page.get_by_text('"20.000" is ambiguous or not a number').wait_for()
 
 
-def test_widgets_are_used_with_the_keyboard_and_can_be_read(open_notebook, tmp_path):
+def test_widgets_are_keyboard_operable_and_accessible(open_notebook, tmp_path):
     opened = open_notebook(notebook(tmp_path, *CELLS))
     page = opened.page
     assert [cell["errors"] for cell in opened.cells()] == [[]] * len(CELLS)
