@@ -1,4 +1,4 @@
-"""The site without a browser: nothing is missing, and every link leads somewhere."""
+"""The website without a browser: completeness and links."""
 
 import re
 from html.parser import HTMLParser
@@ -41,7 +41,7 @@ def test_the_catalogue_has_every_class_with_every_case():
     ]
 
 
-def test_notebooks_exist_and_each_class_is_taught_in_one_at_most():
+def test_chapters_exist_and_each_bug_class_is_taught_at_most_once():
     taught = " ".join(CHAPTERS.values()).split()
     assert len(taught) == len(set(taught))
     assert set(taught) <= set(faults.FAULTS)
@@ -49,7 +49,7 @@ def test_notebooks_exist_and_each_class_is_taught_in_one_at_most():
     assert notebook_for("F04") == "02-acquire-and-release"
 
 
-def test_a_built_site_is_complete_in_itself(tmp_path):
+def test_a_built_site_is_self_contained(tmp_path):
     assert build(tmp_path, ["F02"]) == []
     assert {path.relative_to(tmp_path).as_posix() for path in tmp_path.rglob("*.html")} == {
         *("index.html", "decide.html", "faults.html", "quiz.html", "cases/F02.html")
@@ -63,7 +63,7 @@ def test_a_built_site_is_complete_in_itself(tmp_path):
     assert re.findall('<h1 class="what" data-case="(.*?)"', page) == names
 
 
-def test_the_front_page_is_light_and_says_what_the_pictures_show():
+def test_the_front_page_is_small_and_has_a_verdict_for_each_pause():
     page = front()
     assert len(page.encode()) < 150_000
     verdicts = re.findall(r'data-pause="(\d+)"( hidden)?><p class="verdict (\w+)">', page)
@@ -72,7 +72,7 @@ def test_the_front_page_is_light_and_says_what_the_pictures_show():
     assert [pause for pause, hidden, _ in verdicts if not hidden] == ["600"]
 
 
-def test_the_front_page_links_to_where_the_project_is(monkeypatch):
+def test_the_front_page_links_to_the_repository(monkeypatch):
     monkeypatch.setenv("GITHUB_SERVER_URL", "https://github.com")
     monkeypatch.setenv("GITHUB_REPOSITORY", "some/where")
     page = front(repository())
@@ -81,7 +81,7 @@ def test_the_front_page_links_to_where_the_project_is(monkeypatch):
     assert first in Links(page).found
 
 
-def test_every_case_can_be_found_by_what_people_see():
+def test_every_case_has_searchable_symptoms():
     assert set(SYMPTOMS) == {case.name for case in faults.every()}
     assert all(SYMPTOMS.values())
 
@@ -92,7 +92,7 @@ def test_the_quiz_has_one_change_that_can_be_merged():
     assert page.count('data-right="no"') == len(OPENING) - 1 == 5
 
 
-def test_of_a_case_with_too_many_states_the_shortest_schedule_is_there():
+def test_a_truncated_graph_keeps_the_shortest_counterexample():
     case = faults.named("late-delete")
     graph = build_graph(case, states_max=10)
     assert not graph["complete"]
@@ -102,13 +102,13 @@ def test_of_a_case_with_too_many_states_the_shortest_schedule_is_there():
     assert "too many states" in graph["strings"][other_move[1]]
 
 
-def test_a_page_says_which_of_its_cases_could_not_be_run():
+def test_a_page_reports_cases_that_could_not_be_run():
     page = pages.bug_class("F30", {})
     assert "built without its database server" in page
     assert "<script" not in page
 
 
 @pytest.mark.parametrize("text", ["</script><b>", "<!--"])
-def test_text_of_a_case_cannot_end_its_script(text):
+def test_case_data_cannot_break_out_of_its_script_element(text):
     page = pages.bug_class("F04", {"late-delete": {"strings": [text]}})
     assert text not in page
