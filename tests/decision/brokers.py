@@ -61,7 +61,7 @@ def azurite():
         yield lambda blob: f"{container}/{blob}?{signature}"
 
 
-#: The emulator's own account, the same everywhere.
+#: The emulator's well-known default account.
 ACCOUNT = "devstoreaccount1"
 KEY = "Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw=="
 

@@ -1,4 +1,4 @@
-"""What the tests of the decision share."""
+"""Shared fixtures for the checklist's tests."""
 
 from contextlib import suppress
 
@@ -16,7 +16,7 @@ from tests.decision.running import (
 
 @pytest.fixture(scope="session")
 def amazon():
-    """The address of an S3 and SQS."""
+    """The URL of the S3 and SQS emulator."""
     with aws() as address:
         yield address
 
@@ -29,14 +29,14 @@ def one_redis():
 
 @pytest.fixture
 def redis_server(one_redis):
-    """A real Redis, empty."""
+    """An empty, real Redis server."""
     one_redis.client().flushdb()
     return one_redis
 
 
 @pytest.fixture
 def real(tmp_path):
-    """Makes a real database with these tables: `real("MariaDB", "CREATE TABLE ...")`."""
+    """Create a real database from SQL statements: `real("MariaDB", "CREATE TABLE ...")`."""
     made = []
 
     def make(name, *statements):

@@ -45,12 +45,12 @@ def kafka():
     assert producer.flush(20) == 0
     brokers = producer.list_topics(timeout=20).brokers.values()
     yield ",".join(f"{broker.host}:{broker.port}" for broker in brokers)
-    del producer  # the broker goes with it
+    del producer  # also stops the mock broker
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("retry", "done"), [("seek", MESSAGES), ("nothing", ["two", "three"])])
-def test_a_message_of_kafka_that_failed_comes_again_before_the_next(kafka, retry, done):
+def test_kafka_redelivers_a_failed_message_only_after_a_seek(kafka, retry, done):
     """Polling advances the position, so the consumer must seek back to retry."""
     from confluent_kafka import Consumer, TopicPartition
 
@@ -86,7 +86,7 @@ def rabbit(tmp_path_factory):
 
 @pytest.fixture
 def orders(rabbit):
-    """A channel to a queue with a single active consumer, where three messages wait."""
+    """Yield a connection to a single-active-consumer queue that holds three messages."""
     import pika
 
     address = pika.ConnectionParameters("127.0.0.1", rabbit)
@@ -117,13 +117,13 @@ def consume(channel, receiver, rejects):
             return
 
 
-def test_a_message_of_rabbitmq_that_failed_comes_again_before_the_next(orders):
+def test_rabbitmq_redelivers_a_rejected_message_before_the_next(orders):
     receiver = Receiver()
     consume(orders.channel(), receiver, rejects=True)
     assert receiver.effects == MESSAGES
 
 
-def test_a_message_of_rabbitmq_that_nobody_rejects_waits_until_the_channel_closes(orders):
+def test_rabbitmq_holds_an_unacknowledged_message_until_the_channel_closes(orders):
     receiver, channel = Receiver(), orders.channel()
     consume(channel, receiver, rejects=False)
     assert receiver.effects == []
@@ -163,7 +163,7 @@ def sqs(amazon):
     request("DeleteQueue", QueueUrl=url)
 
 
-def test_a_message_of_sqs_that_failed_comes_again_before_the_next(sqs):
+def test_sqs_redelivers_a_failed_message_before_the_next(sqs):
     receiver = Receiver()
     while receiver.effects[-1:] != ["three"]:
         found = sqs("ReceiveMessage", MaxNumberOfMessages=1, WaitTimeSeconds=1)

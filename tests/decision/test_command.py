@@ -1,4 +1,4 @@
-"""`locklab decide`, as it is typed."""
+"""`locklab decide`, run as a subprocess."""
 
 import subprocess
 import sys
@@ -17,14 +17,14 @@ def labkit(*arguments, typed=""):
     )
 
 
-def test_the_conversation_starts_and_ends_when_the_input_does():
+def test_end_of_input_exits_without_a_traceback():
     done = labkit("decide")
     assert done.returncode == 1
     assert "Traceback" not in done.stderr
     assert "?" in done.stdout
 
 
-def test_a_record_that_is_not_there_is_answered_with_a_sentence(tmp_path):
+def test_a_missing_record_gives_a_clear_error(tmp_path):
     done = labkit("decide", "--check", str(tmp_path / "none.json"))
     assert done.returncode == 2
     assert "none.json" in done.stdout + done.stderr

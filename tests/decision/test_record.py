@@ -115,7 +115,7 @@ def test_a_record_quoted_in_an_email_opens():
     assert load(quoted).answers == WEBHOOK
 
 
-def test_an_oversized_file_is_not_to_be_cut(tmp_path):
+def test_an_oversized_file_is_rejected_without_advice_to_split_it(tmp_path):
     (tmp_path / "big.json").write_bytes(b" " * (MAX_BYTES + 1))
     code, (message,) = check_file(tmp_path / "big.json")
     assert code == 2 and "5 MB" in message and "smaller part" not in message
@@ -136,7 +136,7 @@ def test_saving_never_overwrites(tmp_path):
 
 
 @pytest.mark.parametrize("key", ["name", "because", "decided_by", "date", "link"])
-def test_a_users_text_stays_text(key):
+def test_user_text_is_escaped_in_markdown(key):
     text = "<script>\n---\n# Title [a](b) {name} \x1b[2J"
     written = record(decide(WEBHOOK), **{key: text})
     assert not any(mark in written.markdown for mark in ("<script", "\n# Title", "[a](", "\x1b"))
