@@ -1,7 +1,6 @@
-"""Whatever is wrong gets an answer: what, where, what was possible, and what to do.
+"""Invalid input produces an error or a verdict that explains the problem and how to fix it.
 
-It is an error or a verdict. Nothing here may hang: a test that does is stopped by the watchdog or
-a bound, never by patience.
+No test here may hang: the watchdog or a search bound must stop every endless worker.
 """
 
 import itertools
@@ -54,10 +53,10 @@ def refused(kind, pattern, worker=one, **arguments):
     return caught.value
 
 
-# -- workers that never end ------------------------------------------------------------------------
+# -- Workers that never terminate ------------------------------------------------------------------
 
 
-def test_a_worker_that_spins_in_python_is_stopped_and_named(impatient):
+def test_a_busy_loop_is_stopped_and_reported(impatient):
     def spins(me):
         while True:
             pass
@@ -69,7 +68,7 @@ def test_a_worker_that_spins_in_python_is_stopped_and_named(impatient):
         replay(spins, "A")
 
 
-def test_a_worker_that_spins_and_catches_everything_is_stopped_too(impatient):
+def test_a_busy_loop_that_catches_exceptions_is_stopped(impatient):
     def spins(me):
         me.redis.get("k")
         while True:
@@ -81,7 +80,7 @@ def test_a_worker_that_spins_and_catches_everything_is_stopped_too(impatient):
     refused(WorkerStuckInPython, "Worker A ran for", spins)
 
 
-def test_a_worker_that_spins_in_its_finally_block_after_a_crash_is_stopped(impatient):
+def test_a_busy_loop_in_a_finally_block_is_stopped_after_a_crash(impatient):
     def spins(me):
         try:
             me.redis.get("k")
@@ -92,7 +91,7 @@ def test_a_worker_that_spins_in_its_finally_block_after_a_crash_is_stopped(impat
     refused(WorkerStuckInPython, "Worker A ran for", spins, workers="A", faults="!")
 
 
-def test_a_worker_that_waits_for_the_clock_is_told_to_sleep():
+def test_busy_waiting_on_the_clock_suggests_sleeping():
     def waits(me):
         while time.monotonic() < 5:
             pass
@@ -102,7 +101,7 @@ def test_a_worker_that_waits_for_the_clock_is_told_to_sleep():
     )
 
 
-def test_a_worker_that_naps_for_zero_seconds_for_ever_is_told_to_sleep():
+def test_busy_waiting_with_zero_sleeps_is_stopped():
     def naps(me):
         while not me.now():
             time.sleep(0)
@@ -111,7 +110,7 @@ def test_a_worker_that_naps_for_zero_seconds_for_ever_is_told_to_sleep():
 
 
 def test_a_busy_machine_is_not_mistaken_for_a_spinning_worker(monkeypatch):
-    """Only computing counts: a worker that the machine keeps waiting is not stuck."""
+    """Only CPU time counts, so a worker that waits for the operating system is not stuck."""
     monkeypatch.setattr(process, "BUSY_LOOP_LIMIT_S", 0.2)
 
     def waits(me):
@@ -122,7 +121,7 @@ def test_a_busy_machine_is_not_mistaken_for_a_spinning_worker(monkeypatch):
 
 
 @pytest.mark.parametrize("pause_s", [0, 0.1])
-def test_a_worker_that_polls_for_ever_ends_the_search_at_moves_max(pause_s):
+def test_endless_polling_stops_the_search_at_moves_max(pause_s):
     def polls(me):
         while me.redis.get("never") is None:
             me.sleep(pause_s)
@@ -130,7 +129,7 @@ def test_a_worker_that_polls_for_ever_ends_the_search_at_moves_max(pause_s):
     found = explore(polls, check=anything, pauses=0, moves_max=12)
     assert (found.verdict, found.schedules, found.exact) == ("gave up", 0, False)
     assert found.stopped == "moves_max=12"
-    assert found.cut == {0: 2**12, 0.1: 2**4}[pause_s]  # two orders in each round of A, B, t
+    assert found.cut == {0: 2**12, 0.1: 2**4}[pause_s]  # two interleavings per round of A, B, t
     assert "The search is not complete: moves_max=12" in str(found)
     assert "ran to completion in 0 schedules" in str(found)
 
@@ -158,10 +157,10 @@ def test_a_violation_before_the_bound_is_still_a_violation():
     assert "violated, before any schedule was complete" in str(found)
 
 
-# -- workers that cannot be replayed ---------------------------------------------------------------
+# -- Nondeterministic workers ----------------------------------------------------------------------
 
 
-def test_a_real_clock_shows_as_non_determinism():
+def test_reading_a_real_clock_is_reported_as_nondeterminism():
     def decides(me):
         me.redis.set("at", time.process_time_ns())
         me.redis.get("at")
@@ -171,7 +170,7 @@ def test_a_real_clock_shows_as_non_determinism():
     assert str(error).count("SET at") == 2
 
 
-def test_hidden_state_shows_as_non_determinism():
+def test_hidden_state_is_reported_as_nondeterminism():
     runs = []
 
     def counts(me):
@@ -193,7 +192,7 @@ def test_hidden_state_shows_as_non_determinism():
     ids=["a command", "an event", "what it returns"],
 )
 @pytest.mark.parametrize("symmetry", [False, True])
-def test_numbers_from_a_counter_that_real_processes_would_not_share_do_not_hold(tells, symmetry):
+def test_an_in_process_shared_counter_is_rejected(tells, symmetry):
     ids = itertools.count(1)
 
     def numbers(me):
@@ -204,7 +203,7 @@ def test_numbers_from_a_counter_that_real_processes_would_not_share_do_not_hold(
     refused(NondeterminismError, "a global variable", numbers, symmetry=symmetry)
 
 
-def test_a_flag_that_keeps_out_nobody_in_another_process_does_not_hold():
+def test_an_in_process_lock_flag_is_rejected():
     busy = set()
 
     def worker(me):
@@ -217,12 +216,12 @@ def test_a_flag_that_keeps_out_nobody_in_another_process_does_not_hold():
     refused(NondeterminismError, "a global variable", worker, check=mutual_exclusion)
 
 
-def test_a_list_that_collects_makes_no_difference():
+def test_a_write_only_shared_list_does_not_affect_the_result():
     seen = []
 
     def plain(me):
         me.redis.incr("n")
-        return SimpleNamespace(redis=me.redis)  # another object each time
+        return SimpleNamespace(redis=me.redis)  # a new object each time
 
     def collects(me):
         seen.append(me.name)
@@ -235,7 +234,7 @@ def test_a_list_that_collects_makes_no_difference():
     assert str(found) == str(same)
 
 
-def test_hidden_state_that_only_a_second_run_shows_is_found_at_the_counterexample():
+def test_confirming_a_counterexample_detects_hidden_state():
     runs = []
 
     def counts(me):
@@ -252,7 +251,7 @@ def test_hidden_state_that_only_a_second_run_shows_is_found_at_the_counterexampl
     )
 
 
-def test_a_counterexample_that_cannot_be_made_again_is_reported():
+def test_an_irreproducible_counterexample_is_reported():
     runs = []
 
     def gives_up_later(me):
@@ -270,7 +269,7 @@ def test_a_counterexample_that_cannot_be_made_again_is_reported():
     )
 
 
-def test_a_check_that_changes_its_mind_is_reported():
+def test_a_nondeterministic_check_is_reported():
     asked = []
 
     def changes(lab):
@@ -284,10 +283,10 @@ def test_a_check_that_changes_its_mind_is_reported():
     )
 
 
-# -- checks ----------------------------------------------------------------------------------------
+# -- Checks ----------------------------------------------------------------------------------------
 
 
-def test_a_check_that_raises_is_named_with_what_it_was_asked_about():
+def test_an_exception_in_a_check_is_reported_with_the_outcomes():
     def broken_check(lab):
         return lab.nothing
 
@@ -297,7 +296,7 @@ def test_a_check_that_raises_is_named_with_what_it_was_asked_about():
 
 
 @pytest.mark.parametrize("answer", [True, False, 0, [], "".join])
-def test_a_check_that_answers_oddly_is_told_what_a_check_answers(answer):
+def test_a_check_must_return_none_or_a_string(answer):
     refused(
         CheckError,
         "must return None when the invariant holds, or a string",
@@ -305,7 +304,7 @@ def test_a_check_that_answers_oddly_is_told_what_a_check_answers(answer):
     )
 
 
-def test_a_check_that_writes_is_refused():
+def test_a_check_must_be_read_only():
     refused(
         CheckError,
         'The check ran "SET n 0", which changes the store. A check must be read-only',
@@ -314,7 +313,7 @@ def test_a_check_that_writes_is_refused():
 
 
 @pytest.mark.parametrize("check", [5, "mutual_exclusion", [anything, 5], object()])
-def test_what_is_no_check_is_refused(check):
+def test_an_invalid_check_argument_is_rejected(check):
     refused(
         CheckError,
         "is neither an invariant .* nor a function that takes the finished lab",
@@ -327,7 +326,7 @@ def test_exploring_needs_a_check(check):
     refused(LabkitError, "explore needs a check", check=check)
 
 
-def test_an_exploration_inside_a_check_is_another_exploration():
+def test_explorations_can_be_nested_in_a_check():
     def inner(lab):
         found = explore(one, check=anything, workers="ABC")
         return None if found.schedules == 6 else f"{found.schedules} schedules"
@@ -335,7 +334,7 @@ def test_an_exploration_inside_a_check_is_another_exploration():
     assert explore(one, check=inner).verdict == "holds within bounds"
 
 
-# -- bounds ----------------------------------------------------------------------------------------
+# -- Bounds ----------------------------------------------------------------------------------------
 
 
 many = counting(40)
@@ -351,20 +350,20 @@ many = counting(40)
         ({"moves_max": 0}, "moves_max=0"),
     ],
 )
-def test_a_search_that_meets_a_bound_gives_up_and_names_it(bound, named):
+def test_a_search_that_reaches_a_limit_gives_up_and_names_it(bound, named):
     found = explore(many, check=anything, **bound)
     assert (found.verdict, found.schedules, found.exact) == ("gave up", 0, False)
     assert found.stopped == named
     assert f"The search is not complete: {named}" in str(found)
 
 
-def test_exactly_as_many_states_as_allowed_are_examined():
+def test_states_max_is_an_exact_limit():
     assert explore(many, check=anything, states_max=100).states == 100
     needed = explore(one, check=anything).states
     assert explore(one, check=anything, states_max=needed + 1).exact
 
 
-def test_a_bound_that_is_just_enough_changes_nothing():
+def test_a_just_sufficient_step_limit_gives_an_exact_result():
     assert explore(many, check=anything, moves_max=80).exact
 
 
@@ -376,8 +375,8 @@ def test_a_long_exploration_shows_progress(monkeypatch):
     assert re.fullmatch(r"exploring: [\d,]+ states, [\d,]+ schedules complete, \d+ s", lines[0])
 
 
-def test_a_schedule_that_breaks_a_rule_is_shown_while_the_count_goes_on(monkeypatch, capsys):
-    """In a log it stands once; in a notebook all of it is gone at the end."""
+def test_a_counterexample_is_shown_while_counting_continues(monkeypatch, capsys):
+    """A log shows it once. In a notebook, the progress display is cleared at the end."""
     monkeypatch.setattr("locklab.engine.progress.INITIAL_DELAY_S", 0)
     monkeypatch.setattr("locklab.engine.bounded_search._REPORT_EVERY_S", 0)
     found = explore(look_then_take, check=mutual_exclusion, workers="ABC")
@@ -411,11 +410,11 @@ def test_a_schedule_that_breaks_a_rule_is_shown_while_the_count_goes_on(monkeypa
         {"seconds_max": "1"},
     ],
 )
-def test_a_bound_that_is_no_number_is_refused_by_name(bound):
+def test_an_invalid_bound_is_rejected_by_name(bound):
     refused(LabkitError, f"{next(iter(bound))}=.* it must be a", **bound)
 
 
-# -- commands and what lies beyond redis -----------------------------------------------------------
+# -- Unsupported commands and endless waits --------------------------------------------------------
 
 
 def sends(*words):
@@ -423,7 +422,7 @@ def sends(*words):
 
 
 @pytest.mark.parametrize("words", [("BOGUS",), ("INFO",), ("CONFIG", "GET", "*")])
-def test_a_command_that_the_fake_server_lacks_is_named_with_the_way_out(words):
+def test_an_unsupported_command_suggests_a_real_server(words):
     refused(NotModelled, f'does not support "{words[0]}".*locklab.servers', sends(*words))
 
 
@@ -439,7 +438,7 @@ BLOCKING = [
 
 
 @pytest.mark.parametrize("words", BLOCKING, ids=[words[0] for words in BLOCKING])
-def test_blocking_commands_are_refused_by_name(words):
+def test_unsupported_blocking_commands_are_rejected_by_name(words):
     refused(NotModelled, f"{words[0]} blocks the connection", sends(*words))
 
 
@@ -454,20 +453,20 @@ def test_blocking_commands_are_refused_by_name(words):
         ("ZRANDMEMBER", "z"),
     ],
 )
-def test_commands_that_answer_differently_each_time_are_refused_by_name(words):
+def test_nondeterministic_commands_are_rejected_by_name(words):
     refused(NotModelled, f"{words[0]} is nondeterministic", sends(*words))
 
 
 @pytest.mark.parametrize("words", [("SCRIPT", "FLUSH"), ("CLIENT", "ID"), ("CLIENT", "PAUSE", 9)])
-def test_other_commands_of_a_connection_are_refused_by_name(words):
+def test_unsupported_connection_commands_are_rejected_by_name(words):
     refused(NotModelled, f"{words[0]} {words[1]} is not modelled", sends(*words))
 
 
-def test_multi_without_exec_is_told_to_use_a_pipeline():
+def test_multi_without_exec_suggests_a_pipeline():
     refused(NotModelled, "together with its EXEC: use a pipeline", sends("MULTI"))
 
 
-def test_a_wait_that_nobody_can_end_is_stuck_and_one_with_a_time_out_ends_by_itself():
+def test_waiting_for_an_unset_event_is_stuck_unless_it_times_out():
     trace = replay(lambda me: threading.Event().wait(), "", workers="A")
     assert trace.about_to == "A waits for a thread forever"
     assert trace.complete
@@ -475,31 +474,31 @@ def test_a_wait_that_nobody_can_end_is_stuck_and_one_with_a_time_out_ends_by_its
     assert trace.pending["A"].value == (False, 2.0)
 
 
-# -- workers, letters, faults ----------------------------------------------------------------------
+# -- Worker and fault arguments --------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("workers", ["", "Ab", "AA", "A B", "Ä", 3, ["A", "B"]])
-def test_workers_are_named_by_different_capital_letters(workers):
+def test_worker_names_must_be_distinct_capital_letters(workers):
     refused(LabkitError, "a letter for each worker|Use one capital letter, A to Z", workers=workers)
 
 
 @pytest.mark.parametrize("mapping", [{}, {"AB": one}, {1: one}, {"a": one}])
-def test_a_mapping_of_workers_needs_letters_too(mapping):
+def test_the_keys_of_a_worker_mapping_must_be_capital_letters(mapping):
     refused(LabkitError, "name at least one worker|Use one capital letter", mapping)
 
 
-def test_letters_that_do_not_fit_the_mapping_are_refused():
+def test_worker_names_must_match_the_mapping():
     refused(
         LabkitError, 'workers="AC" does not match the mapping', {"A": one, "B": one}, workers="AC"
     )
 
 
 @pytest.mark.parametrize("worker", [None, 5, {"A": None}])
-def test_a_worker_is_a_function(worker):
+def test_a_worker_must_be_a_function(worker):
     refused(LabkitError, "Worker A is .*, not a function of one argument", worker)
 
 
-def test_generators_are_refused_because_nothing_of_them_would_run():
+def test_generator_functions_are_rejected():
     def generator(me):
         yield me.redis.get("k")
 
@@ -510,7 +509,7 @@ def test_generators_are_refused_because_nothing_of_them_would_run():
         refused(LabkitError, rf"Worker A, {worker.__name__}, is a generator, so calling", worker)
 
 
-def test_a_setup_is_a_function():
+def test_setup_must_be_a_function():
     refused(LabkitError, "setup=5 is not a function", setup=5)
 
 
@@ -529,12 +528,12 @@ def test_a_setup_is_a_function():
         (3, 'write "\\?!" for one of each'),
     ],
 )
-def test_wrong_faults_are_told_what_is_possible(faults, said):
+def test_invalid_faults_are_rejected_with_a_hint(faults, said):
     refused(LabkitError, said, faults=faults)
 
 
 @pytest.mark.parametrize("lag", [0, -1, 1.5, "2", True, None])
-def test_a_failover_loses_a_whole_number_of_changes(lag):
+def test_lag_must_be_a_positive_integer(lag):
     refused(
         LabkitError,
         "lag=.*: the number of writes that a failover loses must be an integer, 1 or more",
@@ -543,14 +542,14 @@ def test_a_failover_loses_a_whole_number_of_changes(lag):
 
 
 @pytest.mark.parametrize("evict", [1, True, b"lock", ["lock"]])
-def test_an_eviction_takes_a_pattern(evict):
+def test_evict_must_be_a_key_pattern(evict):
     refused(LabkitError, "evict=.*: write a pattern for keys", evict=evict)
 
 
-# -- workers with mistakes -------------------------------------------------------------------------
+# -- Buggy workers ---------------------------------------------------------------------------------
 
 
-def test_a_worker_with_a_bug_is_visible_and_no_empty_pass():
+def test_a_bug_in_a_worker_is_reported_instead_of_passing():
     def buggy(me):
         me.redis.get("k")
         no_such_name()  # noqa: F821
@@ -563,21 +562,21 @@ def test_a_worker_with_a_bug_is_visible_and_no_empty_pass():
         assert_holds(buggy, check=mutual_exclusion)
 
 
-def test_a_function_without_the_handle_argument_is_visible():
+def test_a_worker_without_a_parameter_is_reported():
     def forgot():
         pass
 
     assert "takes 0 positional arguments but 1 was given" in str(explore(forgot, check=anything))
 
 
-def test_an_event_that_cannot_be_compared_is_refused():
+def test_an_event_with_an_unhashable_value_is_rejected():
     def odd(me):
         me.event("granted", number=[1])
 
     refused(LabkitError, r"A reported the event granted with \{'number': \[1\]\}.*Use numbers", odd)
 
 
-def test_a_worker_that_catches_everything_and_goes_on_after_its_crash_reaches_no_server():
+def test_a_worker_cannot_survive_a_crash_by_catching_it():
     def stubborn(me):
         while True:
             try:
@@ -591,7 +590,7 @@ def test_a_worker_that_catches_everything_and_goes_on_after_its_crash_reaches_no
     assert explore(stubborn, check=anything, faults={"!": 2}).exact
 
 
-def test_a_worker_that_exits_has_ended_with_an_exception():
+def test_sys_exit_is_reported_as_an_exception():
     def leaves(me):
         me.redis.get("k")
         sys.exit(3)
@@ -600,7 +599,7 @@ def test_a_worker_that_exits_has_ended_with_an_exception():
     assert dict(found.raised) == {"SystemExit: 3": 1}
 
 
-def test_a_worker_that_recurses_without_end_has_ended_with_an_exception():
+def test_infinite_recursion_is_reported_as_an_exception():
     def recurses(me):
         return recurses(me)
 
@@ -616,7 +615,7 @@ def test_a_long_worker_does_not_exhaust_the_stack():
     assert explore(long, check=anything, workers="A", moves_max=2_000).schedules == 1
 
 
-def test_pipelines_of_a_crashed_worker_end_in_silence(capsys):
+def test_a_crash_inside_a_pipeline_prints_no_errors(capsys):
     def watches(me):
         with me.redis.pipeline() as pipe:
             pipe.watch("k")
@@ -684,21 +683,21 @@ def interrupted(where, limited=0):
 
 
 @pytest.mark.slow
-def test_ctrl_c_inside_worker_code_stops_the_search_whatever_the_worker_makes_of_it():
+def test_ctrl_c_inside_a_worker_stops_the_search():
     """Its `finally` block sends a command, which must not become part of any schedule."""
     out = interrupted(("B", 4))
     assert "gave up" in out and "no failing schedule so far among 0" in out
 
 
 @pytest.mark.slow
-def test_ctrl_c_between_two_moves_prints_what_is_known():
+def test_ctrl_c_between_steps_prints_a_partial_result():
     out = interrupted("check")
     assert "gave up" in out and "no failing schedule so far among" in out
 
 
 @pytest.mark.slow
-def test_ctrl_c_leaves_a_known_counterexample():
-    out = interrupted("later", limited=1)  # after five moves; the rule is broken after three
+def test_ctrl_c_keeps_a_known_counterexample():
+    out = interrupted("later", limited=1)  # at step 5; the violation is at step 3
     assert "violated, before any schedule was complete" in out
     assert out.startswith("FAILED: A is 3.\nShortest failing schedule: A A A\n")
 

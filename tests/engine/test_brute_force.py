@@ -109,7 +109,7 @@ def agrees(by_letter, case, as_workers=as_workers):
     workers = as_workers(by_letter)
     invariants = [mutual_exclusion, check(case["salt"])]
     result = explore(workers, check=invariants, reductions="off", **bounds)
-    if result.bounds.lasting:  # a lease that had not ended inside was tried with longer pauses
+    if result.bounds.lasting:  # the search used longer pauses, unlike the oracle
         seen["longer pauses"] += 1
         return
     assert (result.schedules, result.violating, result.cut) == (
@@ -143,13 +143,13 @@ def _record_coverage(case, result):
 
 
 def test_exploration_agrees_with_brute_force_on_generated_programs():
-    """Schedules, violating, cut, and the counterexample to the letter."""
+    """Compare the counts of all, violating and truncated schedules, and the counterexample."""
     seen.clear()
     agrees_with_brute_force()
     assert seen["compared"] >= 65
     assert seen["schedules"] >= 500
     kinds = [f"counterexample with {kind}" for kind in ("run", "t", "?", "~", "!")]
-    assert sum(map(seen.__getitem__, kinds[2:])) >= 5  # another test has each of them, and pairs
+    assert sum(map(seen.__getitem__, kinds[2:])) >= 5  # another test covers every pair
     for what in ("violated", "never broken", "gave up", "cut", "both inside", *kinds[:2]):
         assert seen[what], f"no case of {what!r}: {seen}"
 
@@ -197,7 +197,7 @@ def test_a_late_start_agrees_with_brute_force(programs, faults):
     assert shortest == (expected.best and " ".join(map(str, expected.best[1])))
 
 
-# -- late replies and requests, failover, eviction, a server that is down --------------------------
+# -- Delayed replies and requests, failover, eviction and outages ----------------------------------
 
 fault_mixes = [
     "-",
@@ -279,8 +279,8 @@ PUSHES = (do("RPUSH", QUEUE, "x"), do("SET NX", "a", "me", 50), do("RPUSH", QUEU
     [(LEASE, LEASE), (WATCHED, WRITES), (PIPES, WRITES), (WAITS, PUSHES)],
     ids=["lease", "watched", "pipes", "waits"],
 )
-def test_chosen_programs_agree_on_late_and_lost(programs, faults):
-    """Every kind of fault, against programs that it does something to."""
+def test_selected_programs_agree_with_brute_force_under_faults(programs, faults):
+    """Each kind of fault is tested with programs that it affects."""
     by_letter = dict(zip("AB", programs, strict=True))
     bounds = {"pauses": 0, "faults": Counter(faults), "moves_max": 30, "lag": 2}
     expected = enumerate_all(by_letter, salt=1, nodes_max=60_000, **bounds)
@@ -292,11 +292,11 @@ def test_chosen_programs_agree_on_late_and_lost(programs, faults):
     assert result.schedules > without.schedules
 
 
-PREREQUISITE = {"^": "~", "u": "d"}  # what must have happened before
+PREREQUISITE = {"^": "~", "u": "d"}  # the fault that must come first
 
 
 @pytest.mark.parametrize("pair", list(combinations("-^?~!tfedu", 2)), ids="".join)
-def test_every_two_kinds_of_fault_agree_in_one_schedule(pair):
+def test_every_pair_of_faults_agrees_with_brute_force(pair):
     kinds = {*pair, *(PREREQUISITE[kind] for kind in pair if kind in PREREQUISITE)}
     bounds = {"pauses": int("t" in kinds), "faults": dict.fromkeys(kinds - {"t"}, 1)}
     by_letter = dict.fromkeys("AB", WRITES)
@@ -354,7 +354,7 @@ def test_blocking_commands_under_server_faults_agree_with_brute_force():
     assert seen["schedules"] >= 1_000
 
 
-# -- threads ---------------------------------------------------------------------------------------
+# -- Threads ---------------------------------------------------------------------------------------
 
 threading_too = st.one_of(
     instructions,
@@ -403,7 +403,7 @@ def threads_agree(case):
 
 
 def test_threads_agree_with_brute_force():
-    """Threads wait for each other, for a lock and for time, and a crash ends them together."""
+    """Threads wait for events, locks and timeouts, and a crash ends all of them."""
     seen.clear()
     coverage.clear()
     threads_agree()
@@ -448,7 +448,7 @@ def tasks_agree(case):
 
 
 def test_tasks_of_an_event_loop_agree_with_brute_force():
-    """They interleave as threads do, and wait for each other and for time."""
+    """Tasks interleave like threads, and wait for events and timeouts."""
     seen.clear()
     coverage.clear()
     tasks_agree()
@@ -479,8 +479,8 @@ WAITS_50 = (("wait", 50), ("take",), do("INCR", "n"), ("free",))
     ],
     ids=["lock", "event", "50 ms", "commands", "pushes", "pops", "both wait"],
 )
-def test_chosen_threads_agree_with_brute_force(threads, faults):
-    """Also while one thread waits for a reply, or at the server, and the other one goes on."""
+def test_selected_threads_agree_with_brute_force(threads, faults):
+    """Includes one thread running while the other waits for a reply or blocks in BLPOP."""
     beside = PUSHES[:1] if threads == (WAITS, WAITS) else WRITES[:1]
     by_name = {"A": threads[0], "A2": threads[1], "B": beside}
     bounds = {"pauses": int(LOCKED in threads), "faults": Counter(faults), "moves_max": 30}
@@ -491,7 +491,7 @@ def test_chosen_threads_agree_with_brute_force(threads, faults):
     assert shortest == (expected.best and " ".join(map(str, expected.best[1])))
 
 
-# -- commands that wait ----------------------------------------------------------------------------
+# -- Blocking commands -----------------------------------------------------------------------------
 
 pushes = st.sampled_from([("RPUSH", QUEUE, "x"), ("RPUSH", QUEUE, "x", "y")])
 queueing = st.one_of(
@@ -541,7 +541,7 @@ def waits_as_brute_force_does(case):
     agrees_with_brute_force.hypothesis.inner_test(case)
 
 
-def test_commands_that_wait_agree_with_brute_force():
+def test_blocking_commands_agree_with_brute_force():
     """Blocked clients are served in order of arrival by any kind of push, or time out."""
     seen.clear()
     coverage.clear()
@@ -574,7 +574,7 @@ def waits(ms):
 )
 @pytest.mark.parametrize("faults", [{}, {"!": 1}, {"?": 1, "~": 1}])
 def test_blocked_clients_are_served_as_in_brute_force(pushes, faults):
-    """One waits for ever, one for 50 ms, and a third pushes, in every order."""
+    """A blocks forever, B blocks for 50 ms and C pushes, in every interleaving."""
     coverage.clear()
     pushing = tuple(("do", push, "", True) for push in pushes)
     by_letter = {"A": waits(0), "B": waits(50), "C": pushing}

@@ -1,4 +1,4 @@
-"""Replay is strict, and what each move does is exactly what the specification says."""
+"""Replay rejects invalid schedules, and each kind of step follows its specification."""
 
 import pytest
 import redis
@@ -17,10 +17,10 @@ def notes(trace):
     return [note for step in trace.steps for note in step.notes]
 
 
-# -- strictness ------------------------------------------------------------------------------------
+# -- Schedule validation ---------------------------------------------------------------------------
 
 
-def test_a_partial_schedule_shows_what_everybody_is_about_to_do():
+def test_a_partial_schedule_shows_the_pending_commands():
     trace = replay(without_lock, "A B", setup=account, partial=True)
     assert trace.about_to == "A will run: SET balance 70 · B will run: SET balance 70"
     assert str(trace).splitlines() == [
@@ -43,7 +43,7 @@ def test_a_schedule_that_stops_early_is_an_error_unless_partial():
     assert caught.value.move_number == 3
 
 
-def test_a_complete_schedule_may_also_be_called_partial():
+def test_a_complete_schedule_is_accepted_with_partial():
     assert replay(without_lock, "A A B B", setup=account, partial=True).complete
 
 
@@ -81,7 +81,7 @@ def test_the_schedule_may_be_text_or_moves():
         ("A A B B A", 5, "A has already finished (returned True)", ()),
     ],
 )
-def test_a_move_that_is_not_enabled_says_why_and_what_is(schedule, number, reason, enabled):
+def test_an_impossible_step_is_explained_with_alternatives(schedule, number, reason, enabled):
     with pytest.raises(ScheduleError) as caught:
         replay(without_lock, schedule, setup=account)
     error = caught.value
@@ -96,7 +96,7 @@ def test_a_move_that_is_not_enabled_says_why_and_what_is(schedule, number, reaso
     )
 
 
-def test_a_sleeper_cannot_move_and_the_error_says_until_when():
+def test_stepping_a_sleeping_worker_reports_its_wake_time():
     def sleeper(me):
         me.redis.incr("n")
         me.sleep(0.25)
@@ -109,19 +109,19 @@ def test_a_sleeper_cannot_move_and_the_error_says_until_when():
             replay(sleeper, f"A {move}")
 
 
-def test_replay_stops_being_strict_about_the_end_once_the_rule_is_broken():
-    """A counterexample ends where the rule breaks, usually before everybody has ended."""
+def test_a_schedule_may_end_early_after_a_violation():
+    """A counterexample ends at the violation, usually before all workers have finished."""
     trace = replay(look_then_take, "A B A B", check=mutual_exclusion)
     assert trace.broken == "A and B are both in the critical section"
     assert not trace.complete
 
 
-def test_moves_after_the_end_are_refused():
+def test_steps_after_the_end_are_rejected():
     with pytest.raises(ScheduleError, match='Step 3, "t".* all workers have finished. No step is'):
         replay(lease, "A A! t", workers="A")
 
 
-# -- lost replies, lost requests, crashes ----------------------------------------------------------
+# -- Lost replies, lost requests and crashes -------------------------------------------------------
 
 
 def test_a_lost_reply_and_a_lost_request_differ_in_the_store_only():
@@ -148,13 +148,13 @@ def reads(key):
     return lambda lab: f"{key} is {lab.redis.get(key)}"
 
 
-def test_a_time_out_is_felt_at_once_by_me_redis():
+def test_me_redis_times_out_immediately():
     trace = replay(without_lock, "A? B B", setup=account)
     assert [step.at_ms for step in trace.steps] == [0, 0, 0]
     assert trace.pending["A"].how == "raised"
 
 
-def test_a_worker_can_go_on_after_a_time_out():
+def test_a_worker_can_continue_after_a_timeout():
     def stubborn(me):
         try:
             me.redis.incr("n")
@@ -167,7 +167,7 @@ def test_a_worker_can_go_on_after_a_time_out():
     assert "no answer" in notes(replay(stubborn, "A~ A", workers="A"))
 
 
-def test_nothing_of_a_crashed_worker_reaches_a_server():
+def test_a_crashed_worker_sends_no_more_commands():
     def worker(me):
         try:
             me.redis.set("lock", me.name)
@@ -177,7 +177,7 @@ def test_nothing_of_a_crashed_worker_reaches_a_server():
             me.redis.set("cleaned", "up")
 
     trace = replay(worker, "A A! B B B B", check=lambda lab: str(lab.redis.keys()))
-    assert trace.broken == "['cleaned', 'n']"  # B's; A's lock was deleted by B
+    assert trace.broken == "['cleaned', 'n']"  # written by B, which also deleted A's lock
     alone = replay(worker, "A A!", workers="A", check=lambda lab: str(lab.redis.keys()))
     assert alone.broken == "['lock']"
     assert (
@@ -205,12 +205,12 @@ def test_a_worker_can_crash_before_its_first_command_and_after_a_pause():
     assert notes(trace) == ["A enters the critical section", "lock expires", "A has crashed"]
 
 
-def test_a_crashed_process_is_gone_with_the_section_it_was_in():
+def test_a_crash_vacates_the_critical_section():
     trace = replay(lease, "A A! t B B B", check=mutual_exclusion)
     assert trace.broken is None
 
 
-# -- time ------------------------------------------------------------------------------------------
+# -- Time ------------------------------------------------------------------------------------------
 
 
 def test_a_key_with_px_100_exists_at_100_and_is_gone_at_101():
@@ -234,7 +234,7 @@ def test_a_key_with_px_100_exists_at_100_and_is_gone_at_101():
     assert replay({"A": setter, "B": late}, "A t t B").pending["B"].value is None
 
 
-def test_t_goes_to_the_deadline_of_a_lease_which_is_its_expiry_and_one_millisecond():
+def test_t_advances_to_one_millisecond_after_the_ttl():
     trace = replay(lease, "A t", workers="A", partial=True)
     assert steps(trace)[1] == ("t", 101, "(time passes to 101 ms)", "")
     assert trace.steps[1].notes == ("lock expires",)
@@ -242,7 +242,7 @@ def test_t_goes_to_the_deadline_of_a_lease_which_is_its_expiry_and_one_milliseco
 
 
 @pytest.mark.parametrize("command", ["psetex", "pexpire", "set", "setex", "expire", "pexpireat"])
-def test_every_way_to_give_a_ttl_ends_in_the_same_millisecond(command):
+def test_all_ttl_commands_expire_at_the_same_millisecond(command):
     def worker(me):
         if command == "psetex":
             me.redis.execute_command("PSETEX", "k", 2000, "v")
@@ -263,7 +263,7 @@ def test_every_way_to_give_a_ttl_ends_in_the_same_millisecond(command):
     assert trace.steps[-1].at_ms == 2001
 
 
-def test_everything_due_at_one_instant_happens_at_once_and_wakes_in_name_order():
+def test_simultaneous_expiries_and_wakeups_happen_in_one_step():
     def sleeper(me):
         me.redis.set(f"lease of {me.name}", 1, px=99)
         me.sleep(0.1)
@@ -305,7 +305,7 @@ def test_waking_up_does_not_take_a_step():
     assert trace.steps[0].notes == ("A wakes", "between")
 
 
-def test_a_sleep_that_starts_at_waking_counts_from_then():
+def test_consecutive_sleeps_add_up():
     def worker(me):
         me.sleep(0.1)
         me.work(0.1)
@@ -316,15 +316,15 @@ def test_a_sleep_that_starts_at_waking_counts_from_then():
     assert trace.pending["A"].value == 0.2
 
 
-def test_t_is_free_when_nobody_can_run_and_a_pause_otherwise():
+def test_t_counts_as_a_pause_only_if_a_worker_could_run():
     def worker(me):
         me.sleep(0.1)
         me.redis.incr("n")
         me.sleep(0.1)
 
     assert explore(worker, check=anything, workers="A", pauses=0).schedules == 1
-    # t wakes both at 100; A, B in either order; t wakes both at 200. A pause changes the middle:
-    # A moves, sleeps until 200, and time passes while B could run.
+    # t wakes both at 100, A and B run in either order, and t wakes both at 200. With a pause,
+    # one worker runs and sleeps until 200, and time passes while the other could still run.
     assert explore(worker, check=anything, workers="AB", pauses=0).schedules == 2
     assert explore(worker, check=anything, workers="AB", pauses=1).schedules == 4
 
@@ -334,7 +334,7 @@ def test_a_pause_needs_a_deadline():
     assert explore(without_lock, check=anything, setup=account, pauses=5).schedules == 6
 
 
-def test_no_time_passes_once_all_have_ended():
+def test_no_time_passes_after_all_workers_finish():
     def worker(me):
         me.redis.set("k", 1, px=100)
 
@@ -342,19 +342,19 @@ def test_no_time_passes_once_all_have_ended():
     assert (found.schedules, found.violating) == (2, 0)
 
 
-def test_a_check_at_the_end_is_not_asked_before_the_end():
+def test_a_final_check_is_skipped_for_a_partial_schedule():
     trace = replay(without_lock, "A A B", setup=account, check=money_is_right, partial=True)
     assert trace.broken is None
     assert replay(without_lock, "A B A B", setup=account, check=money_is_right).broken
 
 
-def test_workers_by_letter_may_be_different_functions():
+def test_each_worker_can_run_a_different_function():
     trace = replay({"A": without_lock, "Z": lease}, "Z A Z A Z", setup=account)
     assert trace.worker_names == ("A", "Z")
     assert trace.pending["Z"].value == "done"
 
 
-def test_a_trace_is_text_without_addresses_and_compares_by_value():
+def test_traces_compare_by_value_and_print_no_addresses():
     first, second = (replay(lease, "A A t B A B B") for _ in range(2))
     assert first == second
     assert str(first) == str(second) == repr(first)
@@ -364,6 +364,6 @@ def test_a_trace_is_text_without_addresses_and_compares_by_value():
     ]
 
 
-def test_a_trace_cannot_be_saved_in_a_format_that_is_not_known(tmp_path):
+def test_saving_a_trace_in_an_unknown_format_fails(tmp_path):
     with pytest.raises(LabkitError, match="unknown file extension"):
         replay(lease, "A A A", workers="A").save(tmp_path / "trace.gif")

@@ -1,4 +1,4 @@
-"""What is printed and what fails in a test: always with the line that shows it again."""
+"""Reports and assertion failures, including the line that replays a counterexample."""
 
 import itertools
 import re
@@ -36,7 +36,7 @@ VIOLATED = [
 
 
 @pytest.mark.parametrize("worker, arguments", VIOLATED)
-def test_a_failing_test_shows_schedule_trace_and_a_line_that_really_replays_it(worker, arguments):
+def test_a_failure_shows_the_schedule_trace_and_a_working_replay_line(worker, arguments):
     with pytest.raises(AssertionError) as caught:
         assert_holds(worker, **arguments)
     text = str(caught.value)
@@ -48,7 +48,7 @@ def test_a_failing_test_shows_schedule_trace_and_a_line_that_really_replays_it(w
     assert again == found.counterexample.trace
 
 
-def test_a_mapping_of_workers_can_be_shown_again_too():
+def test_the_replay_line_supports_a_mapping_of_workers():
     found = explore({"A": without_lock, "C": look_then_take}, check=no_lost_update, setup=account)
     assert found.verdict == "holds within bounds"
     trace = replay({**MAPPING}, "C A", setup=account, partial=True)
@@ -84,7 +84,7 @@ def test_the_replay_line_has_placeholders_for_unnamed_arguments():
     )
 
 
-def test_what_holds_passes_and_returns_the_exploration():
+def test_assert_holds_returns_the_exploration():
     found = assert_holds(lease, check=mutual_exclusion, pauses=0)
     assert found.verdict == "holds within bounds"
 
@@ -95,8 +95,8 @@ def test_giving_up_is_not_passing(bound):
         assert_holds(lease, check=mutual_exclusion, pauses=0, **bound)
 
 
-def test_a_limit_ends_a_run_wherever_it_is(monkeypatch):
-    """Each look at the clock takes a second here, whether workers run alone, or all together."""
+def test_the_time_limit_can_interrupt_any_phase(monkeypatch):
+    """Each clock read takes a second here, so each limit is reached at a different point."""
     ends = []
     for seconds in range(30):
         monkeypatch.setattr(time_limit, "_clock", itertools.count().__next__)
@@ -115,7 +115,7 @@ def test_doing_nothing_is_not_passing():
         assert_holds(never, check=mutual_exclusion)
 
 
-def test_holding_says_what_was_tried_and_what_was_not():
+def test_a_passing_report_lists_what_was_and_was_not_tried():
     found = explore(lease, check=mutual_exclusion, workers="AB", pauses=0)
     assert str(found).splitlines() == [
         "PASSED: the invariant holds within bounds.",
@@ -129,7 +129,7 @@ def test_holding_says_what_was_tried_and_what_was_not():
     assert "Not tried: longer pauses, a third pause, lost requests, failover, a fourth" in tried
 
 
-def test_a_function_says_its_rule_in_its_docstring():
+def test_a_check_is_described_by_its_docstring_or_name():
     def undocumented(lab):
         return None
 
@@ -143,15 +143,15 @@ def test_a_function_says_its_rule_in_its_docstring():
     assert trace.rule == "The balance is right; undocumented"
 
 
-def test_a_share_is_not_called_a_likelihood():
+def test_schedule_counts_are_not_presented_as_probabilities():
     found = explore(without_lock, check=money_is_right, setup=account, pauses=0)
     assert "violated in 4 of 6 schedules" in str(found)
     assert "Schedule counts are not probabilities" in str(found)
     assert "%" not in str(found)
 
 
-def test_the_work_counts_where_a_section_was_left():
-    """A worker that only finds the lock taken returns, but has done no work."""
+def test_work_is_counted_by_completed_critical_sections():
+    """A worker that finds the lock busy returns without having done any work."""
 
     def refused(me):
         if me.redis.set("lock", me.name, nx=True) and me.redis.get("never"):
@@ -160,12 +160,12 @@ def test_the_work_counts_where_a_section_was_left():
         return "busy"
 
     found = explore(refused, check=anything, pauses=0)
-    assert (found.schedules, found.worked) == (4, 4)  # no section was entered: who returned counts
+    assert (found.schedules, found.worked) == (4, 4)  # without critical sections, returning counts
     found = explore(lease, check=anything, pauses=0, faults="!")
     assert 0 < found.worked < found.schedules
 
 
-def test_what_workers_raised_is_counted_by_schedules_and_listed_in_a_fixed_order():
+def test_exceptions_are_counted_per_schedule_and_sorted():
     def raises(me):
         me.redis.get("k")
         raise ValueError("same")
@@ -179,7 +179,7 @@ def test_what_workers_raised_is_counted_by_schedules_and_listed_in_a_fixed_order
     assert list(found.raised.items()) == [(f"ValueError: {letter}", 6) for letter in "ABC"]
 
 
-# -- chosen moves ----------------------------------------------------------------------------------
+# -- simulate() ------------------------------------------------------------------------------------
 
 
 def works(me):
@@ -196,26 +196,26 @@ def moves_and_times(trace):
     return " ".join(f"{step.move}@{step.at_ms}" for step in trace.steps)
 
 
-def test_earliest_runs_whoever_is_ready_in_name_order_and_lets_time_pass_only_then():
+def test_simulate_runs_ready_workers_in_order_before_advancing_time():
     trace = simulate(works, workers="CAB")
     assert moves_and_times(trace) == "C@0 A@0 B@0 t@50 C@50 C@50"
     assert moves_and_times(simulate(works, workers="ABC")) == "A@0 B@0 C@0 t@50 A@50 A@50"
 
 
-def test_without_a_pause_a_simulation_is_a_schedule_like_any_other():
+def test_a_simulation_without_a_pause_can_be_replayed():
     trace = simulate(works)
     assert trace.complete
     assert replay(works, trace.schedule).steps == trace.steps
 
 
-def test_a_pause_freezes_one_worker_after_so_many_steps_for_so_long():
+def test_a_pause_stalls_one_worker_at_the_given_step():
     trace = simulate(works, pause=("A", 2, 0.2), check=mutual_exclusion)
     assert moves_and_times(trace) == "A@0 B@0 t@50 A@50 t@101 t@250 A@250"
-    # Until then everybody else runs on, and so does the clock.
+    # The other workers and the clock keep running during the pause.
     assert simulate(works, pause=("A", 1, 0.06)).steps[-1].at_ms == 60
 
 
-def test_a_pause_beyond_the_lease_lets_the_other_in():
+def test_a_pause_past_the_ttl_violates_mutual_exclusion():
     def retries(me):
         for _ in range(3):
             if lease(me) == "done":
@@ -230,7 +230,7 @@ def test_a_pause_beyond_the_lease_lets_the_other_in():
     assert short.broken is None
 
 
-def test_a_simulation_with_a_pause_is_shown_again_by_simulate():
+def test_the_replay_line_of_a_paused_simulation_calls_simulate():
     trace = simulate(works, pause=("A", 1, 0.06))
     assert trace.call == "simulate(works, pause=('A', 1, 0.06))"
     assert eval(trace.call) == trace
@@ -241,7 +241,7 @@ def test_a_pause_needs_a_worker_that_exists():
         simulate(works, pause=("Q", 1, 1))
 
 
-def test_any_function_of_the_execution_can_choose():
+def test_simulate_accepts_a_custom_strategy():
     def backwards(execution):
         ready = [move for move in execution.enabled() if move.kind in ("", "t")]
         return max(ready, key=str, default=None) if ready else None

@@ -1,4 +1,4 @@
-"""At most N at once, and whether each place comes back: after a crash, an error, an early end."""
+"""Semaphores: at most N holders, and no slot leaks after a crash, an error or a missing release."""
 
 import pytest
 

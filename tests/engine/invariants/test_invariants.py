@@ -1,7 +1,7 @@
-"""Each invariant has a toy that breaks it and one that keeps it.
+"""Each invariant has one worker that violates it and one that satisfies it.
 
-The breaker gives the sentence and the shortest schedule; the keeper is run under the same bounds,
-and does its work in every schedule, so that nothing is kept by doing nothing.
+The buggy worker fixes the expected message and shortest schedule. The correct worker runs under the
+same bounds and must do its work, so that it cannot pass by doing nothing.
 """
 
 import re
@@ -252,7 +252,7 @@ CASES = {
 }
 
 
-def test_no_invariant_is_left_out():
+def test_every_builtin_invariant_has_a_case():
     known = {name for name, value in vars(builtin).items() if isinstance(value, Invariant)}
     assert set(CASES) == known
     assert all(getattr(labkit, name) == CASES[name].rule for name in known)
@@ -277,14 +277,14 @@ def test_the_correct_worker_passes_and_does_its_work(case):
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_an_invariant_is_named_by_a_sentence_and_by_its_identifier(case):
+def test_an_invariant_has_a_description_and_an_identifier(case):
     assert re.fullmatch(r"[A-Z][^.]+", str(case.rule))
     found = explore(case.breaker, check=case.rule, **case.bounds)
     name = next(name for name, other in CASES.items() if other is case)
     assert found.counterexample.trace.call.endswith(f"check=labkit.{name})")
 
 
-# -- what each of them must not overlook, or must not blame ----------------------------------------
+# -- False negatives and false positives -----------------------------------------------------------
 
 
 def both(one, other, rule, **bounds):
@@ -315,7 +315,7 @@ def watched(me):
 @pytest.mark.parametrize(
     "writer", [read_and_write, increment, overwrite_in_a_transaction, increment_in_a_script]
 )
-def test_an_update_is_lost_whichever_way_it_was_made(writer):
+def test_a_lost_update_is_detected_for_every_kind_of_write(writer):
     assert both(read_and_write, writer, labkit.no_lost_update).violating
     assert both(overwrite_in_a_transaction, writer, labkit.no_lost_update).violating
 
@@ -325,7 +325,7 @@ def test_a_watched_transaction_loses_no_update():
     assert (found.schedules, found.violating) == (20, 0)
 
 
-def test_a_refused_set_writes_nothing():
+def test_a_failed_set_nx_is_not_a_write():
     def look_and_take(me):
         me.redis.get("lock")
         me.redis.set("lock", me.name, nx=True)
@@ -333,7 +333,7 @@ def test_a_refused_set_writes_nothing():
     assert explore(look_and_take, check=labkit.no_lost_update).violating == 0
 
 
-def test_a_rule_can_be_restricted_to_some_keys():
+def test_an_invariant_can_be_restricted_to_some_keys():
     assert explore(read_and_write, check=labkit.no_lost_update.on("m*")).violating == 0
     assert explore(read_and_write, check=labkit.no_lost_update.on("n*")).violating == 4
     found = explore(lease, check=labkit.freed_after_crash, pauses=0)
@@ -341,12 +341,12 @@ def test_a_rule_can_be_restricted_to_some_keys():
     assert explore(lease, check=labkit.freed_after_crash.on("lock"), faults="!").violating == 0
 
 
-def test_a_restricted_rule_prints_with_its_restriction():
+def test_a_restricted_invariant_prints_its_key_pattern():
     found = explore(lease, check=labkit.freed_after_crash.on("work"), pauses=0)
     assert 'check=freed_after_crash.on("work")' in str(found)
 
 
-def test_expiry_is_not_a_release_by_somebody_else():
+def test_expiry_is_not_a_release_by_another_worker():
     def let_it_expire(me):
         me.redis.set("lock", me.name, nx=True, px=100)
         me.redis.get("lock")
@@ -371,7 +371,7 @@ def seats(number):
     return worker
 
 
-def test_at_most_two_at_once():
+def test_at_most_limits_the_workers_in_the_critical_section():
     bounds = {"workers": "ABC", "check": labkit.at_most(2), "pauses": 0}
     assert explore(seats(2), **bounds).verdict == "holds within bounds"
     found = explore(seats(3), **bounds)
@@ -386,12 +386,12 @@ def test_at_most_two_at_once():
             labkit.at_most(number)
 
 
-def test_an_event_that_lacks_a_detail_is_named():
+def test_a_missing_event_field_is_reported():
     with pytest.raises(labkit.LabkitError, match=r'"granted" without "number". Add it: me.ev'):
         explore(lambda me: me.event("granted"), check=labkit.unique_fencing_tokens)
 
 
-def test_the_start_itself_may_break_a_rule():
+def test_the_initial_state_can_violate_an_invariant():
     def at_once(me):
         with me.critical_section():
             me.redis.incr("n")
@@ -401,14 +401,14 @@ def test_the_start_itself_may_break_a_rule():
     assert found.violating == found.schedules == 2
 
 
-def test_several_rules_are_checked_together_and_the_first_broken_one_is_told():
+def test_combined_invariants_report_the_first_violation():
     found = explore(plain_delete, check=[labkit.only_the_owner_releases, labkit.no_lost_update])
     assert found.rule == "Only the owner releases a lock. No update is lost"
     assert found.counterexample.reason == "A's DEL lock deleted a lock held by B"
     assert found.violating == explore(plain_delete, check=labkit.only_the_owner_releases).violating
 
 
-def test_a_release_by_script_is_a_release_too():
+def test_a_release_in_a_lua_script_is_checked():
     def steals(me):
         me.redis.eval(COMPARE_AND_DELETE, 1, "lock", "A")
 
@@ -419,14 +419,14 @@ def test_a_release_by_script_is_a_release_too():
     assert found.counterexample.reason.endswith("deleted a lock held by A")
 
 
-def test_a_counter_is_no_lease_and_everybody_may_change_it():
+def test_incrementing_a_counter_is_not_a_renewal():
     def counts(me):
         me.redis.incr("n")
 
     assert explore(counts, check=labkit.only_the_owner_renews).violating == 0
 
 
-def test_a_lease_is_renewed_even_if_it_ends_when_it_would_have():
+def test_a_renewal_is_detected_even_if_the_expiry_is_unchanged():
     def renews(me):
         me.redis.set("lock", me.name, nx=True, ex=10)
         me.redis.expire("lock", 10)
@@ -448,7 +448,7 @@ def test_an_increment_does_not_transfer_ownership():
     assert explore(first_one_gets_it, check=labkit.only_the_owner_releases, pauses=0).violating == 0
 
 
-def test_a_sorted_set_has_changed_only_if_its_contents_have():
+def test_an_unrelated_write_does_not_transfer_a_sorted_set():
     def owner(me):
         me.redis.zadd("lock", {me.name: 1})
         me.redis.delete("lock")

@@ -117,7 +117,7 @@ def tables(lab):
     ("handling", "expected"),
     [("raise", "violated"), ("swallow", "swallowed_failure"), ("continue", HOLDS)],
 )
-def test_a_duplicate_key(handling, expected):
+def test_the_verdict_on_a_duplicate_key_depends_on_its_handling(handling, expected):
     def visit(me):
         try:
             if not me.shared.db.execute("SELECT name FROM device").rows:

@@ -1,4 +1,4 @@
-"""Whose lock is it? Ownership in all its forms, and by token when a lock travels with a job."""
+"""Lock ownership for each way of storing a lock, including tokens handed over with a job."""
 
 import json
 
@@ -23,7 +23,7 @@ def blames(function, check=releases, **bounds):
     return explore(function, check=check, **bounds).violating > 0
 
 
-# -- by token, not by process ---------------------------------------------------------------------
+# -- Ownership by token rather than by process -----------------------------------------------------
 
 
 def dispatching(token=lambda me: me.token()):
@@ -86,8 +86,8 @@ def test_a_delegate_with_the_token_may_release_the_lock(work, holds, pauses):
     assert found == "holds within bounds" if holds else found.endswith("a lock held by A"), found
 
 
-def test_a_token_for_two_locks_proves_nothing():
-    """The job's number as a token: the first lock is over, and the job frees the second one."""
+def test_a_reused_token_does_not_prove_ownership():
+    """With the job ID as token, the first lock expires and the job releases the second one."""
     same = dispatching(lambda me: "report 7")
     found = judged({"A": same, "B": gives_back_with_the_token, "C": same})
     assert found.endswith("deleted a lock held by C") or found.endswith("deleted a lock held by A")
@@ -96,7 +96,7 @@ def test_a_token_for_two_locks_proves_nothing():
 
 
 def test_a_failed_acquire_does_not_make_a_delegate():
-    """Both use the number of the same order, read from a table, and free the lock in `finally`."""
+    """Both workers use the same order ID as token and release even if the acquire failed."""
 
     def table(lab):
         lab.shared.bank = sqlite(
@@ -111,7 +111,7 @@ def test_a_failed_acquire_does_not_make_a_delegate():
     assert "deleted a lock held by" in judged(works, setup=table, pauses=0)
 
 
-# -- a lock that is freed by writing that it is free ----------------------------------------------
+# -- Locks that are released by overwriting their value --------------------------------------------
 
 TAKE = """\
 -- take
@@ -131,14 +131,14 @@ def writing(free):
 
 
 @pytest.mark.parametrize("free", ["0", "", "false"])
-def test_a_late_release_by_writing_frees_the_lock_of_another(free):
+def test_a_stale_release_by_overwriting_is_a_violation(free):
     assert judged(writing(free), pauses=0) == "holds within bounds"
     found = explore(writing(free), check=releases)
     assert str(found.counterexample.schedule) == "A A t B A"
     assert found.counterexample.reason.endswith("released a lock held by B")
 
 
-def test_data_that_reaches_0_is_no_lock():
+def test_a_counter_that_reaches_zero_is_not_a_lock():
     def buys(me):
         left = int(me.redis.get("stock"))
         if left:
@@ -156,7 +156,7 @@ def test_data_that_reaches_0_is_no_lock():
     assert not blames(counts, setup=stock)
 
 
-# -- a field of a hash, a member of a set or sorted set -------------------------------------------
+# -- Locks in hash fields and in members of sets or sorted sets ------------------------------------
 
 
 def own_field(me):
@@ -197,17 +197,17 @@ def everybody_out(me):
 
 
 @pytest.mark.parametrize("keeps", [own_field, guarded_field, guarded_member, own_score])
-def test_each_may_have_a_field_or_member_of_its_own(keeps):
+def test_a_worker_may_release_its_own_field_or_member(keeps):
     assert judged(keeps) == "holds within bounds"
     assert not blames(keeps, renews)
 
 
 @pytest.mark.parametrize("breaks", [same_field, same_member, everybody_out])
-def test_nobody_removes_the_field_or_member_of_another(breaks):
+def test_removing_another_workers_field_or_member_is_a_violation(breaks):
     assert judged(breaks, pauses=0).endswith("deleted a lock held by A")
 
 
-def test_a_shared_hash_may_live_longer_but_no_shorter():
+def test_the_ttl_of_a_shared_hash_may_not_be_shortened():
     def renewing(ms):
         def holds(me):
             me.redis.pipeline().hset("locks", me.name, "1").pexpire("locks", ms[me.name]).execute()
@@ -219,7 +219,7 @@ def test_a_shared_hash_may_live_longer_but_no_shorter():
     assert found.endswith("changed a lease held by A")
 
 
-def test_a_free_lock_is_no_lease_and_cannot_be_renewed():
+def test_renewing_a_released_lock_is_a_violation():
     def renews_blindly(me):
         if me.redis.eval(TAKE, 1, LOCK):
             me.redis.set(LOCK, "0", px=100)
@@ -230,7 +230,7 @@ def test_a_free_lock_is_no_lease_and_cannot_be_renewed():
     assert "recreated a lease that no longer existed" in judged(renews_blindly, renews, workers="A")
 
 
-def test_a_field_that_stays_behind_is_named_and_one_that_is_free_is_not():
+def test_only_a_leaked_hash_field_is_reported():
     assert not blames(own_field, freed_after_crash)
     found = judged(own_field, freed_after_crash, faults="!", pauses=0)
     assert found == "A crashed and left locks A without an expiry"
@@ -239,7 +239,7 @@ def test_a_field_that_stays_behind_is_named_and_one_that_is_free_is_not():
 @pytest.mark.parametrize(
     ("command", "words"), [("hsetnx", "locks account 1"), ("sadd", "locked account")]
 )
-def test_asking_again_for_a_field_or_member_may_be_waiting_for_oneself(command, words):
+def test_reacquiring_a_held_field_or_member_is_a_self_deadlock(command, words):
     def asks_twice(me):
         for _ in range(2):
             getattr(me.redis, command)(*words.split())
@@ -250,7 +250,7 @@ def test_asking_again_for_a_field_or_member_may_be_waiting_for_oneself(command, 
 PUT_OFF = "-- put off\nreturn redis.call('PEXPIRE', KEYS[1], 100)"
 
 
-def test_a_script_that_renews_to_the_same_instant_renews_all_the_same():
+def test_a_scripted_renewal_counts_even_if_the_expiry_is_unchanged():
     def takes_or_renews(me):
         if not me.redis.set(LOCK, me.token(), nx=True, px=100):
             me.redis.eval(PUT_OFF, 1, LOCK)

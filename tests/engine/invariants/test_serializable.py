@@ -1,6 +1,6 @@
-"""As if one after the other: no false "holds", and no false alarm for who was refused.
+"""The serializability check: no missed violations, and no false alarms for rejected workers.
 
-Each worker stands with what must come out. The rule is not written for any of them.
+Each worker is listed with its expected result. The invariant is not tailored to any of them.
 """
 
 import json
@@ -48,7 +48,7 @@ def locked(work=buys, before=lambda me: None, ttl_ms=100, tries=1, frees=True):
     return worker
 
 
-# -- what is broken -------------------------------------------------------------------------------
+# -- Non-serializable workers ----------------------------------------------------------------------
 
 
 def counts_from_nothing(me):
@@ -167,11 +167,11 @@ def counts_visits(me):
         ),
     ],
 )
-def test_a_non_serializable_final_state(worker, bounds, reason):
+def test_a_non_serializable_final_state_is_a_violation(worker, bounds, reason):
     assert judged(worker, **bounds).startswith(reason)
 
 
-# -- what is not ----------------------------------------------------------------------------------
+# -- Serializable workers --------------------------------------------------------------------------
 
 
 def notes_an_attempt(me):
@@ -261,14 +261,14 @@ def gives_work(me):
         ({"A": gives_work, "B": waits_for_work}, {}),
     ],
 )
-def test_a_serializable_final_state(worker, bounds):
+def test_a_serializable_final_state_passes(worker, bounds):
     assert judged(worker, **bounds) == "holds within bounds"
 
 
-# -- the rest -------------------------------------------------------------------------------------
+# -- Replay and edge cases -------------------------------------------------------------------------
 
 
-def test_a_single_schedule_is_judged_as_well():
+def test_replay_checks_serializability():
     def setup(lab):
         lab.redis.set("stock", 5)
 
@@ -277,7 +277,7 @@ def test_a_single_schedule_is_judged_as_well():
     assert replay(buys, "A A B B", setup=setup, check=serializable).broken is None
 
 
-def test_workers_that_need_each_other_have_no_order():
+def test_mutually_dependent_workers_have_no_serial_order():
     def hands_over(own, other):
         return lambda me: (me.redis.rpush(own, 1), me.redis.blpop(other, timeout=0))
 

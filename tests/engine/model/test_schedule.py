@@ -1,4 +1,4 @@
-"""The grammar of schedules: what can be written, and what is said about everything else."""
+"""The schedule grammar: valid input, and error messages for invalid input."""
 
 import string
 
@@ -21,7 +21,7 @@ quick = settings(derandomize=True, max_examples=200, deadline=None)
 
 @quick
 @given(st.lists(moves))
-def test_every_schedule_reads_back_as_it_was_written(made):
+def test_a_schedule_round_trips_through_text(made):
     schedule = Schedule(made)
     assert Schedule.parse(str(schedule)) == schedule
     assert Schedule.parse(schedule) == schedule
@@ -29,12 +29,12 @@ def test_every_schedule_reads_back_as_it_was_written(made):
 
 @quick
 @given(st.lists(moves), st.sampled_from(["", " ", "\t", "  \n ", " # A! comment t\n"]))
-def test_spaces_and_comments_change_nothing(made, between):
+def test_whitespace_and_comments_are_ignored(made, between):
     text = between.join(map(str, made)) + between
     assert Schedule.parse(text) == Schedule(made)
 
 
-def test_moves_print_with_one_space_between_them():
+def test_steps_print_separated_by_one_space():
     assert str(Schedule.parse("AB?A2~t\nC!  A12-")) == "A B? A2~ t C! A12-"
     assert str(Schedule.parse("")) == ""
 
@@ -44,18 +44,18 @@ def test_a_comment_ends_with_its_line():
     assert Schedule.parse(text) == Schedule.parse("ABAB")
 
 
-def test_every_kind_of_move_can_be_read():
+def test_every_kind_of_step_is_parsed():
     assert [move.kind for move in Schedule.parse("A A+ A- A^ A? A~ A! t f e d u")] == list(KINDS)
 
 
-def test_moves_are_ranked_in_the_order_that_decides_ties():
+def test_steps_are_ranked_in_tie_breaking_order():
     text = "A B Z A2 B2 A3 A- A2- A^ A? B? A2? A~ A! t f e d u"
     assert [move.rank for move in Schedule.parse(text)] == sorted(
         move.rank for move in Schedule.parse(text)
     )
 
 
-def test_switches_count_changes_of_worker_and_look_through_time():
+def test_a_schedule_counts_context_switches_and_faults():
     assert Schedule.parse("A A t A B! t f B A2").switches == 2
     assert Schedule.parse("A? t B~ A!").faults == 3
 
@@ -108,6 +108,6 @@ def test_the_legend_explains_every_special_step_once():
 
 
 @pytest.mark.parametrize("made", [None, 3, ["A", "B"], [None]])
-def test_only_text_and_moves_make_a_schedule(made):
+def test_other_input_types_are_rejected(made):
     with pytest.raises(ScheduleError, match='such as "A B A B"'):
         Schedule.parse(made)

@@ -25,7 +25,7 @@ def reads_and_writes(me):
     me.note("a note with several words that goes on and on, as notes sometimes do")
 
 
-def test_long_commands_and_notes_go_on_below_and_long_replies_lose_their_middle():
+def test_long_commands_and_notes_wrap_and_long_replies_are_elided():
     text = str(replay(reads_and_writes, "A A A", workers="A", setup=page))
     assert max(map(len, text.splitlines())) <= 100
     assert re.search(r'\[\["word .*\.\.\..*end"\]\]', text, re.DOTALL)
@@ -33,14 +33,14 @@ def test_long_commands_and_notes_go_on_below_and_long_replies_lose_their_middle(
         assert words in text, text
 
 
-def test_what_fits_is_left_as_it_is_and_only_a_long_word_is_cut():
+def test_only_words_that_do_not_fit_are_shortened():
     assert shortened("abcdef", 6) == "abcdef" and shortened("abcdefgh", 7) == "ab...gh"
     assert wrapped("a  b", 4) == ["a  b"]
     assert wrapped("one two three", 8) == ["one two", "three"]
     assert wrapped("one abcdefghijk", 7) == ["one", "ab...jk"]
 
 
-def test_a_command_that_carries_a_whole_message_keeps_its_beginning_and_its_end():
+def test_a_long_argument_keeps_its_beginning_and_end():
     def queues(me):
         me.redis.lpush("queue", "first " + "word " * 300 + "last")
 

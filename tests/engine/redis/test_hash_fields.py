@@ -1,4 +1,4 @@
-"""Fields of a hash that expire by themselves, as from Redis 7.4 and Valkey 9 on."""
+"""Hash fields with a TTL, as in Redis 7.4+ and Valkey 9+."""
 
 import socket
 from urllib.parse import urlsplit
@@ -21,19 +21,19 @@ def leased(me):
         me.redis.hdel("locks", "stock")
 
 
-def test_a_field_is_there_until_its_lease_ends():
+def test_a_field_expires_after_its_ttl():
     trace = replay(leased, "A A t B", partial=True, check=mutual_exclusion)
     assert (trace.steps[2].at_ms, trace.steps[2].notes) == (101, ("locks expires",))
     assert trace.steps[3].reply == "1"
 
 
-def test_time_passes_to_the_end_of_a_field():
+def test_the_search_advances_time_to_a_field_expiry():
     found = explore(leased, check=mutual_exclusion)
     assert str(found.counterexample.schedule) == "A A t B B"
     assert found.counterexample.trace.broken == "A and B are both in the critical section"
 
 
-def test_other_fields_stay_where_they_are():
+def test_other_fields_outlive_an_expired_one():
     def worker(me):
         me.redis.hset("h", mapping={"a": 1, "b": 2})
         me.redis.hpexpire("h", 100, "a")
@@ -56,7 +56,7 @@ HGETEX g EX 20 FIELDS 1 f|HTTL g FIELDS 1 f|HGETDEL g FIELDS 1 f|EXISTS g"""
 
 
 @pytest.mark.server
-def test_replies_are_those_of_a_real_server():
+def test_replies_match_a_real_server():
     if "valkey" not in available():
         pytest.skip("hash fields with a TTL (no Valkey)")
     fake, different = FakeRedis(), []

@@ -1,6 +1,7 @@
-"""One test for each thing in locklab/engine/redis/private_apis.py: a version that changes it fails.
+"""One test per private API in locklab/engine/redis/private_apis.py, to detect breaking upgrades.
 
-It also runs with the oldest versions that pyproject.toml allows: see tests/newest.py.
+These tests also run with the oldest versions that pyproject.toml allows (see
+tests/project/test_dependency_versions.py).
 """
 
 import asyncio
@@ -40,7 +41,7 @@ async def answered_later(command: Command) -> bytes:
     return answered(command)
 
 
-def test_redis_py_uses_what_open_gives_it_as_a_socket():
+def test_redis_py_accepts_the_simulated_socket():
     client = connection.client(answered, lambda: "A")
     assert client.get("greeting") == b"hello"
     assert len(private_apis.connections_of(client)) == 1
@@ -49,7 +50,7 @@ def test_redis_py_uses_what_open_gives_it_as_a_socket():
     client.close()
 
 
-def test_redis_pys_asynchronous_client_uses_it_as_reader_and_writer():
+def test_the_async_client_accepts_the_simulated_stream():
     async def ask():
         async with connection.client(answered_later, lambda: "A", redis.asyncio) as client:
             several = client.pipeline(transaction=False).get("a").set("b", 1)
@@ -58,7 +59,7 @@ def test_redis_pys_asynchronous_client_uses_it_as_reader_and_writer():
     assert asyncio.run(ask()) == (b"hello", [b"hello", True])
 
 
-def test_a_connection_of_redis_py_has_its_socket():
+def test_a_redis_py_connection_exposes_its_socket():
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
         pool = redis.ConnectionPool(port=port, protocol=2, driver_info=None)
@@ -79,7 +80,7 @@ def test_a_copied_client_has_its_own_callbacks(module):
 
 
 @pytest.mark.parametrize("module", [redis, redis.asyncio])
-def test_the_settings_of_a_client_are_those_that_every_connection_takes(module):
+def test_client_settings_carry_over_to_a_custom_connection_class(module):
     client = module.Redis(decode_responses=True, socket_timeout=3, host="example.org")
     settings = private_apis.settings_of(client)
     assert settings["decode_responses"] is True
@@ -94,7 +95,7 @@ def test_the_settings_of_a_client_are_those_that_every_connection_takes(module):
     assert made.socket_timeout == 3
 
 
-def test_redis_py_sends_a_command_with_its_options():
+def test_client_and_options_are_read_from_the_calling_frame():
     client, found = redis.Redis(), []
 
     def note(*_, **__):
@@ -115,8 +116,8 @@ async def asynchronous(me):
 
 
 @pytest.mark.parametrize("worker", [plain, asynchronous])
-def test_redis_py_reads_no_clock_but_to_measure(worker):
-    """Otherwise each command would count as a look at the clock, which later ones may depend on."""
+def test_redis_py_commands_do_not_count_as_clock_reads(worker):
+    """Otherwise every command would appear to depend on the current time."""
     process = Process("A", worker, partial(Me, resources={}))
     with virtual_environment(worker):
         process.start(0)
@@ -163,7 +164,7 @@ def a(server):
     return RecordingConnection(server)
 
 
-def test_fakeredis_answers_with_statuses_errors_and_data(a):
+def test_fakeredis_distinguishes_status_error_and_data_replies(a):
     assert a.execute(b"SET", b"k", b"OK") == resp.Status(b"OK")
     assert isinstance(a.execute(b"SET", b"k", b"OK"), resp.Status)
     assert not isinstance(a.execute(b"GET", b"k"), resp.Status)
@@ -176,7 +177,7 @@ def test_fakeredis_answers_with_statuses_errors_and_data(a):
     assert isinstance(status, resp.Status)
 
 
-def test_fakeredis_answers_in_the_protocol_that_was_chosen(a):
+def test_fakeredis_replies_in_the_selected_protocol(a):
     a.execute(b"HSET", b"h", b"f", b"v")
     assert a.protocol == 2
     assert a.execute(b"HGETALL", b"h") == [b"f", b"v"]
@@ -184,7 +185,7 @@ def test_fakeredis_answers_in_the_protocol_that_was_chosen(a):
     assert a.execute(b"HGETALL", b"h") == {b"f": b"v"}
 
 
-def test_a_connection_to_fakeredis_knows_its_database(a, server):
+def test_a_fakeredis_connection_exposes_its_database(a, server):
     a.execute(b"SELECT", b"3")
     a.execute(b"SET", b"k", b"v")
     assert a.database_number == 3
@@ -192,7 +193,7 @@ def test_a_connection_to_fakeredis_knows_its_database(a, server):
     assert a.database.get(b"k").value == b"v"
 
 
-def test_fakeredis_tells_a_connection_that_a_watched_key_has_changed(a, server):
+def test_changing_a_watched_key_marks_the_connection_dirty(a, server):
     b = RecordingConnection(server)
     a.execute(b"WATCH", b"k")
     assert [key for key, _ in a.watched] == [b"k"]
@@ -208,7 +209,7 @@ def test_fakeredis_tells_a_connection_that_a_watched_key_has_changed(a, server):
     assert a.execute(b"EXEC") is None
 
 
-def test_fakeredis_asks_whether_to_wait(a):
+def test_blocking_commands_call_the_wait_hook(a):
     assert a.execute(b"BLPOP", b"q", b"0.5") is None
     assert a.waited == 0.5
     a.execute(b"BLPOP", b"q", b"0")
@@ -223,13 +224,13 @@ def test_fakeredis_asks_whether_to_wait(a):
     assert a.waited is None
 
 
-def test_a_key_whose_deadline_is_past_is_gone_at_once(a):
+def test_a_negative_ttl_deletes_the_key(a):
     a.execute(b"SET", b"k", b"v")
     assert a.execute(b"PEXPIRE", b"k", b"-5") == 1
     assert a.execute(b"EXISTS", b"k") == 0
 
 
-def test_fakeredis_runs_commands_that_it_lacks(a):
+def test_fakeredis_accepts_custom_commands(a):
     def swap(connection, key, value):
         if key and not isinstance(key.value, bytes):
             raise private_apis.SimpleError(private_apis.messages.WRONGTYPE_MSG)
@@ -250,7 +251,7 @@ def test_fakeredis_runs_commands_that_it_lacks(a):
     assert private_apis.messages.SYNTAX_ERROR_MSG == "ERR syntax error"
 
 
-def test_scripts_find_more_libraries(a):
+def test_lua_libraries_can_be_extended(a):
     a.lua_libraries = lambda runtime: {
         b"more": {b"double": lambda x: 2 * x, b"is_table": private_apis.is_table},
         b"math": {b"random": lambda: 4},
@@ -261,19 +262,19 @@ def test_scripts_find_more_libraries(a):
     assert a.execute(b"EVAL", b"return {more.is_table({}), more.is_table('')}", b"0") == [1, None]
 
 
-def test_of_several_values_a_script_returns_the_first(a):
+def test_a_script_returns_only_its_first_value(a):
     assert a.execute(b"EVAL", b"return 'first', 'second'", b"0") == b"first"
     assert a.execute(b"EVAL", b"return {'first', 'second'}", b"0") == [b"first", b"second"]
 
 
-def test_fakeredis_imitates_another_server(server):
+def test_the_fakeredis_server_version_can_be_changed(server):
     words = b"DELEX", b"k", b"IFEQ", b"v"
     assert "unknown command" in str(RecordingConnection(server).execute(*words))
     private_apis.set_version(server, "redis", (8, 4))
     assert RecordingConnection(server).execute(*words) == 0
 
 
-def test_what_is_in_a_database_can_be_read_and_forgotten(a, server):
+def test_database_entries_can_be_read_cleared_and_restored(a, server):
     a.execute(b"SET", b"k", b"v", b"PX", b"100")
     a.execute(b"WATCH", b"k")
     item = private_apis.raw_entries(a.database)[b"k"]
@@ -290,7 +291,7 @@ def test_what_is_in_a_database_can_be_read_and_forgotten(a, server):
     assert a.dirty
 
 
-def test_fakeredis_takes_the_time_that_it_is_given(a):
+def test_fakeredis_uses_the_fake_clock(a):
     clock = private_apis.FakeClock()
     with clock.at(EPOCH_S):
         a.execute(b"SET", b"k", b"v", b"PX", b"100")
@@ -323,7 +324,7 @@ class Jumping(private_apis.EventLoop):
         self.now += seconds or 0
 
 
-def test_an_event_loop_asks_how_to_wait():
+def test_the_event_loop_calls_the_wait_hook():
     async def work():
         await asyncio.sleep(5)
         await asyncio.sleep(0)
@@ -351,7 +352,7 @@ def test_an_event_loop_without_timers_needs_no_clock():
         assert loop.looks and not any(loop.looks)
 
 
-def test_which_event_loop_runs_can_be_changed():
+def test_the_running_event_loop_can_be_replaced():
     assert private_apis.running_loop() is None
     with contextlib.closing(Jumping()) as loop:
         private_apis.set_running_loop(loop)
@@ -361,7 +362,7 @@ def test_which_event_loop_runs_can_be_changed():
             private_apis.set_running_loop(None)
 
 
-def test_event_loops_are_made_and_found_by_their_policy(monkeypatch):
+def test_event_loops_are_created_and_looked_up_through_the_policy(monkeypatch):
     with contextlib.closing(Jumping()) as loop:
         monkeypatch.setattr(private_apis.LoopPolicy, "new_event_loop", lambda policy: loop)
         assert asyncio.new_event_loop() is loop
@@ -375,12 +376,12 @@ def test_event_loops_are_made_and_found_by_their_policy(monkeypatch):
         assert kept == [loop]
 
 
-# -- threads, queues and randomness of Python itself -----------------------------------------------
+# -- Python's threads, queues and randomness -------------------------------------------------------
 
 
 @pytest.fixture
 def locks(monkeypatch):
-    """Every lock that is made through `threading`."""
+    """Record every lock that is created through `threading`."""
     made, original = [], threading.Lock
 
     def lock():
@@ -392,7 +393,7 @@ def locks(monkeypatch):
     return made
 
 
-def test_python_has_locks_and_queues_that_use_those_of_threading(locks):
+def test_pure_python_rlock_and_queue_use_threading_locks(locks):
     with private_apis.PythonRLock():
         assert len(locks) == 1
         assert locks[0].locked()
@@ -404,7 +405,7 @@ def test_python_has_locks_and_queues_that_use_those_of_threading(locks):
         waiting.get(block=False)
 
 
-def test_python_has_thread_locals_that_ask_threading_who_runs(monkeypatch):
+def test_pure_python_thread_locals_use_current_thread(monkeypatch):
     local = private_apis.PythonLocal()
     local.name = "main"
     assert private_apis.attributes_of_local(local) == {"name": "main"}
@@ -430,7 +431,7 @@ def test_a_thread_can_be_marked_as_started():
         thread.start()
 
 
-def test_the_functions_that_share_a_generator_are_known():
+def test_the_functions_of_the_global_random_generator_are_listed():
     shared = private_apis.random_functions()
     assert {"random", "randint", "choice", "shuffle", "seed", "uniform", "getrandbits"} <= {*shared}
     assert not {"Random", "SystemRandom"} & {*shared}
@@ -461,7 +462,7 @@ GREETING = b"".join(
         b"\x0a8.0.0\0",
         struct.pack("<I", 1),
         b"saltsalt\0",  # protocol, version, thread
-        struct.pack("<HBHHB", 0xF7FF, 33, 2, 0x0008, 21),  # abilities, utf8, autocommit
+        struct.pack("<HBHHB", 0xF7FF, 33, 2, 0x0008, 21),  # capabilities, utf8, autocommit
         bytes(10),
         b"saltsaltsalt\0",
         b"mysql_native_password\0",
@@ -491,7 +492,7 @@ class MySQL(socketserver.StreamRequestHandler):
         return bytes([0, rows, 0, 2, 0, 0, 0])
 
 
-def test_pymysql_sends_statements_before_it_reads_the_answers():
+def test_pymysql_can_pipeline_statements():
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), MySQL) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         port = server.server_address[1]

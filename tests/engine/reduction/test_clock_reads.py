@@ -38,7 +38,7 @@ def by_what_is_left(me, seconds, pause):
         left = end - time.time()
         if left <= 0:
             return False
-        me.sleep(min(left, pause))  # here the exact number counts
+        me.sleep(min(left, pause))  # here the exact value matters
     return True
 
 
@@ -94,7 +94,7 @@ def worker(wait, seconds, pause, works):
 
 
 @pytest.mark.parametrize("seed", range(12))
-def test_counts_are_those_of_exact_readings(seed):
+def test_counts_match_the_unreduced_search(seed):
     draw = random.Random(seed)
     workers = {
         letter: worker(

@@ -345,7 +345,7 @@ REMEMBER = (
 @needs_bytecode_analysis
 def test_states_merge_only_if_the_reply_is_not_retained(worker, monkeypatch):
     monkeypatch.setenv("FOUND", "")
-    plain_template(redis)  # the first one that is made draws random numbers
+    plain_template(redis)  # creating the first template draws random numbers
     with virtual_environment(worker):
         locals_ = ReplyTree({"A": worker}, {}, reductions="on")
         states = [
@@ -353,7 +353,7 @@ def test_states_merge_only_if_the_reply_is_not_retained(worker, monkeypatch):
         ]
         locals_.close()
     one, other = (locals_.nodes[local] for local in states)
-    assert one.pending_actions == other.pending_actions  # it shows only later what they remember
+    assert one.pending_actions == other.pending_actions  # the runs diverge only later
     assert len({locals_.canonical[local] for local in states}) == (1 if worker in MERGEABLE else 2)
 
 
@@ -367,7 +367,7 @@ def test_state_held_by_c_code_prevents_merging():
     assert (found.schedules, found.cut) == (1, 0)
 
 
-def test_a_run_finds_its_global_variables_as_it_left_them():
+def test_closure_variables_are_isolated_between_runs():
     total = 0
 
     def adds(me):
@@ -403,7 +403,7 @@ def test_outcomes_with_equal_reprs_stay_distinct():
         assert (found.schedules, found.violating) == (2, 1)
 
 
-# -- the counts of workers that wait ---------------------------------------------------------------
+# -- Schedule counts of workers that retry ---------------------------------------------------------
 
 
 def until(me):
@@ -451,5 +451,5 @@ def test_a_retry_loop_returns_to_the_same_state(symmetry):
         worker, check=mutual_exclusion, faults="!", moves_max=40, symmetry=symmetry, reductions="on"
     )
     assert (found.schedules, found.cut) == (302, 86)
-    assert found.runs < 10  # one for each try would be 40
+    assert found.runs < 10  # one run per attempt would make 40
     assert 'may repeat "SET lock ' in found.endless

@@ -1,4 +1,4 @@
-"""redis-py, unmodified: what is a move, what is none, and what a time-out feels like."""
+"""Unmodified redis-py clients: which calls are steps, and how timeouts appear to a worker."""
 
 import pytest
 import redis
@@ -17,18 +17,18 @@ def commands(trace):
     return [step.command for step in trace.steps]
 
 
-# -- retries and time-outs -------------------------------------------------------------------------
+# -- Retries and timeouts --------------------------------------------------------------------------
 
 
-def test_me_redis_never_resends():
+def test_me_redis_never_retries():
     def worker(me):
         return me.redis.set("lock", me.name, nx=True)
 
     assert alone(worker, "A?").pending["A"].how == "raised"
 
 
-def test_with_redis_pys_defaults_each_resend_is_a_move():
-    """The client waits for its reply, backs off, and is then told that its own lock is taken."""
+def test_each_retry_of_a_default_client_is_a_step():
+    """The client times out, backs off and retries, and then finds its own lock busy."""
 
     def worker(me):
         return me.client().set("lock", me.name, nx=True)
@@ -43,7 +43,7 @@ def test_with_redis_pys_defaults_each_resend_is_a_move():
     assert alone(worker, "A~ t t A").pending["A"].value is True
 
 
-def test_a_client_with_a_socket_timeout_feels_it_after_that_time():
+def test_a_lost_request_raises_after_the_socket_timeout():
     def worker(me):
         client = me.client(socket_timeout=0.2, retry=Retry(NoBackoff(), 0))
         try:
@@ -58,7 +58,7 @@ def test_a_client_with_a_socket_timeout_feels_it_after_that_time():
         alone(worker, "A~ A")
 
 
-def test_while_one_waits_for_its_reply_the_others_go_on():
+def test_other_workers_run_while_one_waits_for_a_reply():
     def patient(me):
         try:
             me.client(socket_timeout=1, retry=None).set("k", "A")
@@ -72,7 +72,7 @@ def test_while_one_waits_for_its_reply_the_others_go_on():
     assert trace.pending["A"].value == "B"
 
 
-def test_a_retrying_client_ends_when_its_retries_are_used_up():
+def test_a_client_raises_when_its_retries_are_exhausted():
     def worker(me):
         client = me.client(socket_timeout=0.1, retry=Retry(NoBackoff(), 2))
         client.incr("n")
@@ -97,7 +97,7 @@ def test_a_retrying_client_ends_when_its_retries_are_used_up():
         {"decode_responses": True, "socket_timeout": None, "socket_connect_timeout": 1},
     ],
 )
-def test_any_setting_of_redis_py_is_accepted_and_connecting_is_no_move(settings):
+def test_client_settings_are_accepted_and_connecting_is_not_a_step(settings):
     def worker(me):
         client = me.client(**settings)
         client.set("k", "v")
@@ -106,7 +106,7 @@ def test_any_setting_of_redis_py_is_accepted_and_connecting_is_no_move(settings)
     assert alone(worker, "A A").pending["A"].value == "v"
 
 
-def test_a_client_answers_in_bytes_unless_asked_for_text():
+def test_me_client_returns_bytes_and_me_redis_returns_text():
     def worker(me):
         me.redis.set("k", "v")
         return me.redis.get("k"), me.client().get("k")
@@ -114,7 +114,7 @@ def test_a_client_answers_in_bytes_unless_asked_for_text():
     assert alone(worker, "A A A").pending["A"].value == ("v", b"v")
 
 
-def test_databases_are_apart():
+def test_databases_are_isolated():
     def worker(me):
         me.client(db=1).set("k", "v")
         return me.redis.get("k")
@@ -123,7 +123,7 @@ def test_databases_are_apart():
 
 
 @pytest.mark.parametrize("settings", [{"protocol": 3}, {"health_check_interval": 10}])
-def test_settings_that_are_not_modelled_are_refused(settings):
+def test_unsupported_settings_are_rejected(settings):
     def worker(me):
         me.client(**settings).get("k")
 
@@ -131,7 +131,7 @@ def test_settings_that_are_not_modelled_are_refused(settings):
         alone(worker, "A")
 
 
-def test_what_one_worker_sets_on_its_client_nobody_else_sees():
+def test_response_callbacks_are_not_shared_between_workers():
     def odd(me):
         me.redis.set_response_callback("GET", lambda reply, **_: "odd")
         return me.redis.get("k")
@@ -143,10 +143,10 @@ def test_what_one_worker_sets_on_its_client_nobody_else_sees():
     assert (trace.pending["A"].value, trace.pending["B"].value) == ("odd", None)
 
 
-# -- pipelines, transactions, scripts --------------------------------------------------------------
+# -- Pipelines, transactions and scripts -----------------------------------------------------------
 
 
-def test_a_plain_pipeline_is_one_move_per_command():
+def test_a_plain_pipeline_is_one_step_per_command():
     def worker(me):
         return me.redis.pipeline(transaction=False).set("a", 1).incr("a").get("a").execute()
 
@@ -155,7 +155,7 @@ def test_a_plain_pipeline_is_one_move_per_command():
     assert trace.pending["A"].value == [True, 2, "2"]
 
 
-def test_others_move_between_the_commands_of_a_plain_pipeline():
+def test_plain_pipelines_can_interleave():
     def worker(me):
         return me.redis.pipeline(transaction=False).incr("a").incr("a").execute()
 
@@ -167,14 +167,14 @@ def transaction(me):
     return me.redis.pipeline().incr("a").incr("a").execute()
 
 
-def test_a_transaction_is_one_move():
+def test_a_transaction_is_one_step():
     trace = replay(transaction, "B A")
     assert commands(trace) == ["MULTI; INCRBY a 1; INCRBY a 1; EXEC"] * 2
     assert trace.steps[0].reply == "[1, 2]"
     assert trace.pending["A"].value == [3, 4]
 
 
-def test_a_lost_reply_to_a_transaction_means_all_was_executed_and_a_lost_request_nothing():
+def test_a_transaction_runs_if_its_reply_is_lost_but_not_its_request():
     for schedule, value in (("A?", "2"), ("A~", None)):
         trace = alone(transaction, schedule, check=lambda lab: f"a is {lab.redis.get('a')}")
         assert trace.broken == f"a is {value}"
@@ -194,14 +194,14 @@ def optimistic(me):
         return "done"
 
 
-def test_watch_is_a_move_and_a_change_in_between_aborts_the_transaction():
+def test_watch_is_a_step_and_a_concurrent_write_aborts_the_transaction():
     trace = replay(optimistic, "A B A B A B")
     assert commands(trace)[::2] == ["WATCH a", "GET a", "MULTI; SET a A; EXEC"]
     assert [trace.pending[letter].value for letter in "AB"] == ["done", "conflict"]
     assert trace.steps[-1].reply == "(nil)"
 
 
-def test_watch_notices_expiry_as_redis_does_since_6_0_9():
+def test_expiry_aborts_a_watched_transaction_as_in_redis_6_0_9():
     def holder(me):
         me.redis.set("a", "x", px=100)
 
@@ -209,7 +209,7 @@ def test_watch_notices_expiry_as_redis_does_since_6_0_9():
     assert trace.pending["A"].value == "conflict"
 
 
-def test_in_no_schedule_does_a_watched_update_get_lost():
+def test_watch_prevents_lost_updates_in_every_schedule():
     def all_that_is_done_is_there(lab):
         done = sorted(w for w, answer in lab.returned.items() if answer == "done")
         there = sorted(lab.redis.get("a") or "")
@@ -220,7 +220,7 @@ def test_in_no_schedule_does_a_watched_update_get_lost():
     assert found.verdict == "holds within bounds"
 
 
-def test_a_watch_ends_with_its_transaction_and_with_its_connection():
+def test_a_watch_ends_with_its_transaction():
     def twice(me):
         return optimistic(me), optimistic(me)
 
@@ -228,7 +228,7 @@ def test_a_watch_ends_with_its_transaction_and_with_its_connection():
     assert trace.pending["A"].value == ("done", "done")
 
 
-def test_a_script_is_one_move_and_loading_it_is_none():
+def test_a_script_is_one_step_including_its_loading():
     def worker(me):
         script = me.redis.register_script("-- twice\nreturn 2 * redis.call('INCR', KEYS[1])")
         return script(keys=["n"]), script(keys=["n"]), script.sha
@@ -238,7 +238,7 @@ def test_a_script_is_one_move_and_loading_it_is_none():
     assert trace.pending["A"].value[:2] == (2, 4)
 
 
-def test_a_script_that_is_not_loaded_is_answered_without_a_move():
+def test_a_noscript_error_is_not_a_step():
     def worker(me):
         try:
             me.redis.evalsha("0" * 40, 0)
@@ -248,7 +248,7 @@ def test_a_script_that_is_not_loaded_is_answered_without_a_move():
     assert commands(alone(worker, "A")) == ["INCRBY n 1"]
 
 
-def test_what_belongs_to_the_connection_is_no_move():
+def test_connection_commands_are_not_steps():
     def worker(me):
         me.redis.client_setname("me")
         me.redis.select(0)
@@ -259,7 +259,7 @@ def test_what_belongs_to_the_connection_is_no_move():
     assert commands(alone(worker, "A")) == ["INCRBY n 1"]
 
 
-def test_the_replies_of_sets_and_keys_are_in_order():
+def test_smembers_and_keys_replies_are_sorted():
     def worker(me):
         me.redis.sadd("s", *"zxyabc")
         me.redis.sadd("t", "q")
@@ -293,14 +293,14 @@ def with_waiting(me):
     return "done"
 
 
-def test_redis_pys_lock_excludes_while_nobody_pauses():
+def test_redis_py_lock_provides_mutual_exclusion_without_pauses():
     found = explore(without_waiting, check=mutual_exclusion, workers="ABC", pauses=0)
-    # A wins: 3! orders with both refused, 2 * 2 with one refused, 6 with none; and B or C may win
+    # If A wins: 3! schedules with both others rejected, 2 * 2 with one, 6 with none. Same for B, C.
     assert (found.schedules, found.violating) == (3 * (6 + 4 + 6), 0)
     assert found.worked == found.schedules
 
 
-def test_a_pause_beyond_its_timeout_lets_two_in_and_the_release_tells_the_first():
+def test_a_pause_past_the_ttl_admits_two_workers_and_release_raises():
     found = explore(without_waiting, check=mutual_exclusion, pauses=1)
     assert str(found.counterexample.schedule) == "A t B"
     trace = replay(without_waiting, "A t B A A B B")
@@ -308,7 +308,7 @@ def test_a_pause_beyond_its_timeout_lets_two_in_and_the_release_tells_the_first(
     assert trace.pending["B"].value == "done"
 
 
-def test_its_release_leaves_nothing_behind():
+def test_release_deletes_the_lock_key():
     def nothing_left(lab):
         return None if lab.redis.get("lock") is None else "the lock is still there"
 
@@ -316,7 +316,7 @@ def test_its_release_leaves_nothing_behind():
     assert (found.schedules, found.violating) == (6, 0)
 
 
-def test_a_waiting_lock_has_finitely_many_schedules_and_always_the_same():
+def test_a_blocking_lock_has_a_finite_deterministic_search():
     first, second = (
         explore(with_waiting, check=mutual_exclusion, workers="AB", pauses=0) for _ in range(2)
     )
@@ -327,13 +327,13 @@ def test_a_waiting_lock_has_finitely_many_schedules_and_always_the_same():
     assert str(paused.counterexample.schedule) == "A t B"
 
 
-def test_a_waiting_lock_polls_until_its_time_is_up():
+def test_a_blocking_lock_polls_until_its_timeout():
     trace = replay(with_waiting, "A B t B t B", partial=True)
     assert [step.at_ms for step in trace.steps] == [0, 0, 100, 100, 200, 200]
     assert trace.pending["B"].value == "busy"
 
 
-def test_its_tokens_are_the_same_in_every_run_and_differ_between_workers():
+def test_lock_tokens_are_deterministic_and_differ_between_workers():
     (first, second), (again, _) = (
         [step.command.split()[2] for step in replay(without_waiting, "A B", partial=True).steps]
         for _ in range(2)
@@ -341,7 +341,7 @@ def test_its_tokens_are_the_same_in_every_run_and_differ_between_workers():
     assert first == again != second
 
 
-def test_a_transaction_in_two_sends_is_refused():
+def test_multi_without_exec_is_rejected():
     def worker(me):
         me.redis.execute_command("MULTI")
 
@@ -349,7 +349,7 @@ def test_a_transaction_in_two_sends_is_refused():
         alone(worker, "A")
 
 
-def test_errors_of_the_server_are_redis_pys_own():
+def test_server_errors_raise_redis_py_exceptions():
     def worker(me):
         me.redis.set("k", "text")
         me.redis.incr("k")
@@ -359,7 +359,7 @@ def test_errors_of_the_server_are_redis_pys_own():
     assert trace.steps[1].reply == "(error) ERR value is not an integer or out of range"
 
 
-def test_labkit_errors_are_not_eaten_by_the_workers_own_handlers():
+def test_a_worker_cannot_swallow_labkit_errors():
     def worker(me):
         try:
             me.redis.execute_command("WAIT", 1, 0)

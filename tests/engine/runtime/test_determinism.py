@@ -1,4 +1,4 @@
-"""The same everywhere: in the next run, in another process, whatever the order of sets there."""
+"""Results are identical across runs, processes and hash seeds."""
 
 import os
 import subprocess
@@ -49,13 +49,13 @@ def printed(seed):
 
 
 @pytest.mark.slow
-def test_everything_printed_is_the_same_in_another_process_with_another_hash_seed():
+def test_output_does_not_depend_on_the_hash_seed():
     first, second = printed("1"), printed("2")
     assert first.splitlines() == second.splitlines()
     assert "0x" not in first
 
 
-def test_repeated_runs_are_equal_in_every_part():
+def test_repeated_runs_give_identical_traces():
     for run in (
         lambda: replay(lease, "A A t B A B B"),
         lambda: replay(with_waiting, "A B? t A A", partial=True),
@@ -69,14 +69,14 @@ def test_repeated_runs_are_equal_in_every_part():
             assert one.transition == other.transition
 
 
-def test_explorations_are_equal_and_do_not_disturb_each_other():
+def test_explorations_do_not_affect_each_other():
     first = explore(with_waiting, check=mutual_exclusion)
     explore(lease, check=mutual_exclusion, faults="!")
     assert explore(with_waiting, check=mutual_exclusion) == first
 
 
 @pytest.mark.parametrize(("result", "schedules"), [(0, 2), (1, 1), (2, 1)])
-def test_runs_do_not_leak_into_each_other_through_state_that_cannot_be_compared(result, schedules):
+def test_opaque_state_does_not_leak_between_runs(result, schedules):
     state = SimpleNamespace()
 
     def add_two_reads(me):

@@ -1,4 +1,4 @@
-"""Tasks of asyncio: threads of their process for the schedule, under the virtual clock."""
+"""asyncio tasks are scheduled like threads of their process and use virtual time."""
 
 import asyncio
 import sys
@@ -32,7 +32,7 @@ def together(*commands):
     return worker
 
 
-# -- counts ----------------------------------------------------------------------------------------
+# -- Schedule counts -------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("commands", [1, 3, 5])
@@ -54,8 +54,8 @@ def test_tasks_interleave_like_threads(commands):
     assert tasks.schedules == {(2, 2): 6, (1, 4): 5, (1, 1, 2): 12}[commands]
 
 
-def test_a_command_that_blocks_keeps_all_tasks_of_its_loop():
-    """The other task's first command is under way (3 places); the second must wait for the end."""
+def test_a_synchronous_command_blocks_the_event_loop():
+    """The other task's first command is in flight (3 positions), but its second must wait."""
 
     async def worker(me, blocks):
         async def other():
@@ -76,10 +76,10 @@ def test_a_command_that_blocks_keeps_all_tasks_of_its_loop():
         assert found.schedules == schedules
 
 
-# -- what asyncio offers ---------------------------------------------------------------------------
+# -- asyncio features ------------------------------------------------------------------------------
 
 
-def test_events_queues_locks_and_groups_are_asyncios_own():
+def test_asyncio_events_queues_locks_and_task_groups_work():
     async def worker(me):
         ready, inbox, guard, seen = asyncio.Event(), asyncio.Queue(), asyncio.Lock(), []
 
@@ -102,7 +102,7 @@ def test_events_queues_locks_and_groups_are_asyncios_own():
     assert explore(worker, check=anything, workers="A", pauses=0).schedules == 1
 
 
-def test_who_sleeps_and_who_wakes_is_seen():
+def test_the_trace_shows_tasks_sleeping_and_waking():
     async def worker(me):
         await asyncio.gather(asyncio.sleep(0.05), asyncio.sleep(0.1))
         return me.now(), asyncio.get_running_loop().time()
@@ -120,7 +120,7 @@ def test_who_sleeps_and_who_wakes_is_seen():
     ("schedule", "value", "left"),
     [("A", 1, "1"), ("t", "late", None), ("A- t", "late", "1"), ("A- A", 1, "1")],
 )
-def test_a_time_out_does_not_say_whether_the_command_was_executed(schedule, value, left, wait):
+def test_a_timed_out_command_may_or_may_not_have_run(schedule, value, left, wait):
     async def worker(me):
         try:
             if wait == "wait_for":
@@ -137,7 +137,7 @@ def test_a_time_out_does_not_say_whether_the_command_was_executed(schedule, valu
     assert (trace.pending["A"].value, trace.broken) == (value, None)
 
 
-def test_who_gives_up_a_command_that_waits_is_not_served_any_more():
+def test_a_cancelled_blpop_does_not_consume_an_item():
     async def worker(me):
         try:
             await asyncio.wait_for(me.aredis.blpop("queue", 0), 0.05)
@@ -167,7 +167,7 @@ def test_a_cancelled_task_cleans_up():
     assert trace.steps[1].notes == ("A2 was cancelled",)
 
 
-def test_what_is_left_at_the_end_is_cancelled_in_the_order_of_its_making():
+def test_leftover_tasks_are_cancelled_in_creation_order():
     async def worker(me):
         async def other(number):
             try:
@@ -201,7 +201,7 @@ def test_sets_of_tasks_have_the_same_order_in_every_run():
     ]
 
 
-def test_an_exception_that_nobody_fetches_is_noted():
+def test_an_unretrieved_task_exception_appears_in_the_trace():
     async def worker(me):
         async def helper():
             raise ValueError(await me.aredis.incr("n"))
@@ -215,7 +215,7 @@ def test_an_exception_that_nobody_fetches_is_noted():
     assert trace.pending["A"].value is True
 
 
-def test_work_in_a_thread_leaves_the_loop_free():
+def test_work_in_a_thread_does_not_block_the_loop():
     async def worker(me):
         async def beat():
             await asyncio.sleep(0.03)
@@ -227,7 +227,7 @@ def test_work_in_a_thread_leaves_the_loop_free():
     assert ends(worker, "t A3 t") == (1, 0.1)
 
 
-def test_a_loop_that_computes_cannot_go_on_with_its_tasks():
+def test_a_busy_loop_delays_its_tasks():
     async def worker(me):
         async def beat():
             await asyncio.sleep(0.03)
@@ -243,7 +243,7 @@ def test_a_loop_that_computes_cannot_go_on_with_its_tasks():
     assert [step.at_ms for step in trace.steps] == [30, 100, 100]
 
 
-def test_loops_may_be_made_in_every_usual_way():
+def test_all_common_ways_to_run_a_loop_are_supported():
     async def incr(me):
         return await me.aredis.incr("n")
 
@@ -273,7 +273,7 @@ def test_loops_may_be_made_in_every_usual_way():
 # -- redis-py's asynchronous client ----------------------------------------------------------------
 
 
-def test_pipelines_scripts_and_transactions_are_the_moves_they_always_are():
+def test_async_transactions_and_scripts_take_the_usual_steps():
     async def worker(me):
         async with me.aredis.pipeline() as pipe:
             await pipe.watch("n")
@@ -300,7 +300,7 @@ def test_the_lock_of_redis_py_waits_in_virtual_time():
     assert not replay(worker, "A B t B A A t B B B", check=mutual_exclusion).broken
 
 
-def test_a_client_with_redis_pys_defaults_tries_again_by_itself():
+def test_the_default_async_client_retries_after_a_timeout():
     async def worker(me):
         return await me.client(asyncio=True, socket_timeout=0.5).incr("n")
 
@@ -309,7 +309,7 @@ def test_a_client_with_redis_pys_defaults_tries_again_by_itself():
     assert trace.steps[1].at_ms == 500
 
 
-def test_faults_of_a_command_reach_the_task_that_sent_it():
+def test_a_fault_affects_the_task_that_sent_the_command():
     async def worker(me):
         async def other():
             try:
@@ -328,7 +328,7 @@ def test_faults_of_a_command_reach_the_task_that_sent_it():
     assert str(replay(worker, "A2 A!", workers="A").pending["A"]) == "crashed"
 
 
-# -- what cannot be, and what is left behind -------------------------------------------------------
+# -- Unsupported usage and cleanup -----------------------------------------------------------------
 
 
 async def connects(me):
@@ -364,12 +364,12 @@ async def spins(me):
         (spins, WorkerStuckInPython, "without sending a command"),
     ],
 )
-def test_what_a_simulation_cannot_do_is_said_in_a_sentence(worker, kind, said):
+def test_unsupported_asyncio_usage_has_a_clear_error_message(worker, kind, said):
     with pytest.raises(kind, match=said):
         replay(worker, "", workers="A", partial=True)
 
 
-def test_a_loop_inside_a_loop_is_asyncios_own_error():
+def test_a_nested_loop_raises_the_usual_asyncio_error():
     async def worker(me):
         inner = asyncio.sleep(1)
         try:
@@ -383,7 +383,7 @@ def test_a_loop_inside_a_loop_is_asyncios_own_error():
     )
 
 
-def test_a_client_of_another_worker_is_refused():
+def test_using_another_workers_client_is_rejected():
     clients = {}
 
     async def worker(me):
@@ -394,7 +394,7 @@ def test_a_client_of_another_worker_is_refused():
         asyncio.run(clients["first"].get("k"))
 
 
-def test_asyncio_is_as_it_was_afterwards_and_meanwhile_for_others(capfd):
+def test_asyncio_is_unaffected_outside_workers(capfd):
     def state():
         policy = private_apis.LoopPolicy
         names = ("sleep", "wait_for", "all_tasks", "as_completed")

@@ -1,4 +1,4 @@
-"""Threads of a process: started by worker code or by a case, moved by the schedule."""
+"""Threads that a worker starts or that are passed as a tuple, and how they are scheduled."""
 
 import queue
 import threading
@@ -27,41 +27,41 @@ def beside(me):
     return "done"
 
 
-# -- counts ----------------------------------------------------------------------------------------
+# -- Schedule counts -------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("commands", [1, 3])
 def test_two_threads_interleave_like_two_workers(commands):
-    """2n choose n, whether they are two workers or two threads of one."""
+    """There are 2n choose n schedules in both cases."""
     threads = explore({"A": (counting(commands),) * 2}, check=anything, pauses=0)
     workers = explore(counting(commands), check=anything, pauses=0)
     assert threads.schedules == workers.schedules == comb(2 * commands, commands)
 
 
-def test_three_threads_and_a_worker_interleave_in_multinomially_many_ways():
+def test_the_schedule_count_of_threads_and_workers_is_multinomial():
     found = explore({"A": [counting(2)] * 3, "B": counting(2)}, check=anything, pauses=0)
     assert found.schedules == factorial(8) // 2**4
 
 
 def test_a_crash_ends_all_threads_at_once():
-    """Before each of the moves of both, or never: 1 + 2 + 2·2 beginnings, and 6 without a crash."""
+    """Each incomplete prefix can end in a crash, and 6 schedules have no crash."""
     found = explore({"A": (counting(2),) * 2}, check=anything, pauses=0, faults="!")
     beginnings = sum(comb(a + b, a) for a in range(3) for b in range(3) if (a, b) != (2, 2))
     assert found.schedules == beginnings + comb(4, 2)
 
 
 @pytest.mark.parametrize("commands", [1, 2, 3])
-def test_a_late_reply_is_one_more_move_of_its_worker(commands):
-    """One of the n commands of either worker takes two moves, or none does."""
+def test_a_delayed_reply_adds_one_step(commands):
+    """At most one of the 2n commands is split into two steps."""
     found = explore(counting(commands), check=anything, pauses=0, faults="-")
     n = commands
     assert found.schedules == comb(2 * n, n) + 2 * n * comb(2 * n + 1, n)
 
 
-# -- what worker code may use ----------------------------------------------------------------------
+# -- Threading features ----------------------------------------------------------------------------
 
 
-def test_a_thread_moves_on_its_own_and_can_be_joined():
+def test_a_thread_is_scheduled_separately_and_can_be_joined():
     assert explore(beside, check=anything, workers="A", pauses=0).schedules == 2
     trace = replay(beside, "A A2", workers="A")
     assert trace.steps[1].notes == ("A2 has ended", "A returned 'done'")
@@ -70,7 +70,7 @@ def test_a_thread_moves_on_its_own_and_can_be_joined():
     )
 
 
-def test_events_conditions_locks_and_queues_are_pythons_own():
+def test_threading_primitives_and_queues_work():
     def worker(me):
         ready, condition, lock = threading.Event(), threading.Condition(), threading.RLock()
         inbox, gate = queue.Queue(), threading.Semaphore(0)
@@ -101,7 +101,7 @@ def test_events_conditions_locks_and_queues_are_pythons_own():
     assert explore(worker, check=anything, workers="A", pauses=0).schedules == 1
 
 
-def test_a_timer_runs_when_its_time_has_come_and_can_be_cancelled():
+def test_a_timer_fires_in_virtual_time_and_can_be_cancelled():
     def worker(me, cancel=False):
         timer = threading.Timer(0.05, me.redis.incr, ["late"])
         timer.start()
@@ -124,7 +124,7 @@ def test_an_executor_runs_its_work_in_threads():
     assert replay(worker, "A3 A2", workers="A").pending["A"].value == [2, 1]
 
 
-def test_a_lock_lets_one_thread_in_at_a_time():
+def test_a_thread_lock_provides_mutual_exclusion():
     def worker(me, lock=True):
         guard = threading.Lock()
 
@@ -147,7 +147,7 @@ def test_a_lock_lets_one_thread_in_at_a_time():
     assert explore(lambda me: worker(me, lock=False), **bounds).violating == 4
 
 
-def test_a_wait_for_a_thread_may_have_an_end():
+def test_acquiring_a_thread_lock_can_time_out():
     def worker(me):
         lock = threading.Lock()
         lock.acquire()
@@ -156,7 +156,7 @@ def test_a_wait_for_a_thread_may_have_an_end():
     assert replay(worker, "t", workers="A").pending["A"].value == (False, False, 0.05)
 
 
-def test_who_wakes_at_one_instant_runs_on_in_name_order():
+def test_simultaneous_sleepers_wake_in_name_order():
     def worker(me):
         in_a_thread(me, lambda: (me.sleep(0.05), me.note("second")))
         me.sleep(0.05)
@@ -167,7 +167,7 @@ def test_who_wakes_at_one_instant_runs_on_in_name_order():
     assert woken == ["A wakes", "A2 wakes", "B wakes", "B2 wakes"]
 
 
-def test_redis_pys_lock_keeps_its_token_for_the_thread_that_acquired_it():
+def test_the_token_of_a_redis_py_lock_is_thread_local():
     def worker(me):
         lock = me.redis.lock("lock", timeout=10)
         lock.acquire()
@@ -178,7 +178,7 @@ def test_redis_pys_lock_keeps_its_token_for_the_thread_that_acquired_it():
     assert "token None" in trace.steps[0].notes
 
 
-def test_a_thread_knows_its_name_and_who_it_is():
+def test_thread_names_and_ids_are_deterministic():
     def worker(me):
         seen = []
         for _ in range(2):
@@ -192,7 +192,7 @@ def test_a_thread_knows_its_name_and_who_it_is():
         assert replay(worker, "", workers="A").pending["A"].value == (names, True)
 
 
-# -- how threads end -------------------------------------------------------------------------------
+# -- Thread termination ----------------------------------------------------------------------------
 
 
 def test_an_exception_ends_its_thread_and_not_the_process():
@@ -206,7 +206,7 @@ def test_an_exception_ends_its_thread_and_not_the_process():
     assert (str(trace.pending["A"]), trace.pending["A2"].how) == ("returned 'done'", "raised")
 
 
-def test_a_process_ends_with_its_last_thread_that_is_no_daemon():
+def test_a_process_ends_with_its_last_non_daemon_thread():
     def worker(me, daemon):
         in_a_thread(me, lambda: (me.redis.incr("n"), me.redis.incr("n")), daemon=daemon)
         me.redis.incr("main")
@@ -219,7 +219,7 @@ def test_a_process_ends_with_its_last_thread_that_is_no_daemon():
     assert not replay(lambda me: worker(me, False), "A", workers="A", partial=True).complete
 
 
-def test_threads_that_wait_for_each_other_are_stuck():
+def test_deadlocked_threads_are_reported_as_stuck():
     def worker(me):
         one, two = threading.Lock(), threading.Lock()
 
@@ -243,7 +243,7 @@ def test_threads_that_wait_for_each_other_are_stuck():
     assert found.counterexample.reason == "waits for a thread forever"
 
 
-def test_two_threads_of_one_process_in_the_section_are_two():
+def test_two_threads_of_one_process_can_violate_mutual_exclusion():
     def inside(me):
         with me.critical_section():
             me.redis.incr("n")
@@ -252,10 +252,10 @@ def test_two_threads_of_one_process_in_the_section_are_two():
     assert found.counterexample.reason == "A and A2 are both in the critical section"
 
 
-# -- faults, errors, and what is left behind -------------------------------------------------------
+# -- Faults, errors and cleanup --------------------------------------------------------------------
 
 
-def test_faults_of_a_command_may_follow_a_thread():
+def test_faults_can_be_injected_into_a_thread():
     def worker(me):
         in_a_thread(me, lambda: me.redis.incr("n"))
         me.redis.incr("main")
@@ -284,24 +284,24 @@ def test_faults_of_a_command_may_follow_a_thread():
         ("C2", "there is no worker C, only A"),
     ],
 )
-def test_a_thread_that_cannot_move_says_why(schedule, said):
+def test_an_impossible_thread_step_is_explained(schedule, said):
     with pytest.raises(ScheduleError, match=said):
         replay(beside, schedule, workers="A")
 
 
-def test_a_crash_is_the_whole_process():
+def test_a_crash_applies_to_the_whole_process():
     assert str(replay(beside, "A!", workers="A").pending["A"]) == "crashed"
     with pytest.raises(ScheduleError, match="all its threads. Write A!"):
         Schedule.parse("A2!")
 
 
 @pytest.mark.parametrize("threads", [(), (beside, 3), (beside, None)])
-def test_threads_of_a_case_are_functions(threads):
+def test_the_threads_of_a_worker_must_be_functions(threads):
     with pytest.raises(LabkitError, match="Worker A is"):
         explore({"A": threads}, check=anything)
 
 
-def test_a_thread_of_somebody_else_is_refused():
+def test_joining_an_external_thread_is_rejected():
     foreign = threading.Thread(target=time.sleep, args=(0,))
     foreign.start()
     foreign.join()
@@ -309,7 +309,7 @@ def test_a_thread_of_somebody_else_is_refused():
         replay(lambda me: foreign.join(), "", workers="A")
 
 
-def test_threading_is_as_it_was_afterwards():
+def test_threading_is_restored_afterwards():
     names = ("Lock", "RLock", "local", "get_ident", "current_thread", "_allocate_lock", "_counter")
     before = [getattr(threading, name) for name in names] + [queue.SimpleQueue]
     methods = [vars(threading.Thread)[name] for name in ("start", "join", "is_alive")]

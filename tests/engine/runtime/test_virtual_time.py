@@ -1,4 +1,4 @@
-"""Time and randomness are virtual inside workers and only there, and are put back afterwards."""
+"""Time and randomness are virtual only inside workers, and all patches are undone afterwards."""
 
 import builtins
 import copy
@@ -59,7 +59,7 @@ def returned(worker, schedule, letter="A", workers="A"):
     return replay(worker, schedule, workers=workers).pending[letter].value
 
 
-def test_clocks_stand_still_but_for_t():
+def test_clocks_advance_only_at_time_steps():
     def worker(me):
         readings = []
         for _ in range(2):
@@ -80,12 +80,12 @@ def test_clocks_stand_still_but_for_t():
     assert returned(worker, "t t") == [(0, 0, 0, 0, 0, 0, 0), (0.25,) * 4 + (250_000_000,) * 3]
 
 
-def test_dates_are_real_ones_in_virtual_time():
+def test_dates_use_virtual_time_and_the_standard_types():
     def worker(me):
         me.sleep(1.5)
         now, today = datetime.datetime.now(datetime.UTC), Date.today()
         assert now == Datetime.fromtimestamp(time.time(), datetime.UTC)
-        assert Datetime.now().timestamp() == time.time()  # its machine is in UTC
+        assert Datetime.now().timestamp() == time.time()  # the virtual time zone is UTC
         assert Datetime.utcnow() == Datetime.today() == now.replace(tzinfo=None)
         assert time.strftime("%Y-%m-%dT%H:%M:%S") == now.isoformat()[:19]
         assert time.gmtime()[:6] == time.localtime()[:6] == now.timetuple()[:6]
@@ -96,7 +96,7 @@ def test_dates_are_real_ones_in_virtual_time():
     assert (type(now), type(today)) == (datetime.datetime, datetime.date)
 
 
-def test_what_people_do_with_dates_works_in_a_worker():
+def test_common_datetime_operations_work_in_a_worker():
     def worker(me):
         now = Datetime.now()
         assert isinstance(now, Datetime) and isinstance(now, Date) and Datetime == type(now)  # noqa: E721
@@ -117,7 +117,7 @@ def test_what_people_do_with_dates_works_in_a_worker():
     assert returned(worker, "") is True
 
 
-def test_a_lease_whose_end_is_a_date_ends():
+def test_a_lease_stored_as_a_date_expires():
     def lease(me):
         now, until = Datetime.now(), me.redis.get("until")
         if until is None or Datetime.fromisoformat(until) < now:
@@ -136,7 +136,7 @@ def test_names_imported_from_time_are_virtual_too():
     assert returned(worker, "t") == 3600
 
 
-def test_a_notebook_like_main_module_is_covered(tmp_path):
+def test_a_notebook_like_main_module_is_patched(tmp_path):
     """A notebook's functions live in `__main__`, which is never imported."""
     script = tmp_path / "notebook.py"
     script.write_text(
@@ -156,7 +156,7 @@ def test_a_notebook_like_main_module_is_covered(tmp_path):
     assert ran["monotonic"] is time.monotonic
 
 
-def test_functions_of_a_namespace_that_is_no_module_are_covered():
+def test_functions_in_an_exec_namespace_are_patched():
     namespace = {"sleep": time.sleep}
     exec("def worker(me):\n    sleep(5)\n    return me.now()", namespace)
     assert returned(namespace["worker"], "t") == 5
@@ -178,14 +178,14 @@ def chance(me):
     )
 
 
-def test_randomness_is_the_same_in_every_run_and_its_own_for_each_worker():
+def test_randomness_is_deterministic_and_differs_between_workers():
     first, second = (replay(chance, "A B") for _ in range(2))
     assert first == second
     for ours, theirs in zip(first.pending["A"].value, first.pending["B"].value, strict=True):
         assert ours != theirs
 
 
-def test_randomness_does_not_depend_on_what_others_do():
+def test_randomness_does_not_depend_on_other_workers():
     assert returned(chance, "A B", workers="AB") == returned(chance, "A")
     assert returned(chance, "B A", workers="AB") == returned(chance, "A")
 
@@ -198,7 +198,7 @@ def test_workers_do_not_disturb_the_random_numbers_of_the_caller():
     assert random.random() == expected
 
 
-def test_seeding_inside_a_worker_stays_inside():
+def test_seeding_inside_a_worker_is_reproducible():
     def worker(me):
         random.seed(1)
         return random.random()
@@ -206,7 +206,7 @@ def test_seeding_inside_a_worker_stays_inside():
     assert returned(worker, "") == returned(worker, "") == random.Random(1).random()
 
 
-def test_tokens_count_attempts():
+def test_tokens_are_numbered_sequentially():
     def worker(me):
         return me.token(), me.token()
 
@@ -249,7 +249,7 @@ def test_other_threads_see_real_time_and_real_randomness():
     assert abs(seen[1][0] - time.monotonic()) < 3600
 
 
-def test_two_threads_may_explore_at_once():
+def test_several_threads_can_explore_concurrently():
     counts = []
 
     def run():
@@ -303,8 +303,8 @@ def test_what_a_worker_prints_becomes_a_note(capsys):
     assert capsys.readouterr().out == ""
 
 
-def test_each_worker_knows_the_time_at_which_it_runs_on():
-    """The same replies at two instants are two local states once the clock has been read."""
+def test_a_worker_reads_the_time_at_which_it_resumes():
+    """Once the clock is read, the same replies at different times give different states."""
 
     def reader(me):
         me.redis.get("k")
@@ -331,8 +331,8 @@ def test_a_clock_that_is_not_read_does_not_multiply_states():
     assert found.runs == 2  # one for each worker, although A also runs at 0 and at 100 ms
 
 
-def test_what_a_collection_of_garbage_runs_is_not_the_workers_doing():
-    """Destructors and callbacks of others would read the worker's clock and use its randomness."""
+def test_garbage_collection_does_not_affect_workers():
+    """Unrelated finalizers and GC callbacks must not use the worker's clock or random numbers."""
 
     def callback(*_):
         random.random()
@@ -351,7 +351,7 @@ def test_what_a_collection_of_garbage_runs_is_not_the_workers_doing():
     assert gc.isenabled()
 
 
-def test_sleeping_zero_is_no_wait_and_negative_is_an_error():
+def test_a_zero_sleep_returns_at_once_and_a_negative_one_raises():
     def worker(me):
         time.sleep(0)
         me.sleep(0.0)
@@ -371,7 +371,7 @@ def test_a_fraction_of_a_millisecond_is_rounded_up():
     assert returned(worker, "t t") == 0.101
 
 
-def test_a_module_imported_between_two_runs_is_covered(tmp_path, monkeypatch):
+def test_a_module_imported_between_runs_is_patched(tmp_path, monkeypatch):
     assert returned(lambda me: me.now(), "") == 0
     (tmp_path / "late_module.py").write_text(
         "from time import sleep\ndef nap(me):\n    sleep(7)\n    return me.now()\n"

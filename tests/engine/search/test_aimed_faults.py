@@ -1,4 +1,4 @@
-"""Faults that only one worker may meet."""
+"""Faults that target one worker."""
 
 from collections import Counter
 
@@ -16,22 +16,22 @@ def schedules(faults, **more):
     return explore(TWO, check=anything, pauses=0, faults=faults, **more).schedules
 
 
-def test_only_the_worker_that_is_named_meets_the_fault():
-    """Two commands each: 6 orders, and a crash of A after 0, 1 or 2 commands of A."""
+def test_a_targeted_fault_affects_only_the_named_worker():
+    """Two commands each give 6 schedules, plus those in which A crashes before a command."""
     assert (schedules(""), schedules("A!"), schedules("B!")) == (6, 15, 15)
-    # A dies before its 1st command: 0, 1 or 2 of B have run. Before its 2nd: 1 of A among them.
+    # A crashes before its first command (3 schedules) or before its second (1 + 2 + 3).
     assert schedules("A!") == 6 + 3 + (1 + 2 + 3)
 
 
 @pytest.mark.parametrize("kind", "?~-")
-def test_faults_of_each_are_those_of_anybody(kind):
-    """With one fault in all, it is A's, or it is B's, or there is none."""
+def test_an_untargeted_fault_is_the_union_of_the_targeted_ones(kind):
+    """With a budget of one, the fault hits A, hits B, or does not occur."""
     one_each, nobody = schedules(f"A{kind}") + schedules(f"B{kind}"), schedules("")
     assert schedules(kind) == one_each - nobody
 
 
-def test_a_fault_of_one_worker_comes_on_top_of_one_of_anybody():
-    """{"A?": 1, "?": 1} is up to two of A, or one of A and one of B; never two of B."""
+def test_targeted_and_untargeted_fault_budgets_add_up():
+    """{"A?": 1, "?": 1} allows two faults for A, or one each, but never two for B."""
     both = explore(TWO, check=anything, pauses=0, faults={"A?": 1, "?": 1})
     a, b = ({"A?": 2, "B?": n} for n in (0, 1))
     two_of_a_one_of_b = schedules({"A?": 2, "B?": 1}) - _exactly({"A?": 2, "B?": 1})
@@ -58,14 +58,14 @@ def _exactly(faults):
     return ends
 
 
-def test_what_was_tried_says_whose():
+def test_the_bounds_name_the_targeted_worker():
     found = explore(TWO, check=anything, pauses=0, faults={"A!": 1, "?": 2})
     assert str(found.bounds) == "2 workers, no pauses, 1 crash of A, 2 lost replies"
     assert "crashes of B" in found.bounds.not_tried
     assert "lost requests, " in found.bounds.not_tried
 
 
-def test_a_counterexample_with_such_a_fault_can_be_replayed():
+def test_a_counterexample_with_a_targeted_fault_can_be_replayed():
     def nobody_crashes(lab):
         return "; ".join(who for who, how in lab.outcome.items() if how == "crashed") or None
 
@@ -74,7 +74,7 @@ def test_a_counterexample_with_such_a_fault_can_be_replayed():
     assert replay(TWO, "A A B!", check=nobody_crashes).broken == "B"
 
 
-def test_the_stepper_looks_for_such_a_fault_only():
+def test_the_stepper_searches_only_the_targeted_fault():
     stepper = Stepper(TWO, pauses=0, faults="A!", check=anything)
     assert stepper.search(60)
     assert stepper.full_search.schedules == schedules("A!")
@@ -92,12 +92,12 @@ def test_the_stepper_looks_for_such_a_fault_only():
         ("A!A!", 'write {"?": 2}'),
     ],
 )
-def test_what_cannot_be_aimed_is_refused(faults, said):
+def test_invalid_targeted_faults_are_rejected(faults, said):
     with pytest.raises(LabkitError) as refused:
         schedules(faults)
     assert said in str(refused.value)
 
 
 @pytest.mark.parametrize("faults", ["A~A^", "~A^", "A~^"])
-def test_a_late_request_may_be_aimed(faults):
+def test_a_delayed_request_can_be_targeted(faults):
     assert schedules(faults) > schedules(faults.replace("A^", "").replace("^", ""))

@@ -1,4 +1,4 @@
-"""Exact counts. Each could be off by one only if a schedule were missed or seen twice."""
+"""Exact schedule counts, which change if a schedule is missed or counted twice."""
 
 from math import factorial
 
@@ -9,7 +9,7 @@ from locklab.faults.workers import account, money_is_right
 from tests.engine.markers import needs_bytecode_analysis
 from tests.engine.programs import anything, counting, look_then_take, withdrawal, without_lock
 
-# workers, pauses -> schedules, violating; from the specification of the machine
+# workers, pauses -> schedules, violating (from the checker's specification)
 TABLE = [
     ("AB", 0, 514, 240),
     ("AB", 1, 3_380, 1_648),
@@ -20,9 +20,7 @@ TABLE = [
 
 @pytest.mark.parametrize("workers, pauses, schedules, violating", TABLE)
 @pytest.mark.parametrize("symmetry", [False, True], ids=["each worker", "symmetry"])
-def test_a_naive_lock_breaks_in_exactly_so_many_schedules(
-    workers, pauses, schedules, violating, symmetry
-):
+def test_exact_schedule_counts_of_a_naive_lock(workers, pauses, schedules, violating, symmetry):
     found = explore(
         withdrawal(),
         check=money_is_right,
@@ -46,7 +44,7 @@ def test_symmetry_visits_fewer_states():
     assert together.counterexample.schedule == each.counterexample.schedule
 
 
-def test_symmetry_only_treats_the_same_function_alike():
+def test_symmetry_applies_only_to_workers_with_the_same_function():
     one, other = counting(2), counting(2)
     for mapping in ({"A": one, "B": one, "C": other}, {"A": one, "B": other, "C": other}):
         found = explore(mapping, check=anything, pauses=0, symmetry=True)
@@ -63,27 +61,27 @@ def test_without_a_lock_four_of_six_lose_money():
     assert (found.schedules, found.violating) == (6, 4)
 
 
-def test_of_514_schedules_400_let_both_in():
-    """The section starts once the lock is complete, with its expiry: after PEXPIRE."""
+def test_400_of_514_schedules_violate_mutual_exclusion():
+    """The critical section starts after PEXPIRE, once the lock has its TTL."""
     found = explore(withdrawal(), check=mutual_exclusion, setup=account, pauses=0)
     assert (found.schedules, found.violating) == (514, 400)
     assert str(found.counterexample.schedule) == "A B B B A A"
 
 
-def test_every_schedule_that_loses_money_let_both_in():
-    """240 lose money, 400 let both in: the other 160 come out right by luck, never the reverse."""
+def test_losing_money_implies_a_mutual_exclusion_violation():
+    """The 240 that lose money are among the 400 violations. The other 160 are right by luck."""
     both = explore(withdrawal(), check=[mutual_exclusion, money_is_right], setup=account, pauses=0)
     assert both.violating == 400
 
 
-def test_a_section_from_set_on_counts_80_more():
+def test_entering_the_critical_section_after_set_adds_80_violations():
     found = explore(withdrawal(section_from="set"), check=mutual_exclusion, setup=account, pauses=0)
     assert (found.schedules, found.violating) == (514, 480)
     assert str(found.counterexample.schedule) == "A B B A"
 
 
-def test_the_plain_get_set_lock_breaks_in_two_rounds():
-    """`A B A B` and `A B B A` both break it; the counterexample is the one with fewer switches."""
+def test_the_get_set_lock_fails_in_four_steps():
+    """`A B A B` and `A B B A` both fail, and the one with fewer context switches is reported."""
     found = explore(look_then_take, check=mutual_exclusion, pauses=0)
     assert str(found.counterexample.schedule) == "A B B A"
     reason = "A and B are both in the critical section"
@@ -97,7 +95,7 @@ def test_the_plain_get_set_lock_breaks_in_two_rounds():
     [("AB", 5, 252), ("ABC", 4, 34_650), ("ABC", 6, 17_153_136), ("ABCDE", 2, 113_400)],
 )
 @pytest.mark.parametrize("symmetry", [False, True], ids=["each worker", "symmetry"])
-def test_independent_commands_interleave_in_multinomially_many_ways(
+def test_the_schedule_count_of_independent_commands_is_multinomial(
     workers, commands, schedules, symmetry
 ):
     assert schedules == factorial(commands * len(workers)) // factorial(commands) ** len(workers)

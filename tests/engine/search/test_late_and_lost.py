@@ -1,4 +1,4 @@
-"""Late replies and requests, failover, eviction, a server that is down: one schedule each."""
+"""Delayed replies and requests, failover, eviction and outages."""
 
 from functools import partial
 
@@ -23,10 +23,10 @@ def number(me):
     me.event("granted", number=me.redis.incr("fence"))
 
 
-# -- late replies ----------------------------------------------------------------------------------
+# -- Delayed replies -------------------------------------------------------------------------------
 
 
-def test_a_late_reply_is_executed_at_once_and_told_by_the_next_move():
+def test_a_delayed_reply_arrives_at_the_workers_next_step():
     trace = replay(take, "A- B A A")
     assert [step.reply for step in trace.steps] == ["(reply delayed)", "(nil)", "", "1"]
     assert trace.steps[2].command == "(the reply arrives)"
@@ -38,14 +38,14 @@ def test_a_late_reply_is_executed_at_once_and_told_by_the_next_move():
     )
 
 
-def test_nothing_else_can_happen_to_a_reply_that_is_on_its_way():
+def test_a_delayed_reply_cannot_suffer_a_second_fault():
     for move in ("A?", "A~", "A-"):
         with pytest.raises(ScheduleError, match="A waits for the reply to SET lock A NX PX 100. "):
             replay(take, f"A- {move}")
     assert str(replay(take, "A- A! B").pending["A"]) == "crashed"
 
 
-def test_a_client_with_a_time_out_does_not_wait_for_ever():
+def test_a_delayed_reply_can_trigger_the_socket_timeout():
     def worker(me):
         client = me.client(socket_timeout=0.2, retry=None)
         try:
@@ -59,8 +59,8 @@ def test_a_client_with_a_time_out_does_not_wait_for_ever():
     assert replay(worker, "A- A", workers="A").pending["A"].value is True
 
 
-def test_the_validity_of_a_lease_counts_from_when_it_was_asked_for():
-    """The server starts the clock before the reply arrives; counted from there, two are inside."""
+def test_lease_validity_must_be_measured_from_the_request():
+    """The TTL starts before the reply arrives, so counting from the reply overruns the lease."""
 
     def worker(me, from_the_reply=False):
         lock = locks.OwnerCheckedRenewal(me.redis, "lock", ttl_ms=100, token=me.token)
@@ -93,8 +93,8 @@ def sleeps(me, until):
 
 
 @pytest.mark.parametrize("until", [True, False])
-def test_who_is_held_up_before_its_section_may_leave_it_too_late(until):
-    """No pause is long enough once it is inside, where it sleeps. Before that, it is."""
+def test_a_delay_before_the_critical_section_can_overrun_the_lease(until):
+    """The sleep is shorter than the TTL, so only a delay before it can cause a violation."""
     worker = partial(sleeps, until=until)
     found = explore(worker, check=mutual_exclusion)
     assert found.undecided.startswith("lock never expired while a worker was using it, but A")
@@ -103,7 +103,7 @@ def test_who_is_held_up_before_its_section_may_leave_it_too_late(until):
     assert str(found.counterexample.schedule) == "A- t A B"
 
 
-def test_who_looks_at_the_clock_before_its_section_leaves_in_time():
+def test_checking_the_remaining_time_prevents_an_overrun():
     def worker(me):
         asked_ms = me.now()
         if me.redis.set("lock", me.name, nx=True, px=100):
@@ -115,10 +115,10 @@ def test_who_looks_at_the_clock_before_its_section_leaves_in_time():
     assert explore(worker, check=mutual_exclusion).verdict == "holds within bounds"
 
 
-# -- late requests ---------------------------------------------------------------------------------
+# -- Delayed requests ------------------------------------------------------------------------------
 
 
-def test_a_delayed_request_arrives_after_all_and_nobody_is_told():
+def test_a_delayed_request_executes_after_the_client_has_timed_out():
     trace = replay(counting(1), "A~ A^ B", partial=True)
     assert [step.command for step in trace.steps[:2]] == ['INCRBY "counter of A" 1'] * 2
     assert [step.reply for step in trace.steps[:2]] == ["(request lost)", "1"]
@@ -139,8 +139,8 @@ def test_the_oldest_delayed_request_comes_first():
     assert [trace.steps[n].reply for n in (3, 5)] == ['"one"', '"two"']
 
 
-def test_a_delete_that_is_sent_again_may_arrive_twice():
-    """The second time it frees the lock of somebody else: DEL does not ask whose it is."""
+def test_a_retried_delete_can_release_another_workers_lock():
+    """DEL does not check the owner, so the delayed original deletes the next holder's lock."""
 
     def worker(me):
         if me.redis.set("lock", me.name, nx=True):
@@ -169,7 +169,7 @@ def test_a_crashed_workers_request_may_still_arrive():
     assert trace.steps[3].reply == "2"
 
 
-def test_a_transaction_that_arrives_late_still_watches():
+def test_a_delayed_transaction_still_honors_its_watch():
     def watched(me):
         with me.redis.pipeline() as pipe:
             pipe.watch("n")
@@ -184,15 +184,15 @@ def test_a_transaction_that_arrives_late_still_watches():
         me.redis.set("n", "B")
         return me.redis.get("n")
 
-    # Up to redis-py 8.1, A still has to send an UNWATCH then.
+    # Up to redis-py 8.1, A still has to send UNWATCH at this point.
     trace = replay({"A": watched, "B": writes}, "A A~ B A^ B", partial=True)
     assert [step.reply for step in trace.steps[3:]] == ["(nil)", '"B"']
 
 
-# -- failover and eviction -------------------------------------------------------------------------
+# -- Failover and eviction -------------------------------------------------------------------------
 
 
-def test_a_failover_loses_the_last_change_and_no_more():
+def test_a_failover_loses_only_the_last_write():
     trace = replay(take, "A f B A", check=mutual_exclusion, partial=True)
     assert trace.steps[1].command == "(failover: the last write is lost)"
     assert trace.steps[1].notes == ("lock is gone",)
@@ -203,7 +203,7 @@ def test_a_failover_loses_the_last_change_and_no_more():
     assert "failover" not in str(explore(take, check=anything, faults="f")).split("Not tried:")[1]
 
 
-def test_a_failover_may_lose_more_than_one_change():
+def test_a_failover_with_more_lag_loses_more_writes():
     trace = replay(counting(4), "A A A f A", workers="A", lag=2)
     assert trace.steps[3].command == "(failover: the last 2 writes are lost)"
     assert trace.steps[3].notes == ("counter of A reverts to 1",)
@@ -212,14 +212,14 @@ def test_a_failover_may_lose_more_than_one_change():
     assert "(a failover loses up to 3 writes)" in str(found)
 
 
-def test_two_grants_share_a_number_after_a_failover():
+def test_a_failover_can_duplicate_a_fencing_token():
     found = explore(number, check=unique_fencing_tokens, faults="f", pauses=0)
     assert str(found.counterexample.schedule) == "A f B"
     assert found.counterexample.reason == "B and A both received fencing token 1"
 
 
-def test_time_keeps_running_for_the_replica():
-    """What it has seen ends when it would have ended: B's PEXPIRE is lost, A's lease is not."""
+def test_a_failover_restores_the_previous_expiry():
+    """B's PEXPIRE is lost, so A's lease expires at its original time."""
 
     def longer(me):
         me.redis.pexpire("lock", 500)
@@ -229,7 +229,7 @@ def test_time_keeps_running_for_the_replica():
     assert trace.steps[3].at_ms == 101
 
 
-def test_reading_and_refused_commands_change_nothing_that_could_be_lost():
+def test_a_failover_rolls_back_only_successful_writes():
     trace = replay(take, "A B f", partial=True)
     assert trace.steps[2].notes == ("lock is gone",)
     with pytest.raises(
@@ -238,7 +238,7 @@ def test_reading_and_refused_commands_change_nothing_that_could_be_lost():
         replay(take, "A f f")
 
 
-def test_an_eviction_takes_what_has_a_ttl_or_what_matches():
+def test_eviction_removes_keys_with_a_ttl_or_matching_a_pattern():
     assert replay(take, "A e B", partial=True).steps[1].notes == ("lock is gone",)
     by_pattern = replay(take, "A A e", evict="wo*", partial=True)
     assert by_pattern.steps[2].notes == ("work is gone",)
@@ -249,10 +249,10 @@ def test_an_eviction_takes_what_has_a_ttl_or_what_matches():
         replay(counting(2), "A e", evict="x*")
 
 
-# -- a server that is down -------------------------------------------------------------------------
+# -- Outages ---------------------------------------------------------------------------------------
 
 
-def test_while_the_server_is_down_a_command_is_a_move_and_its_reply_an_error():
+def test_a_command_during_an_outage_raises_a_connection_error():
     trace = replay(take, "d A u B B")
     assert trace.steps[1].reply == "(no connection)"
     assert trace.spoken.split("; ")[1] == "A's SET lock A NX PX 100 cannot reach the server"
@@ -260,7 +260,7 @@ def test_while_the_server_is_down_a_command_is_a_move_and_its_reply_an_error():
     assert trace.pending["B"].value == "done"
 
 
-def test_it_comes_back_with_its_contents_and_time_has_passed():
+def test_data_survives_an_outage_and_ttls_keep_running():
     trace = replay(
         lambda me: me.sleep(0.05) or me.redis.get("key"),
         "t d u A",
@@ -274,7 +274,7 @@ def test_it_comes_back_with_its_contents_and_time_has_passed():
     assert gone.steps[2].notes == ("x expires",)
 
 
-def test_a_client_that_retries_gets_through_when_the_server_is_back():
+def test_a_retry_succeeds_after_the_server_recovers():
     def worker(me):
         return me.client(decode_responses=True).get("key")
 
@@ -282,7 +282,7 @@ def test_a_client_that_retries_gets_through_when_the_server_is_back():
     assert trace.pending["A"].value == "v"
 
 
-def test_who_waits_at_the_server_is_told_at_once():
+def test_a_blocked_client_fails_immediately_on_outage_or_failover():
     def pops(me):
         try:
             return me.redis.blpop("queue", 0)
@@ -299,7 +299,7 @@ def test_a_replica_takes_over_from_a_server_that_is_down():
     assert replay(take, "A d f B B A").pending["B"].value == "done"
 
 
-def test_a_check_reads_what_a_server_that_is_down_holds():
+def test_a_check_can_read_the_data_during_an_outage():
     seen = []
 
     def check(lab):
@@ -323,21 +323,21 @@ def test_a_check_reads_what_a_server_that_is_down_holds():
         ("A~ d A^", "A has no delayed request"),
     ],
 )
-def test_a_move_that_is_not_possible_says_why_and_what_is(schedule, said):
+def test_an_impossible_step_is_explained_with_alternatives(schedule, said):
     with pytest.raises(ScheduleError) as caught:
         replay(take, schedule)
     assert said in str(caught.value)
     assert "Possible next steps: " in str(caught.value)
 
 
-def test_a_command_that_waits_has_no_reply_that_could_be_late():
+def test_a_blocking_command_has_no_reply_to_delay():
     with pytest.raises(
         ScheduleError, match="would block, so there is no reply yet that could be l"
     ):
         replay(lambda me: me.redis.blpop("queue", 0), "A-", workers="A")
 
 
-def test_no_move_is_left_once_nobody_can_go_on():
+def test_no_step_is_possible_once_no_worker_can_continue():
     def pops(me):
         me.redis.blpop("queue", 0)
 
@@ -346,7 +346,7 @@ def test_no_move_is_left_once_nobody_can_go_on():
             replay({"A": pops, "B": counting(1)}, f"A B~ {move}")
 
 
-def test_faults_that_are_not_allowed_add_no_states():
+def test_a_zero_fault_budget_adds_no_states():
     plain = explore(lease, check=mutual_exclusion, faults="?~!")
     more = explore(lease, check=mutual_exclusion, faults={"?": 1, "~": 1, "!": 1, "-": 0})
     assert (plain.states, plain.schedules) == (more.states, more.schedules)

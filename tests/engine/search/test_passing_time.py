@@ -1,4 +1,4 @@
-"""To which instants time can pass: ends that a store knows, and those that only workers know."""
+"""Deadlines to which time can advance: explicit, stored in data, or known only to the code."""
 
 import json
 import time
@@ -22,19 +22,19 @@ def polls_once(me):
 
 
 @pytest.mark.parametrize("deadline", [20_001, (5_000, 20_001), [20_001, 5_000]])
-def test_time_passes_to_a_deadline_that_is_named(deadline):
-    """Two deadlines want two pauses, as two keys that expire do."""
+def test_time_advances_to_an_explicit_deadline(deadline):
+    """Two deadlines need two pauses, like two expiring keys."""
     assert explore(polls_once, check=mutual_exclusion).verdict == "holds within bounds"
     pauses = 1 if isinstance(deadline, int) else 2
     found = explore(polls_once, check=mutual_exclusion, deadline=deadline, pauses=pauses)
     assert found.verdict == "violated"
     assert found.counterexample.trace.steps[-1].at_ms == 20_001
-    again = eval(found.counterexample.trace.call, globals())  # the line that is printed
+    again = eval(found.counterexample.trace.call, globals())  # the printed replay line
     assert again == found.counterexample.trace
 
 
 @pytest.mark.parametrize("deadline", [0, -1, 1.5, True, "60", [60, None]])
-def test_a_deadline_is_an_instant_in_ms(deadline):
+def test_a_deadline_must_be_a_positive_integer(deadline):
     with pytest.raises(LabkitError, match="give a time in whole ms"):
         explore(polls_once, check=mutual_exclusion, deadline=deadline)
 
@@ -44,7 +44,7 @@ def test_time_does_not_pass_without_a_deadline():
         replay(polls_once, "A t", partial=True)
 
 
-# -- a lease whose end stands in a value or a column -----------------------------------------------
+# -- Leases whose expiry is stored in a value or column --------------------------------------------
 
 
 def iso(seconds):
@@ -64,8 +64,8 @@ FORMS = {
 @pytest.mark.slow
 @pytest.mark.parametrize("kept_in", ["value", "field", "JSON"])
 @pytest.mark.parametrize("form", FORMS)
-def test_a_lease_ends_that_is_kept_in_redis(form, kept_in):
-    """The lock is taken in one step (GETSET, or a transaction), so only a pause can break it."""
+def test_a_lease_stored_as_a_redis_timestamp_expires(form, kept_in):
+    """The lock is acquired in a transaction, so only a pause can cause a violation."""
     now, write, read, ttl = FORMS[form]
 
     def known(me):
@@ -127,14 +127,14 @@ def leased(me, *, age):
 
 
 @pytest.mark.parametrize("age", [0, 60])
-def test_a_lease_ends_that_is_kept_in_a_table(age):
+def test_a_lease_stored_in_a_table_expires(age):
     found = explore(partial(leased, age=age), setup=table(sqlite), check=mutual_exclusion)
     assert found.verdict == "violated"
     assert str(found.counterexample.schedule) == "A t B+ B"
 
 
 @pytest.mark.parametrize("value", ["5", "1767225700", "2026-01-01 00:02:00"])
-def test_a_number_or_a_date_is_no_deadline_where_no_clock_is_read(value):
+def test_stored_values_are_not_deadlines_unless_the_clock_is_read(value):
     def stock(lab):
         lab.redis.set("stock", value)
 
@@ -146,8 +146,8 @@ def test_a_number_or_a_date_is_no_deadline_where_no_clock_is_read(value):
     assert with_it.schedules == without.schedules == 6
 
 
-def test_an_ordinary_number_is_none_where_one_is():
-    """Only what is later when the worker starts later is an instant."""
+def test_a_constant_is_not_a_deadline_even_if_the_clock_is_read():
+    """A value is a timestamp only if it increases when the worker starts later."""
 
     def sell(me):
         me.redis.set("stock", 5)
@@ -156,7 +156,7 @@ def test_an_ordinary_number_is_none_where_one_is():
     assert explore(sell, check=anything).schedules == 6
 
 
-def test_a_lease_that_is_given_back_has_no_end():
+def test_a_released_lease_has_no_deadline():
     def worker(me):
         me.redis.set("lock", int(time.time()) + 60)
         me.redis.set("lock", 0)
@@ -178,7 +178,7 @@ def since(me, *, now, seconds):
 
 @pytest.mark.parametrize("seconds", [5, 90, 3600])
 @pytest.mark.parametrize("clock", ["time", "monotonic"])
-def test_a_lease_ends_whose_length_only_the_code_knows(clock, seconds):
+def test_a_lease_duration_in_the_code_is_discovered(clock, seconds):
     worker = partial(since, now=lambda: getattr(time, clock)(), seconds=seconds)
     found = explore(worker, check=mutual_exclusion)
     assert found.verdict == "violated"
@@ -186,7 +186,7 @@ def test_a_lease_ends_whose_length_only_the_code_knows(clock, seconds):
     assert seconds * 1000 < passed.at_ms < seconds * 2000
 
 
-def test_a_counter_is_no_instant_because_a_later_start_counts_once_more():
+def test_a_clock_dependent_counter_is_not_a_timestamp():
     def worker(me):
         for _ in range(1 if me.now() < 1 else 2):
             me.redis.incr("n")
@@ -194,7 +194,7 @@ def test_a_counter_is_no_instant_because_a_later_start_counts_once_more():
     assert explore(worker, check=anything).schedules == 2
 
 
-# -- a clock that is read late ---------------------------------------------------------------------
+# -- Late clock reads ------------------------------------------------------------------------------
 
 
 def refuses_a_slow_lock(me, start):
@@ -221,14 +221,14 @@ def with_job(lab):
 
 
 def test_a_worker_may_read_its_clock_late_between_two_commands():
-    """B has to ask before A's first command, and reads its clock once A's lease is over."""
+    """B must read the job before A deletes it, and read the clock after A's lease expires."""
     found = explore({"A": takes_the_job, "B": saw_the_job}, setup=with_job, check=mutual_exclusion)
     assert found.verdict == "violated"
     assert str(found.counterexample.schedule) == "B A A t B+ B"
     assert "B reads its clock late" in found.counterexample.trace.spoken
 
 
-def test_who_does_no_more_for_reading_its_clock_late_has_no_such_move():
+def test_a_late_clock_read_is_not_a_step_unless_it_enables_more_work():
     def worker(me):
         me.redis.get("figures")
         me.redis.set("seen", me.now())
@@ -238,7 +238,7 @@ def test_who_does_no_more_for_reading_its_clock_late_has_no_such_move():
         replay(worker, "B B B A t A+", partial=True)
 
 
-# -- the pause has to reach the lease --------------------------------------------------------------
+# -- Pauses that must last until the lease expires -------------------------------------------------
 
 
 def until_a_minute_later(me):
@@ -256,7 +256,7 @@ def left_to_expire(me):
 
 
 @pytest.mark.parametrize("worker", [until_a_minute_later, left_to_expire])
-def test_a_pause_goes_on_where_something_nearer_would_use_it_up(worker):
+def test_a_pause_extends_past_earlier_deadlines(worker):
     def setup(lab):
         lab.redis.set("event", "2026-01-01 00:00:05")
 
@@ -277,7 +277,7 @@ def with_grace(me, *, seconds):
 
 
 @pytest.mark.parametrize("seconds", [0.01, 5])
-def test_a_lease_ends_later_where_the_code_adds_something_to_its_end(seconds):
+def test_a_grace_period_in_the_code_is_discovered(seconds):
     found = explore(partial(with_grace, seconds=seconds), check=mutual_exclusion)
     assert found.verdict == "violated"
     passed = next(step for step in found.counterexample.trace.steps if step.move.kind == "t")

@@ -1,4 +1,4 @@
-"""A verdict is a promise: "holds" is said only where the rule was really put to the test."""
+"""The verdict is "holds" only if the invariant was actually exercised."""
 
 import threading
 
@@ -51,7 +51,7 @@ def stock_is_right(lab):
     return None if int(lab.redis.get("stock")) == 5 - sold else "the stock is wrong"
 
 
-# -- mistakes in a worker --------------------------------------------------------------------------
+# -- Bugs in a worker ------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("check", [mutual_exclusion, stock_is_right])
@@ -86,7 +86,7 @@ def test_failing_only_on_a_busy_lock_is_accepted():
     assert found.verdict == "holds within bounds" and found.raised
 
 
-# -- what a rule needs -----------------------------------------------------------------------------
+# -- Invariants that were not exercised ------------------------------------------------------------
 
 
 def only_a(me):
@@ -254,7 +254,7 @@ def renewed_beside_the_work(me):
 
 
 def test_a_pause_extends_until_the_lease_expires_in_the_section():
-    """With one `t`, the lease only ends where its owner has left the section already."""
+    """With a single `t`, the lease expires only after its holder has left the critical section."""
     found = explore(renewed_beside_the_work, check=mutual_exclusion)
     assert (str(found.counterexample.schedule), found.bounds.lasting) == ("A t t B", True)
     assert "1 long pause" in str(found)
@@ -275,7 +275,7 @@ def test_another_key_that_expires_first_does_not_end_a_pause():
 
 
 def test_a_late_start_costs_no_pause():
-    """One pause, of the worker that was to renew its lease, is enough for that."""
+    """The violation needs only one pause, of the worker that should renew its lease."""
 
     def renews(me):
         if me.redis.set("lock", me.name, nx=True, px=2_000):
@@ -375,7 +375,7 @@ def test_a_loop_over_different_items_is_not_a_retry_loop():
     assert (found.verdict, found.retry_loop) == ("gave up", None)
 
 
-# -- errors of our own -----------------------------------------------------------------------------
+# -- Errors in the checker -------------------------------------------------------------------------
 
 
 def careless(call):
@@ -398,7 +398,7 @@ def sends(*words):
 @pytest.mark.parametrize(
     ("call", "cause"),
     [
-        (sends("WAIT", 1, 0), "WAIT blocks the connection"),  # refused by the server
+        (sends("WAIT", 1, 0), "WAIT blocks the connection"),  # rejected by the server
         (sends("CLIENT", "KILL", "TYPE", "normal"), "CLIENT KILL is not modelled"),  # connection
         (sends("MULTI"), "A MULTI must be sent together with its EXEC"),
         (lambda me: me.client(health_check_interval=1), "health_check_interval is not modelled"),
@@ -454,11 +454,11 @@ def test_a_counterexample_survives_a_later_simulation_error():
     assert "The search ended early: WAIT blocks the connection" in str(found)
 
 
-# -- two ends that look alike ----------------------------------------------------------------------
+# -- Worker exceptions -----------------------------------------------------------------------------
 
 
-def test_equal_errors_that_mask_different_ones_are_distinct_outcomes():
-    """Each fails with the same words; only what is behind them says who came second."""
+def test_equal_errors_with_different_causes_are_distinct_outcomes():
+    """Both raise the same error, and only its `__context__` shows which worker came second."""
 
     def counts(me):
         late = me.redis.incr("n") > 1
@@ -480,7 +480,7 @@ def test_equal_errors_that_mask_different_ones_are_distinct_outcomes():
 
 
 def test_a_lock_that_always_raises_for_its_holder_is_undecided():
-    """The loser ends well, so not everybody fails; and a key was removed, so something happened."""
+    """The check is not fooled by the other worker's normal return or by the deleted key."""
 
     def worker(me):
         if me.redis.set("lock", me.token(), nx=True, px=100):
