@@ -1,6 +1,6 @@
-"""The top of the ladder: grants that are counted, and work that renews its own lease.
+"""Leases with fencing tokens, and work that renews its own lease.
 
-Whatever holds here has mutants that do not, and the danger is met in some of the schedules.
+Mutants confirm that each invariant can fail, and the tests check that the hazards are reached.
 """
 
 import pytest
@@ -83,10 +83,10 @@ def writer(kind=FencedLease, *, checked=True):
     return hold
 
 
-# -- the lock and its number -----------------------------------------------------------------------
+# -- Acquiring a lease with a fencing token --------------------------------------------------------
 
 
-def test_every_grant_has_a_larger_number_than_the_one_before():
+def test_fencing_tokens_increase_with_each_acquisition():
     def three(me):
         lock, numbers = lock_of(me), []
         for _ in range(3):
@@ -98,7 +98,7 @@ def test_every_grant_has_a_larger_number_than_the_one_before():
     assert asked(three, "A A A A A A") == [1, 2, 3]
 
 
-def test_the_lock_and_the_number_are_one_command_and_the_counter_has_no_expiry():
+def test_acquisition_is_atomic_and_the_counter_has_no_ttl():
     def look(lab):
         return f"{lab.redis.pttl('lock')} {lab.redis.pttl('fence')}"
 
@@ -145,16 +145,16 @@ def test_a_retry_restarts_the_lease():
     assert trace.broken == "100"
 
 
-def test_the_clients_own_resends_count_once_more_and_get_the_lock():
+def test_a_client_level_retry_acquires_the_lock_with_a_new_fencing_token():
     def plain(me):
         client = me.client(socket_timeout=0.06, retry=Retry(NoBackoff(), 1))
         grant = FencedLease(client, "lock", counter="fence", ttl_ms=100).acquire().grant
         return grant.fence, grant.remaining_ms()
 
-    assert asked(plain, "A? t A") == (2, pytest.approx(40))  # counted from the first sending
+    assert asked(plain, "A? t A") == (2, pytest.approx(40))  # measured from the first request
 
 
-def test_a_renewal_keeps_the_number():
+def test_a_renewal_keeps_the_fencing_token():
     def renews(me):
         lock = lock_of(me)
         return lock.renew(lock.acquire().grant)
@@ -165,7 +165,7 @@ def test_a_renewal_keeps_the_number():
 
 
 @pytest.mark.parametrize("move", ["?", "~"])
-def test_without_an_answer_the_outcome_is_unknown_and_the_token_is_kept(move):
+def test_a_timed_out_acquire_is_unknown_and_keeps_its_token(move):
     answer = asked(lambda me: lock_of(me).acquire(), f"A{move}")
     assert isinstance(answer, Unknown)
     assert answer.request.token == "A-1"
@@ -173,7 +173,7 @@ def test_without_an_answer_the_outcome_is_unknown_and_the_token_is_kept(move):
 
 
 @pytest.mark.parametrize("wrong", ["lock", "fence"])
-def test_a_key_of_another_type_is_an_error_and_takes_no_lock(wrong):
+def test_a_key_of_the_wrong_type_fails_without_acquiring(wrong):
     def set_up(lab):
         lab.redis.rpush(wrong, "not a string")
 
@@ -185,7 +185,7 @@ def test_a_key_of_another_type_is_an_error_and_takes_no_lock(wrong):
     assert trace.broken == wrong
 
 
-def test_it_works_with_a_client_that_answers_in_bytes():
+def test_a_client_that_returns_bytes_is_supported():
     def hold(me):
         lock = FencedLease(me.client(retry=None), "lock", counter="fence", ttl_ms=100)
         return lock.acquire().grant.fence
@@ -193,12 +193,12 @@ def test_it_works_with_a_client_that_answers_in_bytes():
     assert asked(hold, "A") == 1
 
 
-def test_the_lock_cannot_be_its_own_counter():
+def test_the_lock_and_counter_keys_must_differ():
     with pytest.raises(ValueError, match="fencing tokens need a key of their own"):
         FencedLease(redis.Redis(), "lock", counter="lock", ttl_ms=100)
 
 
-# -- what holds, and the mutants -------------------------------------------------------------------
+# -- Invariants and mutants ------------------------------------------------------------------------
 
 
 class NumberApart(FencedLease):
@@ -235,7 +235,7 @@ RULES = [
 ]
 
 
-def test_with_a_row_that_checks_it_no_stale_write_is_accepted():
+def test_a_fenced_row_rejects_stale_writes():
     found = explore(writer(), check=RULES, setup=a_row, pauses=2, faults="?~!")
     assert (found.verdict, found.exact) == (HOLDS, True)
     refused = explore(
@@ -255,13 +255,13 @@ def test_with_a_row_that_checks_it_no_stale_write_is_accepted():
         (writer(WithoutOwner), only_the_owner_releases.on("lock"), "A A B"),
     ],
 )
-def test_every_part_of_it_is_needed(worker, rule, caught_by):
+def test_each_mutant_violates_an_invariant(worker, rule, caught_by):
     found = explore(worker, check=rule, setup=a_row)
     assert str(found.counterexample.schedule) == caught_by
 
 
 def test_fencing_does_not_provide_mutual_exclusion():
-    """The number does not keep the late holder from writing. It lets the row refuse the write."""
+    """A stale holder can still attempt a write. The token only lets the resource reject it."""
 
     def inside(me):
         got = lock_of(me).acquire()
@@ -272,13 +272,13 @@ def test_fencing_does_not_provide_mutual_exclusion():
     assert str(explore(inside, check=mutual_exclusion).counterexample.schedule) == "A t B"
 
 
-def test_a_number_taken_apart_from_the_lock_can_be_higher_for_the_late_holder():
-    """A took the lock first and its number last, so its late write is accepted, and B's is not."""
+def test_a_separate_incr_can_give_the_stale_holder_the_higher_token():
+    """A acquires first but increments last, so its stale write is accepted and B's is rejected."""
     trace = replay(writer(NumberApart), "A t B B A A B", setup=a_row, partial=True)
     assert [step.reply for step in trace.steps][-3:] == ["2", "1", "0"]
 
 
-# -- renewed by the work ---------------------------------------------------------------------------
+# -- Renewal from within the work loop -------------------------------------------------------------
 
 
 def working(pieces=3, piece_s=0.04, margin_ms=0, stops=True):
@@ -308,13 +308,13 @@ def working(pieces=3, piece_s=0.04, margin_ms=0, stops=True):
     return work
 
 
-def test_as_long_as_it_works_it_renews_and_the_lease_outlasts_its_own_length():
+def test_renewal_keeps_the_lease_alive_past_its_ttl():
     trace = replay(working(pieces=5), "A A t A A t A A t A A t A A t A", workers="A")
     assert trace.pending["A"].value == "Released"
     assert trace.steps[-1].at_ms == 200
 
 
-def test_nothing_renews_after_the_work_has_ended():
+def test_no_lock_remains_after_the_work_ends():
     found = explore(
         working(), check=lambda lab: None if lab.redis.get("lock") is None else "left", pauses=1
     )
@@ -331,7 +331,7 @@ RENEWAL_RULES = [
 
 
 @pytest.mark.slow
-def test_who_goes_on_holds_the_lock_and_who_is_told_to_stop_does_nothing_more():
+def test_work_continues_only_while_the_lease_is_held():
     found = explore(working(2), check=[*RENEWAL_RULES, loss_detected], pauses=2, faults="?~!")
     assert (found.verdict, found.exact) == (HOLDS, True)
     assert all(found.dangers.values())
@@ -345,7 +345,7 @@ def test_a_holder_that_compensates_after_the_loss_is_caught():
     )
 
 
-def test_a_renewal_without_an_answer_is_asked_again_while_something_remains():
+def test_a_timed_out_renewal_is_retried_until_the_lease_expires():
     held = working(pieces=4)
     trace = replay(held, "A A t A~ A t A A t A A t A", workers="A")
     assert trace.pending["A"].value == "Released"
@@ -354,21 +354,21 @@ def test_a_renewal_without_an_answer_is_asked_again_while_something_remains():
     ] * 3
 
 
-def test_when_nothing_remains_it_stops_although_nobody_has_told_it_to():
+def test_work_stops_at_expiry_if_every_renewal_times_out():
     trace = replay(working(pieces=4), "A A t A~ A t A~ A t t A~", workers="A")
     assert trace.pending["A"].value == "lost"
     assert trace.steps[-1].at_ms == 120
 
 
-def test_with_a_margin_it_stops_earlier():
+def test_a_safety_margin_stops_the_work_earlier():
     moves = "A A t A~ A t A~"
     assert replay(working(4), moves, workers="A", partial=True).pending["A"] != "lost"
     assert replay(working(4, margin_ms=30), moves, workers="A").pending["A"].value == "lost"
 
 
 @pytest.mark.slow
-def test_the_instant_at_which_it_must_stop_is_explored_although_no_key_ends_then():
-    """Exploration lets time pass to deadlines only. C makes one of that instant."""
+def test_an_extra_deadline_lets_the_search_reach_the_safety_margin():
+    """The search advances time only to deadlines, so C's sleep adds one at 70 ms."""
 
     def stops_early(transition):
         lost = any(
@@ -389,7 +389,7 @@ def test_the_instant_at_which_it_must_stop_is_explored_although_no_key_ends_then
     assert found.dangers[early.name] > 0
 
 
-def test_a_lease_that_never_ends_needs_no_renewal():
+def test_a_lock_without_a_ttl_needs_no_renewal():
     def work(me):
         held = Held(lock_of(me), Grant("lock", "token", 0.0, None))
         held.go_on()

@@ -1,4 +1,4 @@
-"""The ladder of locks: each rung does its job, and fails exactly where the next one repairs it."""
+"""The lock implementations in order: each works, and has a bug that the next one fixes."""
 
 import ast
 import time
@@ -62,11 +62,11 @@ def acquired(rung, schedule, **settings):
     return replay(lambda me: RUNGS[rung](me.redis).acquire(), schedule, workers="A", **settings)
 
 
-# -- what every rung does --------------------------------------------------------------------------
+# -- Behavior common to all locks ------------------------------------------------------------------
 
 
 @every_rung
-def test_one_after_the_other_acquires_and_releases(rung):
+def test_a_single_worker_acquires_and_releases(rung):
     found = explore(
         holder(rung), check=lambda lab: lab.redis.get("lock") and "not free", workers="A"
     )
@@ -79,7 +79,7 @@ def test_one_after_the_other_acquires_and_releases(rung):
 
 
 @every_rung
-def test_while_it_is_held_others_are_told_that_it_is_busy(rung):
+def test_acquiring_a_held_lock_returns_busy(rung):
     def asks(me):
         return RUNGS[rung](me.redis).acquire()
 
@@ -91,7 +91,7 @@ def test_while_it_is_held_others_are_told_that_it_is_busy(rung):
 
 
 @every_rung
-def test_a_grant_says_what_was_granted(rung):
+def test_a_grant_records_its_key_token_time_and_ttl(rung):
     def asks(me):
         me.sleep(0.5)
         return RUNGS[rung](me.redis).acquire()
@@ -105,7 +105,7 @@ def test_a_grant_says_what_was_granted(rung):
 
 @every_rung
 @pytest.mark.parametrize("move", ["?", "~"])
-def test_without_an_answer_to_acquire_the_outcome_is_unknown(rung, move):
+def test_a_timed_out_acquire_returns_unknown(rung, move):
     answer = acquired(rung, f"A{move}").pending["A"].value
     assert isinstance(answer, Unknown)
     assert isinstance(answer.error, redis.TimeoutError)
@@ -113,7 +113,7 @@ def test_without_an_answer_to_acquire_the_outcome_is_unknown(rung, move):
 
 @every_rung
 @pytest.mark.parametrize("move", ["?", "~"])
-def test_without_an_answer_to_release_the_outcome_is_unknown(rung, move):
+def test_a_timed_out_release_returns_unknown(rung, move):
     def releases(me):
         return RUNGS[rung](me.redis).release(Grant("lock", "taken", 0.0, TTL_MS))
 
@@ -121,8 +121,8 @@ def test_without_an_answer_to_release_the_outcome_is_unknown(rung, move):
 
 
 @every_rung
-def test_an_error_of_the_server_is_told_as_such(rung):
-    """A key of another type: GET and the script answer WRONGTYPE, SET NX would answer busy."""
+def test_a_server_error_returns_failed(rung):
+    """On a list key, GET and the script fail with WRONGTYPE, but SET NX reports busy."""
 
     def set_up(lab):
         lab.redis.rpush("lock", "not a string")
@@ -143,7 +143,7 @@ def test_an_error_of_the_server_is_told_as_such(rung):
 
 
 @every_rung
-def test_releasing_what_is_gone_says_not_owner(rung):
+def test_releasing_a_missing_lock_returns_not_owner(rung):
     def releases(me):
         return RUNGS[rung](me.redis).release(Grant("lock", "taken", 0.0, TTL_MS))
 
@@ -151,7 +151,7 @@ def test_releasing_what_is_gone_says_not_owner(rung):
 
 
 @every_rung
-def test_a_rung_works_with_a_client_that_answers_in_bytes(rung):
+def test_a_client_that_returns_bytes_is_supported(rung):
     def hold(me):
         lock = RUNGS[rung](me.client(retry=None))
         return lock.release(lock.acquire().grant)
@@ -166,14 +166,14 @@ def test_a_rung_works_with_a_client_that_answers_in_bytes(rung):
 
 
 @pytest.mark.parametrize("rung", LEASES)
-def test_a_lease_is_taken_with_its_expiry_in_one_command(rung):
+def test_a_lease_is_acquired_atomically_with_its_ttl(rung):
     trace = acquired(rung, "A", check=lambda lab: f"{lab.redis.pttl('lock')} ms left")
     assert trace.broken == "100 ms left"
     assert trace.steps[0].command.endswith("NX PX 100")
 
 
 @pytest.mark.parametrize("rung", ["check then delete", "compare and delete"])
-def test_every_attempt_has_a_token_of_its_own(rung):
+def test_every_attempt_has_a_unique_token(rung):
     def two_attempts(me):
         lock = RUNGS[rung](me.redis)
         first = lock.acquire().grant
@@ -189,13 +189,13 @@ def test_every_attempt_has_a_token_of_its_own(rung):
 
 
 @pytest.mark.parametrize("ttl_ms", [0, -1, 1.5, "100", None])
-def test_a_lease_lasts_a_whole_number_of_milliseconds(ttl_ms):
+def test_the_ttl_must_be_a_positive_integer(ttl_ms):
     for rung in (TakeThenExpire, ConstantValue, CheckThenDelete, CompareAndDelete):
         with pytest.raises(ValueError, match="a whole number of milliseconds"):
             rung(redis.Redis(), "lock", ttl_ms=ttl_ms)
 
 
-def test_what_remains_of_a_lease_counts_from_sending_and_minus_a_margin():
+def test_remaining_time_counts_from_the_request_minus_the_margin():
     def worker(me):
         grant = CompareAndDelete(me.redis, "lock", ttl_ms=100).acquire().grant
         me.sleep(0.03)
@@ -205,7 +205,7 @@ def test_what_remains_of_a_lease_counts_from_sending_and_minus_a_margin():
     assert Grant("lock", "token", time.monotonic(), None).remaining_ms() == float("inf")
 
 
-# -- each rung repairs one fault of the one before -------------------------------------------------
+# -- Each lock fixes one bug of its predecessor ----------------------------------------------------
 
 
 def shortest(rung, rule, **bounds):
@@ -223,27 +223,27 @@ def test_check_then_act_violates_mutual_exclusion_but_set_nx_does_not():
     assert shortest("take then expire", mutual_exclusion, pauses=0) == HOLDS
 
 
-def test_a_crash_before_the_expiry_leaves_the_lock_for_ever_and_one_command_does_not():
+def test_a_crash_leaks_the_lock_unless_the_ttl_is_set_atomically():
     rule = freed_after_crash.on("lock")
     assert shortest("take then expire", rule, faults="!") == "A A!"
     for rung in LEASES:
         assert shortest(rung, rule, faults="!") == HOLDS
 
 
-def test_a_late_delete_frees_the_successors_lock_and_comparing_first_takes_one_letter_more():
+def test_only_compare_and_delete_protects_the_next_holder():
     assert shortest("constant value", only_the_owner_releases) == "A A t B A"
     assert shortest("check then delete", only_the_owner_releases) == "A A A t B A"
     assert shortest("compare and delete", only_the_owner_releases) == HOLDS
     assert shortest("compare and delete", only_the_owner_releases, pauses=2, faults="?~!") == HOLDS
 
 
-def test_no_lease_survives_a_pause_of_its_holder():
+def test_a_pause_violates_mutual_exclusion_for_every_lease():
     assert shortest("take then expire", mutual_exclusion) == "A A t B B"
     for rung in LEASES:
         assert shortest(rung, mutual_exclusion) == "A t B"
 
 
-def test_an_acquire_that_is_simply_repeated_waits_for_itself():
+def test_naively_retrying_an_acquire_causes_a_self_deadlock():
     def repeats(me):
         lock = RUNGS["compare and delete"](me.redis)
         for _ in range(2):
@@ -256,15 +256,15 @@ def test_an_acquire_that_is_simply_repeated_waits_for_itself():
 
 
 @pytest.mark.parametrize("rung", LEASES)
-def test_in_every_schedule_without_pauses_somebody_does_the_work(rung):
+def test_without_pauses_some_worker_always_does_the_work(rung):
     found = explore(holder(rung), check=mutual_exclusion, pauses=0)
     assert found.worked == found.schedules > 1
 
 
-# -- it can be copied ------------------------------------------------------------------------------
+# -- Standalone use --------------------------------------------------------------------------------
 
 
-def test_redis_py_is_all_it_needs():
+def test_the_module_depends_only_on_redis_py():
     tree = ast.parse(Path(locklab.locks.ladder.__file__).read_text("utf-8"))
     modules = {
         node.module.split(".")[0] for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)
@@ -287,6 +287,6 @@ def test_redis_py_is_all_it_needs():
 
 
 @pytest.mark.parametrize("answer", [Busy(), NotOwner(), Released()])
-def test_an_answer_in_a_plain_if_is_an_error_that_says_how_to_ask(answer):
+def test_using_a_result_as_a_boolean_raises_with_a_hint(answer):
     with pytest.raises(TypeError, match=r"is neither true nor false, .* isinstance"):
         bool(answer)

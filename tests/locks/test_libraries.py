@@ -1,6 +1,6 @@
-"""Other people's locks, unmodified, as workers: what they do, counted, and what they leave behind.
+"""Unmodified third-party lock libraries as workers: behavior, schedule counts and cleanup.
 
-The counts are exact within the bounds that stand beside them.
+The counts are exact within the bounds listed with them.
 """
 
 import logging
@@ -60,9 +60,9 @@ python_redis_lock_for_ever = working(
     lambda me: redis_lock.Lock(me.redis, LOCK), lambda lock: lock.acquire()
 )
 
-# -- counts ----------------------------------------------------------------------------------------
+# -- Schedule counts -------------------------------------------------------------------------------
 
-# library, workers, pauses, faults -> schedules, those with two inside, those with the work done
+# library, workers, pauses, faults -> schedules, violating, with the work completed
 COUNTS = [
     (redis_py, "AB", 0, "", 6, 0, 6),
     (redis_py, "ABC", 0, "", 48, 0, 48),
@@ -85,7 +85,7 @@ COUNTS = [
 @pytest.mark.parametrize(
     ("worker", "workers", "pauses", "faults", "schedules", "violating", "worked"), COUNTS
 )
-def test_a_library_has_exactly_so_many_schedules(
+def test_exact_schedule_counts_of_each_library(
     worker, workers, pauses, faults, schedules, violating, worked
 ):
     found = explore(worker, check=mutual_exclusion, workers=workers, pauses=pauses, faults=faults)
@@ -93,18 +93,18 @@ def test_a_library_has_exactly_so_many_schedules(
     assert found.exact
 
 
-def test_without_faults_everybody_gets_the_lock_or_gives_up():
+def test_without_faults_every_worker_acquires_or_gives_up():
     for worker in (redis_py, redis_py_waiting, python_redis_lock, python_redis_lock_for_ever):
         assert explore(worker, check=every_waiter_ends, pauses=0).violating == 0
 
 
-def test_only_the_owner_releases_any_of_them():
+def test_only_the_owner_releases_a_library_lock():
     for worker, key in ((redis_py, LOCK), (python_redis_lock, f"lock:{LOCK}")):
         rule = only_the_owner_releases.on(key)
         assert explore(worker, check=rule, pauses=2, faults="?~!").violating == 0
 
 
-def test_no_library_survives_a_pause_of_its_holder():
+def test_a_pause_violates_mutual_exclusion_in_every_library():
     shortest = {
         worker: str(explore(worker, check=mutual_exclusion).counterexample.schedule)
         for worker in (redis_py, redis_py_waiting, python_redis_lock)
@@ -112,23 +112,23 @@ def test_no_library_survives_a_pause_of_its_holder():
     assert list(shortest.values()) == ["A t B", "A t B", "A A B t B"]
 
 
-# -- a wait at the server --------------------------------------------------------------------------
+# -- Blocking on the server ------------------------------------------------------------------------
 
 
-def test_python_redis_lock_waits_for_the_signal_of_the_release():
+def test_python_redis_lock_blocks_until_the_release_signal():
     trace = replay(python_redis_lock, "A A B B B A A B B B")
     assert trace.steps[4].reply == "(waits)"
     assert trace.steps[6].notes[-1].startswith(f"B's BLPOP lock-signal:{LOCK} 1 returns")
     assert [trace.pending[letter].value for letter in "AB"] == ["done", "done"]
 
 
-def test_it_gives_up_when_its_time_is_up():
+def test_python_redis_lock_gives_up_at_its_timeout():
     trace = replay(python_redis_lock, "A A B B B t B", partial=True)
     assert trace.steps[5].at_ms == 1_000
     assert trace.pending["B"].value == "gave up"
 
 
-def test_without_an_expiry_a_crash_leaves_the_others_waiting_for_ever():
+def test_without_a_ttl_a_crash_blocks_the_others_forever():
     found = explore(python_redis_lock_for_ever, check=every_waiter_ends, faults="!", pauses=0)
     trace = found.counterexample.trace
     assert trace.about_to == f"B is blocked on BLPOP lock-signal:{LOCK} 0 forever"
@@ -136,8 +136,8 @@ def test_without_an_expiry_a_crash_leaves_the_others_waiting_for_ever():
     assert found.counterexample.reason.startswith("B is stuck: it is blocked on BLPOP")
 
 
-def test_a_client_with_less_patience_than_the_wait_asks_again():
-    """redis-py 8 waits 5 s for any reply, BLPOP included, and then sends it once more."""
+def test_blpop_is_retried_after_a_shorter_socket_timeout():
+    """redis-py 8 times out after 5 s on any command, including BLPOP, and then retries it."""
 
     def worker(me):
         lock = redis_lock.Lock(me.client(), LOCK, expire=10)
@@ -151,10 +151,10 @@ def test_a_client_with_less_patience_than_the_wait_asks_again():
     assert [trace.steps[n].command for n in (2, 5)] == [f"BLPOP lock-signal:{LOCK} 10"] * 2
 
 
-# -- redis-py's Lock, method by method -------------------------------------------------------------
+# -- Methods of redis-py's Lock --------------------------------------------------------------------
 
 
-def test_extend_adds_and_reacquire_begins_anew_while_it_is_owned():
+def test_extend_adds_to_the_ttl_and_reacquire_resets_it():
     def worker(me):
         lock = me.redis.lock(LOCK, timeout=10)
         lock.acquire()
@@ -167,7 +167,7 @@ def test_extend_adds_and_reacquire_begins_anew_while_it_is_owned():
 
 
 @pytest.mark.parametrize("method", ["extend", "reacquire", "release"])
-def test_after_its_expiry_it_says_that_it_is_not_owned(method):
+def test_an_expired_lock_raises_lock_not_owned(method):
     def worker(me):
         lock = me.redis.lock(LOCK, timeout=10)
         lock.acquire()
@@ -180,7 +180,7 @@ def test_after_its_expiry_it_says_that_it_is_not_owned(method):
     assert replay(worker, "A t A A", workers="A").pending["A"].value == (False, "not owned")
 
 
-# -- the client's hidden resends -------------------------------------------------------------------
+# -- Automatic retries in the client ---------------------------------------------------------------
 
 
 def by_default_client(me):
@@ -191,26 +191,26 @@ def by_default_client(me):
     return "told that it is taken"
 
 
-def test_a_lost_reply_to_acquire_looks_like_a_lock_that_somebody_else_has():
+def test_a_lost_reply_to_acquire_looks_like_a_busy_lock():
     trace = replay(by_default_client, "A? t t A", workers="A")
     assert trace.pending["A"].value == "told that it is taken"
     first, *_, again = trace.steps
     assert first.command == again.command
-    assert again.transition.after[LOCK].value == first.transition.command.argvs[-1][2]  # its own
+    assert again.transition.after[LOCK].value == first.transition.command.argvs[-1][2]  # A's token
 
 
-def test_a_lost_reply_to_release_looks_like_a_lock_that_was_stolen():
+def test_a_lost_reply_to_release_looks_like_a_stolen_lock():
     trace = replay(by_default_client, "A A? t t A", workers="A")
     assert trace.pending["A"].reason == OWNER_LOST
     assert LOCK not in trace.steps[1].transition.after  # it was released
 
 
-def test_each_resend_is_a_move_and_ten_are_made():
+def test_the_search_covers_a_lost_reply_to_acquire_and_to_release():
     found = explore(by_default_client, check=anything, workers="A", faults={"?": 1}, pauses=0)
     assert (found.schedules, dict(found.raised)) == (3, {OWNER_LOST: 1})
 
 
-# -- nothing is left behind ------------------------------------------------------------------------
+# -- Cleanup ---------------------------------------------------------------------------------------
 
 
 def what_others_see():
@@ -240,13 +240,13 @@ def test_no_patching_is_left_behind():
         explore(redis_py_waiting, check=mutual_exclusion, faults="?!", setup=understands_more)
         explore(python_redis_lock, check=mutual_exclusion, faults="!")
 
-    run()  # both libraries keep their scripts on their classes, from the first use on
+    run()  # both libraries cache their scripts in class attributes on first use
     before = what_others_see()
     run()
     assert what_others_see() == before
 
 
-def test_what_a_library_logs_is_a_note_of_the_step(capsys):
+def test_library_log_messages_become_step_notes(capsys):
     def worker(me):
         return redis_lock.Lock(me.redis, LOCK, expire=2).acquire(blocking=False)
 
@@ -255,7 +255,7 @@ def test_what_a_library_logs_is_a_note_of_the_step(capsys):
     assert capsys.readouterr().err == ""
 
 
-# -- bad input -------------------------------------------------------------------------------------
+# -- Invalid input ---------------------------------------------------------------------------------
 
 
 def test_timeout_0_means_no_expiry_at_all():
@@ -270,7 +270,7 @@ def test_timeout_0_means_no_expiry_at_all():
     assert found.counterexample.reason == "A crashed and left lock without an expiry"
 
 
-def test_less_than_a_millisecond_is_an_error_of_the_server():
+def test_a_ttl_that_rounds_to_zero_is_a_server_error():
     for make in (
         lambda me: me.redis.lock(LOCK, timeout=0.0004),
         lambda me: redis_lock.Lock(me.redis, LOCK, expire=0.5),
@@ -287,7 +287,7 @@ def test_milliseconds_given_as_seconds_show_in_the_trace():
     assert replay(worker, "A", workers="A").steps[0].command.endswith(" NX PX 10000000")
 
 
-def test_a_wait_longer_than_the_lease_is_refused_by_the_library():
+def test_the_library_rejects_a_timeout_longer_than_the_ttl():
     worker = working(
         lambda me: redis_lock.Lock(me.redis, LOCK, expire=2), lambda lock: lock.acquire(timeout=5)
     )
@@ -295,7 +295,7 @@ def test_a_wait_longer_than_the_lease_is_refused_by_the_library():
     assert "TimeoutTooLarge" in str(found)
 
 
-def test_a_lock_object_that_two_workers_share_is_refused_with_the_way_out():
+def test_sharing_a_lock_object_between_workers_is_rejected():
     kept = []
 
     def shares(me):
@@ -307,7 +307,7 @@ def test_a_lock_object_that_two_workers_share_is_refused_with_the_way_out():
     assert re.search("Worker B uses a client .* belongs to worker A.*inside", said)
 
 
-def test_a_lock_object_used_outside_of_the_workers_is_refused():
+def test_using_a_lock_object_outside_the_workers_is_rejected():
     kept = []
 
     def keeps(me):
@@ -321,7 +321,7 @@ def test_a_lock_object_used_outside_of_the_workers_is_refused():
         explore(keeps, check=check, workers="A")
 
 
-# -- a renewal thread ------------------------------------------------------------------------------
+# -- Renewal threads -------------------------------------------------------------------------------
 
 
 def renewing(me):
@@ -339,7 +339,7 @@ def renewing(me):
     ("workers", "pauses", "faults", "schedules", "violating", "worked"),
     [
         ("A", 0, "", 1, 0, 1),
-        ("A", 0, "!", 9, 0, 1),  # a crash in front of each of its eight moves, or none
+        ("A", 0, "!", 9, 0, 1),  # a crash before any of its eight steps, or none
         ("A", 1, "", 4, 0, 4),
         ("AB", 0, "", 6, 0, 6),
         ("AB", 1, "", 42, 0, 42),
@@ -348,7 +348,7 @@ def renewing(me):
         ("AB", 2, "!", 1_126, 262, 742),
     ],
 )
-def test_a_renewal_thread_has_exactly_so_many_schedules(
+def test_exact_schedule_counts_with_a_renewal_thread(
     workers, pauses, faults, schedules, violating, worked
 ):
     before = threading.enumerate()
@@ -358,7 +358,7 @@ def test_a_renewal_thread_has_exactly_so_many_schedules(
     assert set(threading.enumerate()) <= set(before)  # threads of earlier tests may have ended
 
 
-def test_the_renewal_thread_moves_on_its_own_and_ends_with_the_release():
+def test_the_renewal_thread_runs_until_the_release():
     trace = replay(renewing, "A A t A2 t A2 t A", workers="A")
     assert [step.at_ms for step in trace.steps] == [0, 0, 2000, 2000, 4000, 4000, 5000, 5000]
     assert trace.steps[1].notes[0] == "A2 starts"
@@ -367,20 +367,20 @@ def test_the_renewal_thread_moves_on_its_own_and_ends_with_the_release():
     assert str(trace.pending["A2"]) == "returned"
 
 
-def test_a_renewal_thread_that_does_not_get_to_run_renews_nothing():
+def test_a_paused_renewal_thread_lets_the_lease_expire():
     found = explore(renewing, check=mutual_exclusion, pauses=2)
     assert str(found.counterexample.schedule) == "A A B t t B"
     assert found.counterexample.reason == "A and B are both in the critical section"
 
 
 def test_a_crash_ends_the_renewal_thread_too():
-    """So the lease runs out: nobody goes on renewing it."""
+    """The lease then expires, because nothing renews it."""
     trace = replay(renewing, "A A t A! t B B t B2 t B2 t B")
     assert trace.steps[4].notes == ("lock:lock expires",)
     assert [str(trace.pending[letter]) for letter in "AB"] == ["crashed", "returned 'done'"]
 
 
-def test_a_library_that_needs_a_command_the_fake_server_lacks_is_refused_by_name():
+def test_an_unsupported_command_in_a_library_is_rejected_by_name():
     class Replicated:
         """As a lock that waits until its key has reached a replica."""
 
@@ -394,8 +394,8 @@ def test_a_library_that_needs_a_command_the_fake_server_lacks_is_refused_by_name
         replay(lambda me: Replicated(me.redis).acquire(), "A A", workers="A")
 
 
-def test_a_random_token_is_shown_by_how_it_begins():
-    """So that a trace with a library's lock still fits on a page; it is sent in full."""
+def test_a_random_token_is_abbreviated_in_the_trace():
+    """This keeps the trace narrow. The full token is still sent."""
     step = replay(redis_py, "A", partial=True).steps[0]
     assert re.fullmatch(r"SET lock [0-9a-f]{6}\.\.\. NX PX 10000", step.command)
     assert len(step.transition.command.argvs[-1][2]) == 32

@@ -1,4 +1,4 @@
-"""Each metric is provoked once by what it is there for."""
+"""Each metric is triggered by the event that it measures."""
 
 import itertools
 
@@ -24,7 +24,7 @@ class Silent:
 
 @pytest.fixture
 def clock(monkeypatch):
-    """Time that stands still until a test lets it pass, in seconds."""
+    """A fake clock, in seconds, that advances only when the test changes it."""
     now = [1000.0]
     monkeypatch.setattr(locks.time, "monotonic", lambda: now[0])
     return now
@@ -44,7 +44,7 @@ def measured(clock):
     return make, value
 
 
-def test_answers_are_counted_apart(measured):
+def test_results_are_counted_by_operation_and_outcome(measured):
     make, value = measured
     lock = make()
     grant = lock.acquire().grant
@@ -66,7 +66,7 @@ def test_answers_are_counted_apart(measured):
         assert value("lock_answers_total", asked=asked, answer=answer) == 1, (asked, answer)
 
 
-def test_the_hold_time_and_a_lease_that_was_over_too_early(measured, clock):
+def test_hold_time_and_expiry_before_release_are_recorded(measured, clock):
     make, value = measured
     lock = make()
     grant = lock.acquire().grant
@@ -82,7 +82,7 @@ def test_the_hold_time_and_a_lease_that_was_over_too_early(measured, clock):
     assert value("lock_expired_total") == 1
 
 
-def test_tries_of_one_attempt(measured):
+def test_attempts_per_acquisition_are_recorded(measured):
     make, value = measured
     lock = make()
     assert isinstance(lock.acquire_within(itertools.count(1)), Acquired)
@@ -92,7 +92,7 @@ def test_tries_of_one_attempt(measured):
         lock.acquire_within([])
 
 
-def test_a_refused_write(measured):
+def test_rejected_writes_are_counted(measured):
     make, value = measured
     make().write_was_refused()
     assert value("lock_refused_writes_total") == 1

@@ -1,6 +1,6 @@
-"""The upper rungs: an acquire that knows its own token, releases by any command, renewal.
+"""Token-aware acquisition, the release commands of each server, and lease renewal.
 
-Whatever holds here has mutants that do not, and the danger is met in some of the schedules.
+Mutants confirm that each invariant can fail, and the tests check that the hazards are reached.
 """
 
 import pytest
@@ -43,7 +43,7 @@ def on(server):
     return set_up
 
 
-# release_by, renew_by -> a server that has both
+# release_by, renew_by -> a server that supports both
 WAYS = {
     ("lua", "lua"): on("redis 7"),
     ("delex", "set ifeq"): on("redis 8.4"),
@@ -94,7 +94,7 @@ def met(worker, setup, what, **bounds):
     ).violating
 
 
-# -- what holds, and how often it was in danger ----------------------------------------------------
+# -- Invariants ------------------------------------------------------------------------------------
 
 RULES = [
     only_the_owner_releases.on("lock"),
@@ -105,7 +105,7 @@ RULES = [
 
 
 @pytest.mark.slow
-def test_releases_and_renewals_keep_the_rules_that_a_lease_can_keep():
+def test_release_and_renewal_satisfy_the_lease_invariants():
     worker = holder(("lua", "lua"))
     found = explore(worker, check=RULES, pauses=2, faults="?~!")
     assert (found.verdict, found.exact) == (HOLDS, True)
@@ -115,8 +115,8 @@ def test_releases_and_renewals_keep_the_rules_that_a_lease_can_keep():
 
 
 @pytest.mark.slow
-def test_all_ways_have_exactly_the_same_schedules():
-    """So what holds for one of them holds for all."""
+def test_all_command_variants_have_the_same_schedule_counts():
+    """This suggests that an invariant checked for one variant holds for the others."""
     counts = {
         (found.verdict, found.schedules, found.worked)
         for way, setup in WAYS.items()
@@ -133,12 +133,12 @@ def test_mutual_exclusion_holds_without_pauses(way):
 
 
 @every_way
-def test_no_renewal_survives_a_pause_after_it(way):
-    """A lease ends by itself: what it protects must refuse the late write."""
+def test_a_pause_after_renewal_violates_mutual_exclusion(way):
+    """A renewed lease can still expire, so the resource must reject the stale write."""
     assert shortest(holder(way), mutual_exclusion, setup=WAYS[way]) == "A A t B B"
 
 
-# -- mutants ---------------------------------------------------------------------------------------
+# -- Mutants ---------------------------------------------------------------------------------------
 
 
 class Blind(OwnerCheckedRenewal):
@@ -184,13 +184,13 @@ def mutant(method, mutation):
         ("renew", "that_puts_off_anything", only_the_owner_renews.on("lock"), {}, "A t B A"),
     ],
 )
-def test_every_part_of_it_is_needed(method, mutation, rule, bounds, caught_by):
+def test_each_mutant_violates_an_invariant(method, mutation, rule, bounds, caught_by):
     assert shortest(holder(("lua", "lua")), rule, **bounds) == HOLDS
     assert shortest(mutant(method, mutation), rule, **bounds) == caught_by
 
 
 def test_a_loser_that_refreshes_the_expiry_is_caught():
-    """F06: EXPIRE without looking who has won keeps a dead worker's lock alive for ever."""
+    """F06: an unconditional EXPIRE can keep a crashed worker's lock alive forever."""
 
     def loser(me):
         me.redis.set("lock", me.name, nx=True, px=100)
@@ -227,15 +227,15 @@ def overlapping(tokens):
     return {"A": a, "B": b}
 
 
-def test_a_token_belongs_to_the_attempt_and_not_to_the_lock_object():
-    """F40: python-redis-lock's `id`, for instance, is one for all acquires of an object."""
+def test_tokens_must_be_unique_per_attempt_not_per_lock_object():
+    """F40: python-redis-lock, for example, uses one `id` for every acquisition by an object."""
     per_attempt, per_instance = (lambda me: me.token), (lambda me: lambda: me.name)
     assert shortest(overlapping(per_attempt), mutual_exclusion, pauses=0) == HOLDS
     assert shortest(overlapping(per_instance), mutual_exclusion, pauses=0) == "A t t A A B"
 
 
-def test_a_token_that_all_share_protects_nobody():
-    """A late owner deletes its successor's lock, and everybody finds "its own" token in it."""
+def test_a_shared_token_gives_no_protection():
+    """A stale holder deletes the next holder's lock, and every worker sees itself as the owner."""
 
     def plain(me):
         lock = CompareAndDelete(me.redis, "lock", ttl_ms=100, token=lambda: "shared")
@@ -249,7 +249,7 @@ def test_a_token_that_all_share_protects_nobody():
     assert shortest(aware, mutual_exclusion, pauses=0) == "A A B B"
 
 
-# -- the token-aware acquire -----------------------------------------------------------------------
+# -- Token-aware acquisition -----------------------------------------------------------------------
 
 
 def asks_twice(me, *, pause_s=0.0):
@@ -260,13 +260,13 @@ def asks_twice(me, *, pause_s=0.0):
 
 
 @pytest.mark.parametrize("schedule", ["A? A", "A~ A", "A"])
-def test_after_a_lost_answer_the_same_attempt_finds_its_own_token(schedule):
+def test_a_retry_after_a_timeout_reuses_its_token(schedule):
     trace = replay(asks_twice, schedule, workers="A")
     assert isinstance(trace.pending["A"].value, Acquired)
     assert len({step.command for step in trace.steps}) == 1
 
 
-def test_the_lease_began_with_the_first_request_if_that_was_executed():
+def test_the_lease_starts_at_the_first_request_that_executed():
     def late(me):
         return asks_twice(me, pause_s=0.03)
 
@@ -276,29 +276,29 @@ def test_the_lease_began_with_the_first_request_if_that_was_executed():
     }
     assert began_at == {"A? t A": 0.0, "A~ t A": 0.03}
     trace = replay(late, "A? t A", workers="A", check=lambda lab: f"{lab.redis.pttl('lock')}")
-    assert trace.broken == "70"  # asking again does not begin the lease anew
+    assert trace.broken == "70"  # the retry does not reset the TTL
 
 
-def test_who_finds_anothers_token_is_busy():
+def test_finding_another_workers_token_returns_busy():
     trace = replay(asks_twice, "A? B A")
     assert isinstance(trace.pending["A"].value, Acquired)
     assert trace.pending["B"].value == Busy()
 
 
-def test_nil_means_success_and_the_result_says_so():
+def test_a_nil_reply_means_acquired():
     trace = replay(asks_twice, "A", workers="A")
     assert trace.steps[0].reply == "(nil)"
     assert isinstance(trace.pending["A"].value, Acquired)
 
 
-def test_a_request_that_stays_unknown_keeps_its_token():
+def test_repeated_timeouts_keep_the_original_request():
     answer = replay(asks_twice, "A? A?", workers="A").pending["A"].value
     assert isinstance(answer, Unknown)
     assert answer.request.sent_at == 0.0
 
 
-def test_the_clients_own_resends_are_told_that_the_lock_is_theirs():
-    """redis-py's default client sends SET NX again: without GET it is told "taken", by itself."""
+def test_a_client_level_retry_recognizes_its_own_token():
+    """redis-py's default client retries SET NX, and without GET it finds its own lock busy."""
 
     def plain(me):
         return CompareAndDelete(me.client(), "lock", ttl_ms=100_000).acquire()
@@ -311,7 +311,7 @@ def test_the_clients_own_resends_are_told_that_the_lock_is_theirs():
     assert granted.grant.sent_at == 0.0
 
 
-# -- releases and renewals, one by one -------------------------------------------------------------
+# -- Release and renewal ---------------------------------------------------------------------------
 
 
 def grant(token="mine"):
@@ -334,7 +334,7 @@ def asked(way, call, schedule="A", *, held_by="mine", kind="string"):
 
 
 @every_way
-def test_a_release_removes_only_its_own(way):
+def test_release_checks_the_owner(way):
     assert asked(way, lambda lock: lock.release(grant())) == (Released(), {})
     for holder_now in ("other", None):
         answer, after = asked(way, lambda lock: lock.release(grant()), held_by=holder_now)
@@ -354,19 +354,19 @@ def test_renewal_checks_the_owner_and_never_recreates_the_key(way):
 
 @every_way
 @pytest.mark.parametrize("move", ["A?", "A~"])
-def test_without_an_answer_release_and_renewal_are_unknown(way, move):
+def test_a_timed_out_release_or_renewal_returns_unknown(way, move):
     for call in (lambda lock: lock.release(grant()), lambda lock: lock.renew(grant())):
         assert isinstance(asked(way, call, move)[0], Unknown)
 
 
 @every_way
-def test_a_key_of_another_type_is_an_error(way):
+def test_a_key_of_the_wrong_type_returns_failed(way):
     for call in (lambda lock: lock.release(grant()), lambda lock: lock.renew(grant())):
         answer, _ = asked(way, call, kind="list")
         assert isinstance(answer, Failed)
 
 
-def test_a_release_after_an_unknown_one_can_be_asked_again():
+def test_a_timed_out_release_can_be_retried():
     def twice(lock):
         first = lock.release(grant())
         return type(first), lock.release(grant())
@@ -385,7 +385,7 @@ def test_a_renewed_grant_counts_from_the_renewal():
     assert replay(worker, "A t A", workers="A").pending["A"].value == pytest.approx((70, 100))
 
 
-# -- bad input -------------------------------------------------------------------------------------
+# -- Invalid input ---------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -398,7 +398,7 @@ def test_a_renewed_grant_counts_from_the_renewal():
         (0, r"50 or more\.$"),
     ],
 )
-def test_a_lease_in_seconds_is_recognised(ttl_ms, said):
+def test_a_ttl_given_in_seconds_is_rejected_with_a_hint(ttl_ms, said):
     with pytest.raises(ValueError, match=said):
         OwnerCheckedRenewal(redis.Redis(), "lock", ttl_ms=ttl_ms)
 
@@ -419,17 +419,17 @@ def test_an_unknown_method_lists_the_valid_choices():
         (("delifeq", "lua"), r'does not support "DELIFEQ". To use it, set lab.server = "valkey 9"'),
     ],
 )
-def test_a_command_of_another_server_is_refused_by_name_with_the_way_to_have_it(way, said):
+def test_an_unsupported_command_names_a_server_that_supports_it(way, said):
     with pytest.raises(NotModelled, match=said):
         replay(lambda me: lock_of(me, way).release(grant()), "A", workers="A")
 
 
-def test_a_server_that_is_not_imitated_is_refused_with_those_that_are():
+def test_an_unknown_server_lists_the_supported_ones():
     with pytest.raises(LabkitError, match='"redis 7", "redis 8.4", "valkey 8.1", "valkey 9"'):
         replay(lambda me: None, "", workers="A", setup=on("redis 3"))
 
 
-def test_the_server_is_chosen_in_the_setup_and_nowhere_else():
+def test_the_server_can_be_chosen_only_in_setup():
     def check(lab):
         lab.server = "valkey 9"
 
@@ -437,7 +437,7 @@ def test_the_server_is_chosen_in_the_setup_and_nowhere_else():
         replay(lambda me: me.redis.get("k"), "A", workers="A", check=check)
 
 
-def test_detection_tries_the_commands_on_a_key_that_nobody_has():
+def test_detection_probes_commands_on_an_unused_key():
     class Client:
         def __init__(self, *known):
             self.known, self.asked = known, []
@@ -456,7 +456,7 @@ def test_detection_tries_the_commands_on_a_key_that_nobody_has():
     assert all(words[1].startswith("no-such-lock:") for words in valkey.asked)
 
 
-def test_detection_does_not_mistake_a_silent_server_for_an_old_one():
+def test_detection_does_not_mistake_a_timeout_for_an_old_server():
     class Silent:
         def execute_command(self, *words):
             raise redis.TimeoutError("timed out")

@@ -1,4 +1,4 @@
-"""What to do with a busy lock: pauses, queues and keys, and what none of them accepts."""
+"""Handling a contended lock: backoff, queue routing, key checks and invalid settings."""
 
 import ast
 import math
@@ -27,7 +27,7 @@ def asked_at(**settings):
     ]
 
 
-def test_it_asks_at_once_then_after_pauses_within_their_limits_and_never_after_the_budget():
+def test_backoff_respects_its_cap_and_budget():
     at = asked_at(budget_ms=5_000)
     pauses = [after - before for before, after in zip(at, at[1:], strict=False)]
     assert at[0] == 0 and at[-1] <= 5_000 and len(pauses) > 5
@@ -46,7 +46,7 @@ def test_jitter_spreads_out_retries():
     assert len(later) == len(set(later)) > 4
 
 
-def test_whoever_asks_again_gets_the_lock_when_it_is_free():
+def test_retrying_workers_all_acquire_the_lock():
     def holds(me):
         lock = CompareAndDelete(me.redis, "lock", ttl_ms=100, token=me.token)
         for _ in tries(budget_ms=1_000):
@@ -102,7 +102,7 @@ def run_together(order):
     return f"lock:{order[0]}{order[1]}"
 
 
-def test_a_key_function_that_collides_is_told_which_things_it_confuses():
+def test_colliding_keys_are_reported_with_their_resources():
     with pytest.raises(ValueError) as error:
         check_keys(run_together, different=[(1, 11), (2, 5), (11, 1)])
     assert "(1, 11) and (11, 1) are different resources but have one key, 'lock:111'" in str(
@@ -111,14 +111,14 @@ def test_a_key_function_that_collides_is_told_which_things_it_confuses():
     check_keys(lambda order: f"lock:{order[0]}:{order[1]}", different=[(1, 11), (2, 5), (11, 1)])
 
 
-def test_a_key_function_that_gives_one_thing_two_keys_is_told_so():
+def test_two_keys_for_one_resource_are_reported():
     with pytest.raises(ValueError, match="are the same resource but have two keys, '7' and '007'"):
         check_keys(str, same=[("7", "007")])
     check_keys(lambda order: str(int(order)), same=[("7", "007")], different=["7", "8", "7"])
 
 
-def test_the_module_can_be_copied():
-    """It needs Python, and nothing else."""
+def test_the_module_imports_only_the_standard_library():
+    """Users can copy the module into their own project."""
     tree = ast.parse(Path(retries.__file__).read_text("utf-8"))
     names = [node.module for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)]
     names += [
