@@ -46,7 +46,7 @@ def test_rows_show_committed_writes(statements, expected):
     assert [(write.at, write.kind, *write.changes) for lane in lanes for write in lane] == expected
 
 
-def test_a_long_table_name_stays_in_one_piece():
+def test_a_long_table_name_is_not_wrapped():
     assert ">subscriptions<" in timeline(run([SUBSCRIBE])).svg
 
 

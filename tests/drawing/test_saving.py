@@ -1,4 +1,4 @@
-"""Saved traces: a picture, a page, a block for a comment."""
+"""Exporting a trace as SVG, HTML or Markdown."""
 
 import importlib
 import re
@@ -51,7 +51,7 @@ def saved(tmp_path, name, ending):
     return TRACES[name]().save(tmp_path / f"trace{ending}").read_text("utf-8")
 
 
-def test_the_picture_says_rule_schedule_and_how_to_replay(tmp_path):
+def test_the_svg_shows_the_invariant_schedule_and_replay_call(tmp_path):
     root = ET.fromstring(saved(tmp_path, "overlap", ".svg"))
     said = " ".join(text.text for text in root.iter("{http://www.w3.org/2000/svg}text"))
     assert "At most one worker is in the critical section: violated" in said
@@ -59,7 +59,7 @@ def test_the_picture_says_rule_schedule_and_how_to_replay(tmp_path):
     assert 'replay(look_then_take, "A B A B",' in said and "check=mutual_exclusion)" in said
 
 
-def test_the_block_for_a_comment(tmp_path):
+def test_the_markdown_export_matches_the_expected_text(tmp_path):
     assert saved(tmp_path, "expiry", ".md") == EXPIRY_MD.format(trace=TRACES["expiry"]())
 
 
@@ -85,7 +85,7 @@ class _Page(HTMLParser):
 
 
 @pytest.mark.parametrize("name", ["expiry", "nasty", "partial"])
-def test_the_page_is_whole_and_needs_nothing_else(tmp_path, name):
+def test_the_html_page_is_well_formed_and_self_contained(tmp_path, name):
     text, trace = saved(tmp_path, name, ".html"), TRACES[name]()
     page = _Page()
     page.feed(text)
@@ -96,14 +96,14 @@ def test_the_page_is_whole_and_needs_nothing_else(tmp_path, name):
     assert "prefers-color-scheme: dark" in text
 
 
-def test_another_ending_is_refused_with_those_that_exist(tmp_path):
+def test_an_unknown_extension_is_rejected_with_the_supported_ones(tmp_path):
     importlib.import_module("locklab.command.result")  # its .sh format must not appear here
     with pytest.raises(LabkitError, match=r"Use one of \.html, \.md, \.svg"):
         TRACES["expiry"]().save(tmp_path / "trace.png")
 
 
-def test_text_from_users_is_no_language_in_the_diagram(tmp_path):
-    """In Mermaid, `;` ends a statement, and `#` begins an entity."""
+def test_user_text_is_escaped_in_the_mermaid_diagram(tmp_path):
+    """In Mermaid, `;` ends a statement and `#` starts an entity."""
     said = [line.partition(": ")[2] for line in sequence(TRACES["nasty"]()).splitlines()]
     assert all(re.fullmatch(r"(?:#\d+;|[^#;<>&`\\])*", line) for line in said), said
     assert any("#60;b#62;" in line for line in said)

@@ -1,4 +1,4 @@
-"""Timelines: what is drawn, that it can be read, and that it is the same on every machine."""
+"""Timelines: content, legibility and deterministic output."""
 
 import re
 import xml.etree.ElementTree as ET
@@ -33,10 +33,10 @@ def with_class(picture, *classes):
     return [e for e in picture.iter() if set(classes) <= set(e.get("class", "").split())]
 
 
-# -- every picture --------------------------------------------------------------------------------
+# -- Properties of every timeline ------------------------------------------------------------------
 
 
-def test_it_is_an_image_with_a_name_and_a_description(trace):
+def test_the_svg_has_an_accessible_name_and_description(trace):
     picture = timeline(trace)
     root = ET.fromstring(picture.svg)
     named = {e.get("id"): e.text for e in root if e.get("id")}
@@ -46,7 +46,7 @@ def test_it_is_an_image_with_a_name_and_a_description(trace):
     assert trace.spoken.replace("\x01", "\\x01") == named[description]
 
 
-def test_every_step_shows_its_letter_and_its_command(trace):
+def test_every_step_shows_its_label_and_command(trace):
     root = ET.fromstring(timeline(trace).svg)
     moves = [e.text for e in with_class(root, "move")]
     assert moves == [str(step.move) for step in trace.steps]
@@ -61,11 +61,11 @@ def test_numbers_have_at_most_one_decimal(trace):
     assert not re.search(r"\d\.\d\d", body)
 
 
-def test_it_is_the_same_each_time(trace):
+def test_rendering_is_deterministic(trace):
     assert timeline(trace).svg == timeline(trace).svg
 
 
-def test_no_text_lies_on_another(trace):
+def test_labels_do_not_overlap(trace):
     for one, other in combinations(list(_boxes(ET.fromstring(timeline(trace).svg))), 2):
         apart = one[2] <= other[0] or other[2] <= one[0] or one[3] <= other[1] or other[3] <= one[1]
         assert apart, (one[4], other[4])
@@ -82,34 +82,34 @@ def _boxes(root):
         yield left, y - size * 0.72, left + width, y + 1, text.text
 
 
-def test_nothing_is_drawn_outside(trace):
+def test_labels_stay_inside_the_viewbox(trace):
     root = ET.fromstring(timeline(trace).svg)
     _, _, width, height = map(float, root.get("viewBox").split())
     assert all(x1 >= 0 and x2 <= width and y2 <= height for x1, _, x2, y2, _ in _boxes(root))
 
 
-# -- the vocabulary -------------------------------------------------------------------------------
+# -- Symbols and labels ----------------------------------------------------------------------------
 
 
-def test_an_overlap_is_framed_and_said():
+def test_an_overlap_is_outlined_and_labeled():
     root = drawn("overlap")
     assert len(with_class(root, "clash")) == 1
     assert "A and B overlap" in words(root)
     assert "A and B are both in the critical section." in words(root)
 
 
-def test_three_workers_can_be_inside():
+def test_an_overlap_of_three_workers_is_labeled():
     assert "A and B overlap" in words(drawn("three"))
     assert "A, B and C overlap" in words(drawn("three"))
 
 
-def test_the_broken_rule_is_marked_at_its_step():
+def test_the_violating_step_is_highlighted():
     marked = with_class(drawn("overlap"), "move", "said")
     assert [e.text for e in marked] == ["B"]
     assert not with_class(drawn("partial"), "said")
 
 
-def test_a_lease_is_a_bar_with_its_holder_and_its_time():
+def test_a_lease_bar_shows_its_holder_and_ttl():
     said = words(drawn("expiry"))
     assert "A: 1 · 100 ms" in said
     assert {"expires", "deleted by A"} <= set(said)
@@ -117,7 +117,7 @@ def test_a_lease_is_a_bar_with_its_holder_and_its_time():
     assert with_class(drawn("expiry"), "hatch", "hA")
 
 
-def test_a_row_says_what_has_changed_and_which_write_it_has_refused():
+def test_a_row_shows_changes_and_rejected_writes():
     case = named("number-ignored")
     trace = replay(case.fixed, "A t B B A", setup=case.setup, partial=True)
     said = words(ET.fromstring(timeline(trace).svg))
@@ -125,7 +125,7 @@ def test_a_row_says_what_has_changed_and_which_write_it_has_refused():
     assert "id = 1 AND fence < 1" in " ".join(said), "the condition is what the picture is about"
 
 
-def test_a_refused_write_is_hollow_with_a_cross():
+def test_a_rejected_write_is_hollow_with_a_cross():
     refused = [e for e in drawn("lost reply").iter(f"{SVG}g") if "(nil)" in e[0].text]
     circle, cross = refused[0][1:]
     assert "open" in circle.get("class") and cross.tag == f"{SVG}path"
@@ -144,11 +144,11 @@ def test_pauses_and_waits_are_labelled():
     assert with_class(drawn("token"), "wait", "wA")
 
 
-def test_a_worker_that_has_not_moved_yet_has_no_pause():
-    assert words(drawn("expiry")).count("paused") == 1  # A's; B comes later
+def test_a_worker_that_has_not_started_is_not_shown_as_paused():
+    assert words(drawn("expiry")).count("paused") == 1  # A's pause; B has not started yet
 
 
-def test_faults_have_their_signs():
+def test_each_fault_has_a_symbol():
     assert with_class(drawn("crash"), "crash") and "crash before" in words(drawn("crash"))
     assert with_class(drawn("lost reply"), "arrow") and "reply lost" in words(drawn("lost reply"))
     assert with_class(drawn("lost request"), "arrow") and "A~" in words(drawn("lost request"))
@@ -157,36 +157,36 @@ def test_faults_have_their_signs():
 
 def test_values_are_shown_at_their_writes():
     assert "100 → 70" in words(drawn("long"))
-    assert "70 → 70" in words(drawn("long"))  # the lost update can be seen
+    assert "70 → 70" in words(drawn("long"))  # the lost update is visible
 
 
-def test_fencing_numbers_are_shown_where_they_are_granted_and_accepted():
+def test_fencing_tokens_are_shown_where_issued_and_accepted():
     assert [e.text for e in with_class(drawn("token"), "number")] == ["token 33", "33"]
 
 
-def test_time_is_written_where_it_advances():
+def test_the_time_is_labeled_only_where_it_advances():
     said = words(drawn("expiry"))
     assert said.count("0 ms") == 1 and said.count("101 ms") == 1
 
 
-def test_what_comes_next_is_shown_while_it_is_open():
+def test_a_partial_trace_shows_the_pending_commands():
     assert {"next", "SET lock A", "SET lock B"} <= set(words(drawn("partial")))
     assert "next" not in words(drawn("overlap"))
     assert words(drawn("nothing")).count("GET lock") == 2
 
 
-def test_a_long_schedule_is_cut_into_rows():
+def test_a_long_schedule_wraps_into_rows():
     circles = [e for e in drawn("long", width=600).iter(f"{SVG}circle") if e.get("r") == "12"]
     assert len(circles) == 2 * 2  # two workers in two rows
 
 
-def test_another_key_can_be_the_lock():
+def test_the_lock_key_is_configurable():
     trace = TRACES["overlap"]()
     assert "A · no TTL" not in words(ET.fromstring(timeline(trace, lock="nothing").svg))
     assert "(none) → A" in words(ET.fromstring(timeline(trace, lock="nothing").svg))
 
 
-# -- text, ids, colours ---------------------------------------------------------------------------
+# -- Text, IDs and colours -------------------------------------------------------------------------
 
 
 def test_everything_is_escaped():
@@ -195,7 +195,7 @@ def test_everything_is_escaped():
     assert "<script>alert(1)</script>" in words(ET.fromstring(svg))
 
 
-def test_two_pictures_on_one_page_share_no_id_and_no_rule():
+def test_two_timelines_share_no_ids_or_css_rules():
     found = []
     for name in ("overlap", "crash"):
         svg = timeline(TRACES[name]()).svg
@@ -208,7 +208,7 @@ def test_two_pictures_on_one_page_share_no_id_and_no_rule():
     assert not found[0] & found[1]
 
 
-def test_the_mimebundle_has_the_picture_and_one_line_of_text():
+def test_the_mimebundle_has_svg_and_a_one_line_summary():
     bundle = timeline(TRACES["overlap"]())._repr_mimebundle_(include=None, exclude=None)
     assert set(bundle) == {"image/svg+xml", "text/plain"}
     assert bundle["text/plain"] == (
@@ -217,12 +217,12 @@ def test_the_mimebundle_has_the_picture_and_one_line_of_text():
     assert repr(timeline(TRACES["lost request"]())).endswith("A~ B A: all workers have finished")
 
 
-def test_a_live_picture_takes_the_colours_of_its_page():
+def test_the_live_theme_uses_jupyter_css_variables():
     assert "var(--jp-ui-font-color1" in timeline(TRACES["overlap"](), theme="live").svg
     assert "var(" not in timeline(TRACES["overlap"]()).svg
 
 
-def test_colours_can_be_told_from_the_card():
+def test_the_card_theme_has_sufficient_contrast():
     card = THEMES["card"]
     assert _contrast(card["ink"], card["ground"]) >= 7
     assert _contrast(card["quiet"], card["ground"]) >= 4.5
@@ -252,12 +252,12 @@ def _luminance(colour):
         ("", 8, []),
     ],
 )
-def test_text_is_cut_into_even_lines(content, characters, lines):
+def test_text_wraps_into_balanced_lines(content, characters, lines):
     assert wrap(content, characters * 10, 10, em=1.0) == tuple(lines)
 
 
-def test_a_lock_that_was_there_before_belongs_to_nobody_here():
-    """No worker's colour, and no hatch: a browser fills what has no rule with black."""
+def test_a_preexisting_lock_is_drawn_without_an_owner():
+    """It gets no worker colour and no hatching, which would be unstyled and render black."""
 
     def taken(lab):
         lab.redis.set("lock", "somebody", px=100)
@@ -267,7 +267,7 @@ def test_a_lock_that_was_there_before_belongs_to_nobody_here():
     assert with_class(svg, "tint", "w") and not with_class(svg, "hatch")
 
 
-def test_the_name_of_a_row_is_cut_where_its_store_ends():
+def test_a_row_label_wraps_after_the_database_name():
     case = named("read-then-upgrade")
     trace = replay(case.buggy, "A A A A", setup=case.setup, partial=True)
     texts = words(ET.fromstring(timeline(trace).svg))
