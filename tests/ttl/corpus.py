@@ -1,9 +1,8 @@
-"""Files with durations as people save them, made from a seed, each with its right values.
+"""Seeded, realistic duration files, each with its expected values.
 
-A file is put together from what varies in life: language, unit, marks, what stands beside the
-durations and around them, and how the file was saved.
+The files vary in language, unit, separators, extra columns, surrounding text and encoding.
 
-    python -m tests.ttl.corpus 400     # what becomes of 400; those misread are printed
+    python -m tests.ttl.corpus 400      # parse 400 files and print those that are misread
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from locklab.ttl.files.durations import read_upload
 READ, ASKED, REFUSED, WRONG = "read right", "asked", "refused with the cause", "silently wrong"
 
 UNITS = {"ms": 1, "s": 1_000, "min": 60_000, "us": 0.001}
-#: Unit -> names of a column that say it, with the mark before decimals where they are used.
+#: Unit -> column names that state it.
 NAMES = {
     "ms": [
         "duration_ms",

@@ -1,4 +1,4 @@
-"""Durations from what people paste and load; and the sentence for each thing that goes wrong."""
+"""Parsing durations from pasted text and files, and the error messages for invalid input."""
 
 from collections import Counter
 from pathlib import Path
@@ -35,7 +35,7 @@ FIVE = [280, 290, 300, 305, 310]
         "10:00:01,300,ok\n10:00:02,280,ok\n10:00:03,310,ok\n10:00:04,290,ok\n10:00:05,305,ok",
     ],
 )
-def test_any_sensible_form_is_read(text):
+def test_common_text_formats_are_parsed(text):
     assert read_durations(text).ordered == pytest.approx(FIVE)
 
 
@@ -46,7 +46,7 @@ def test_any_sensible_form_is_read(text):
         ("1.200 980 990 995 999", ",", 980),
         ("1.200,5 980,5 990 995 999", ",", 980.5),
         ("1,200.5 980 990 995 999", ".", 980),
-        ("0.120 1.200 0.3 0.4 0.5", None, 0.12),  # no number begins with 0 and has thousands
+        ("0.120 1.200 0.3 0.4 0.5", None, 0.12),  # a leading 0 rules out a thousands separator
         ("job;ms\na;1.200,5\nb;980,5\nc;990\nd;995\ne;999", None, 980.5),
         ('job,ms\na,"1,200.5"\nb,980\nc,990\nd,995\ne,999', None, 980),
         ("0,3s; 0,28s; 0,31s; 0,29 s; 0,305 s", None, 280),
@@ -54,11 +54,11 @@ def test_any_sensible_form_is_read(text):
         ("job,ms\na,1.200\nb,1.300\nc,1.4\nd,1.5\ne,1.6", None, 1.2),
     ],
 )
-def test_points_and_commas_mean_what_the_numbers_beside_them_say(text, decimal, first):
+def test_decimal_and_thousands_separators_are_resolved(text, decimal, first):
     assert read_durations(text, decimal=decimal).ordered[0] == pytest.approx(first)
 
 
-def test_a_unit_that_is_stated_counts():
+def test_an_explicit_unit_is_applied():
     assert [*read_durations("0.3 0.28 0.31 0.29 0.305", unit="s").ordered] == FIVE
     assert read_durations([0.3, 0.28, 0.31, 0.29, 0.305], unit="s").ordered[0] == 280
 
@@ -138,14 +138,14 @@ def test_invalid_input_is_reported_with_its_location(source, settings, parts):
         (b"1" * 50_000_001, "exceeds the limit of 50 MB"),
     ],
 )
-def test_a_file_that_is_no_text_is_named(tmp_path, content, part):
+def test_an_unreadable_file_is_rejected_with_the_reason(tmp_path, content, part):
     path = tmp_path / "x.csv"
     path.write_bytes(content)
     with pytest.raises(LabkitError, match=part):
         read_durations(path)
 
 
-def test_values_that_look_like_seconds_are_doubted_not_refused():
+def test_values_that_look_like_seconds_produce_a_warning():
     assert 'Set unit="s"' in repr(read_durations("0.3 0.28 0.31 0.29 0.305"))
     assert read_durations("0.3 0.28 0.31 0.29 0.305", unit="ms").warnings == ()
     (doubt,) = read_durations(f"{OK}\n0.31").warnings
@@ -160,7 +160,7 @@ def test_many_values_are_read():
         assert len(read_durations(source)) == 100_000
 
 
-def test_the_example_is_what_its_generator_makes():
+def test_the_example_file_matches_its_generator():
     from importlib.resources import files
 
     stored = (files("locklab.ttl") / "durations.csv").read_text("utf-8")
@@ -170,7 +170,7 @@ def test_the_example_is_what_its_generator_makes():
     assert 170 < np.median(found.ordered) < 200 and found.ordered[-1] > 3_000
 
 
-# -- files as people save them --------------------------------------------------------------------
+# -- Realistic files -------------------------------------------------------------------------------
 
 
 def test_no_ordinary_file_is_misread():
@@ -330,7 +330,7 @@ def test_the_longest_run_is_never_dropped(text):
         read_durations(text)
 
 
-def test_a_total_is_left_out_with_a_word_about_it():
+def test_a_summary_row_is_skipped_with_a_note():
     rows = "run;ms\na;300\nb;280\nc;310\nd;290\ne;305\n"
     found = read_durations(f"{rows}Total;1485\nMittelwert;297\nMax;310")
     assert [*found.ordered] == FIVE and found.warnings == ()

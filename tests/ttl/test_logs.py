@@ -1,4 +1,4 @@
-"""Logs are named, and the command that takes the durations out of them is run."""
+"""Log formats are recognized, and the suggested command extracts their durations."""
 
 import re
 import subprocess
@@ -12,7 +12,7 @@ from locklab.ttl.files.durations import read_durations
 ACCESS = '10.0.0.1 - - [02/Mar/2026:10:00:01 +0000] "POST /bills HTTP/1.1" 201 512 "-" "curl/8 (x)"'
 LARAVEL = "  2026-03-02 10:00:01 App\\Jobs\\Report"
 
-#: Lines of a log, what it is called, and its durations, in ms.
+#: Log lines, the format's name in the error message, and the durations in ms.
 LOGS = {
     "nginx": (
         [f"{ACCESS} 1.{n}23" for n in range(5)],
@@ -96,7 +96,7 @@ LOGS = {
 @pytest.mark.needs("php")
 @pytest.mark.skipif(sys.platform == "win32", reason="commands of a Unix shell")
 @pytest.mark.parametrize("name", LOGS)
-def test_the_command_takes_the_durations_out(name, tmp_path):
+def test_the_suggested_command_extracts_the_durations(name, tmp_path):
     lines, what, right = LOGS[name]
     log = tmp_path / "it's Jörg's log; 1.txt"
     log.write_text("\n".join(lines) + "\n", "utf-8")
@@ -125,13 +125,13 @@ def test_the_command_takes_the_durations_out(name, tmp_path):
         (["a1b2c3,127.0.0.1,GET,http://x/,1700000000,,200,request"] * 3, "no durations"),
     ],
 )
-def test_a_log_without_single_runs_is_refused_with_what_to_do(lines, part):
+def test_a_log_without_individual_durations_is_rejected_with_advice(lines, part):
     with pytest.raises(LabkitError) as error:
         read_durations("\n".join(lines))
     assert part in str(error.value)
 
 
-def test_the_json_of_laravel_s_worker_is_read():
+def test_laravel_worker_json_is_parsed():
     lines = [
         f'{{"job":"R","status":"starting"}}\n{{"job":"R","status":"success","duration":{took}}}'
         for took in (0.1, 0.25, 1.5, 0.75, 0.5)
