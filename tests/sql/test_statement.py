@@ -30,7 +30,7 @@ from locklab.sql.script import split
         ("RELEASE SAVEPOINT a", "SAVEPOINT a"),
     ],
 )
-def test_mysql_forms_that_sqlglot_rejects_or_misreads(sql, equivalent):
+def test_mysql_forms_that_sqlglot_rejects_or_misreads_are_parsed(sql, equivalent):
     access = parse(sql, MYSQL).access
     assert access.problem is None
     assert access == parse(equivalent, MYSQL).access
