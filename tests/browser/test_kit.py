@@ -19,6 +19,8 @@ SLIDE_PROBLEMS = """() => Reveal.getSlides().flatMap((slide, index) => {
     if (parseFloat(getComputedStyle(box).fontSize) < 20) problems.push("small type");
     if (box.matches("pre, :has(> .verdict)") && !box.textContent.trim()) problems.push("empty");
   }
+  const isSolution = slide.querySelector("h1").textContent.startsWith("Solution");
+  if (isSolution && !slide.querySelector(".content > p")) problems.push("no explanation");
   return problems.map(problem => `${document.title}, slide ${index + 1}: ${problem}`);
 })"""
 
@@ -60,6 +62,7 @@ def check_prediction(page, index):
     expect(page.locator(".present .verdict")).to_be_hidden()
     page.keyboard.press("Space")
     expect(page.locator(".present .verdict")).to_be_visible()
+    expect(page.locator(".present .verdict")).to_have_text("Answer (b): 70")
     for scheme in ("light", "dark"):
         page.emulate_media(color_scheme=scheme)
         assert not complaints(page)
