@@ -15,6 +15,7 @@ from labkit.workbook.files import WorkbookError, chapter_number
 
 T = TypeVar("T")
 FENCE = re.compile(r"(?ms)^```(\w+)\n(.*?)\n```$")
+_PARAGRAPH = re.compile(r"(?ms)^```\w+\n.*?\n```$|[^\n].*?(?=\n\n|\n```|\n?\Z)")
 _FOLD = re.compile(r"(?s)<details><summary>(Hint|Solution)</summary>(.*?)</details>")
 _PHP_FUNCTION = re.compile(r"(?ms)^(?:/[*/][^\n]*\n)?function (\w+)\(.*?^\}")
 
@@ -34,7 +35,7 @@ class Exercise(NamedTuple):
 
 
 class Chapter:
-    """One notebook. `paragraphs` is its prose without listings, hints and solutions."""
+    """One notebook. `paragraphs` is its prose and listings, without hints and solutions."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
@@ -44,7 +45,7 @@ class Chapter:
         self._code = [cell for cell in cells if cell.cell_type == "code"]
         prose = "\n\n".join(cell.source for cell in cells if cell.cell_type == "markdown")
         self._prose = _FOLD.sub("", prose)
-        heading, *self.paragraphs = re.split(r"\n\n+", FENCE.sub("", self._prose))
+        heading, *self.paragraphs = _PARAGRAPH.findall(self._prose)
         self.title = heading.removeprefix("# ")
         self.exercises = [
             self._exercise(index - 1)

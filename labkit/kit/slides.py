@@ -8,16 +8,17 @@ An outline is Markdown that calls the macros in `templates/macros.jinja`:
 
 Each heading starts a slide. Its comment quotes the start of a paragraph in the notebook. The prose
 from there to the next quoted paragraph is added to the notes. A slide with neither a quotation nor
-a note repeats the prose of the slide before it.
+a note repeats the prose of the slide before it. Listings in the notes are collapsed.
 """
 
 import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from labkit.kit.chapter import Chapter
+from labkit.kit.chapter import FENCE, Chapter
 
 _SLIDE = re.compile(r"(?ms)^## ([^\n]+?)(?: <!-- ([^\n]+) -->)?$(.*?)(?=^## |\Z)")
+_COLLAPSED = "<details><summary>Code</summary>\n\n\\g<0>\n\n</details>\n"
 
 
 class Slide(NamedTuple):
@@ -40,4 +41,4 @@ def slides(chapter: Chapter, outline: str) -> Iterator[Slide]:
             prose = [text for text in chapter.paragraphs[starts[quote] : end] if text[0] != "#"]
         if quote or not notes:
             notes += prose
-        yield Slide(title, body, "\n\n".join(notes))
+        yield Slide(title, body, FENCE.sub(_COLLAPSED, "\n\n".join(notes)))

@@ -20,6 +20,13 @@ def test_notes_run_from_one_quotation_to_the_next():
     assert "DECRBY" not in first.notes and "DECRBY" in second.notes
 
 
+def test_notes_keep_the_listing_that_their_prose_introduces():
+    (slide,) = slides(Chapter(NOTEBOOKS[1]), "## Laravel <!-- In Laravel -->\n")
+    prose, _, rest = slide.notes.partition("<details>")
+    assert prose.strip().endswith("affected rows:")
+    assert "->decrement(" in rest.partition("</details>")[0]
+
+
 @pytest.mark.parametrize("quote", ["no such code", "explore("])
 def test_a_missing_or_ambiguous_quotation_names_the_outline(quote):
     with pytest.raises(WorkbookError, match=r"outlines/00\.jinja"):
