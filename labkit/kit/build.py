@@ -4,7 +4,7 @@ import importlib.util
 import re
 import shutil
 import tomllib
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from functools import cache
 from pathlib import Path
 
@@ -65,9 +65,13 @@ def _files(notebooks: Path) -> Iterator[tuple[str, str]]:
         deck = slides(chapter, template(f"{number}.jinja").render(macros, chapter=chapter))
         yield f"slides/{number}.html", template("slides.html").render(chapter=chapter, slides=deck)
         yield f"solved/{chapter.path.name}", manual.redirect_links(nbformat.writes(solved(chapter)))
-    guide = (notebooks.parent / "docs/trainers-guide.md").read_text("utf-8")
+    docs = notebooks.parent / "docs"
+    guide = (docs / "trainers-guide.md").read_text("utf-8")
+    links = {path.name: f"solved/{manual.FOLDER}/docs/{path.name}" for path in docs.iterdir()}
+    for number, chapter in chapters.items():
+        links[f"../notebooks/{chapter.path.name}"] = f"slides/{number}.html"
     for name in ("index.html", "answer-key.html", "handout.html", "guide.html"):
-        yield name, template(name).render(chapters=chapters, guide=guide)
+        yield name, template(name).render(chapters=chapters, guide=guide, links=links)
 
 
 def _environment() -> jinja2.Environment:
@@ -101,9 +105,24 @@ def _prediction(key: str) -> tuple[questions.Question, questions.Choice]:
     return question, {choice.value: choice for choice in question.choices}[question.answer()]
 
 
-def _markdown(text: str) -> str:
-    """Render Markdown. Relative links become text, because they refer to the repository."""
-    return re.sub(r'(?s)<a href="(?!https?:)[^"]*">(.*?)</a>', r"\1", str(mistune.html(text)))
+class _Renderer(mistune.HTMLRenderer):
+    """Highlights listings, and replaces relative links, which refer to the repository."""
+
+    def __init__(self, links: Mapping[str, str]) -> None:
+        super().__init__(escape=False)
+        self._links = links
+
+    def block_code(self, code: str, info: str | None = None) -> str:
+        return _highlight(code, info or "text")
+
+    def link(self, text: str, url: str, title: str | None = None) -> str:
+        target = url if re.match("https?:", url) else self._links.get(url.partition("#")[0])
+        return super().link(text, target, title) if target else text
+
+
+def _markdown(text: str, links: Mapping[str, str] | None = None) -> str:
+    """Render Markdown. A relative link becomes text unless `links` gives its target in the kit."""
+    return str(mistune.create_markdown(renderer=_Renderer(links or {}), plugins=["table"])(text))
 
 
 def _highlight(code: str, language: str) -> str:

@@ -53,6 +53,9 @@ def check_pages(page, folder):
         assert not complaints(page)
     for paper in ("A4", "Letter"):
         assert len(re.findall(rb"/Type /Page\b", page.pdf(format=paper))) == 2
+    guide = (folder / "guide.html").read_text("utf-8")
+    assert 'href="slides/05b.html"' in guide and 'docs/one-sheet.html"' in guide
+    assert "<pre><code" not in (folder / "answer-key.html").read_text("utf-8")  # not highlighted
 
 
 def check_prediction(page, index):
