@@ -20,7 +20,12 @@ myst_heading_anchors = 6
 
 html_theme = "furo"
 html_theme_options = {"announcement": "navigation", "top_of_page_buttons": []}
-html_context = {"navigation": frame.navigation, "repository": repository()}
+html_context = {
+    "navigation": frame.navigation,
+    # Every page in a folder marks that folder's entry in the navigation bar.
+    "sections": {url.partition("/")[0]: url for url, *_ in frame.NAVIGATION if "/" in url},
+    "repository": repository(),
+}
 html_static_path = ["static", str(Path(frame.__file__).with_name("shared.css"))]
 html_css_files = ["shared.css", "book.css"]
 html_js_files = ["book.js"]

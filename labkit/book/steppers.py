@@ -50,6 +50,7 @@ class ExportedStepper:
         """Render the page, with a link back to `anchor` in the chapter."""
         title = f"Stepper for chapter {chapter_title}"
         content = (
+            '<link rel="stylesheet" href="../_static/stepper.css">'
             f'<p class="kind"><a href="../notebooks/{self._chapter}.html#{anchor}">'
             "Back to the chapter</a></p>"
             f'<h1 class="what" data-case="{self._chapter}">{escape(title)}</h1>'

@@ -8,6 +8,7 @@ from urllib.parse import unquote, urljoin, urlsplit
 from urllib.request import url2pathname
 
 import pytest
+from playwright.sync_api import expect
 
 from labkit.book.build import build
 from labkit.book.contents import manual_order
@@ -130,6 +131,33 @@ def test_a_stepper_continues_the_schedule_of_its_chapter(visit):
     for step in ("A: GET", "t: ", "B: SET", "A: DEL"):
         page.get_by_role("button", name=re.compile(f"^{step}")).click()
     assert "deleted a lock held by B" in page.locator("#status").inner_text()
+
+
+def test_a_stepper_shows_its_buttons_and_timeline_without_scrolling(visit):
+    page = visit("steppers/02-acquire-and-release-1.html#AAA")
+    for part in ("#moves", "#picture"):
+        expect(page.locator(part)).to_be_in_viewport(ratio=0.9)
+
+
+@pytest.mark.parametrize(
+    ("address", "section"),
+    [("notebooks/04-fence-the-late-write.html", "Course"), ("docs/install.html", "Manual")],
+)
+def test_the_navigation_bar_marks_the_section_of_a_page(visit, address, section):
+    expect(visit(address).locator("nav.site [aria-current]")).to_have_text(section)
+
+
+def test_outputs_are_legible_on_a_phone(visit):
+    page = visit("notebooks/00-start-here.html")
+    expect(page.locator(".cell_output pre", has_text="ship(")).to_have_css("font-size", "12px")
+    page = visit("notebooks/03-outlive-your-lease.html")
+    timeline = page.locator(".cell_output:has(img)").first
+    hint = "output => getComputedStyle(output, '::before').content"
+    assert timeline.evaluate(hint) == "none"
+    page.set_viewport_size({"width": 390, "height": 800})
+    expect(timeline).to_have_attribute("tabindex", "0")
+    assert "Scroll sideways" in timeline.evaluate(hint)
+    expect(page.locator(".cell_output pre", has_text="p99.9")).to_have_css("white-space", "pre")
 
 
 def test_search_covers_every_part_of_the_site(visit):

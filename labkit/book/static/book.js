@@ -4,7 +4,9 @@ document.body.dataset.theme = "auto";
 
 /* Wide listings, tables and timelines scroll sideways, so keyboard users must be able to focus them. */
 const scrolling = new ResizeObserver((entries) => {
-  for (const { target } of entries) if (target.scrollWidth > target.clientWidth) target.tabIndex = 0;
+  for (const { target } of entries) {
+    if (target.classList.toggle("scrolls", target.scrollWidth > target.clientWidth)) target.tabIndex = 0;
+  }
 });
 for (const box of document.querySelectorAll("pre, .table-wrapper, .cell_output")) scrolling.observe(box);
 
