@@ -72,3 +72,4 @@ def check_prediction(page, index):
     with page.expect_popup() as speaker_view:
         page.keyboard.press("s")
     speaker_view.value.get_by_text("Take a vote").wait_for()
+    expect(page.locator(".notes pre").first).to_have_css("white-space", "pre-wrap")
