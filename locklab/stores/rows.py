@@ -33,12 +33,27 @@ def row_contents(table: Table) -> Iterable[tuple[str, Key]]:
             text = _text(values[non_key[0]])
         row = TableRow(row_key(table, numbered), table.columns, tuple(values))
         name = f"{table.name} {row.key}"
-        yield name, Key(text, repr(values), None, row=True, named_by=named_by, table_row=row)
+        entry = Key(
+            text, value=repr(values), expires_at_ms=None, row=True, named_by=named_by, table_row=row
+        )
+        yield name, entry
 
 
 def row_key(table: Table, row: Row) -> str:
-    """Return a row's primary key, or else its number, as text."""
-    return " ".join([_text(row[position + 1]) for position in table.keys] or [str(row[0])])
+    """Return a row's primary key, or else its number, as text that identifies the row.
+
+    >>> row_key(Table("person", ("first", "last"), (0, 1), ()), (1, "Mary Ann", "Lee"))
+    "'Mary Ann' Lee"
+    """
+    parts = [_text(row[position + 1]) for position in table.keys] or [str(row[0])]
+    return parts[0] if len(parts) == 1 else " ".join(map(_quote_key_part, parts))
+
+
+def _quote_key_part(text: str) -> str:
+    """Quote a part of a composite key if its boundaries would otherwise be ambiguous."""
+    if text and " " not in text and not text.startswith("'"):
+        return text
+    return "'" + text.replace("'", "''") + "'"
 
 
 def _text(value: Any) -> str:

@@ -13,7 +13,7 @@ from itertools import accumulate
 from typing import Any
 
 from locklab.engine.model.contents import LayeredContents, Page
-from locklab.engine.model.store import Contents, Key
+from locklab.engine.model.store import Contents, Key, index_by_name
 from locklab.stores.rows import Row, Table, row_contents, row_key
 
 #: The smallest tables stay out of the seed, up to this many rows in total.
@@ -65,7 +65,7 @@ class Baseline:
     def contents(self, tables: Sequence[Table]) -> Contents:
         """Return all rows of a state by name."""
         if not self._seeded:
-            return {name: key for table in tables for name, key in row_contents(table)}
+            return index_by_name(entry for table in tables for entry in row_contents(table))
         dropped = self._seeded.keys() - {table.name for table in tables}
         entries: dict[str, Key] = {}
         stale: set[str] = set()

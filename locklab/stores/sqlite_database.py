@@ -28,7 +28,7 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Argv, Command, SendCommand, SqlText, statement_of
 from locklab.engine.model.errors import LabkitError, NotModelled
-from locklab.engine.model.store import Contents
+from locklab.engine.model.store import Contents, index_by_name
 from locklab.sql import SQLITE, Statement, outline
 from locklab.stores.connection import Connection, validate_schema
 from locklab.stores.rows import Table, row_contents
@@ -144,7 +144,8 @@ class Snapshot:
 
     def contents(self) -> Contents:
         """Return the committed rows by name, such as "account 1" -> "100"."""
-        return {name: key for table in self.committed.tables for name, key in row_contents(table)}
+        tables = self.committed.tables
+        return index_by_name(entry for table in tables for entry in row_contents(table))
 
     def deadline(self) -> int | None:
         return None

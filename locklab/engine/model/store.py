@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol
 
 from locklab.engine.model.commands import Command, Waiting
+from locklab.engine.model.errors import NotModelled
 
 
 class TableRow(NamedTuple):
@@ -46,6 +47,19 @@ class Key:
         """The expiry times of the key and of its hash fields."""
         own = () if self.expires_at_ms is None or self.by_fields else (self.expires_at_ms,)
         return (*own, *self.field_expiries_ms)
+
+
+def index_by_name(entries: Iterable[tuple[str, Key]]) -> dict[str, Key]:
+    """Collect keys or rows. A duplicate name would hide one of them from every invariant."""
+    contents: dict[str, Key] = {}
+    for name, entry in entries:
+        if name in contents:
+            raise NotModelled(
+                f'Two rows or keys are both named "{name}", so they cannot be compared. Use keys '
+                "that differ as text, and no NULL in a primary key."
+            )
+        contents[name] = entry
+    return contents
 
 
 class Delivery(NamedTuple):

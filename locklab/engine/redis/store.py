@@ -37,6 +37,7 @@ from locklab.engine.model.store import (
     Stream,
     frozen,
     in_database,
+    index_by_name,
 )
 from locklab.engine.model.timestamps import start_s
 from locklab.engine.redis import lua, private_apis, streams
@@ -88,10 +89,10 @@ class Snapshot:
 
     def contents(self) -> Contents:
         """Return the keys of all databases by qualified name."""
-        return {
-            in_database(db, name.decode("utf-8", "backslashreplace")): key
+        return index_by_name(
+            (in_database(db, name.decode("utf-8", "backslashreplace")), key)
             for (db, name), key in self.keys.items()
-        }
+        )
 
     @functools.cached_property
     def data(self) -> Any:

@@ -58,7 +58,7 @@ class ClientSettings(NamedTuple):
 
     @property
     def encoded(self) -> bytes:
-        """These settings, encoded as the last element of a statement's `Words`."""
+        """These settings, encoded as the last element of a statement's `Argv`."""
         return encode_session_settings(self)
 
 
@@ -103,10 +103,11 @@ class PassthroughBackend(Backend):
             return
         if client.begun_ms >= 0 and not self.failed:
             self.run_sql(set_clock(client.begun_ms, client.now_ms))
-        if changes_session_setting(statement, decode_parameters(argv)):
+        values = decode_parameters(argv[:-1])  # the last element holds the settings
+        if changes_session_setting(statement, values):
             self._settings = None
         self.may_hold_session_locks = self.may_hold_session_locks or takes_session_lock(statement)
-        self.send_raw(statement.text, decode_parameters(argv[:-1]), client)
+        self.send_raw(statement.text, values, client)
 
     def send_raw(self, sql: str, values: Sequence[Value], client: ClientSettings) -> None:
         """Send a statement without waiting for its result."""
