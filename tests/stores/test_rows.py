@@ -4,7 +4,7 @@ import itertools
 
 import pytest
 
-from locklab import NotModelled, explore, serializable_outcome
+from locklab import explore, serializable_outcome
 from locklab.stores import mariadb, postgres, sqlite
 from locklab.stores.rows import Table, row_key
 
@@ -50,18 +50,20 @@ def test_different_composite_keys_get_different_names():
 
 
 @pytest.mark.parametrize("rows", ["(NULL, 1, 0), (NULL, 2, 0)", "(7, 1, 0), ('7', 2, 0)"])
-def test_sqlite_rows_whose_keys_read_the_same_are_rejected(rows):
+def test_sqlite_rows_whose_keys_read_the_same_give_undecided(rows):
     def setup(lab):
         table = "CREATE TABLE person (id PRIMARY KEY, team INT, visits INT)"
         lab.shared.db = sqlite(table, f"INSERT INTO person VALUES {rows}", LOG)
 
-    with pytest.raises(NotModelled, match='both named "person (NULL|7)"'):
-        explore(lambda me: increment(me, "team = 1"), setup=setup, check=serializable_outcome)
+    result = explore(lambda me: increment(me, "team = 1"), setup=setup, check=serializable_outcome)
+    assert result.verdict == "undecided"
+    assert 'both named "person ' in str(result)
 
 
-def test_redis_keys_that_read_the_same_are_rejected():
+def test_redis_keys_that_read_the_same_give_undecided():
     def worker(me):
         me.redis.mset({b"key\xff": 1, rb"key\xff": 2})
 
-    with pytest.raises(NotModelled, match="both named"):
-        explore(worker, check=serializable_outcome)
+    result = explore(worker, check=serializable_outcome)
+    assert result.verdict == "undecided"
+    assert "both named" in str(result)
