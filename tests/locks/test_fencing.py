@@ -20,6 +20,7 @@ from locklab import (
     unique_fencing_tokens,
 )
 from locklab.engine.invariants.builtin import Danger
+from locklab.engine.model.commands import Command
 from locklab.faults.rules import holds_lock, loss_detected, reported_events, trusted_lease_is_held
 from locklab.locks import (
     Acquired,
@@ -362,7 +363,8 @@ def test_work_stops_at_expiry_if_every_renewal_times_out():
 
 def test_a_safety_margin_stops_the_work_earlier():
     moves = "A A t A~ A t A~"
-    assert replay(working(4), moves, workers="A", partial=True).pending["A"] != "lost"
+    without_margin = replay(working(4), moves, workers="A", partial=True).pending["A"]
+    assert isinstance(without_margin, Command)  # it is still working
     assert replay(working(4, margin_ms=30), moves, workers="A").pending["A"].value == "lost"
 
 

@@ -122,7 +122,7 @@ def test_all_command_variants_have_the_same_schedule_counts():
         for way, setup in WAYS.items()
         for found in [explore(holder(way), check=RULES, setup=setup, faults="?!")]
     }
-    assert len(counts) == 1
+    assert [verdict for verdict, *_ in counts] == [HOLDS]
 
 
 @every_way

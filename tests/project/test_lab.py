@@ -167,8 +167,10 @@ def test_set_up_runs_again_when_the_requirements_change(installs, fake_project, 
 def test_set_up_runs_again_in_a_folder_that_was_moved(installs, fake_project, monkeypatch):
     lab.set_up()
     del installs[:]
-    monkeypatch.setattr(lab, "ROOT", fake_project.parent)
-    monkeypatch.setattr(lab, "fingerprint", lambda: "other place")
+    moved = fake_project / "moved"
+    moved.mkdir()
+    (moved / "pyproject.toml").write_bytes((fake_project / "pyproject.toml").read_bytes())
+    monkeypatch.setattr(lab, "ROOT", moved)
     lab.set_up()
     assert installs
 
