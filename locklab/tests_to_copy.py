@@ -4,6 +4,9 @@ Install `locklab` and pytest as development dependencies. Put your locking code 
 schema in `database`. Each test explores every schedule within its bounds. A failure prints the
 shortest counterexample and the code that replays it.
 
+Each worker receives a handle, `me`, with its name, a Redis client, a token generator and the shared
+resources. The setup function receives `lab`, on which it declares those resources.
+
 `pauses` limits how often a worker can stall while time passes. `faults` selects the injected
 faults: "!" is a crash, "?" a lost reply, "~" a lost request, and "du" Redis going down and up.
 """

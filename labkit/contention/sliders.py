@@ -73,6 +73,7 @@ class _PoolPlot(Sheet):
             for n, bottom in reversed(list(enumerate(bottoms)))
         )
         line = f"M{LABEL_WIDTH} {self._y_for(bottoms[0])}{upper_edge}{lower_edge}Z"
+        # `back` is the background layer. A CSS class such as "wA" or "hA" selects the colour.
         self.back += [
             path(line, f"{kind}{colour}", style="stroke:none") for kind in ("tint w", "hatch h")
         ]

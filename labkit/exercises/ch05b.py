@@ -40,7 +40,7 @@ def keep_one_card(remove_card: Callable[[Any, int, int], bool]) -> Mark:
             Scenario("A customer with three cards must be able to remove two.", [(2, 7), (2, 8)]),
         ],
     )
-    # Any fixed row works as a global lock while it exists, so try again without those rows.
+    # Shift the IDs, to catch solutions that use a hard-coded row as a global lock.
     other_ids = replace(
         task,
         schema=[

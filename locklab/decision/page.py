@@ -3,7 +3,7 @@
 from pathlib import Path
 from typing import Any
 
-from locklab.compat.checklist.page import OWN, ReleasedPage
+from locklab.compat.checklist.page import OWN, LegacyPage
 from locklab.decision.decided import Decision
 from locklab.decision.migration.vocabulary import check, vocabulary
 from locklab.decision.model import deny
@@ -16,8 +16,11 @@ from locklab.ttl.files.typed import parse_duration, parse_number
 __all__ = ["OWN", "Page"]
 
 
-class Page(ReleasedPage):
+class Page(LegacyPage):
     """Answers, free text and the decision that follows. `Page("own")` starts empty.
+
+    The base class keeps the answers (`sheets`) and the free text (`names`) of each example
+    scenario and of the user's own (`OWN`), and the evidence that was last displayed (`shown`).
 
     >>> page = Page("own")
     >>> page.set("problem", "oversell")
@@ -68,7 +71,7 @@ class Page(ReleasedPage):
 
     def deny(self, fact: str) -> None:
         """Deny a precondition of the recommendation, so that the next pattern takes over."""
-        before = self.decision.migrated
+        before = self.decision.migrated  # the answers, translated to the current questions
         after = deny(before, fact)
         self.answers.update({key: after[key] for key in after if after[key] != before.get(key)})
 

@@ -9,7 +9,8 @@ from __future__ import annotations
 from labkit.compat.questions.question import Question, shortest_schedule
 from locklab.decision import decide
 
-#: Checklist answers for selling the last item, with the stock in a single database.
+#: Checklist answers for selling the last item, with the stock in a single database. They use the
+#: keys of checklist model 2: a guarded update, done briefly (dur) under high contention (cont).
 LAST_ITEM = {
     "goal": "correct",
     "scope": "one_db",
@@ -30,12 +31,12 @@ def _double_charge_cause() -> str:
 QUESTIONS = {
     "One item is left, and two customers want it. Which lock do you need?": Question(
         {
-            "D09": "a Redis lock with an end",
+            "D09": "a Redis lock with an end",  # that is, with a TTL
             "D05": "a lock on the row",
             "D12": "a queue",
             "D02": "none: one SQL statement",
         },
-        lambda: decide(LAST_ITEM).card.short,
+        lambda: decide(LAST_ITEM).card.short,  # the design ID
     ),
     "A perfect lock protects the charge. Can the order still be charged twice?": Question(
         {

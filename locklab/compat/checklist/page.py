@@ -12,11 +12,16 @@ from locklab.decision.evidence import EvidenceItem, Progress, gather
 from locklab.decision.migration.vocabulary import vocabulary
 from locklab.decision.model.loading import read
 
-OWN = "own"  #: the sheet that starts empty
+OWN = "own"  #: the user's own scenario, which starts empty
 
 
-class ReleasedPage(ABC):
-    """One sheet of answers for each worked scenario, and the setters of models 2 and 3."""
+class LegacyPage(ABC):
+    """One set of answers for each worked scenario, and the setters of models 2 and 3.
+
+    Attributes:
+        sheets: the answers, by scenario.
+        names: the free-text fields of the record, by scenario.
+    """
 
     def __init__(self, scenario: str = "S03", *, lang: str = "en") -> None:
         self.lang = lang

@@ -1,4 +1,7 @@
-"""Settings computed from the user's measurements. Times are milliseconds."""
+"""Settings, such as a TTL, that the released checklist API computes from measurements.
+
+Times are in milliseconds. Formulas are selected by the released design IDs, such as D09.
+"""
 
 import math
 from collections.abc import Mapping, Sequence
@@ -12,18 +15,21 @@ from locklab.decision.model.loading import read
 from locklab.decision.model.schema import Answers
 
 Numbers = dict[str, float]
+_REDIS_LOCKS = ("D09", "D10", "D11")
+#: Designs that can recognize a repeated request by an idempotency key.
+_DEDUPLICATING = ("D01", "D02", "D03", "D08", "D12")
 
 
 @dataclass(frozen=True, slots=True)
 class Parameter:
-    """One number of the result.
+    """A computed setting.
 
     Attributes:
-        value: None when something is missing or no value exists.
-        inputs: the numbers that went in.
-        assumed: the numbers that were not given and taken as 0.
-        missing: the numbers without which there is no value.
-        notes: identifiers of sentences about the value.
+        value: None if an input is missing or the formula is undefined.
+        inputs: the inputs that the formula used.
+        assumed: the optional inputs that defaulted to 0.
+        missing: the required inputs that were not given.
+        notes: message keys for warnings, such as "no_end" for an unbounded wait.
     """
 
     id: str
@@ -37,7 +43,7 @@ class Parameter:
 
     @property
     def shown(self) -> str:
-        """The value with its unit: "3 days", "92,950 ms (93 s)", "0.25"; "open" without a value."""
+        """The value with its unit, such as "3 days" or "0.25", or "open" if it is undetermined."""
         if self.value is None:
             return "open"
         if self.unit == "ms":
@@ -45,7 +51,7 @@ class Parameter:
         return f"{self.value:,.0f} {self.unit}" if self.unit else f"{self.value:.3g}"
 
 
-#: The units of a duration, the longest first: from how many ms on, and how many ms it has.
+#: The units of a duration, largest first, as (threshold_ms, unit_ms, label).
 _UNITS = (
     (172_800_000, 86_400_000, "days"),
     (7_200_000, 3_600_000, "h"),
@@ -55,18 +61,18 @@ _UNITS = (
 
 
 def duration(ms: float) -> str:
-    """Milliseconds as people say it; where that is rounded, behind the exact number."""
-    for least, size, name in _UNITS:
-        if ms >= least:
+    """Format a duration. If that rounds it, show the exact value first: "92,950 ms (93 s)"."""
+    for threshold, size, name in _UNITS:
+        if ms >= threshold:
             rounded = f"{ms / size:.3g}"
-            said = f"{rounded} {name}"
-            return said if abs(float(rounded) * size - ms) < 0.5 else f"{ms:,.0f} ms ({said})"
+            text = f"{rounded} {name}"
+            return text if abs(float(rounded) * size - ms) < 0.5 else f"{ms:,.0f} ms ({text})"
     return f"{ms:,.0f} ms"
 
 
 @dataclass(frozen=True)
 class Formula:
-    """An entry of parameters.toml."""
+    """An entry of parameters.toml. `needs` lists the required inputs, `takes` the optional ones."""
 
     id: str
     unit: str
@@ -88,23 +94,27 @@ def _formulas() -> list[Formula]:
 
 
 def traits(result: Recommendation) -> set[str]:
-    """The properties of a design that determine its settings."""
+    """The properties of a design that select its formulas, as in `when` of parameters.toml.
+
+    "own_key" means that the application stores idempotency keys, and "remote_key" that an external
+    service does. A mode is a design's variant; `locklab.decision.view.strings` names the designs.
+    """
     if result.pattern is None:
         return set()
     design, _, mode = result.variant.partition(" ")
     facts, busy = result.facts, result.facts["if_busy"]
-    redis = design in ("D09", "D10", "D11")
+    redis = design in _REDIS_LOCKS
     lease = redis or mode in ("LEASE_ROW", "SEQUENCER")
     renewed = design == "D10" or (lease and design != "D09" and facts["duration"] == "long")
     slots = design == "D15" or mode == "PLACES"
-    keyed = design in ("D01", "D02", "D03", "D08", "D12") and mode not in ("VERSION", "REASSERT")
+    has_idempotency_key = design in _DEDUPLICATING and mode not in ("VERSION", "REASSERT")
     found = {
         "redis": redis,
         "lease": lease,
         "renewed": renewed,
         "fixed": lease and not renewed,
         "queues": busy != "skip",
-        "own_key": keyed,
+        "own_key": has_idempotency_key,
         "remote_key": design in ("D08", "D12") and facts["receiver_dedupes"] == "yes",
         "transaction": design in ("D03", "D05", "D07") or mode == "ADVISORY",
         "slots" if slots else "exclusive": True,
@@ -124,18 +134,18 @@ def parameters(result: Recommendation, given: Answers) -> tuple[Parameter, ...]:
     numbers: Numbers = {key: n for key, n in given.items() if isinstance(n, int | float)}
     found = []
     for formula in applicable(result):
-        found.append(_one(formula, numbers))
+        found.append(_evaluate(formula, numbers))
         if found[-1].value is not None:
             numbers[formula.id] = found[-1].value
     return tuple(found)
 
 
-def _one(formula: Formula, n: Numbers) -> Parameter:
+def _evaluate(formula: Formula, n: Numbers) -> Parameter:
     missing = tuple(
         need for need in formula.needs if not any(key in n for key in need.split(" or "))
     )
     value = None if missing else formula.compute(n)
-    inputs = {key: n[key] for key in n if _names(formula, key)}
+    inputs = {key: n[key] for key in n if _mentions(formula, key)}
     assumed = () if missing else tuple(key for key in formula.takes if key not in n)
     return Parameter(
         formula.id,
@@ -149,8 +159,8 @@ def _one(formula: Formula, n: Numbers) -> Parameter:
     )
 
 
-def _names(formula: Formula, key: str) -> bool:
-    """Whether the text of a formula names this number."""
+def _mentions(formula: Formula, key: str) -> bool:
+    """Whether the text of a formula mentions this input."""
     return key in formula.text.replace(",", " ").replace("(", " ").replace(")", " ").split()
 
 

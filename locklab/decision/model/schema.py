@@ -24,7 +24,13 @@ class Choice:
 
 @dataclass(frozen=True)
 class Fact:
-    """Something about the user's system. `kind` is "question", "stack" or "assumption"."""
+    """Something about the user's system.
+
+    Attributes:
+        typical: the default answer, used in a provisional result until the user answers.
+        cautious: the conservative answer that replaces "I don't know".
+        kind: "question", "stack" (the language or database) or "assumption" (stated, not asked).
+    """
 
     id: str
     question: str
@@ -37,7 +43,13 @@ class Fact:
 
 @dataclass(frozen=True)
 class Pattern:
-    """A pattern's identity, and the conditions under which it needs a companion."""
+    """A pattern's identity, and how it combines with other patterns (its companions).
+
+    Attributes:
+        variant: its design ID in released records and JSON, such as "D06 ADVISORY".
+        provides: the capabilities that it offers to other patterns.
+        needs: each capability that a companion must provide, and under which condition.
+    """
 
     id: str
     name: str
@@ -49,7 +61,10 @@ class Pattern:
 
 @dataclass(frozen=True)
 class Use:
-    """One set of preconditions under which a pattern solves a problem or meets a need."""
+    """One set of preconditions under which a pattern solves a problem or meets a need.
+
+    `loser` says what the worker that loses the race does. A lower `rank` is a simpler solution.
+    """
 
     pattern: str
     rank: int
@@ -60,7 +75,7 @@ class Use:
 
 @dataclass(frozen=True)
 class Loser:
-    """What a worker does when it cannot acquire a lock."""
+    """What the worker that loses the race for a lock does, such as waiting or skipping its job."""
 
     action: str
     when: Condition
@@ -78,7 +93,12 @@ class Refusal:
 
 @dataclass(frozen=True)
 class Catalogue:
-    """All routing data. `uses` maps "main" and each need to its candidates, simplest first."""
+    """All routing data.
+
+    Attributes:
+        families: the groups of problems that the first question offers, with their members.
+        uses: maps "main" and each need to its candidates, simplest first.
+    """
 
     facts: dict[str, Fact]
     families: dict[str, list[str]]

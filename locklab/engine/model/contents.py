@@ -4,6 +4,7 @@ The initial rows of a large database form a `Seed`, which all states share. A st
 with everything else: Redis keys, the rows of small tables, and the seed rows that have changed.
 `LayeredContents` is a complete mapping, but iterating over it visits every row. Code that runs for
 each step or state therefore uses the functions below, which also accept a plain dict.
+The mappings go from a name to a `Key`, which holds the value of a Redis key or a table row.
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ class Seed(Protocol):
     def get(self, name: str) -> Key | None: ...
     def __len__(self) -> int: ...
     def prefixed(self, prefix: str) -> Seed:
-        """Return the rows under longer names. The same prefix gives the same object."""
+        """Return the rows with `prefix` before each name. Equal prefixes give the same object."""
 
 
 @dataclass(frozen=True, eq=False)

@@ -67,7 +67,7 @@ ASSESSMENTS = {
         "If the machine crashes, locks acquired in about the last second are lost.",
         _CRASH_ADVICE,
     ),
-    "persistence: no": (
+    "persistence: no": (  # appendfsync no
         RISK,
         "If the machine crashes, locks that are not yet on disk are lost, typically those "
         "acquired in the last 30 seconds.",
@@ -79,7 +79,7 @@ ASSESSMENTS = {
         "released since the snapshot reappear until they expire.",
         _CRASH_ADVICE,
     ),
-    "persistence: none": (
+    "persistence: none": (  # neither an append-only file nor snapshots
         RISK,
         "The server is empty after a restart, so another worker can acquire a lock while its "
         "previous holder is still working.",
@@ -123,7 +123,7 @@ ASSESSMENTS = {
         "data (FLUSHDB, FLUSHALL, cache:clear) can delete locks that are still held.",
         _DEDICATED_SERVER,
     ),
-    "release: known": (
+    "release: known": (  # the server has a command for an atomic release
         GOOD,
         "A client can check that it owns a lock and release it atomically.",
         "",

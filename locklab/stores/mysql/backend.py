@@ -27,7 +27,7 @@ from locklab.stores.mysql.dialect import (
     DDL_VERBS,
     NO_ROW_COUNT_VERBS,
     ONE_YEAR_S,
-    has_written,
+    is_noop_write,
     named_locks,
     server_statements,
     with_lock_timeout,
@@ -181,7 +181,7 @@ class Backend:
         if statement.verb in NO_ROW_COUNT_VERBS:
             return resp.OK
         info = (result.message or b"").decode()
-        wrote = not result.affected_rows and has_written(statement, info)
+        wrote = not result.affected_rows and is_noop_write(statement, info)
         return WROTE_UNCHANGED if wrote else b":%d\r\n" % result.affected_rows
 
     def _read_sqlstate(self) -> str:

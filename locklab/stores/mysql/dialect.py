@@ -215,7 +215,8 @@ def named_locks(statement: Statement, values: Sequence[Any] = ()) -> list[NamedL
 
 def _is_constant(statement: Statement, index: int) -> bool:
     """Whether a token may be part of a lock name."""
-    if statement.words[index] == "?":  # adjacent strings would merge into one with a quote in it
+    # `words` shows a string literal as "?". Adjacent ones would merge into one containing a quote.
+    if statement.words[index] == "?":
         return statement.words[index - 1] != "?"
     return (
         statement.words[index] in ("(", ")", ",")
@@ -260,7 +261,7 @@ def with_lock_timeout(
     return statement.rewrite(edits), tuple(new_values)
 
 
-def has_written(statement: Statement, message: str) -> bool:
+def is_noop_write(statement: Statement, message: str) -> bool:
     """Return whether a statement with 0 affected rows still wrote a row's existing values.
 
     Args:

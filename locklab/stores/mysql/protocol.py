@@ -20,7 +20,7 @@ from pymysql.protocol import FieldDescriptorPacket, MysqlPacket
 from locklab.engine.model import resp
 from locklab.engine.model.commands import ServerReply
 from locklab.sql import MYSQL, Statement, parse
-from locklab.stores.mysql.dialect import NO_ROW_COUNT_VERBS, has_written
+from locklab.stores.mysql.dialect import NO_ROW_COUNT_VERBS, is_noop_write
 from locklab.stores.sql_commands import encode_cell, encode_error
 
 OK, ERROR, EOF = 0x00, 0xFF, 0xFE
@@ -76,7 +76,7 @@ class Reply(ServerReply):
     ) -> Reply:
         """Build the reply from a statement's response packets."""
         reply = cls(_to_resp(packets, prepared, statement))
-        reply.wrote = packets[0][0] == OK and _has_written(packets[0], statement)
+        reply.wrote = packets[0][0] == OK and _is_noop_write(packets[0], statement)
         reply.packets, reply.state, reply.prepared = packets, state, prepared
         return reply
 
@@ -278,8 +278,8 @@ def _to_resp(packets: Packets, prepared: bool, statement: Statement) -> bytes:
     return b"*%d\r\n" % len(rows) + b"".join(rows)
 
 
-def _has_written(ok: bytes, statement: Statement) -> bool:
-    return has_written(statement, ok[_status_offset(ok) + 4 :].decode("utf-8", "replace"))
+def _is_noop_write(ok: bytes, statement: Statement) -> bool:
+    return is_noop_write(statement, ok[_status_offset(ok) + 4 :].decode("utf-8", "replace"))
 
 
 def error_to_resp(packet: bytes) -> bytes:

@@ -20,6 +20,7 @@ def get_or_create_user(db, email):
             if error.args[0] != ER.DUP_ENTRY:
                 raise
             created = False
+        # `active` is a generated column: 1 if deleted_at is NULL, otherwise NULL.
         # A locking read sees the winner's row even if your snapshot is older.
         cursor.execute(
             "SELECT id FROM users WHERE email = %s AND active = 1 LOCK IN SHARE MODE", (email,)
