@@ -55,8 +55,8 @@ def bug_class(
     stepper = read_asset("stepper.html") if graphs else ""
     content = (
         f'<p class="kind"><a href="../faults.html#{fault}">{fault}: {escape(title)}</a></p>'
-        f"{''.join(_heading(case, graphs) for case in cases)}{stepper}"
-        f"<h2>Details</h2>{''.join(_details(case, graphs) for case in cases)}"
+        f" {' '.join(_heading(case, graphs) for case in cases)} {stepper} "
+        f"<h2>Details</h2> {' '.join(_details(case, graphs) for case in cases)} "
         f'<p><a class="main" href="../decide.html">What to build instead</a></p>'
         f"<p>{_chapter_link(fault, repository, book)}</p>"
         f'<nav class="cases" aria-label="Cases">{links}</nav>'
