@@ -79,6 +79,29 @@ def test_an_anomaly_is_named_only_if_it_is_clear(worker, schedule, check, anomal
     assert (found.anomaly, found.steps, found.advice) == (anomaly, steps, advice)
 
 
+@pytest.mark.parametrize(
+    ("effect_first", "advice"), [(True, Advice.IDEMPOTENCY), (False, Advice.PARENT_LOCK)]
+)
+def test_only_an_effect_before_the_write_needs_an_idempotency_key(effect_first, advice):
+    def book(me):
+        actions = [lambda: me.shared.db.execute(INSERT), lambda: me.event("effect", key=me.name)]
+        if me.shared.db.execute("SELECT count(*) FROM item").rows == [(2,)]:
+            for action in reversed(actions) if effect_first else actions:
+                action()
+
+    assert diagnose(replay(book, "A B A B", check=serializable, setup=shop)).advice == advice
+
+
+def test_an_ignored_refusal_is_among_the_steps_shown():
+    def sell(me):
+        [(stock,)] = me.shared.db.execute("SELECT stock FROM item WHERE id = 1").rows
+        if stock:
+            me.shared.db.execute(f"{DECREMENT} AND stock > 0")
+            me.redis.incr("sold")
+
+    assert 4 in diagnose(replay(sell, "A B A B A B", check=serializable, setup=shop)).steps
+
+
 def test_all_advice_names_an_existing_pattern_and_chapter():
     assert all(advice.lines and (ROOT / advice.chapter).is_file() for advice in Advice)
 

@@ -15,10 +15,11 @@ from locklab.command.report.races import Operation, Race, find_races, operations
 from locklab.engine.invariants.builtin import only_the_owner_releases
 from locklab.engine.invariants.comparison.bookkeeping import LEASE_NAMES, is_queue_name
 from locklab.engine.invariants.data_access import writes_if_absent
-from locklab.engine.invariants.outcome.conflicts import DEADLOCK, failure_in
+from locklab.engine.invariants.outcome.conflicts import DEADLOCK, failure_in, is_refusal
 from locklab.engine.model import schedule as moves
+from locklab.engine.model.commands import READ_STEP_DONE
 from locklab.engine.model.contents import removed_names
-from locklab.engine.model.exchanges import exchanges
+from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.trace import Trace
 
@@ -177,7 +178,7 @@ def _takes_another_job(race: Race) -> bool:
 
 def _atomic_check(trace: Trace, race: Race) -> Advice:
     """Choose how to make a check and its action atomic."""
-    if _steps_with(trace, "effect"):  # a guarded write cannot take back an external effect
+    if _has_effect_before(trace, race.write):  # a guarded write cannot take that back
         return Advice.IDEMPOTENCY
     statement = race.read.exchange.command.statement
     if statement is None:
@@ -191,6 +192,16 @@ def _atomic_check(trace: Trace, race: Race) -> Advice:
     return Advice.CONDITIONAL_UPDATE if same_row else Advice.PARENT_LOCK
 
 
+def _has_effect_before(trace: Trace, write: Operation) -> bool:
+    return any(
+        event.name == "effect"
+        for step in trace.steps[: write.step - 1]
+        for turn in step.transition.turns
+        if turn.worker == write.worker
+        for event in turn.events
+    )
+
+
 def _unnamed(trace: Trace, accesses: list[Operation]) -> Diagnosis:
     """Select each worker's last accesses to the damaged data, or else to any data that changed."""
     written = {access.target for access in accesses if access.is_write}
@@ -201,14 +212,24 @@ def _unnamed(trace: Trace, accesses: list[Operation]) -> Diagnosis:
         own = [access.step for access in relevant if access.worker == worker]
         own = own or [step.number for step in trace.steps if step.move.worker == worker]
         steps.update(own[-_STEPS_PER_WORKER:])
-    for each in exchanges(trace):
-        if each.reply is None or each.reply.startswith(b"-"):
-            steps |= {each.sent.number, each.completed.number}
+    for each in _unsuccessful(trace):
+        steps |= {each.sent.number, each.completed.number}
     kinds = {step.move.kind for step in trace.steps}
     if kinds.intersection(moves.SERVER_FAULTS):
         return Diagnosis(steps, Advice.SERVER_FAILURE)
     timed_out = kinds & {moves.LOST_REPLY, moves.LOST_REQUEST, moves.LATE_REPLY}
     return Diagnosis(steps, Advice.UNKNOWN_OUTCOME if timed_out else Advice.CHECKLIST)
+
+
+def _unsuccessful(trace: Trace) -> Iterator[Exchange]:
+    """Yield the commands that failed, and each worker's last refused lock or guarded write."""
+    refused: dict[str, Exchange] = {}
+    for each in exchanges(trace):
+        if each.reply is None or each.reply.startswith(b"-"):
+            yield each
+        elif each.reply != READ_STEP_DONE and is_refusal(each.command, each.reply):
+            refused[each.worker] = each
+    yield from refused.values()
 
 
 def _is_mentioned(access: Operation, trace: Trace) -> bool:
