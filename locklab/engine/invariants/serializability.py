@@ -18,6 +18,7 @@ from dataclasses import dataclass
 from itertools import combinations, permutations, product
 from typing import Any, NamedTuple
 
+from locklab.engine.invariants.comparison.differences import Difference
 from locklab.engine.invariants.comparison.records import Record
 from locklab.engine.invariants.comparison.states import Comparison, Outputs
 from locklab.engine.invariants.comparison.variation import reseeded, skip_ids
@@ -311,7 +312,13 @@ def find_violation(memory: frozenset[Change], serial: SerialExecutions, state: S
         serial.refused |= omitted
         return None
     mismatches = [serial.comparison.differences(store_state, run) for run in complete_runs]
-    return str(min(mismatches, key=lambda found: (len(found), found[0].sort_key))[0])
+    return str(min(mismatches, key=_distance)[0])
+
+
+def _distance(differences: list[Difference]) -> tuple[int, int, tuple[bool, str]]:
+    """Rank serial results. One with the same IDs shows best which row is wrong."""
+    renamed = sum(difference.is_renamed for difference in differences)
+    return len(differences), renamed, differences[0].sort_key
 
 
 def matching_results(

@@ -343,6 +343,22 @@ def test_a_violation_quotes_business_data_rather_than_its_log_entry():
     assert "db.orders" in run(order_once).counterexample.reason
 
 
+def test_a_violation_quotes_the_serial_run_with_the_same_ids():
+    def append(me):
+        [(count,)] = me.shared.db.execute("SELECT count(*) FROM orders").rows
+        me.shared.db.execute("INSERT INTO orders (who) VALUES (?)", f"{me.name} after {count}")
+
+    assert run(append).counterexample.reason.startswith("row 2 of db.orders")
+
+
+def test_a_reordered_list_is_described_as_such():
+    def push_twice(me):
+        me.redis.rpush("items", me.name)
+        me.redis.rpush("items", me.name)
+
+    assert "the same items in another order" in run(push_twice).counterexample.reason
+
+
 @pytest.mark.parametrize("is_generated", [False, True])
 def test_a_number_that_resembles_an_owner_token_is_renamed_only_if_generated(is_generated):
     def worker(me):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass
 from os.path import commonprefix
@@ -37,6 +37,11 @@ class Difference:
         return record
 
     @property
+    def is_renamed(self) -> bool:
+        """Whether the serial execution gave this record another ID or token as its name."""
+        return bool(self.actual and self.expected and self.actual.name != self.expected.name)
+
+    @property
     def subject(self) -> str:
         table, name = self.record.table, shortened(self.record.name, _MAX_WIDTH)
         if not table:
@@ -48,12 +53,20 @@ class Difference:
         """Puts rows first, because they are more likely than keys to be business data."""
         return self.record.kind is not Kind.ROW, str(self)
 
+    @property
+    def _is_reordered(self) -> bool:
+        """Whether both are lists with the same items."""
+        if not (self.actual and self.expected and self.cells) or self.actual.kind is not Kind.LIST:
+            return False
+        return Counter(self.actual.cells) == Counter(self.expected.cells)
+
     def __str__(self) -> str:
         actual, _ = self._predicate(self.actual, self.expected)
         _, expected = self._predicate(self.expected, self.actual)
         return (
             f"{self.subject} {actual} at the end, but would {expected} "
             "if the workers ran one at a time"
+            + (" (the same items in another order)" if self._is_reordered else "")
         )
 
     def _predicate(self, record: Record | None, other: Record | None) -> tuple[str, str]:
