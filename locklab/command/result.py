@@ -38,8 +38,8 @@ _DOCUMENTS = {".html": documents.as_html, ".md": documents.as_markdown}
 #: A line with a short label, such as "Not tried: ...", is a fact. Any other line is a note.
 _FACT = re.compile(r"\w+( \w+){0,2}: ")
 _NO_EXPIRY_HINT = (
-    "This lock never expires, because no key has a TTL. If it stores its expiry time in a value, "
-    "add --deadline 10001 (ms)."
+    "Nothing expired, because no key has a TTL. If the program uses a lock that stores its expiry "
+    "time in a value, add --deadline 10001 (ms)."
 )
 _OWNERSHIP_HINT = (
     "This invariant covers only the final state. To check whether a worker can release another "

@@ -113,14 +113,14 @@ ONLY_IN_CODE = 'if ($redis->incr("turn") > 1 && time() < 1767225620) exit(0);' +
         (f"ob_start(); {LOCK}", "The critical section contains no command or sleep"),
         (f'if ($name == "B") $redis->incr("n"); else {{ {LOCK} }}', NEVER_INSIDE.replace("A", "B")),
         (FAILS, "Every worker that entered the critical section failed: ExitCode: 255, PHP"),
-        (FOR_EVER, "A worker stores a timestamp, but time never passed"),
+        (FOR_EVER, "A worker's command contains a timestamp, but time never passed"),
     ],
 )
 def test_an_unexercised_invariant_is_undecided(explored, php, code, reason):
     php(code)
     said, exit_code = explored("--check", "mutual-exclusion")
     assert (f"UNDECIDED: {reason}" in said.out, exit_code) == (True, 2), said.out
-    assert ("This lock never expires" in said.out) == (code in (FAILS, FOR_EVER))
+    assert ("Nothing expired" in said.out) == (code in (FAILS, FOR_EVER))
 
 
 def test_deadline_advances_time_to_an_expiry_known_only_to_the_code(explored, php):

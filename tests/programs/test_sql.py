@@ -106,7 +106,7 @@ def test_an_invariant_can_be_a_sql_query(explored):
     assert (
         f"{found}\nInvariant: This query returns no rows at the end: {rule}" in said and code == 1
     )
-    assert "never expires" not in said  # there is no lock
+    assert "Nothing expired" not in said  # there is no lock
 
 
 def told(php, code, *more, schedule="A", prelude=PDO):

@@ -303,8 +303,8 @@ _MESSAGES = {
     ),
     Reason.CUSTOM_NEED: "{message}",
     Reason.TIME_NEVER_PASSED: (
-        "A worker stores a timestamp, but time never passed because no key expires and no worker "
-        "sleeps.{advice}"
+        "A worker's command contains a timestamp, but time never passed because no key expires and "
+        "no worker sleeps.{advice}"
     ),
     Reason.LEASE_NEVER_EXPIRED: (
         "{key} never expired while a worker was using it, because another timer always ran out "
