@@ -87,6 +87,30 @@ def test_a_refused_worker_must_not_carry_on(when_busy, result):
     assert conclusion(check(partial(locked, when_busy=when_busy, result=result))) == "work_missing"
 
 
+@pytest.mark.parametrize(
+    ("is_needless", "expected"), [(True, "outcome_differs"), (False, "violated")]
+)
+def test_a_worker_that_writes_and_then_fails_on_a_busy_lock(is_needless, expected):
+    def book(me):
+        me.redis.set(f"customer:{me.name}", "new")
+        if not me.redis.set("lock", me.token(), nx=True):
+            raise TimeoutError
+        me.redis.setnx("slot" if is_needless else f"slot:{me.name}", me.name)
+        me.redis.delete("lock")
+
+    assert conclusion(check(book)) == expected
+
+
+def test_failing_on_a_refusal_after_all_the_work_is_a_violation():
+    def pay_and_notify(me):
+        me.redis.incrby("paid", 10)
+        if not me.redis.set("lock", me.token(), nx=True):
+            raise TimeoutError
+        me.redis.delete("lock")
+
+    assert "raised TimeoutError" in check(pay_and_notify).counterexample.reason
+
+
 def test_a_reader_of_inconsistent_data_is_not_excused():
     def transfer(me):
         me.redis.decr("from")

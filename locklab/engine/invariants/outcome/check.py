@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping
 
 from locklab.engine.invariants.effects import SideEffect, add_effects
 from locklab.engine.invariants.outcome.excuses import StopClassifier
-from locklab.engine.invariants.outcome.history import History
+from locklab.engine.invariants.outcome.history import Conflicts, History
 from locklab.engine.invariants.serializability import (
     SerialExecutions,
     SerialResult,
@@ -113,29 +113,39 @@ class OutcomeCheck:
         if not agrees(_as_outputs(history.effects), _as_outputs(effects)):
             difference = _describe_effects(history.effects, effects)
             yield _doubt(difference) if _awaits_retry(history, effects) else difference
-        serial_endings = {run.worker: run.ended for run in result.runs}
+        serial_runs = {run.worker: run for run in result.runs}
         # Workers that skip what another has claimed divide the work as no serial run does.
         shared_work = any(
             self._stops.contended_refusals(worker, history.conflicts_of(worker))
-            for worker in serial_endings
+            for worker in serial_runs
         )
         for worker, ended in endings.items():
-            conflicts, other = history.conflicts_of(worker), serial_endings.get(worker)
+            conflicts, run = history.conflicts_of(worker), serial_runs.get(worker)
             is_compared = not conflicts.faulted or self._stops.reports_success(worker, ended)
-            if other is None:
+            if run is None:
                 excuse = self._stops.may_omit(worker, ended, conflicts)
                 if excuse is not True:
                     yield (
                         excuse
                         or f"worker {worker} {_phrase(ended)}, which would not happen {_SERIALLY}"
                     )
-            elif is_compared and not agrees({worker: _summary(ended)}, {worker: _summary(other)}):
-                difference = f"worker {worker} {_phrase(ended)}, but would have {_phrase(other)}"
-                difference += f" {_SERIALLY}"
-                is_unclear = conflicts.faulted or (
-                    shared_work and ended.how == other.how == RETURNED
-                )
-                yield _doubt(difference) if is_unclear else difference
+            elif is_compared and not agrees(
+                {worker: _summary(ended)}, {worker: _summary(run.ended)}
+            ):
+                yield self._object_to_ending(run, ended, conflicts, shared_work)
+
+    def _object_to_ending(
+        self, run: SoloRun, ended: Ended, conflicts: Conflicts, shared_work: bool
+    ) -> str | Doubt:
+        """Judge a worker whose data matches its serial `run`, but whose ending does not."""
+        difference = (
+            f"worker {run.worker} {_phrase(ended)}, but would have {_phrase(run.ended)} {_SERIALLY}"
+        )
+        if conflicts.faulted or (shared_work and ended.how == run.ended.how == RETURNED):
+            return _doubt(difference)
+        if self._stops.gave_up_needless_work(run, ended, conflicts):
+            return _doubt(f"{difference}. It was refused a lock or a guarded write")
+        return difference
 
     def _record_excused(self, omitted: frozenset[str], history: History) -> None:
         self._serial.refused |= omitted

@@ -101,6 +101,28 @@ class StopClassifier:
             return True
         return Doubt(Reason.UNEXPLAINED_STOP, {"worker": worker, "ending": str(ended)})
 
+    def gave_up_needless_work(
+        self, serial_run: SoloRun, ended: Ended, conflicts: Conflicts
+    ) -> bool:
+        """Whether a worker failed after a refusal, and skips work in its serial run as well.
+
+        For example, it times out on the lock of a slot that it would have found taken. A worker
+        that fails after doing all its work does not qualify, because a retry would repeat it.
+        """
+        alone = self._serial.run_alone(serial_run.worker, self._serial.start)
+        return (
+            alone is not None
+            and ended.how == RAISED
+            and bool(self.contended_refusals(serial_run.worker, conflicts))
+            and self._amount_of_work(serial_run) < self._amount_of_work(alone)
+        )
+
+    def _amount_of_work(self, run: SoloRun) -> int:
+        """Count a run's effects and the locations that it changed, other than locks."""
+        changed = {location for step in run.steps for location in changed_locations(step)}
+        effects = sum(event.name == "effect" for event in run.events)
+        return len(changed - self._serial.locks) + effects
+
     def _failure(self, conflicts: Conflicts) -> tuple[str, Request] | None:
         """Return the worker's failure, unless it only means that a row used as a lock exists."""
         if conflicts.failure and conflicts.failure[0] == DUPLICATE_KEY:
