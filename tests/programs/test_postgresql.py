@@ -55,6 +55,11 @@ def told(code, schedule):
     return json.loads(found.value)
 
 
+def test_unicode_is_accepted_as_a_name_of_utf8(explored):
+    said, code = explored(f"""$db->exec("SET client_encoding TO 'UNICODE'"); {LOCKED}""")
+    assert code == 0, said
+
+
 @pytest.mark.parametrize("binary", [False, True])
 def test_values_round_trip_in_binary_and_text_format(binary):
     code = f"""

@@ -50,6 +50,8 @@ _STATEFUL_PREFIXES = (
     "pg_notify",
 )
 _UNSUPPORTED_SETTINGS = {"authorization", "session_authorization", "role", "all"}
+# The server reports every alias of UTF-8 as UTF8, except UNICODE, which old JDBC drivers expect.
+_UTF8 = {"UTF8", "UNICODE"}
 _USER_OBJECTS = """
 SELECT relname FROM pg_class WHERE relkind IN ('r', 'v', 'm', 'p', 'f')
 AND relnamespace IN ({schemas})
@@ -160,7 +162,7 @@ class MetadataConnection(PassthroughBackend):
         updated = client._replace(
             settings=(*client.settings, text), types=(), parameter_formats=(), binary=0
         )
-        if not reply.error and self.parameter_statuses(updated)["client_encoding"] != "UTF8":
+        if not reply.error and self.parameter_statuses(updated)["client_encoding"] not in _UTF8:
             raise NotModelled(f'"{text}": only UTF-8 is modelled.')
         return reply, client if reply.error else updated
 
