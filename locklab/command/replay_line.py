@@ -13,8 +13,8 @@ from pathlib import Path
 from locklab.engine.model.start_time import format_start
 from locklab.engine.model.timestamps import EPOCH_S
 
-#: A password in a URL must not end up in logs or reports.
-_PASSWORD = re.compile(r"(://[^:/@]*):[^/@]*@")
+#: A password in a URL must not end up in logs or reports. Its placeholder is no secret.
+_PASSWORD = re.compile(r"(://[^:/@]*):(?!\{DB_PASSWORD\}@)[^/@]*@")
 
 
 def command_line(*extra_options: str, start_s: int = EPOCH_S) -> str:

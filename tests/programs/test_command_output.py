@@ -12,6 +12,7 @@ import pytest
 from locklab import __version__, explore, serializable
 from locklab.__main__ import main
 from locklab.command import explore as exploring
+from locklab.command.replay_line import command_line
 
 HOLDS, VIOLATED = "--check=final:n=2", "--check=final:n=0"
 SUFFIXES = [".md", ".html", ".svg", ".sh"]
@@ -134,6 +135,12 @@ def test_user_text_that_looks_like_an_option_is_unchanged(run):
     report = run(*options, "--trace")[1].out
     assert "workers=4" in report.partition("Replay it")[0]
     assert replay_words(report)[2:-3] == options
+
+
+def test_the_replay_command_hides_a_password_but_keeps_its_placeholder(monkeypatch):
+    urls = ["x://me:secret@host", "x://me:{DB_PASSWORD}@host"]
+    monkeypatch.setattr("sys.argv", ["locklab", *urls])
+    assert shlex.split(command_line())[1:] == ["x://me@host", urls[1]]
 
 
 def test_advice_names_flags_only_on_the_command_line(run):
