@@ -13,6 +13,7 @@ The modules, starting from the entry point:
     reply_tree        memoizes what a program does after each sequence of replies
     controller        advances one process from command to command
     random_values     maps tokens, timestamps and process IDs between runs
+    encoded_values    reads the data inside base64 strings and pickles
     seeding           reproducible random bytes for each worker
     seeded_tokens     tells seeded tokens from constants
     call_stacks       captures the call stack behind each command of a trace

@@ -13,14 +13,15 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
-from itertools import chain, zip_longest
+from itertools import chain, takewhile, zip_longest
 from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Argv, Command, ServerReply, SqlText, describe
-from locklab.engine.model.formatting import register_display_name
+from locklab.engine.model.formatting import OPAQUE_SUFFIX, register_display_name
 from locklab.engine.model.timestamps import DAY_S, start_s
 from locklab.programs.capture import time_limited
 from locklab.programs.clock import offset_us
+from locklab.programs.encoded_values import decode, is_text
 from locklab.sql import parse
 from locklab.stores.http_stub import HttpRequest
 
@@ -34,15 +35,23 @@ _PASSWORD_HASH = (
 _INDIVISIBLE = re.compile(rb"(%s)|%s" % (_PASSWORD_HASH, _TIME.pattern))
 #: Separates the parts of a value. Decimal points and the characters of base64 and UUIDs do not.
 _SEPARATOR = re.compile(rb"((?:[^0-9A-Za-z+/=_.-]|(?<![0-9])\.|\.(?![0-9]))+)")
-_TEXT = re.compile(rb"[\x20-\x7e\s]*")
 _CHARACTER_CLASSES = [
     re.compile(pattern) for pattern in (rb"[0-9]", rb"[a-z]", rb"[A-Z]", rb"[^0-9A-Za-z]")
 ]
 _NUMBER = re.compile(rb"[0-9]+(\.[0-9]+)?")
+_NAME = re.compile(rb"[\w.=+/-]*")  # the left side of an assignment or comparison; empty after "<"
 _MIN_TOKEN_LENGTH, _MIN_DIGITS = 8, 6
 #: A Unix timestamp between 2001 and 2096, in seconds, ms, µs or ns.
 _UNIX_TIMESTAMP = re.compile(rb"([1-3][0-9]{9})([0-9]{9}|[0-9]{6}|[0-9]{3}|\.[0-9]+)?")
+_EMBEDDED_TIMESTAMP = re.compile(rb"(?<![0-9])%s(?![0-9])" % _UNIX_TIMESTAMP.pattern)
 _TIMESTAMP_TOLERANCE_S = 60.0
+#: A Unix timestamp or a time of day with digits below a millisecond.
+_FINE_TIMESTAMP = re.compile(rb"\b[1-3][0-9]{9}(?:[0-9]{6}|\.[0-9]{4})|:[0-9]{2}\.[0-9]{4}")
+#: Replaces a random field in the label of an encoded value.
+_MASK = b"?"
+#: How many equal bytes at either end show that two binary values are not entirely random.
+_MIN_FIXED_BYTES = 4
+_UUID_BYTES = 16
 #: A Unix timestamp with at most millisecond precision.
 _COARSE_TIMESTAMP = re.compile(rb"([0-9]{10})(?:\.[0-9]{1,3}|[0-9]{3})?")
 #: A duration measured by the program, which varies slightly with real time.
@@ -64,7 +73,7 @@ class Difference(NamedTuple):
 
 def split_parts(word: bytes) -> list[bytes]:
     """Split a command argument at possible token boundaries. Binary data is not split."""
-    if not _TEXT.fullmatch(word):
+    if not is_text(word):
         return [word]
     pieces = enumerate(piece for piece in _INDIVISIBLE.split(word) if piece is not None)
     return [
@@ -79,7 +88,7 @@ def looks_random(part: bytes) -> bool:
     if part.isdigit():
         return len(part) >= _MIN_DIGITS
     class_count = sum(bool(pattern.search(part)) for pattern in _CHARACTER_CLASSES)
-    return len(part) >= _MIN_TOKEN_LENGTH and (class_count > 1 or not _TEXT.fullmatch(part))
+    return len(part) >= _MIN_TOKEN_LENGTH and (class_count > 1 or not is_text(part))
 
 
 def _is_virtual_timestamp(part: bytes) -> bool:
@@ -119,7 +128,7 @@ def _word_differences(
         is_token = min(len(middle.canonical), len(middle.actual)) >= _MIN_TOKEN_LENGTH
         return [middle if is_token and middle.kind else _classify(canonical, actual, pids)]
     diffs = [
-        _classify(*pair, pids)
+        _classify_part(*pair, pids)
         for pair in zip(canonical_parts, actual_parts, strict=True)
         if pair[0] != pair[1] or _has_uniqid(pair[0])
     ]
@@ -145,6 +154,17 @@ def _without_common_ends(first: list[bytes], second: list[bytes]) -> tuple[bytes
         while first and second and first[end] == second[end]:
             del first[end], second[end]
     return b"".join(first), b"".join(second)
+
+
+def _classify_part(canonical: bytes, actual: bytes, pids: tuple[bytes, bytes]) -> Difference:
+    """Classify only the value in `name=value`, because "=" does not separate parts."""
+    name, _, value = canonical.rpartition(b"=")
+    other_name, equals, other_value = actual.rpartition(b"=")
+    if equals and name == other_name and _NAME.fullmatch(name):
+        difference = _classify(value, other_value, pids)
+        if difference.kind in (CLOCK, RANDOM):
+            return difference
+    return _classify(canonical, actual, pids)
 
 
 def _classify(canonical: bytes, actual: bytes, pids: tuple[bytes, bytes]) -> Difference:
@@ -180,12 +200,76 @@ def _are_close_durations(canonical: bytes, actual: bytes) -> bool:
     return abs(float(canonical) - float(actual)) < _DURATION_TOLERANCE
 
 
+def _to_milliseconds(timestamp: bytes) -> bytes:
+    """Drop the digits below a millisecond, which vary between runs."""
+    point = max(timestamp.find(b"."), timestamp.find(b","))
+    if point >= 0:
+        return timestamp[: point + 4].ljust(point + 4, b"0")
+    return timestamp[:13] if timestamp.isdigit() else timestamp  # a Unix time in ms has 13 digits
+
+
+def _encoded_data(difference: Difference) -> bytes:
+    """Return the data that is encoded together with a token or timestamp, or b"" if there is none.
+
+    The fields that differ between the two runs are masked, except for the time that they state.
+    """
+    decoded, other_decoded = decode(difference.canonical), decode(difference.actual)
+    parts = split_parts(decoded or difference.canonical)
+    other_parts = split_parts(other_decoded or difference.actual)
+    if len(parts) == len(other_parts):
+        data = b"".join(map(_masked, parts, other_parts))
+    elif decoded and other_decoded:  # a token contains separators, so only the ends line up
+        head = takewhile(_MASK.__ne__, map(_masked, parts, other_parts))
+        tail = takewhile(_MASK.__ne__, map(_masked, parts[::-1], other_parts[::-1]))
+        data = b"".join([*head, _MASK, *reversed(list(tail))])
+    else:
+        return b""
+    return data if re.search(rb"\w", data) else b""
+
+
+def _masked(part: bytes, other: bytes) -> bytes:
+    if _are_close_timestamps(part, other):
+        return _to_milliseconds(part)
+    return part if part == other and not _has_uniqid(part) else _MASK
+
+
+def encodes_fine_timestamp(part: bytes) -> bool:
+    """Return whether this is an encoded value that two runs may share only by chance."""
+    return _FINE_TIMESTAMP.search(decode(part) or b"") is not None
+
+
+def _is_partly_fixed_binary(difference: Difference) -> bool:
+    (_, value, other), size = difference, _MIN_FIXED_BYTES
+    return not is_text(value) and (value[:size] == other[:size] or value[-size:] == other[-size:])
+
+
+def _label_suffix(difference: Difference) -> bytes:
+    """Show the data inside a token, or mark a token that may contain unreadable data."""
+    if data := _encoded_data(difference):
+        return b"(%s)" % data.replace(b"\0", b" ")
+    is_opaque = len(difference.canonical) > _UUID_BYTES and _is_partly_fixed_binary(difference)
+    return OPAQUE_SUFFIX.encode() if is_opaque else b""
+
+
+def _fixed_content(difference: Difference) -> tuple[bytes, ...]:
+    """Return what a value means apart from its randomness, which any substitute must preserve."""
+    kind, value, other = difference
+    if kind == CLOCK:
+        return (_to_milliseconds(value),)
+    if data := _encoded_data(difference):
+        return (data,)
+    if _is_partly_fixed_binary(difference):  # no other value is a safe substitute
+        return (value,)
+    times = zip(*map(_EMBEDDED_TIMESTAMP.finditer, (value, other)), strict=False)
+    return tuple(_to_milliseconds(a[0]) for a, b in times if _are_close_timestamps(a[0], b[0]))
+
+
 class ValueMap:
     """Translates between the actual values of one run and their canonical values.
 
     Args:
         canonical_values: the values chosen so far, shared by all runs. They are keyed by worker,
-            kind, sequence number, shape and, for timestamps, virtual time.
+            kind, sequence number, shape, fixed content and, if there is any, virtual time.
         worker: the worker's name, such as "A".
         pid: this run's process ID.
     """
@@ -219,23 +303,28 @@ class ValueMap:
         """
         if difference.kind == PROCESS:
             return self._with_canonical_pid(difference)
-        when = now_ms if difference.kind == CLOCK else None
+        content = _fixed_content(difference)
+        when = now_ms if content else None
         shape = len(difference.canonical), difference.canonical.isdigit()
         value = self._canonical_values.setdefault(
-            (self._worker, difference.kind, number, shape, when), difference.canonical
+            (self._worker, difference.kind, number, shape, content, when), difference.canonical
         )
         if difference.kind == RANDOM:
-            self.label_token(value, number)
+            self.label_token(value, number, difference)
         elif difference.kind == CLOCK:
             register_display_name(value, self._display_timestamp(value))
         return value
 
-    def label_token(self, value: bytes, number: int) -> None:
-        """Label a token, with the first number from `number` on that no other token has."""
+    def label_token(self, value: bytes, number: int, difference: Difference) -> None:
+        """Label a token, with the first number from `number` on that no other token has.
+
+        Comparisons with serial runs allow tokens to be renamed, so the label also shows any data
+        that `difference` reveals inside the token.
+        """
         known, key = self._canonical_values, (self._worker, "label", value)
         while key not in known:
             if known.setdefault((self._worker, "token", number), value) == value:
-                known[key] = f"token-{self._worker}-{number}".encode()
+                known[key] = f"token-{self._worker}-{number}".encode() + _label_suffix(difference)
             number += 1
         register_display_name(value, known[key].decode())
 

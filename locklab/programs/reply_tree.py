@@ -201,7 +201,9 @@ class ReplyTree:
         controller.value_map.bind_process_id(found, action.values)
         second_run.value_map.bind_process_id(found, other.values)
         unmapped = controller.value_map.possibly_random(action.values)
-        self._constants |= unmapped & second_run.value_map.possibly_random(other.values)
+        constants = unmapped & second_run.value_map.possibly_random(other.values)
+        _label_encoded_timestamps(constants - self._constants, node, controller)
+        self._constants |= constants
         return action.canonicalized(controller.value_map)
 
     def _label_seeded_tokens(self, node: Node, controller: Controller) -> None:
@@ -210,7 +212,7 @@ class ReplyTree:
         self._examined |= self._constants
         if is_new and source is not None and source.was_used:
             for token in dict.fromkeys(self._token_finder.tokens(node.path())):
-                controller.value_map.label_token(token, 1)
+                controller.value_map.label_token(token.canonical, 1, token)
 
     def _keep_suspended(self, node: Node, controller: Controller) -> None:
         node.suspended.append(controller)
@@ -219,6 +221,15 @@ class ReplyTree:
             node, controller = self._suspended.pop(0)
             node.suspended.remove(controller)
             controller.terminate()
+
+
+def _label_encoded_timestamps(constants: set[bytes], node: Node, controller: Controller) -> None:
+    """Label a new encoded value with a timestamp even if both runs read the same microsecond."""
+    for value in sorted(filter(random_values.encodes_fine_timestamp, constants)):
+        replies = [node.reply, *(step.reply for step in (node.parent or node).path())]
+        if not any(isinstance(reply, bytes) and value in reply for reply in replies):
+            same = random_values.Difference(random_values.RANDOM, value, value)
+            controller.value_map.label_token(value, node.value_count + 1, same)
 
 
 def repeat_step(controller: Controller, node: Node) -> Action:

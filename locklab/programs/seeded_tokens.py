@@ -14,7 +14,7 @@ from locklab.engine.model.errors import LabkitError
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.programs import seeding
 from locklab.programs.controller import Action, Controller
-from locklab.programs.random_values import MEASURED, RANDOM, UNEXPLAINED, differences
+from locklab.programs.random_values import MEASURED, RANDOM, UNEXPLAINED, Difference, differences
 
 
 class Step(NamedTuple):
@@ -34,7 +34,7 @@ class TokenFinder:
         self._run: Controller | None = None
         self._done: list[Step] = []
 
-    def tokens(self, path: Sequence[Step]) -> list[bytes]:
+    def tokens(self, path: Sequence[Step]) -> list[Difference]:
         """Return the tokens in the last step, or none if every variant takes another path."""
         for _ in seeding.VARIANTS:
             try:
@@ -48,7 +48,7 @@ class TokenFinder:
             self._variants.append(self._variants.pop(0))
         return []
 
-    def _follow(self, path: Sequence[Step]) -> list[bytes] | None:
+    def _follow(self, path: Sequence[Step]) -> list[Difference] | None:
         if self._run is None or self._done != path[: len(self._done)] or not self._run.is_resumable:
             self._stop()
             self._run = self._start_process(self._variants[0])
@@ -65,7 +65,7 @@ class TokenFinder:
         self._run, self._done = None, []
 
 
-def _repeat(run: Controller, step: Step) -> list[bytes] | None:
+def _repeat(run: Controller, step: Step) -> list[Difference] | None:
     """Return the tokens in a step, or None if the run differs in more than tokens and numbers."""
     action, value_map = run.resume(step.reply, step.now_ms), run.value_map
     if type(action.pending) is not type(step.action.pending):
@@ -78,7 +78,7 @@ def _repeat(run: Controller, step: Step) -> list[bytes] | None:
         elif kind == UNEXPLAINED and _without_digits(canonical) != _without_digits(actual):
             return None
     value_map.bind_process_id(found, action.values)
-    return [canonical for kind, canonical, _ in found if kind == RANDOM]
+    return [difference for difference in found if difference.kind == RANDOM]
 
 
 def _without_digits(value: bytes) -> bytes:

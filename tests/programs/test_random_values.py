@@ -1,12 +1,16 @@
 """Random values get stable names, so that every run of a schedule has the same history."""
 
+import pickle
+import struct
 import sys
 
 import pytest
 
-from locklab import assert_holds, explore, only_the_owner_releases, process, replay
+from locklab import assert_holds, explore, only_the_owner_releases, process, replay, serializable
 from locklab.engine.model import resp
 from locklab.engine.model.errors import NondeterminismError
+from locklab.engine.model.formatting import format_value
+from locklab.engine.model.verdict import Reason, Verdict
 from locklab.programs import random_values
 from locklab.programs.random_values import Difference, ValueMap, differences
 from tests.engine.programs import COMPARE_AND_DELETE, anything
@@ -191,3 +195,64 @@ def test_a_number_is_not_replaced_inside_a_longer_number():
     assert names.canonicalize(((b"61", b"61 EUR", b"7654321;", b"77654321"),)) == (
         (b"57", b"61 EUR", b"1234567;", b"77654321"),
     )
+
+
+@pytest.mark.parametrize(
+    "text", [b"WHERE until<=%s AND", "SET name = 'José', at = %s".encode(), b's:5:"\0*\0at";d:%s;']
+)
+def test_a_timestamp_is_separated_from_the_text_around_it(text):
+    times = b"1767225600.000003", b"1767225600.000005"
+    assert difference(*(text % time for time in times)) == [Difference(random_values.CLOCK, *times)]
+
+
+@pytest.mark.parametrize(
+    "encode",
+    [
+        lambda time, run: b"%.6f" % time,
+        lambda time, run: b"%.6f+10" % time,
+        lambda time, run: b"owner%d-%d" % (run * 1234, time),
+        lambda time, run: struct.pack(">Bd", 1, time),
+        lambda time, run: pickle.dumps({"until": time}),
+    ],
+)
+def test_a_value_from_another_branch_never_changes_the_time_that_it_states(encode):
+    value_map, chosen = ValueMap({}, "A", 57), set()
+    for time in 1767225600, 1767225630:
+        (found,) = difference(*(encode(time + run / 1e6, run) for run in (3, 5)))
+        chosen.add(value_map.choose_canonical(found, 1, 0))
+    assert len(chosen) == 2
+
+
+def test_an_encoded_value_is_labelled_with_its_data():
+    (found,) = difference(*(pickle.dumps([7, token]) for token in ("a8Zz19dq", "77bc0d1e")))
+    assert format_value(ValueMap({}, "A", 57).choose_canonical(found, 1, 0)) == "token-A-1(7 ?)"
+
+
+ENCODED_COUNTER = """
+$count = json_decode(base64_decode($redis->get(%s) ?: ""))->count ?? 0;
+$redis->set(%s, base64_encode(json_encode(["count" => $count + 1, "other" => %s])));
+"""
+
+
+@pytest.mark.needs("virtual-time")
+@pytest.mark.parametrize(
+    "other",
+    ['sprintf("%.6F", microtime(true))', "bin2hex(random_bytes(8))", '"1767225600.000123"'],
+)
+@pytest.mark.parametrize(("key", "verdict"), [("'n'", Verdict.VIOLATED), ("$name", Verdict.HOLDS)])
+def test_a_lost_update_inside_an_encoded_value_is_found(php, other, key, verdict):
+    worker = php(ENCODED_COUNTER % (key, key, other))
+    assert explore(worker, check=serializable, pauses=0).verdict == verdict
+
+
+def test_binary_data_with_a_token_in_it_cannot_pass(php):
+    worker = php("""
+        $count = unpack("J", $redis->get("n") ?: pack("J", 0))[1];
+        $redis->set("n", pack("J", $count + 1) . random_bytes(16));
+    """)
+    assert explore(worker, check=serializable, pauses=0).cause.reason == Reason.OPAQUE_VALUE
+
+
+def test_a_binary_value_can_be_ignored(php):
+    worker = php('$redis->incr("n"); $redis->set("blob", pack("J", 7) . random_bytes(16));')
+    assert_holds(worker, check=serializable.ignoring("blob"), pauses=0)

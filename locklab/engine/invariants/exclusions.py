@@ -45,7 +45,11 @@ class CheckWithExclusions:
 
     def __call__(self, memory: Any, state: State) -> str | Doubt | None:
         may_idle = self._always_idle or self._space.store_states.now_ms(state[STORE_STATE]) > 0
-        return _check(*self._prepared(may_idle), memory, state) or self._vacuity
+        check, serial = self._prepared(may_idle)
+        finding = _check(check, serial, memory, state) or self._vacuity
+        if finding is None and serial.comparison.opaque:
+            return Doubt(Reason.OPAQUE_VALUE, {"data": min(serial.comparison.opaque)})
+        return finding
 
     def _prepare(self, may_idle: bool) -> tuple[FinalCheck, SerialExecutions]:
         serial = SerialExecutions(self._space, may_idle=may_idle)

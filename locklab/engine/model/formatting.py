@@ -16,6 +16,8 @@ from typing import Any
 
 # -- Values ----------------------------------------------------------------------------------------
 
+#: Ends the display name of a value in an unknown format that mixes data with random bytes or time.
+OPAQUE_SUFFIX = "(binary data)"
 _DISPLAY_NAMES: dict[str, str] = {}
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]")
 _ESCAPE_SEQUENCE = re.compile(r"\x1b(?:\[[0-9;?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)?|.?)")

@@ -108,6 +108,7 @@ class Reason(StrEnum):
     STUB_UNUSED = auto()
     STUB_READ_AFTER_WRITE = auto()
     SIMILAR_EFFECTS = auto()
+    OPAQUE_VALUE = auto()
 
     # The workers have a problem that the invariants do not detect.
     WORKER_ALWAYS_FAILS = auto()
@@ -231,6 +232,11 @@ _MESSAGES = {
     Reason.SIMILAR_EFFECTS: (
         '"{first}" and "{second}" count as different operations, but one may repeat the other. '
         "Add --check serializable-outcome, which compares the number of effects with a serial run."
+    ),
+    Reason.OPAQUE_VALUE: (
+        '"{data}" contains binary data that differs in every run, so it cannot be compared with a '
+        "serial run. Select a text format such as JSON for this check, or exclude it with --ignore "
+        "if it does not matter."
     ),
     Reason.REAL_CLOCK: (
         "The program {evidence}, but it ran on the real clock, which a simulated pause does not "

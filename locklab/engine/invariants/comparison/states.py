@@ -25,6 +25,7 @@ from locklab.engine.invariants.net_changes import Change
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import scan
+from locklab.engine.model.formatting import OPAQUE_SUFFIX
 
 if TYPE_CHECKING:
     from locklab.engine.invariants.serializability import SerialExecutions, SoloRun
@@ -43,6 +44,7 @@ class Comparison:
 
     Attributes:
         ignored: the data that is currently excluded.
+        opaque: the tables and keys in which a value could not be compared.
     """
 
     def __init__(self, serial: SerialExecutions) -> None:
@@ -51,6 +53,7 @@ class Comparison:
         tree = serial.space.reply_tree
         self._python_workers = {name for name in tree.workers if not tree.is_external(name)}
         self.ignored = Ignored((), set())
+        self.opaque: set[str] = set()
         self._delta = functools.cache(lambda state: delta(self._initial, serial.contents(state)))
         self._is_initial_token = functools.cache(self._find_initial_token)
         self._new_ids = functools.cache(self._find_new_ids)
@@ -192,6 +195,8 @@ class Comparison:
             for index, (column, text) in enumerate(record.cells)
             if not self.ignored.covers_column(record, column)
         }
+        if any(OPAQUE_SUFFIX in (record.cells[index].text or "") for index in cells):
+            self.opaque.add(pattern_for(record))
         is_seed_row = record.kind is Kind.ROW and record.location[0] in self._initial
         if is_seed_row and record.name:
             return Item.of(record, Term(record.name), cells)
