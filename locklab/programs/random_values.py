@@ -219,18 +219,27 @@ def _encoded_data(difference: Difference) -> bytes:
     if len(parts) == len(other_parts):
         data = b"".join(map(_masked, parts, other_parts))
     elif decoded and other_decoded:  # a token contains separators, so only the ends line up
-        head = takewhile(_MASK.__ne__, map(_masked, parts, other_parts))
-        tail = takewhile(_MASK.__ne__, map(_masked, parts[::-1], other_parts[::-1]))
-        data = b"".join([*head, _MASK, *reversed(list(tail))])
+        head, tail = (
+            _common_start(parts, other_parts),
+            _common_start(parts[::-1], other_parts[::-1]),
+        )
+        data = b"".join([*head, _MASK, *reversed(tail)])
     else:
         return b""
     return data if re.search(rb"\w", data) else b""
 
 
+def _common_start(parts: list[bytes], other_parts: list[bytes]) -> list[bytes]:
+    pairs = zip(parts, other_parts, strict=False)
+    matching = takewhile(lambda pair: pair[0] == pair[1] or _are_close_timestamps(*pair), pairs)
+    return [_masked(*pair) for pair in matching]
+
+
 def _masked(part: bytes, other: bytes) -> bytes:
     if _are_close_timestamps(part, other):
         return _to_milliseconds(part)
-    return part if part == other and not _has_uniqid(part) else _MASK
+    varies = part != other and _classify(part, other, (b"", b"")).kind != UNEXPLAINED
+    return _MASK if varies or _has_uniqid(part) else part
 
 
 def encodes_fine_timestamp(part: bytes) -> bool:
@@ -324,9 +333,12 @@ class ValueMap:
         known, key = self._canonical_values, (self._worker, "label", value)
         while key not in known:
             if known.setdefault((self._worker, "token", number), value) == value:
-                known[key] = f"token-{self._worker}-{number}".encode() + _label_suffix(difference)
+                known[key] = f"token-{self._worker}-{number}".encode()
             number += 1
-        register_display_name(value, known[key].decode())
+        # A run with another seed masks more fields, which makes the suffix shorter.
+        suffix, suffix_key = _label_suffix(difference), (self._worker, "suffix", value)
+        known[suffix_key] = min(known.get(suffix_key, suffix), suffix, key=len)
+        register_display_name(value, (known[key] + known[suffix_key]).decode())
 
     def _with_canonical_pid(self, difference: Difference) -> bytes:
         """Replace this run's process ID, except where the other run has the same number."""

@@ -19,6 +19,7 @@ from locklab.engine.model.commands import Command, Ended, Reply
 from locklab.engine.model.errors import NondeterminismError, NotModelled
 from locklab.programs import random_values
 from locklab.programs.controller import Action, Controller
+from locklab.programs.encoded_values import decode
 from locklab.programs.seeded_tokens import Step, TokenFinder
 
 #: How many processes to keep suspended per tree. Each one can save a replay from the root.
@@ -105,6 +106,7 @@ class ReplyTree:
             previous is not None and previous._determinism_checked
         )
         self._constants: set[bytes] = set()  # values that look random and are always the same
+        self._encoded: set[bytes] = set()  # varying values that may also have seeded fields
         self._token_finder = TokenFinder(start_process)
         related = previous or undelayed
         #: The constants that the token finder has examined, in any tree of this worker.
@@ -198,6 +200,8 @@ class ReplyTree:
                 )
                 controller.value_map.bind(canonical, difference.canonical)
                 second_run.value_map.bind(canonical, difference.actual)
+                if decode(canonical):
+                    self._encoded.add(canonical)
         controller.value_map.bind_process_id(found, action.values)
         second_run.value_map.bind_process_id(found, other.values)
         unmapped = controller.value_map.possibly_random(action.values)
@@ -208,8 +212,9 @@ class ReplyTree:
 
     def _label_seeded_tokens(self, node: Node, controller: Controller) -> None:
         """Find out which of the constants that first appear at this node depend on the seed."""
-        source, is_new = controller.run.randomness, not self._constants <= self._examined
-        self._examined |= self._constants
+        source, candidates = controller.run.randomness, self._constants | self._encoded
+        is_new = not candidates <= self._examined
+        self._examined |= candidates
         if is_new and source is not None and source.was_used:
             for token in dict.fromkeys(self._token_finder.tokens(node.path())):
                 controller.value_map.label_token(token.canonical, 1, token)

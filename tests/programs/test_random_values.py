@@ -245,6 +245,18 @@ def test_a_lost_update_inside_an_encoded_value_is_found(php, other, key, verdict
     assert explore(worker, check=serializable, pauses=0).verdict == verdict
 
 
+@pytest.mark.needs("virtual-time")
+def test_a_retry_may_put_another_seeded_token_beside_an_encoded_timestamp(php):
+    worker = php("""
+        do {
+            $redis->watch("n");
+            $count = json_decode(base64_decode($redis->get("n") ?: ""))[0] ?? 0;
+            $fields = [$count + 1, sprintf("%.6F", microtime(true)), random_int(10**17, 10**18)];
+        } while (!$redis->multi()->set("n", base64_encode(json_encode($fields)))->exec());
+    """)
+    assert_holds(worker, check=serializable, pauses=0)
+
+
 def test_binary_data_with_a_token_in_it_cannot_pass(php):
     worker = php("""
         $count = unpack("J", $redis->get("n") ?: pack("J", 0))[1];
