@@ -56,6 +56,22 @@ class Scheduler:
             raise worker.error
         return worker.busy_at is None
 
+    def _settle_deadlock(self, worker):
+        """If every worker is blocked, let the server choose a victim, and settle this one again.
+
+        MySQL detects deadlocks in a background thread, so the statement that closes the cycle is
+        briefly reported as waiting, even if it is about to fail.
+        """
+        active = [each for each in self.workers if not each.done]
+        if len(active) < 2 or any(each not in self.in_progress for each in active):
+            return False
+        deadline = time.monotonic() + HANG_SECONDS
+        while self.lab.db and all(self.lab.db.is_waiting(each.runtime.session) for each in active):
+            if time.monotonic() > deadline:
+                raise TimeoutError("Every worker is waiting for a lock")
+            time.sleep(0.002)
+        return self._settle(worker)
+
     def _settle_waiters(self):
         for worker in list(self.in_progress):
             self._settle(worker)
@@ -71,7 +87,7 @@ class Scheduler:
         is_new = worker not in self.in_progress
         step = self.in_progress[worker] = worker.current
         worker.resume()
-        if self._settle(worker):
+        if self._settle(worker) or self._settle_deadlock(worker):
             self._settle_waiters()
         elif is_new:
             self.lab.trace.append([worker.name, "wait", step[2], "waits for a lock"])
