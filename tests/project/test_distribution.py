@@ -194,7 +194,7 @@ def test_the_light_install_explores_a_program_and_prints_a_replay_command(tool):
     )
     assert found.returncode == 1, found.stderr
     assert "A's DEL lock deleted a lock held by B" in found.stdout
-    again = found.stdout.partition("Replay it:\n")[2].partition("\n")[0]
+    again = found.stdout.partition("Replay it")[2].splitlines()[1]
     assert "locklab explore --worker" in again
     ran = subprocess.run(again, shell=True, cwd=tool.folder, capture_output=True, text=True)
     assert (ran.returncode, "A's DEL lock deleted" in ran.stdout) == (1, True), ran.stderr
