@@ -8,6 +8,7 @@ Overwriting a value with the same value does count, because that is how a lost u
 from __future__ import annotations
 
 import re
+from collections.abc import Container, Iterable
 from typing import Any, NamedTuple
 
 from locklab.engine.invariants.ownership import (
@@ -161,6 +162,18 @@ def changed_values(transition: Transition) -> tuple[dict[Location, Any], dict[Lo
     return values_by_location(before), values_by_location(after)
 
 
+def free_values_created(steps: Iterable[Transition]) -> set[Location]:
+    """Return the locations that these steps created with one of `FREE_VALUES`, and never filled."""
+    created: set[Location] = set()
+    filled: set[Location] = set()
+    for step in steps:
+        sides = differences(step.before, step.after)
+        before, after = (values_by_location(side, omit=()) for side in sides)
+        created |= after.keys() - before
+        filled.update(*map(values_by_location, sides))
+    return created - filled
+
+
 def _differing(before: dict[Location, Any], after: dict[Location, Any]) -> set[Location]:
     locations = before.keys() | after.keys()
     return {location for location in locations if before.get(location) != after.get(location)}
@@ -213,8 +226,10 @@ def _is_counter_value(value: Any) -> bool:
     return value is None or (isinstance(value, bytes) and _INTEGER.fullmatch(value) is not None)
 
 
-def values_by_location(contents: Contents) -> dict[Location, Any]:
-    """Flatten the stores into strings, fields, members and rows, omitting `FREE_VALUES`."""
+def values_by_location(
+    contents: Contents, omit: Container[bytes] = FREE_VALUES
+) -> dict[Location, Any]:
+    """Flatten the stores into strings, fields, members and rows, omitting these Redis values."""
     by_location: dict[Location, Any] = {}
     for key, entry in contents.items():
         if entry.row:
@@ -224,6 +239,6 @@ def values_by_location(contents: Contents) -> dict[Location, Any]:
             by_location |= {
                 (key, member): frozen(value)
                 for member, value in members_of(entry.value)
-                if value not in FREE_VALUES
+                if value not in omit
             }
     return by_location

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import functools
 import math
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import combinations, permutations, product
 from typing import Any, NamedTuple
@@ -31,6 +31,7 @@ from locklab.engine.invariants.net_changes import (
     NON_COUNTER_WRITE,
     Change,
     changed_values,
+    free_values_created,
     values_by_location,
 )
 from locklab.engine.invariants.ownership import Location
@@ -245,9 +246,25 @@ class SerialExecutions:
         store_states = {self.start, *self.final_states(self.worker_names)}
         return {
             location
-            for location in self.freed
+            for location in self.freed - self.free_valued_data
             if all(self.value(store_state, location) is None for store_state in store_states)
         }
+
+    @functools.cached_property
+    def free_valued_data(self) -> set[Location]:
+        """Locations in which one of `FREE_VALUES` is data, such as a cached count of 0.
+
+        A worker stores the value there without having acquired or released anything. Locations
+        that depend on a generated ID are left out, because they differ between equivalent runs.
+        """
+
+        def created_in(runs: Iterable[SoloRun]) -> set[Location]:
+            return {location for run in runs for location in free_values_created(run.steps)}
+
+        found = created_in({run for each in self._results(self.worker_names) for run in each.runs})
+        if found and self.ids:
+            found &= created_in(self.varied_runs(self.ids.counters))
+        return found
 
     def varied_runs(self, counters: Mapping[Location, Command], delay_ms: int = 0) -> list[SoloRun]:
         """Run the workers in every order with other IDs.

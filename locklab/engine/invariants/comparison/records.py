@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from dataclasses import dataclass, field
 from enum import StrEnum, auto
 from typing import Any, NamedTuple
 
 from locklab.engine.invariants.net_changes import values_by_location
-from locklab.engine.invariants.ownership import Location
+from locklab.engine.invariants.ownership import FREE_VALUES, Location
 from locklab.engine.model.contents import differences
 from locklab.engine.model.formatting import apply_display_names, format_value
 from locklab.engine.model.store import Contents, Key, Stream
@@ -82,9 +82,9 @@ def output(label: str, text: str) -> Record:
     return Record(Kind.OUTPUT, "", label, (Cell("", _text(text)),))
 
 
-def records_of(name: str, key: Key) -> Iterator[Record]:
+def records_of(name: str, key: Key, omit: Container[bytes] = FREE_VALUES) -> Iterator[Record]:
     """Yield the record of a row or key, or one for each of its members."""
-    for location, value in values_by_location({name: key}).items():
+    for location, value in values_by_location({name: key}, omit).items():
         if row := key.table_row:
             cells = tuple(
                 Cell(column, _column_text(item))

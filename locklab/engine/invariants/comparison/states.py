@@ -5,7 +5,8 @@ Rows and keys are compared cell by cell, including whether a key expires. These 
 * new IDs, random tokens, and hashes of those or of the time, if one renaming fits them all;
 * timestamps, by at most the time that passed in either run, except for numbers that only look like
   a Unix time and stay the same when the workers start later;
-* unreleased locks that will expire, and keys of the serial result that would have expired by now.
+* unreleased locks that will expire, and keys of the serial result that would have expired by now;
+* an absent key and one of `FREE_VALUES`, unless the state has that value as data, as a cache does.
 """
 
 from __future__ import annotations
@@ -74,6 +75,9 @@ class Comparison:
             outputs: the actual and the expected outputs, which share the renaming of the data.
         """
         ours, theirs = self._changed(actual, expected), self._changed(expected, actual)
+        ours += self._free_values(actual)
+        present = {record.location for record in ours}
+        theirs += (record for record in self._free_values(expected) if record.location in present)
         excluded = {*skipped, *self._transient(ours, theirs, self._serial.now_ms(actual))}
         left, right = (
             [record for record in records if record.location not in excluded]
@@ -98,6 +102,7 @@ class Comparison:
         """Map the patterns for what differs harmlessly from each serial result to an example."""
         ids = set[Symbol]().union(*map(self._new_ids, [actual, *results]))
         records = [record for state in results for record in self._changed(state, actual)]
+        records += (record for state in results for record in self._free_values(state))
         elapsed_ms = self._serial.now_ms(actual)
         bookkeeping = Bookkeeping(
             records, lambda record: self._item(record, ids, elapsed_ms), self._serial.freed
@@ -154,6 +159,15 @@ class Comparison:
         """Return the records of a state, except the initial ones that both states still have."""
         added, removed = self._delta(store_state)
         return list((added + (self._delta(other).removed - removed)).elements())
+
+    def _free_values(self, store_state: int) -> Iterator[Record]:
+        """Yield the data that `_changed` omits because it looks like a free lock."""
+        serial, contents = self._serial, self._serial.contents(store_state)
+        for location in serial.free_valued_data:
+            name = location[0]
+            if name in contents and serial.value(store_state, location) is None:
+                records = records_of(name, contents[name], omit=())
+                yield from (record for record in records if record.location == location)
 
     def _transient(
         self, ours: list[Record], theirs: list[Record], now_ms: int
