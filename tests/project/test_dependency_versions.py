@@ -28,7 +28,7 @@ def assert_tests_pass(folder, install, arguments):
 def test_the_default_tier_passes_with_the_newest_packages(tmp_path):
     assert_tests_pass(
         tmp_path,
-        install=["--editable", ".[workbook,servers,test]"],
+        install=["--editable", ".[workbook,servers,book,kit,test]"],
         arguments=["--ignore=tests/project/test_static_analysis.py"],
     )
 

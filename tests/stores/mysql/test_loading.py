@@ -114,7 +114,8 @@ def test_errors_give_the_line_and_the_cause(load, sql, message):
 @pytest.mark.needs("mariadb")
 def test_a_worker_that_uses_a_second_database_is_not_modelled():
     resource = mariadb(
-        "CREATE OR REPLACE DATABASE ledger",
+        "DROP DATABASE IF EXISTS ledger",
+        "CREATE DATABASE ledger",
         "CREATE TABLE ledger.total (n INT)",
         "CREATE VIEW totals AS SELECT n FROM ledger.total",
         "CREATE TABLE ledger AS SELECT 1 AS n",
