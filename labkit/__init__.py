@@ -85,6 +85,10 @@ if TYPE_CHECKING:
     from locklab.faults.workers import account as account
     from locklab.programs.worker import process as process
 
+    # Types for the released names that locklab.compat.aliases provides at run time.
+    no_shared_number = unique_fencing_tokens
+    nobody_waits_for_itself = no_self_deadlock
+
 #: The module that defines each lazily imported name.
 _EXPORTS = locklab.EXPORTS | {
     "timeline": "locklab.drawing.timeline",

@@ -55,6 +55,10 @@ if TYPE_CHECKING:
     from locklab.engine.replay import simulate as simulate
     from locklab.programs.worker import process as process
 
+    # Types for the released names that locklab.compat.aliases provides at run time.
+    no_shared_number = unique_fencing_tokens
+    nobody_waits_for_itself = no_self_deadlock
+
 __version__ = "0.1.0"
 
 _moved.install()
