@@ -100,7 +100,7 @@ def test_a_server_that_stops_during_a_transaction_is_reported_and_replaced(own_s
         me.shared.db.execute("BEGIN")
         if database_server().process.poll() is None:
             database_server().process.send_signal(signal.SIGQUIT)  # immediate shutdown
-            database_server().process.wait(20)
+            database_server().process.wait()  # a timeout would poll with virtual sleeps
         me.shared.db.execute("INSERT INTO t VALUES (1)")
 
     with pytest.raises(ServerGone, match=r"PostgreSQL .* has stopped .*A new server starts"):
