@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from locklab.engine.model.store import Key, TableRow
+from locklab.sql.statement import literal
 
 #: (row number, *values). The number identifies the row only if the table has no primary key.
 Row = tuple[Any, ...]
@@ -53,7 +54,7 @@ def _quote_key_part(text: str) -> str:
     """Quote a part of a composite key if its boundaries would otherwise be ambiguous."""
     if text and " " not in text and not text.startswith("'"):
         return text
-    return "'" + text.replace("'", "''") + "'"
+    return literal(text)
 
 
 def _text(value: Any) -> str:

@@ -61,7 +61,7 @@ def test_the_summary_lists_wrong_predictions():
     first.choose("1")
     second.choose("1")
     assert repr(page) == ("Of 2 predictions: 1 right, 1 wrong, 0 not answered.\n- Two? Answer: 2.")
-    page.add(Prediction("Two?", [1, 2], 2))  # asking again resets the answer
+    page.add(Prediction("Two?", [1, 2], 2))  # adding it again resets the answer
     assert (len(page.asked), len(page.answered), len(page.missed)) == (2, 1, 0)
 
 
