@@ -18,10 +18,10 @@ NODE_MODULES = ROOT / "examples/node/node_modules"
 AZURITE = ROOT / "tests/decision/azurite/node_modules/.bin/azurite-blob"
 #: Debian's `rabbitmq-server` on PATH is a wrapper that only root and the service account may run.
 RABBITMQ = Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
-#: Where .ci/install puts a Redis that has DELEX.
-REDIS_8 = Path(
-    os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "locklab/redis-8/bin"
-)
+#: Where .ci/install puts the programs that Debian 12 lacks.
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "locklab")
+#: A Redis that has DELEX.
+REDIS_8 = CACHE / "redis-8/bin"
 #: The libraries on PHP's include path that the Laravel code runs against.
 LARAVEL = [f"Illuminate/{name}" for name in ("Database", "Cache", "Redis", "Console", "Events")]
 LARAVEL += ["Cron"]
@@ -92,6 +92,11 @@ def _uv() -> object:
     return importlib.util.find_spec("uv")
 
 
+def php_of(suite: str) -> Path:
+    """The PHP that `.ci/install-php` unpacks from a Debian suite. See `php_stacks.py`."""
+    return CACHE / f"php-{suite}/bin/php"
+
+
 def firefox_path() -> str | None:
     return shutil.which("firefox-esr") or shutil.which("firefox")
 
@@ -100,6 +105,7 @@ REQUIREMENTS = {
     "redis": Requirement("Redis or Valkey", Tier.DEFAULT, _redis),
     "postgresql": Requirement("PostgreSQL", Tier.DEFAULT, _postgresql),
     "php": Requirement("PHP with phpredis", Tier.FULL, _succeeds("php", "--ri", "redis")),
+    "current-php": Requirement("PHP from Debian 13", Tier.FULL, php_of("trixie").exists),
     "mariadb": Requirement("MariaDB", Tier.FULL, lambda: _installed("MariaDB")),
     "mysql": Requirement("MySQL 8.4", Tier.FULL, lambda: _installed("MySQL")),
     "laravel": Requirement(
@@ -133,6 +139,7 @@ REQUIREMENTS = {
         _succeeds("unshare", "--user", "--map-root-user", "--net", "ip", "link"),
     ),
     "downloads": Requirement("package downloads with uv", Tier.FULL, _uv),
+    "newest-php": Requirement("PHP from Debian testing", Tier.ALL, php_of("testing").exists),
     "rabbitmq": Requirement("RabbitMQ", Tier.ALL, RABBITMQ.exists),
     "azurite": Requirement("Azurite", Tier.ALL, AZURITE.exists),
     "prometheus": Requirement("Prometheus", Tier.ALL, _succeeds("promtool", "--version")),

@@ -1,0 +1,39 @@
+"""A pytest plugin that chooses the PHP on which recommended code runs.
+
+`.ci/install-php` unpacks PHP, phpredis, Laravel and Symfony of newer Debian releases. Tests that
+need "current-php" start `current_php()`, which is Debian 13's. `--php=testing` runs only those
+tests, on Debian testing's. All other tests use the `php` on PATH: on Debian 12, it has phpredis 5
+and Laravel 8.
+"""
+
+import os
+from pathlib import Path
+
+import pytest
+
+from tests.requirements import php_of
+from tests.tiers import needs_of
+
+SUITE = "LOCKLAB_PHP_SUITE"
+
+
+def current_php() -> Path:
+    return php_of(os.environ.get(SUITE, "trixie"))
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--php", metavar="SUITE", help="run recommended code on this Debian suite")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    if suite := config.getoption("php"):
+        if not php_of(suite).exists():
+            raise pytest.UsageError(f"That PHP is not installed. Run: .ci/install-php {suite}")
+        os.environ[SUITE] = suite
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    if config.getoption("php"):
+        others = [item for item in items if "current-php" not in needs_of(item)]
+        config.hook.pytest_deselected(items=others)
+        items[:] = [item for item in items if "current-php" in needs_of(item)]
