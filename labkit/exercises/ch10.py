@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
@@ -30,6 +31,8 @@ def grade_python_or_php(answer: Worker | str, grade: Callable[[Worker], Mark]) -
         return grade(answer)
     if not isinstance(answer, str) or "<?php" not in answer:
         return Mark(False, "Pass a Python function, or a string of PHP that starts with <?php.")
+    if os.name != "posix":
+        return Mark(False, "On Windows, PHP answers need WSL. You can also answer in Python.")
     if not has_php():
         return Mark(False, f"{MISSING}\nYou can also solve this exercise in Python.")
     with tempfile.TemporaryDirectory() as folder:

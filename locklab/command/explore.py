@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
 import re
 import sys
 import traceback
@@ -75,6 +76,7 @@ def run(args: argparse.Namespace) -> int:
     files = [*args.save, *([args.html] if args.html is not None else [])]
     try:
         with interrupt_on_termination(), using_flags(explore_options.FLAGS):
+            _check_platform()
             _check_outputs(files)
             if reason := clock.unavailable_reason():
                 streams.write(sys.stderr, f"The program runs on the real clock here ({reason}).\n")
@@ -92,6 +94,11 @@ def run(args: argparse.Namespace) -> int:
     except Exception as error:  # Python's own exit code, 1, would mean "violated"
         streams.write(sys.stderr, traceback.format_exc())
         _exit_not_run(f"this is a bug in Lock Lab, please report it: {type(error).__name__}")
+
+
+def _check_platform() -> None:
+    if os.name != "posix":
+        raise LabkitError("checking a program needs Linux or macOS. On Windows, run it in WSL.")
 
 
 def _check_outputs(files: list[Path]) -> None:

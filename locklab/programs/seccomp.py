@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
-import fcntl
 import functools
 import os
 import platform
@@ -16,10 +15,14 @@ import re
 import socket
 import struct
 import subprocess
+import sys
 from pathlib import Path
 from typing import NamedTuple
 
 from locklab.programs.clock import LIBC
+
+if sys.platform != "win32":  # Windows imports this module too, but never installs a filter
+    import fcntl
 
 PR_SET_NO_NEW_PRIVS = 38
 SECCOMP_SET_MODE_FILTER = 1
