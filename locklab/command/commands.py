@@ -59,6 +59,8 @@ def _dispatch(arguments: list[str] | None, prog: str, description: str | None, d
         if name in arguments:  # adding a command's options may import its dependencies
             add_arguments(command)
     options, unknown = parser.parse_known_args(arguments)
+    if unknown and options.run is lock_store:  # a stray argument may contain a password
+        options.parser.error("expected one URL and no options. Put the URL in quotes.")
     if unknown:  # report through the subparser, which has its own usage and exit code
         options.parser.error(_unrecognized(options.parser, unknown))
     handler: Run = options.run
@@ -197,7 +199,7 @@ def explore_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def lock_store(chosen: argparse.Namespace) -> int:
-    """Check a Redis configuration. Return 0 for no risks, 1 for risks, or 2 if the check fails."""
+    """Check a Redis configuration. Return 0 for no risks, 1 for risks, or 2 for no verdict."""
     from locklab.engine.model.errors import LabkitError
     from locklab.servers.lock_store import check_lock_store
 
@@ -211,7 +213,7 @@ def lock_store(chosen: argparse.Namespace) -> int:
         print(error)
         return 2
     print(store)
-    return 1 if store.risks else 0
+    return store.exit_code
 
 
 def lock_store_arguments(parser: argparse.ArgumentParser) -> None:

@@ -2,7 +2,9 @@
 
 Call `check_lock_store("redis://localhost:6379")`, or use the `lock-store` command.
 
+    urls      parses the URLs of Laravel, Symfony, Predis and redis-py
     reading   queries the server, using only INFO, CONFIG GET and COMMAND INFO
+    failures  explains why a server could not be checked
     findings  classifies the settings and formats the report
     texts     the explanation and advice for each classification
 """

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import contextlib
 import re
+from collections.abc import Iterator
 from typing import Any
 
 import redis
-from redis.connection import parse_url
 
-from locklab.engine.model.errors import LabkitError
+from locklab.servers.lock_store import failures
 from locklab.servers.lock_store.findings import LockStore, ServerConfig, assess
+from locklab.servers.lock_store.urls import NotChecked, Target, parse_target
 from locklab.servers.server import CLIENT_OPTIONS
 from locklab.stores.server_process import TIMEOUT_S
 
@@ -31,92 +32,101 @@ SETTINGS = (
 RELEASE_COMMANDS = ("DELEX", "DELIFEQ")
 
 
-class NotChecked(LabkitError):
-    """The server's configuration could not be read."""
-
-
 def check_lock_store(url: str) -> LockStore:
     """Check whether a server's configuration is suitable for locks, without changing anything.
 
     Args:
         url: such as "redis://user:password@localhost:6379/0", "rediss://..." or "unix:///path".
+            The forms of Laravel, Symfony and Predis also work.
 
     Raises:
-        NotChecked: if the URL is invalid, the server is unreachable, or INFO is not permitted.
+        NotChecked: if the URL is invalid, the server is unreachable or is a Sentinel, or INFO is
+            not permitted.
     """
-    address = _display_address(url)
-    settings = {**CLIENT_OPTIONS, "socket_timeout": TIMEOUT_S, "socket_connect_timeout": TIMEOUT_S}
-    client = redis.Redis.from_url(url, **{**settings, "protocol": 2, "decode_responses": True})
-    with contextlib.closing(client):
-        return assess(_read_config(client, address))
-
-
-def _display_address(url: str) -> str:
-    """Return the server's address without credentials.
-
-    An unescaped /, ? or # in a password makes the parser treat part of the password as the host or
-    port. The error for a malformed URL therefore quotes none of it.
-    """
+    target = parse_target(url)
+    # A pool would sometimes reject a new TLS 1.3 connection, because it mistakes the server's
+    # session tickets for an unread reply.
+    connection = target.connection_class(
+        **{"socket_timeout": TIMEOUT_S, "socket_connect_timeout": TIMEOUT_S, **target.options},
+        **CLIENT_OPTIONS,
+        protocol=2,
+        decode_responses=True,
+        encoding_errors="replace",
+    )
     try:
-        parts = parse_url(url)
-        malformed = "path" not in parts and re.search("://[^/?#]*[/?#].*@", url) is not None
-    except (ValueError, AttributeError, TypeError):
-        malformed = True
-    if malformed:
-        raise NotChecked(
-            "This is not a valid Redis URL. Use redis://localhost:6379 or, with a password, "
-            "redis://:password@localhost:6379/0 (rediss:// for TLS). Percent-encode the password: "
-            "write @ as %40, / as %2F, # as %23, ? as %3F and % as %25."
-        ) from None
-    if "path" in parts:
-        return str(parts["path"])
-    return f"{parts.get('host', 'localhost')}:{parts.get('port', 6379)}"
+        return assess(_read_config(connection, target))
+    finally:
+        connection.disconnect()
 
 
-def _read_config(client: redis.Redis, address: str) -> ServerConfig:
+def _read_config(connection: redis.Connection, target: Target) -> ServerConfig:
+    with _explaining(target, failures.while_connecting):
+        connection.connect()
+    with _explaining(target, failures.while_logging_in):
+        _log_in(connection, target.logins)
+    with _explaining(target, failures.while_reading):
+        text = _call(connection, "INFO")
+        if not isinstance(text, str):
+            raise redis.InvalidResponse
+    info = _parse_info(text)
+    if "sentinel" in (info.get("redis_mode"), info.get("server_mode")):
+        raise _not_checked(target, failures.is_a_sentinel(info))
+    settings: dict[str, str | None] = dict.fromkeys(SETTINGS)
+    release_commands = None
+    # Some proxies close the connection on a forbidden command. The rest is then unknown.
+    with contextlib.suppress(redis.RedisError):
+        for name in SETTINGS:
+            settings[name] = _setting(connection, name)
+        release_commands = _release_commands(connection)
+    sections = frozenset(re.findall(r"(?m)^# *(\w+)", text.lower()))
+    return ServerConfig(target.address, info, settings, release_commands, sections)
+
+
+@contextlib.contextmanager
+def _explaining(target: Target, explain: failures.Explain) -> Iterator[None]:
     try:
-        info: dict[str, Any] = client.info()
-    except redis.AuthenticationError:
-        reason = "the user name or password is missing or wrong"
-    except redis.exceptions.NoPermissionError:
-        reason = (
-            "this user may not run INFO. An administrator can allow it: "
-            "ACL SETUSER name +info +config|get +command|info"
-        )
-    except redis.exceptions.BusyLoadingError:
-        reason = "it is still loading its data. Try again shortly"
-    except (redis.ConnectionError, redis.TimeoutError, redis.InvalidResponse, OSError) as error:
-        reason = f"no Redis server responded ({_error_text(error)})"
-    except redis.RedisError as error:
-        reason = f"INFO returned an error ({_error_text(error)})"
-    else:
-        return ServerConfig(
-            address,
-            info,
-            {name: _setting(client, name) for name in SETTINGS},
-            _release_commands(client),
-        )
-    raise NotChecked(f"The server at {address} could not be checked: {reason}.")
+        yield
+    except (redis.RedisError, OSError, ValueError) as error:
+        raise _not_checked(target, explain(error, target)) from None
 
 
-def _error_text(error: Exception) -> str:
-    return str(error).rstrip(".") or type(error).__name__
+def _not_checked(target: Target, reason: str) -> NotChecked:
+    return NotChecked(f"The server at {target.address} could not be checked: {reason}.")
 
 
-def _setting(client: redis.Redis, name: str) -> str | None:
+def _call(connection: redis.Connection, *command: str) -> Any:
+    connection.send_command(*command)
+    return connection.read_response()
+
+
+def _log_in(connection: redis.Connection, logins: tuple[tuple[str, ...], ...]) -> None:
+    """Try each login until one is accepted. Raise the error of the last one."""
+    for login in logins[:-1]:
+        with contextlib.suppress(redis.AuthenticationError, redis.ResponseError):
+            _call(connection, "AUTH", *login)
+            return
+    if logins:
+        _call(connection, "AUTH", *logins[-1])
+
+
+def _parse_info(text: str) -> dict[str, Any]:
+    """Return INFO's fields as strings. A value such as "keys=3,expires=1" becomes a dict."""
+    return {
+        name: dict(re.findall(r"([^,=]+)=([^,]*)", value)) if "=" in value else value
+        for name, value in re.findall(r"(?m)^(\w+):([^\r\n]*)", text)
+    }
+
+
+def _setting(connection: redis.Connection, name: str) -> str | None:
     """Return a setting, or None if it does not exist or CONFIG GET is forbidden."""
-    try:
-        reply: dict[str, str] = client.config_get(name)  # type: ignore[assignment]
-    except redis.ResponseError:
-        return None
-    return reply.get(name)
+    with contextlib.suppress(redis.ResponseError):
+        match _call(connection, "CONFIG", "GET", name):
+            case [key, str() | int() as value] if key == name:
+                return str(value)
+    return None
 
 
-def _release_commands(client: redis.Redis) -> tuple[str, ...] | None:
-    """Return the supported compare-and-delete commands, or None if COMMAND INFO fails."""
-    try:
-        reply: Any = client.execute_command("COMMAND INFO", *RELEASE_COMMANDS)
-    except redis.ResponseError:
-        return None
-    listed = str(reply).lower()
+def _release_commands(connection: redis.Connection) -> tuple[str, ...]:
+    """Return the supported compare-and-delete commands."""
+    listed = str(_call(connection, "COMMAND", "INFO", *RELEASE_COMMANDS)).lower()
     return tuple(name for name in RELEASE_COMMANDS if name.lower() in listed)

@@ -10,6 +10,7 @@ _CRASH_ADVICE = (
     f"appendfsync always and no-appendfsync-on-rewrite no; or {_USE_FENCING}"
 )
 _DEDICATED_SERVER = "use a dedicated server for locks"
+_LOOK_IT_UP = "check the server's configuration file or your provider's console"
 
 #: Maps "topic: case" to (level, explanation, recommendation). The recommendation may be empty.
 ASSESSMENTS = {
@@ -17,6 +18,12 @@ ASSESSMENTS = {
         RISK,
         "A replica rejects writes, and its copy of a lock lags behind the primary.",
         "acquire locks on the primary, and run this check there too",
+    ),
+    "cluster: one node": (
+        UNKNOWN,
+        "This server is part of a Redis Cluster. A lock's key decides which primary stores it, "
+        "and each node has its own settings and replicas.",
+        "run this check on every primary that CLUSTER NODES lists",
     ),
     "eviction: never, with a limit": (
         GOOD,
@@ -39,6 +46,11 @@ ASSESSMENTS = {
         "is still held can be evicted while cache entries without a TTL are kept.",
         f"{_DEDICATED_SERVER}, with maxmemory-policy noeviction",
     ),
+    "eviction: observed": (
+        RISK,
+        "The server has already evicted keys, so it may also evict a lock that is still held.",
+        f"{_DEDICATED_SERVER}, with maxmemory-policy noeviction",
+    ),
     "eviction: no memory limit": (
         NOTE,
         "Nothing is evicted while maxmemory is unset. If a limit is set later, this policy "
@@ -48,7 +60,7 @@ ASSESSMENTS = {
     "eviction: unknown": (
         UNKNOWN,
         "Under any policy except noeviction, a lock can be evicted when memory is full.",
-        "check the server's configuration file or your provider's console",
+        _LOOK_IT_UP,
     ),
     "persistence: always": (
         GOOD,
@@ -85,10 +97,16 @@ ASSESSMENTS = {
         "previous holder is still working.",
         _CRASH_ADVICE,
     ),
+    "persistence: no append-only file": (
+        RISK,
+        "A crash loses every lock acquired since the last snapshot, or all locks if the server "
+        "saves no snapshots.",
+        _CRASH_ADVICE,
+    ),
     "persistence: unknown": (
         UNKNOWN,
         "A restart may lose locks that are still held.",
-        "check the server's configuration file or your provider's console",
+        _LOOK_IT_UP,
     ),
     "replicas: none": (
         NOTE,
@@ -109,6 +127,23 @@ ASSESSMENTS = {
         "again. A primary isolated by a network partition keeps granting locks until "
         "min-replicas-max-lag has passed. WAIT reduces the risk but does not remove it.",
         _USE_FENCING,
+    ),
+    "replicas: disconnected": (
+        UNKNOWN,
+        "No replica is connected now, but the server has recently taken part in replication. A "
+        "failover to a disconnected replica would lose locks.",
+        "find out whether a replica is down, and run this check again when it is back",
+    ),
+    "replicas: unknown": (
+        UNKNOWN,
+        "The server does not report its replicas. A managed service may still replicate "
+        "asynchronously, and then a failover can lose a lock.",
+        f"check your provider's documentation, or {_USE_FENCING}",
+    ),
+    "other keys: unknown": (
+        UNKNOWN,
+        "If the server also holds a cache, flushing the cache can delete the locks too.",
+        _DEDICATED_SERVER,
     ),
     "other keys: none": (GOOD, "The server holds no other data that might need to be flushed.", ""),
     "other keys: with a TTL": (

@@ -25,14 +25,39 @@ SETTINGS = {
 FORBIDDEN = dict.fromkeys(SETTINGS)
 
 
-def found(about, *, info=None, settings=None, releases=()):
-    return assess(
-        ServerConfig("here", QUIET | (info or {}), SETTINGS | (settings or {}), releases)
-    )[about]
+def found(about, *, info=None, settings=None, releases=(), sections=("keyspace",)):
+    """Assess a quiet server with these changes. None removes a field from INFO."""
+    info = {name: value for name, value in (QUIET | (info or {})).items() if value is not None}
+    settings = SETTINGS | (settings or {})
+    return assess(ServerConfig("here", info, settings, releases, frozenset(sections)))[about]
 
 
 CASES = [
     ("role", {"info": {"role": "slave"}}, "role: replica", "this server is a replica"),
+    (
+        "cluster",
+        {"info": {"cluster_enabled": 1}},
+        "cluster: one node",
+        "only this node was checked",
+    ),
+    (
+        "eviction",
+        {"settings": FORBIDDEN, "info": {"maxmemory_policy": "volatile-lru", "maxmemory": None}},
+        "eviction: with a TTL",
+        "maxmemory-policy volatile-lru, maxmemory unknown",
+    ),
+    (
+        "eviction",
+        {"settings": {"maxmemory-policy": "allkeys-lru"}, "info": {"evicted_keys": 5}},
+        "eviction: any key",
+        "maxmemory-policy allkeys-lru, no maxmemory, 5 keys evicted since it started",
+    ),
+    (
+        "eviction",
+        {"settings": FORBIDDEN, "info": {"maxmemory": "1gb", "evicted_keys": 5}},
+        "eviction: observed",
+        "maxmemory-policy unknown, maxmemory unknown, 5 keys evicted since it started",
+    ),
     ("eviction", {}, "eviction: never", "maxmemory-policy noeviction, no maxmemory"),
     (
         "eviction",
@@ -107,7 +132,24 @@ CASES = [
         'appendonly no, save "3600 1"',
     ),
     ("persistence", {}, "persistence: none", 'appendonly no, save ""'),
-    ("persistence", {"settings": FORBIDDEN}, "persistence: unknown", "appendonly no, save unknown"),
+    (
+        "persistence",
+        {"settings": FORBIDDEN},
+        "persistence: no append-only file",
+        "appendonly no, save unknown",
+    ),
+    (
+        "persistence",
+        {"settings": {"appendonly": None}, "info": {"aof_enabled": None}},
+        "persistence: unknown",
+        'appendonly unknown, save ""',
+    ),
+    (
+        "persistence",
+        {"settings": {"appendonly": "yes", "appendfsync": "managed"}},
+        "persistence: unknown",
+        "appendonly yes, appendfsync managed",
+    ),
     (
         "persistence",
         {"settings": FORBIDDEN, "info": {"aof_enabled": 1}},
@@ -127,6 +169,29 @@ CASES = [
         "replicas: minimum required",
         "2 connected, min-replicas-to-write 1",
     ),
+    ("replicas", {"info": {"role": "slave"}}, "replicas: some", "this server replicates a primary"),
+    (
+        "replicas",
+        {"settings": {"min-replicas-to-write": "1"}},
+        "replicas: minimum required",
+        "0 connected, min-replicas-to-write 1",
+    ),
+    (
+        "replicas",
+        {"info": {"repl_backlog_active": 1}},
+        "replicas: disconnected",
+        "0 connected, min-replicas-to-write 0, replication backlog active",
+    ),
+    (
+        "replicas",
+        {"info": {"connected_slaves": None}},
+        "replicas: unknown",
+        "number unknown, min-replicas-to-write 0",
+    ),
+    *[
+        ("other keys", said, "other keys: unknown", "the server does not report its key counts")
+        for said in ({"sections": ()}, {"info": {"db0": {"keys": 3}}}, {"info": {"db0": "3"}})
+    ],
     ("other keys", {}, "other keys: none", "0 in total, 0 without a TTL"),
     (
         "other keys",
@@ -152,7 +217,7 @@ CASES = [
         "release: known",
         "DELEX or a script that compares and deletes",
     ),
-    ("release", {"releases": None}, "release: unknown", "COMMAND INFO is not permitted"),
+    ("release", {"releases": None}, "release: unknown", "COMMAND INFO is not available"),
 ]
 
 
@@ -179,7 +244,7 @@ def test_the_report_counts_risks_and_unknowns():
     assert text.startswith(
         "Valkey 9.1.2 at db.example:6379: suitability for locks\n\nunknown  evic"
     )
-    assert text.endswith("0 risks, 3 unknown. This check is read-only.")
+    assert text.endswith("1 risk, 3 unknown. This check is read-only.")
     assert max(map(len, text.splitlines())) <= 96
     with pytest.raises(KeyError, match="there are findings about eviction, persistence"):
         store["evictions"]

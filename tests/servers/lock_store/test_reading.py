@@ -11,6 +11,7 @@ import pytest
 
 from locklab.servers.failover import command_sender, temporary_tcp_port
 from locklab.servers.lock_store import check_lock_store, reading
+from locklab.servers.server import wait_until
 
 ALLOWED = ("+info", "+config|get", "+command|info", "+select")
 
@@ -50,6 +51,12 @@ def test_a_cache_with_a_replica_has_risks(own_server):
         assert len(check_lock_store(own_server.url).risks) == 4
         assert levels(own_server.url)["replicas"] == "risk"
         assert check_lock_store(other.url)["role"].observed == "this server is a replica"
+        assert levels(other.url)["replicas"] == "risk"
+        ask((b"REPLICAOF", b"NO", b"ONE"))
+        wait_until(
+            lambda: not client.info("replication")["connected_slaves"], "It is still connected."
+        )
+        assert levels(own_server.url)["replicas"] == "unknown"
 
 
 def test_a_read_only_user_is_sufficient(own_server):
@@ -64,7 +71,7 @@ def test_a_read_only_user_is_sufficient(own_server):
         client.execute_command("ACL", "SETUSER", "reader", "-config", "-command")
         assert levels(url) == {
             "eviction": "good",
-            "persistence": "unknown",
+            "persistence": "risk",
             "replicas": "note",
             "other keys": "good",
             "release": "unknown",
@@ -89,6 +96,12 @@ def test_a_read_only_user_is_sufficient(own_server):
         "redis://user:123/s3cret@host",
         "redis://:s3#cret@host:6379",
         "redis://:12?s3cret@host",
+        "redis:///s3cret@host",
+        "redis:s3cret",
+        "unix://:s3/cret@/redis.sock",
+        "unix:///redis.sock&password=s3cret",
+        "redis://host,password=s3cret",
+        "redis://:s3cret@a..b",
     ],
 )
 def test_an_invalid_url_is_not_echoed(url):
