@@ -38,7 +38,7 @@ def main(arguments: list[str] | None = None) -> int:
     try:
         for line in _run(options):
             print(line, flush=True)
-    except WorkbookError as error:
+    except (WorkbookError, OSError) as error:
         print(f"labkit.workbook: {error}", file=sys.stderr)
         return 1
     if options.command == "open":

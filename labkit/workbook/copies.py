@@ -2,22 +2,19 @@
 
 The copies have no outputs, which would reveal the answers, and editing them cannot cause a merge
 conflict. Unedited copies are updated automatically. A copy with edits or outputs is never
-overwritten: it is either left in place or renamed as a backup.
+lost: it is either left in place or saved as a backup. Nothing is written if nothing has changed, so
+an up-to-date folder may be read-only.
 """
 
+import contextlib
 import hashlib
 import json
-from itertools import count
+from collections.abc import Iterator
 from pathlib import Path
 
 from labkit.workbook import manual
-from labkit.workbook.files import (
-    chapter_number,
-    command,
-    find_by_number,
-    originals,
-    write_atomically,
-)
+from labkit.workbook.files import WorkbookError, chapter_number, command, find_by_number, originals
+from locklab.engine.model.writing import make_folder, write_atomically, write_with_backup
 
 RECORD = ".handed-out.json"  # maps each file to the fingerprint of the version last copied
 OLD_FOLDER = "more/"  # earlier releases put chapters 05b to 09 here
@@ -25,19 +22,20 @@ OLD_FOLDER = "more/"  # earlier releases put chapters 05b to 09 here
 
 def update(source: Path, copies: Path) -> list[str]:
     """Create or update the working copies, and return messages for the reader."""
-    folder = _WorkingCopies(source, copies)
-    messages = [line for original in originals(source) for line in folder.update(original)]
-    messages += folder.retire_old_folder()
-    folder.save_record()
-    return messages
+    notebooks, folder = originals(source), _WorkingCopies(source, copies)
+    with folder.changing():
+        for original in notebooks:
+            folder.update(original)
+        folder.retire_old_folder()
+    return folder.messages
 
 
 def reset(number: str, source: Path, copies: Path) -> list[str]:
     """Replace one working copy with the original, backing up the reader's work."""
-    folder, original = _WorkingCopies(source, copies), find_by_number(number, originals(source))
-    messages = folder.install(original)
-    folder.save_record()
-    return [f"{copies.name}/{original.name} was reset.", *messages]
+    original, folder = find_by_number(number, originals(source)), _WorkingCopies(source, copies)
+    with folder.changing():
+        folder.install(original, f"{copies.name}/{original.name} was reset.")
+    return folder.messages
 
 
 def most_recently_used(copies: Path) -> Path | None:
@@ -71,25 +69,45 @@ class _WorkingCopies:
     """The reader's folder and the record of which versions were copied into it."""
 
     def __init__(self, source: Path, folder: Path) -> None:
-        folder.mkdir(parents=True, exist_ok=True)
-        self._folder, self._record = folder, _read_record(folder)
+        self._project, self._folder, self._record = source.parent, folder, _read_record(folder)
         self._in_clone = source.parent.resolve() == folder.parent.resolve()
-        if not self._in_clone:
-            manual.copy(source.parent, folder, self._record)
+        self.messages: list[str] = []
 
-    def retire_old_folder(self) -> list[str]:
+    @contextlib.contextmanager
+    def changing(self) -> Iterator[None]:
+        """Prepare the folder for changes, and afterward record those that succeeded.
+
+        Raises:
+            WorkbookError: a file cannot be written. The message names any backups made before.
+        """
+        try:
+            make_folder(self._folder)
+            try:
+                if not self._in_clone:
+                    manual.copy(self._project, self._folder, self._record)
+                yield
+            finally:
+                self._save_record()
+        except OSError as error:
+            problem = (
+                f"cannot update {error.filename or self._folder}: {error.strerror}. None of your "
+                f"work was lost. Make sure that {self._folder.absolute()} can be written to and "
+                "that the disk has free space, then try again."
+            )
+            raise WorkbookError(" ".join([problem, *self.messages])) from error
+
+    def retire_old_folder(self) -> None:
         """Stop tracking the notebooks in the old subfolder. The files stay as they are."""
         retired = [name for name in self._record if name.startswith(OLD_FOLDER)]
-        if not retired:
-            return []
         for name in retired:
             del self._record[name]
-        return [
-            f"All chapters are now in {self._folder.name}/. Your earlier copies in {OLD_FOLDER} "
-            "are unchanged; delete that folder when you no longer need them."
-        ]
+        if retired:
+            self.messages.append(
+                f"All chapters are now in {self._folder.name}/. Your earlier copies in "
+                f"{OLD_FOLDER} are unchanged; delete that folder when you no longer need them."
+            )
 
-    def update(self, original: Path) -> list[str]:
+    def update(self, original: Path) -> None:
         """Copy the latest version of a notebook, unless the reader has edited their copy."""
         name = original.name
         target, recorded = self._folder / name, self._record.get(name)
@@ -97,34 +115,36 @@ class _WorkingCopies:
         current = fingerprint(_read(target)) if target.exists() else None
         if current == latest:
             self._record[name] = latest
-            return []
-        if current in (None, recorded):
-            notice = f"{name} was updated to the latest version."
-            return ([notice] if current else []) + self.install(original)
-        if recorded == latest:
-            return []
-        return [
-            f"{name} has a new version; yours is kept, because you edited it. To get the new one"
-            f" (yours stays beside it): {command('reset ' + chapter_number(target))}"
-        ]
+        elif current is None:
+            self.install(original)
+        elif current == recorded:
+            self.install(original, f"{name} was updated to the latest version.")
+        elif recorded != latest:
+            self.messages.append(
+                f"{name} has a new version; yours is kept, because you edited it. To get the new"
+                f" one (yours stays beside it): {command('reset ' + chapter_number(target))}"
+            )
 
-    def install(self, original: Path) -> list[str]:
+    def install(self, original: Path, *notices: str) -> None:
         """Write a clean copy, first backing up the existing one if it has edits or outputs."""
-        name, messages = original.name, []
-        target = self._folder / name
-        if target.exists() and _has_reader_changes(_read(target), self._record.get(name)):
-            backup = _backup_path(target)
-            target.rename(backup)
-            messages = [f"Your previous copy is saved as {backup.name}."]
-        text = self._text(original)
-        write_atomically(target, strip_outputs(text))
-        self._record[name] = fingerprint(text)
-        return messages
+        name, text = original.name, self._text(original)
+        clean = strip_outputs(text)
 
-    def save_record(self) -> None:
-        """Save the fingerprints of the copied versions."""
-        text = json.dumps(self._record, indent=1, sort_keys=True)
-        write_atomically(self._folder / RECORD, text + "\n")
+        def needs_backup(content: bytes) -> bool:
+            old = content.decode("utf-8", "replace")
+            # A concurrent process may have written the clean copy already.
+            return old != clean and _has_reader_changes(old, self._record.get(name))
+
+        backup = write_with_backup(self._folder / name, clean, needs_backup)
+        self._record[name] = fingerprint(text)
+        self.messages += notices
+        if backup:
+            self.messages.append(f"Your previous copy is saved as {backup.name}.")
+
+    def _save_record(self) -> None:
+        if self._record != _read_record(self._folder):
+            text = json.dumps(self._record, indent=1, sort_keys=True)
+            write_atomically(self._folder / RECORD, text + "\n")
 
     def _text(self, original: Path) -> str:
         """The notebook, with links that work from the reader's folder."""
@@ -137,11 +157,6 @@ def _has_reader_changes(notebook: str, recorded: str | None) -> bool:
     return fingerprint(notebook) != recorded or any(
         cell.get("outputs") for cell in json.loads(notebook)["cells"]
     )
-
-
-def _backup_path(path: Path) -> Path:
-    names = (path.with_name(f"{path.stem}.old-{number}{path.suffix}") for number in count(1))
-    return next(name for name in names if not name.exists())
 
 
 def _read_record(copies: Path) -> dict[str, str]:

@@ -1,6 +1,5 @@
-"""Locate the original notebooks, look them up by chapter number, and write files atomically."""
+"""Locate the original notebooks, and look them up by chapter number."""
 
-import os
 import sys
 from pathlib import Path
 
@@ -15,7 +14,7 @@ class WorkbookError(Exception):
 
 def in_project() -> bool:
     """Whether the current directory is a checkout, whose notebooks then take precedence."""
-    return Path("lab.py").exists()
+    return Path("lab.py").is_file() and Path("labkit", "workbook").is_dir()
 
 
 def source() -> Path:
@@ -56,10 +55,3 @@ def find_by_number(number: str, notebooks: list[Path]) -> Path:
             return known[name]
     problem = f"there is no notebook '{number}'." if number else "which notebook?"
     raise WorkbookError(f"{problem} Choose from: {', '.join(known)}.")
-
-
-def write_atomically(path: Path, text: str) -> None:
-    """Write through a temporary file, so that an interruption cannot truncate a notebook."""
-    temporary = path.with_name(path.name + ".part")
-    temporary.write_text(text, encoding="utf-8", newline="\n")
-    os.replace(temporary, path)

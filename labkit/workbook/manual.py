@@ -6,10 +6,16 @@ directory in which it was started.
 
 import hashlib
 import os
+import posixpath
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
+from locklab.engine.model.writing import make_folder, read_if_present, write_atomically
+
 FOLDER = "manual"
+_PARTS = ("docs", "examples")
+_LINK_TO_PARENT = re.compile(r"\[(?P<text>[^][]*)\]\((?P<path>\.\./[^)#\s]*)(?P<anchor>#[^)]*)?\)")
 
 
 def copy(project: Path, destination: Path, checksums: dict[str, str]) -> None:
@@ -19,13 +25,18 @@ def copy(project: Path, destination: Path, checksums: dict[str, str]) -> None:
         checksums: file -> checksum of the version last copied. Updated in place.
     """
     for original in _files(project):
-        name = f"{FOLDER}/{original.relative_to(project).as_posix()}"
+        page = original.relative_to(project).as_posix()
+        name, content = f"{FOLDER}/{page}", original.read_bytes()
+        if original.suffix == ".md":
+            content = _relink(content.decode("utf-8"), page).encode("utf-8")
         target = destination / name
-        if target.exists() and _checksum(target.read_bytes()) != checksums.get(name):
-            continue
-        content = original.read_bytes().replace(b"](../notebooks/", b"](../../")
-        target.parent.mkdir(parents=True, exist_ok=True)
-        target.write_bytes(content)
+        current = read_if_present(target)
+        if current != content:
+            # An empty file is not an edit: earlier releases left one when they were interrupted.
+            if current and _checksum(current) != checksums.get(name):
+                continue
+            make_folder(target.parent)
+            write_atomically(target, content)
         checksums[name] = _checksum(content)
 
 
@@ -34,8 +45,25 @@ def redirect_links(notebook: str) -> str:
     return notebook.replace("](../", f"]({FOLDER}/")
 
 
+def _relink(markdown: str, page: str) -> str:
+    """Point a page's links at the reader's notebooks, and name the files that are not copied."""
+
+    def replace(link: re.Match[str]) -> str:
+        path = posixpath.normpath(f"{page}/../{link['path']}")
+        part = path.partition("/")[0]
+        if part == "notebooks":
+            return link[0].replace("../notebooks", "../..")
+        if part in _PARTS:
+            return link[0]
+        if path.endswith(link["text"].strip("`")):
+            return f"`{path}` in the repository"
+        return f"{link['text']} (`{path}` in the repository)"
+
+    return _LINK_TO_PARENT.sub(replace, markdown)
+
+
 def _files(project: Path) -> Iterator[Path]:
-    for part in ("docs", "examples"):
+    for part in _PARTS:
         for folder, subfolders, names in os.walk(project / part):
             subfolders[:] = set(subfolders) - {"node_modules", "__pycache__"}
             yield from (Path(folder, name) for name in names)

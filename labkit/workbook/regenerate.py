@@ -14,7 +14,8 @@ from nbclient.exceptions import CellExecutionError, CellTimeoutError, DeadKernel
 from traitlets.config import Config
 
 from labkit.recorded import MODE_VARIABLE
-from labkit.workbook.files import WorkbookError, write_atomically
+from labkit.workbook.files import WorkbookError
+from locklab.engine.model.writing import write_atomically
 
 # A widget view contains a random ID, so only its text and HTML fallbacks are saved.
 NOT_STORED = ("application/vnd.jupyter.widget-view+json",)

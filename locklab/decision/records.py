@@ -12,7 +12,8 @@ from locklab.decision.view import document, markdown
 from locklab.decision.view.strings import design_id
 from locklab.decision.view.text import printable
 from locklab.engine.model.errors import LabkitError
-from locklab.ttl.files.text import reason, replace_surrogates, write_new
+from locklab.engine.model.writing import write_new
+from locklab.ttl.files.text import reason, replace_surrogates
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -40,7 +41,8 @@ class Record:
             base = Path(path).expanduser()
             base = base.with_suffix("") if base.suffix in (".md", ".json") else base
             files = {base.with_name(base.name + suffix): text for suffix, text in texts.items()}
-            write_new(files)
+            # The JSON goes first, because it can be reopened if the process is killed after it.
+            write_new(dict(sorted(files.items(), key=lambda file: file[0].suffix != ".json")))
         except FileExistsError as error:
             raise LabkitError(f"{error} already exists. Choose another name.") from None
         except (OSError, RuntimeError, ValueError) as error:

@@ -1,5 +1,6 @@
 """The reader's copies are updated from the originals without losing the reader's work."""
 
+import errno
 import json
 import os
 import re
@@ -34,7 +35,8 @@ class Project:
     def __init__(self, folder: Path) -> None:
         self.source, self.copies = folder / "notebooks", folder / "my-notebooks"
         self.source.mkdir()
-        (folder / "lab.py").touch()  # marks the project folder
+        (folder / "lab.py").touch()
+        (folder / "labkit" / "workbook").mkdir(parents=True)
         self.original, self.mine = self.source / NAME, self.copies / NAME
         self.publish("print(1)")
 
@@ -184,6 +186,7 @@ def test_the_command_line_reports_errors_without_a_traceback(tmp_path, monkeypat
 
 
 def test_outside_the_project_the_packaged_notebooks_are_copied(tmp_path, monkeypatch, capsys):
+    (tmp_path / "lab.py").touch()  # the reader's own file
     (tmp_path / "notebooks").mkdir()
     (tmp_path / "notebooks" / "01-of-somebody-else.ipynb").touch()
     monkeypatch.chdir(tmp_path)
@@ -280,3 +283,135 @@ def test_the_most_recently_edited_notebook_is_found(reader):
         (reader / name).write_text(notebook("mine"))
         os.utime(reader / name, (number, number))
     assert copies.most_recently_used(reader) == reader / "09-test-and-watch.ipynb"
+
+
+def test_the_copied_manual_has_no_dead_links(reader):
+    copies.update(ROOT / "notebooks", reader)
+    dead = [
+        f"{page.name}: {target}"
+        for page in (reader / "manual").rglob("*.md")
+        for target in re.findall(r"\]\((\.\./[^)#]+)", page.read_text("utf-8"))
+        if not (page.parent / target).exists()
+    ]
+    assert dead == []
+
+
+def test_an_empty_page_is_restored(reader):
+    copies.update(ROOT / "notebooks", reader)
+    page = reader / "manual/docs/laravel.md"
+    content = page.read_bytes()
+    page.write_bytes(b"")
+    copies.update(ROOT / "notebooks", reader)
+    assert page.read_bytes() == content
+
+
+def test_an_up_to_date_folder_is_not_written_to(reader):
+    copies.update(ROOT / "notebooks", reader)
+    paths = [reader, *reader.rglob("*")]
+    for path in paths:
+        os.utime(path, (0, 0))
+    copies.update(ROOT / "notebooks", reader)
+    assert [path for path in paths if path.stat().st_mtime] == []
+
+
+def test_a_page_is_still_updated_after_a_start_that_was_killed_before_recording_it(project):
+    page, reader = project.source.parent / "docs" / "page.md", project.copies / "elsewhere"
+    page.parent.mkdir()
+    page.write_text("first")
+    copies.update(project.source, reader)
+    (reader / copies.RECORD).unlink()
+    copies.update(project.source, reader)
+    page.write_text("second")
+    copies.update(project.source, reader)
+    assert (reader / "manual/docs/page.md").read_text() == "second"
+
+
+def test_a_file_in_place_of_the_folder_is_reported(project, monkeypatch, capsys):
+    monkeypatch.chdir(project.source.parent)
+    project.copies.write_text("mine")
+    assert main(["copy"]) == 1
+    assert "my-notebooks is a file, not a folder" in capsys.readouterr().err
+    assert project.copies.read_text() == "mine"
+
+
+def before_file_operation(monkeypatch, number: int, action) -> list[str]:
+    """Call `action` before the operation with this number. Return the operations so far."""
+    operations = []
+
+    def intercept(name, original):
+        def operation(*arguments):
+            operations.append(name)
+            if len(operations) == number:
+                action()
+            return original(*arguments)
+
+        monkeypatch.setattr(os, name, operation)
+
+    for name in ("fsync", "link", "rename", "replace"):
+        intercept(name, getattr(os, name))
+    return operations
+
+
+@pytest.fixture(params=["hard links", "no hard links"])
+def answers(project, request, monkeypatch) -> str:
+    """The reader's edited copy of an outdated notebook, on each kind of file system."""
+
+    def unsupported(*_):
+        raise OSError(errno.EPERM, "Operation not permitted")
+
+    if request.param == "no hard links":
+        monkeypatch.setattr(os, "link", unsupported)
+    project.update()
+    project.publish("print(2)")
+    project.mine.write_text(notebook("my answers"))
+    return notebook("my answers")
+
+
+#: A reset has at least this many file operations: two each for the copy, the backup and the record.
+OPERATIONS = range(1, 7)
+
+
+@pytest.mark.parametrize("number", OPERATIONS)
+def test_a_concurrent_reset_cannot_destroy_the_answers(project, answers, monkeypatch, number):
+    messages = []
+    before_file_operation(monkeypatch, number, lambda: messages.extend(project.reset()))
+    messages += project.reset()
+    assert set(project.aside().values()) == {answers}
+    assert set(re.findall(r"saved as (\S+)\.", " ".join(messages))) == set(project.aside())
+    assert sum("was reset" in message for message in messages) == 2
+    assert project.code() == "print(2)"
+
+
+@pytest.mark.parametrize("number", [1, 2])
+def test_a_concurrent_first_start_succeeds(project, monkeypatch, number):
+    before_file_operation(monkeypatch, number, project.update)
+    assert project.update() == []
+    assert {path.name for path in project.copies.iterdir()} == {NAME, copies.RECORD}
+
+
+@pytest.mark.parametrize("number", [1, 2, 3])
+def test_work_that_is_saved_during_a_reset_is_backed_up(project, answers, monkeypatch, number):
+    before_file_operation(monkeypatch, number, lambda: project.mine.write_text(notebook("newer")))
+    message = project.reset()[-1]
+    assert project.aside()[message.split()[-1].rstrip(".")] == notebook("newer")
+
+
+@pytest.mark.parametrize("number", OPERATIONS)
+def test_a_full_disk_gives_one_line_and_loses_nothing(
+    project, answers, monkeypatch, capsys, number
+):
+    def fail():
+        if operations[-1] != "link":  # which would only select the fallback
+            raise OSError(errno.ENOSPC, "No space left on device")
+
+    monkeypatch.chdir(project.source.parent)
+    operations = before_file_operation(monkeypatch, number, fail)
+    failed = main(["reset", "01"])
+    output = capsys.readouterr()
+    assert failed == (operations[number - 1] != "link")
+    assert output.err.count("\n") == output.err.count("No space left on device") == failed
+    assert set(project.aside().values()) <= {answers}
+    if project.mine.read_text() != answers:
+        (backup,) = project.aside()
+        assert backup in output.out + output.err
+    assert list(project.copies.glob("*.part")) == []

@@ -20,6 +20,7 @@ def became(tmp_path, monkeypatch) -> list[str]:
     for name in ("02-second.ipynb", "01-first.ipynb"):
         (tmp_path / "notebooks" / name).write_text('{"cells": []}')
     (tmp_path / "lab.py").touch()
+    (tmp_path / "labkit" / "workbook").mkdir(parents=True)
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "argv", ["labkit.workbook"])
     monkeypatch.setenv("JUPYTER_PATH", "")

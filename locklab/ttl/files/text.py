@@ -1,4 +1,4 @@
-"""Read users' text files with encoding detection, and create files without overwriting any.
+"""Read users' text files with encoding detection.
 
 Input is assumed to be UTF-8, UTF-16, UTF-32LE with a byte-order mark, or Windows-1252, which covers
 the usual output of editors, shells and spreadsheets.
@@ -8,11 +8,7 @@ from __future__ import annotations
 
 import codecs
 import contextlib
-import errno
-import os
 import re
-import secrets
-from collections.abc import Mapping
 from pathlib import Path
 
 from locklab.engine.model.errors import LabkitError
@@ -106,52 +102,3 @@ def _repair_surrogates(match: re.Match[str]) -> str:
     with contextlib.suppress(UnicodeError):
         return match[0].encode("utf-8", "surrogateescape").decode(WINDOWS_1252)
     return "?" * len(match[0])
-
-
-def write_new(texts: Mapping[Path, str]) -> None:
-    """Create all of the files or none of them, without overwriting an existing file.
-
-    Raises:
-        FileExistsError: a file already exists. The message is its path.
-        OSError: a file cannot be written. Those already created are removed.
-    """
-    for path in texts:
-        if os.path.lexists(path):
-            raise FileExistsError(path)
-    written: list[Path] = []
-    temporaries = {path: path.with_name(f".{secrets.token_hex(4)}.part") for path in texts}
-    try:
-        for path, text in texts.items():
-            _make_folder(path.parent)
-            with temporaries[path].open("x", encoding="utf-8", newline="\n") as file:
-                file.write(text)
-                file.flush()
-                os.fsync(file.fileno())
-        for path in texts:
-            _rename_new(temporaries[path], path)
-            written.append(path)
-    except BaseException:
-        for path in written:
-            path.unlink(missing_ok=True)
-        raise
-    finally:
-        for temporary in temporaries.values():
-            with contextlib.suppress(OSError):
-                temporary.unlink(missing_ok=True)
-
-
-def _make_folder(folder: Path) -> None:
-    try:
-        folder.mkdir(parents=True, exist_ok=True)
-    except FileExistsError:
-        raise NotADirectoryError(errno.ENOTDIR, f"{folder} is a file, not a folder") from None
-
-
-def _rename_new(temporary: Path, path: Path) -> None:
-    """Give a temporary file its final name, unless that name is taken."""
-    try:
-        os.link(temporary, path)  # unlike a rename, fails atomically if the target exists
-    except FileExistsError:
-        raise FileExistsError(path) from None
-    except OSError:  # a file system without links
-        os.replace(temporary, path)
