@@ -19,18 +19,20 @@ dependencies:
   - nbval>=0.11
   - pytest>=9.0
   # Runtime libraries
-  - redis-py>=8.0,<8.3  # the package that Python imports as redis
-  - hiredis>=3.2
   - h11>=0.16
-  - fakeredis>=2.40,<2.42
-  - lupa>=2.4  # optional dependency of fakeredis, needed for Lua scripts
   - greenlet>=3.2
-  - matplotlib>=3.10
+  - matplotlib-base>=3.10  # without Qt, which would double the download
   - numpy>=2.0
   - prometheus_client>=0.20
   - psycopg>=3.2
   - pymysql>=1.1,<1.3
-  - sqlglot>=30.41,<31
   # Servers
   - redis-server>=7.0  # Linux and macOS only: on Windows delete this line
   - postgresql>=16
+  # conda-forge can be months behind on these. The versions are those of requirements.lock.
+  - pip:
+      - redis==8.2.1
+      - hiredis==3.5.0
+      - fakeredis==2.41.0
+      - lupa==2.8  # optional dependency of fakeredis, needed for Lua scripts
+      - sqlglot==30.41.0

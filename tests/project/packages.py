@@ -1,7 +1,8 @@
 """Find conflicts between pyproject.toml, the lock file and a conda environment file.
 
 The files must specify the same version ranges, and the locked versions must lie within them, so
-that every installation method allows the same versions.
+that every installation method allows the same versions. The conda file's `pip:` section must pin
+the locked versions.
 """
 
 import re
@@ -15,9 +16,9 @@ from packaging.utils import canonicalize_name
 from packaging.version import Version
 
 # Dependencies that have a different name on conda-forge.
-CONDA_NAMES = {"redis": "redis-py", "prometheus-client": "prometheus_client"}
-# Listed only in the conda file: pip, and packages that a pip installation gets indirectly.
-CONDA_ONLY = {"pip", "lupa", "redis-server", "postgresql"}
+CONDA_NAMES = {"matplotlib": "matplotlib-base", "prometheus-client": "prometheus_client"}
+# Listed only in the conda file: pip, and servers that a pip installation gets in another way.
+CONDA_ONLY = {"pip", "redis-server", "postgresql"}
 
 
 def disagreements(pyproject: str, lock: str, conda: str) -> list[str]:
@@ -38,8 +39,12 @@ def lock_against(project: dict, versions: dict[str, set[str]]) -> Iterator[str]:
 
 def conda_against(project: dict, versions: dict[str, set[str]], conda: str) -> Iterator[str]:
     """The conda file has what the notebooks need by pyproject.toml, in the same range."""
-    asked = conda_packages(conda)
-    needed = {CONDA_NAMES.get(r.name, r.name): r for r in requirements(project, "workbook")}
+    asked, pinned = conda_packages(conda), pip_packages(conda)
+    needed = {
+        CONDA_NAMES.get(r.name, r.name): r
+        for r in requirements(project, "workbook")
+        if r.name not in pinned
+    }
     for name in sorted(needed.keys() - asked.keys()):
         yield f"{name} is not in the conda file"
     for name in sorted(asked.keys() - needed.keys() - CONDA_ONLY - {"python"}):
@@ -48,9 +53,9 @@ def conda_against(project: dict, versions: dict[str, set[str]], conda: str) -> I
         if asked[name] != needed[name].specifier:
             yield f"{name}: conda{asked[name]}, pyproject.toml{needed[name].specifier}"
     yield from python_against(project, asked.get("python", SpecifierSet()))
-    for version in sorted(versions.get("lupa", set())):
-        if "lupa" in asked and version not in asked["lupa"]:
-            yield f"the lock has lupa {version}; the conda file asks for lupa{asked['lupa']}"
+    for name, pin in pinned.items():
+        if pin not in {f"=={version}" for version in versions.get(name, ())}:
+            yield f"the conda file has {name}{pin}; the lock has {sorted(versions.get(name, ()))}"
 
 
 def python_against(project: dict, asked: SpecifierSet) -> Iterator[str]:
@@ -76,12 +81,18 @@ def locked(lock: str) -> dict[str, set[str]]:
 
 
 def conda_packages(conda: str) -> dict[str, SpecifierSet]:
-    """Package -> range. A list of pip packages inside would escape the comparison: refused."""
+    """Package -> range, for the packages that come from conda-forge."""
     packages = {}
     for entry in yaml.safe_load(conda)["dependencies"]:
-        if not isinstance(entry, str):
-            raise ValueError(f"only names of conda-forge, please, not {entry}")
-        name, bounds = re.fullmatch(r"([\w.-]+)\s*(.*)", entry).groups()
-        # conda's `=3.12` means any 3.12; everything else is written as pip does.
-        packages[name] = SpecifierSet(re.sub(r"^=(?!=)([\d.]+)$", r"==\1.*", bounds))
+        if isinstance(entry, str):
+            name, bounds = re.fullmatch(r"([\w.-]+)\s*(.*)", entry).groups()
+            # conda's `=3.12` means any 3.12; everything else is written as pip does.
+            packages[name] = SpecifierSet(re.sub(r"^=(?!=)([\d.]+)$", r"==\1.*", bounds))
     return packages
+
+
+def pip_packages(conda: str) -> dict[str, str]:
+    """Package -> version specifier, for the `pip:` section."""
+    sections = [entry for entry in yaml.safe_load(conda)["dependencies"] if isinstance(entry, dict)]
+    listed = [Requirement(line) for section in sections for line in section["pip"]]
+    return {requirement.name: str(requirement.specifier) for requirement in listed}
