@@ -27,9 +27,6 @@ jobs:
       matrix:
         os: [ubuntu-24.04, macos-15]
         python: ["3.11", "3.12", "3.13", "3.14"]
-        include:
-          - os: windows-2025
-            python: "3.12"
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
@@ -40,10 +37,25 @@ jobs:
       - run: python lab.py test
       - run: python lab.py check
 
+  # Windows supports the workbook and the checklist. Many other tests need POSIX processes.
+  windows:
+    runs-on: windows-2025
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.12"
+      - run: python lab.py check
+      - run: >
+          python lab.py test --tier=default --nbval notebooks tests/labkit/exercises
+          tests/project/test_windows.py tests/project/test_layout.py
+
   # `--full` for every change, and `--all` weekly or on request.
   with-programs:
     runs-on: ubuntu-24.04
     container:
+      # .ci/install needs Debian 12.
       image: python:3.11-bookworm
       # Virtual time needs ptrace, and the sandbox tests create network namespaces.
       options: --init --privileged
@@ -54,7 +66,7 @@ jobs:
       - uses: actions/checkout@v6
       - run: git config --global --add safe.directory "$PWD"
       # .ci/install uses micromamba to install MySQL 8.4 and Redis 8.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none

@@ -9,7 +9,14 @@ import tomllib
 import pytest
 import yaml
 
-from tests.project.packages import CONDA_NAMES, conda_packages, disagreements, locked, requirements
+from tests.project.packages import (
+    CONDA_NAMES,
+    conda_packages,
+    disagreements,
+    locked,
+    pip_packages,
+    requirements,
+)
 from tests.project.source import ROOT, modules
 
 PLAN = {"jupyterlab", "redis", "fakeredis", "ipywidgets", "matplotlib", "nbval"}
@@ -35,9 +42,23 @@ def test_the_core_packages_are_listed_in_every_file():
     assert {requirement.name for requirement in requirements(project, "workbook")} >= PLAN
     assert locked(text_of("requirements.lock")).keys() >= PLAN
     for file in CONDA_FILES:
-        named = conda_packages(text_of(file)).keys()
+        named = conda_packages(text_of(file)).keys() | pip_packages(text_of(file)).keys()
         assert named >= {CONDA_NAMES.get(name, name) for name in PLAN}
         assert named >= {"lupa"} | PROGRAMS, "what pip brings by itself has to be spelled out here"
+
+
+def test_packages_that_conda_forge_is_slow_to_update_come_from_pip():
+    assert pip_packages(text_of("binder/environment.yml")).keys() >= {
+        "redis",
+        "fakeredis",
+        "sqlglot",
+    }
+
+
+def test_a_pip_pin_that_differs_from_the_lock_is_reported():
+    conda = re.sub(r"sqlglot==\S+", "sqlglot==1.0", text_of("environment.yml"))
+    (problem,) = disagreements(text_of("pyproject.toml"), text_of("requirements.lock"), conda)
+    assert "sqlglot==1.0" in problem
 
 
 def test_the_examples_requirements_match_pyproject():
@@ -96,6 +117,13 @@ def test_binder_gets_the_same_file():
     root, binder = ROOT / "environment.yml", ROOT / "binder" / "environment.yml"
     assert not binder.is_symlink(), "Binder copies this one file only: a link leads nowhere"
     assert binder.read_bytes() == root.read_bytes()
+
+
+def test_a_clone_on_windows_gets_unix_line_endings():
+    listed = subprocess.run(["git", "ls-files", "--eol"], cwd=ROOT, capture_output=True, text=True)
+    text_files = [line for line in listed.stdout.splitlines() if line.startswith("i/lf")]
+    assert text_files
+    assert [line.partition("\t")[2] for line in text_files if "eol=lf" not in line] == []
 
 
 @pytest.mark.parametrize("script", ["binder/postBuild", ".ci/run", ".ci/install"])

@@ -90,6 +90,18 @@ def test_every_input_of_the_wheel_is_copied(file):
     assert {*metadata, *wheel["only-include"]} <= set(copied_paths(file))
 
 
+def test_the_workbook_image_has_every_module_that_conftest_loads():
+    code = (
+        "import conftest, sys\n"
+        "for plugin in conftest.pytest_plugins: __import__(plugin)\n"
+        "print(*(name for name in sys.modules if name.startswith('tests.')))"
+    )
+    loaded = subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True).split()
+    copied = {path for pattern in copied_paths(CONTAINERFILE) for path in ROOT.glob(pattern)}
+    assert loaded
+    assert {ROOT / f"{name.replace('.', '/')}.py" for name in loaded} - copied == set()
+
+
 def part_of_the_lock(*names: str) -> str:
     entries = re.split(r"(?m)^(?=[\w.-]+==)", (ROOT / "requirements.lock").read_text("utf-8"))[1:]
     return "".join(entry for entry in entries if entry.split("==")[0] in names)
