@@ -8,6 +8,12 @@ results=$RUNNER_TEMP/lock-lab
 mkdir -p "$results" "$RUNNER_TEMP/bin"
 PATH=$PATH:$RUNNER_TEMP/bin
 
+if ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
+    echo "::error::Lock Lab needs Python 3.11 or later as python3." \
+        "Run this job on ubuntu-24.04, or add actions/setup-python before this step."
+    exit 3 # as when `locklab explore` cannot run
+fi
+
 apt_get() {
     if [[ $(id -u) == 0 ]]; then apt-get -qq "$@"; else sudo apt-get -qq "$@"; fi
 }
@@ -65,7 +71,7 @@ fi
 code=0
 locklab explore "${arguments[@]}" \
     --save "$results/lock-lab.md" --save "$results/lock-lab.sh" --html "$results/lock-lab.html" \
-    | tee "$results/lock-lab.txt" || code=$?
+    2>&1 | tee "$results/lock-lab.txt" || code=$?
 if [[ -f $results/lock-lab.md ]]; then
     cat "$results/lock-lab.md" >>"$GITHUB_STEP_SUMMARY"
 else

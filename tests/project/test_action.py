@@ -12,6 +12,9 @@ from tests.project.source import ROOT
 RELEASE = """$redis->eval('if redis.call("GET", KEYS[1]) == ARGV[1] then
     return redis.call("DEL", KEYS[1]) end return 0', ['lock', $token], 1);"""
 ACTION = yaml.safe_load((ROOT / "action.yml").read_text("utf-8"))
+on_linux = pytest.mark.skipif(
+    sys.platform != "linux", reason="the GitHub Action (its runners are Linux)"
+)
 
 
 def test_inputs_reach_the_shell_only_through_environment_variables():
@@ -21,27 +24,60 @@ def test_inputs_reach_the_shell_only_through_environment_variables():
     assert all(name.isupper() for name in step["env"])
 
 
+def run_action(folder, **variables):
+    """Run the action's shell step in `folder`, which also serves as the runner's own folder."""
+    (step, *_) = ACTION["runs"]["steps"]
+    defaults = {
+        "WORKER": "php worker.php",
+        "SQL": "",
+        "OPTIONS": "",
+        "RUNNER_TEMP": str(folder),
+        "GITHUB_STEP_SUMMARY": str(folder / "summary.md"),
+        "GITHUB_ACTION_PATH": str(ROOT),
+    }
+    environment = os.environ | defaults | variables
+    return subprocess.run(
+        ["bash", "-c", step["run"]], cwd=folder, env=environment, capture_output=True, text=True
+    )
+
+
+def path_with_stubs(folder, python_status):
+    """Replace the installation with stubs, and `locklab` with the one of this environment."""
+    scripts = {
+        "python3": f"exit {python_status}",
+        "dpkg": "exit 0",
+        "pip": "exit 0",
+        "locklab": f'exec "{sys.executable}" -m locklab "$@"',
+    }
+    stubs = folder / "venv" / "bin"
+    stubs.mkdir(parents=True)
+    for name, script in scripts.items():
+        (stubs / name).write_text(f"#!/bin/sh\n{script}\n")
+        (stubs / name).chmod(0o755)
+    return f"{stubs}:{os.environ['PATH']}"
+
+
+@on_linux
+def test_a_usage_error_appears_in_the_summary(tmp_path):
+    ran = run_action(tmp_path, OPTIONS="--no-such-option", PATH=path_with_stubs(tmp_path, 0))
+    assert ran.returncode == 3
+    assert "--no-such-option" in (tmp_path / "summary.md").read_text()
+
+
+@on_linux
+def test_an_old_python_is_reported_with_the_step_to_add(tmp_path):
+    ran = run_action(tmp_path, PATH=path_with_stubs(tmp_path, 1))
+    assert ran.returncode == 3
+    assert "actions/setup-python" in ran.stdout
+
+
 @pytest.mark.needs("php", "downloads")
-@pytest.mark.skipif(sys.platform != "linux", reason="the GitHub Action (its runners are Linux)")
+@on_linux
 def test_a_counterexample_produces_a_summary_and_a_regression_test(tmp_path):
     worker = (ROOT / "examples/php/sell.php").read_text("utf-8")
     (tmp_path / "worker.php").write_text(worker)
     summary, results = tmp_path / "summary.md", tmp_path / "lock-lab"
-    (step, *_) = ACTION["runs"]["steps"]
-    inputs = {
-        "WORKER": "php worker.php",
-        "SQL": "",
-        "OPTIONS": "--set stock=5 --check 'only-the-owner-releases'",
-    }
-    runner = {
-        "RUNNER_TEMP": str(tmp_path),
-        "GITHUB_STEP_SUMMARY": str(summary),
-        "GITHUB_ACTION_PATH": str(ROOT),
-    }
-    environment = os.environ | inputs | runner
-    ran = subprocess.run(
-        ["bash", "-c", step["run"]], cwd=tmp_path, env=environment, capture_output=True, text=True
-    )
+    ran = run_action(tmp_path, OPTIONS="--set stock=5 --check 'only-the-owner-releases'")
     assert ran.returncode == 1, ran.stdout + ran.stderr
     assert "```mermaid" in summary.read_text() and "DEL lock" in summary.read_text()
     assert "<svg" in (results / "lock-lab.html").read_text("utf-8")
