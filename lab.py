@@ -29,6 +29,7 @@ import os
 import shutil
 import subprocess
 import sys
+import sysconfig
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent
@@ -36,8 +37,12 @@ VENV = ROOT / ".venv"
 PYTHON = VENV / ("Scripts/python.exe" if os.name == "nt" else "bin/python")
 STAMP = VENV / "lock-lab.stamp"
 LOCK = ROOT / "requirements.lock"
+ALL_PACKAGES = ["--require-hashes", "-r", str(LOCK)]
 UV = "uv==0.13.9"
+#: The versions for which the locked packages have prebuilt wheels, newest first.
 SUPPORTED = ((3, 14), (3, 13), (3, 12), (3, 11))
+#: These commands need only the workbook's packages. The others also install the development tools.
+READER_COMMANDS = ("", "--edit", "--notebook", "check", "reset", "app")
 
 
 def main() -> int:
@@ -50,7 +55,14 @@ def main() -> int:
         return fail(f"there is no command '{name}'. Use no arguments, or one of: {known}.")
     if arguments and name not in ("reset", "notebooks", "test", "lock", "kit"):
         return fail(f"'{name}' takes no arguments, but got '{arguments[0]}'.")
-    return use_supported_python() or set_up() or COMMANDS[name](*arguments)
+    problem = python_problem()
+    interpreter = find_supported_python() if problem else []
+    if interpreter:
+        return exec_program([*interpreter, str(ROOT / "lab.py"), *sys.argv[1:]])
+    # Any newer Python may still work, for example if it can compile the missing packages.
+    if sys.version_info[:2] < min(SUPPORTED):
+        return fail(problem)
+    return set_up(tools=name not in READER_COMMANDS) or COMMANDS[name](*arguments)
 
 
 def fail(message: str) -> int:
@@ -58,48 +70,79 @@ def fail(message: str) -> int:
     return 1
 
 
+# -- Choosing a Python -----------------------------------------------------------------------------
+
+
+def python_problem() -> str:
+    """Return why this Python is not supported and what to do, or "" if it is supported."""
+    versions = "Python {}.{} to {}.{}".format(*min(SUPPORTED), *max(SUPPORTED))
+    if sysconfig.get_platform() == "win-arm64":
+        return (
+            "some of Lock Lab's packages have no build for Windows on ARM. Install the x86-64"
+            f" build of {versions}, called '64-bit' on python.org, and run lab.py with it."
+        )
+    if sys.version_info[:2] not in SUPPORTED:
+        current = "{}.{}".format(*sys.version_info)
+        return (
+            f"Lock Lab supports {versions}, but this is {current}. Install a supported version"
+            " from python.org or with your package manager, then run this again."
+        )
+    return ""
+
+
+def find_supported_python() -> "list[str]":
+    """Return the command that starts a supported Python, or [] if none is installed."""
+    # Run each candidate, because it may be a shim for another version, or for none.
+    probe = ["-B", "-c", "import lab; raise SystemExit(lab.python_problem() != '')"]
+    for version in ("{}.{}".format(*supported) for supported in SUPPORTED):
+        for name, *options in (["python" + version], ["py", "-" + version]):
+            program = shutil.which(name)
+            if program and not subprocess.call(
+                [program, *options, *probe],
+                cwd=str(ROOT),
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+            ):
+                return [program, *options]
+    return []
+
+
 # -- Setup. Each step returns an exit code, so 0 means success. ------------------------------------
 
 
-def use_supported_python() -> int:
-    """If this Python is too old, restart the script with a supported one from PATH."""
-    if sys.version_info[:2] >= min(SUPPORTED):
-        return 0
-    for version in SUPPORTED:
-        interpreter = shutil.which("python{}.{}".format(*version))
-        # Run it first, because it may be a shim for a version that is not installed.
-        if interpreter and subprocess.call([interpreter, "-c", ""], stderr=subprocess.DEVNULL) == 0:
-            return exec_program([interpreter, str(ROOT / "lab.py"), *sys.argv[1:]])
-    current = "{}.{}".format(*sys.version_info)
-    return fail(
-        f"Python 3.11 or later is required, but this is {current} and PATH has no newer"
-        " one. Install it from python.org or with your package manager."
-    )
+def set_up(tools: bool = True) -> int:
+    """Create or update .venv from requirements.lock, unless it is already up to date.
 
-
-def set_up() -> int:
-    """Create or update .venv from requirements.lock, unless it is already up to date."""
-    expected = fingerprint()
-    if PYTHON.exists() and STAMP.exists() and STAMP.read_text() == expected:
+    Args:
+        tools: whether to include the packages for the tests, the website and the trainer's kit.
+    """
+    complete = fingerprint()
+    expected = complete if tools else complete + " without tools"
+    is_new = not PYTHON.exists()
+    if not is_new and STAMP.exists() and STAMP.read_text() in (complete, expected):
         return 0
     if importlib.util.find_spec("ensurepip") is None:
         return fail(
             "this Python cannot create a virtual environment. On Debian and Ubuntu:"
             " sudo apt-get install python3-venv, then run this again."
         )
+    size = "800 MB" if tools else "500 MB"
     print(
-        "Updating .venv ..."
-        if PYTHON.exists()
-        else "Setting up .venv: one to three minutes and about 700 MB, first run only ...",
+        f"Setting up .venv: one to three minutes and about {size}, first run only ..."
+        if is_new
+        else "Updating .venv ...",
         flush=True,
     )
-    make_venv = [sys.executable, "-m", "venv", "--clear", str(VENV)]
-    if not PYTHON.exists() and subprocess.call(make_venv):
+    if is_new and subprocess.call([sys.executable, "-m", "venv", "--clear", str(VENV)]):
         return fail(f"{VENV} could not be created; see the error above.")
-    if install_with_uv() and install_with_pip():
+    if install_with_uv(tools) and install_with_pip():
+        if is_new:  # let the next attempt use another Python
+            shutil.rmtree(str(VENV), ignore_errors=True)
         return fail(
-            "the packages could not be installed; see the error above. This step"
-            " needs the network. Check your connection, then run the same command again."
+            python_problem()
+            or "the packages could not be installed. If the error above is about a download, check"
+            " your connection or proxy, then run this again. If it is about building a package,"
+            " see 'Supported platforms' in docs/install.md."
         )
     # Build matplotlib's font cache now, so that its progress message does not appear in a notebook.
     python("-c", "import matplotlib.font_manager")
@@ -115,18 +158,24 @@ def fingerprint() -> str:
     return digest.hexdigest()
 
 
-def install_with_uv() -> int:
-    return python("-m", "pip", "install", "--quiet", UV) or install("-m", "uv", "pip", "install")
+def install_with_uv(tools: bool) -> int:
+    # uv takes both the versions and the hashes from a constraints file.
+    extras = ["--extra=workbook", "--extra=servers"]
+    workbook_only = ["hatchling", "-r", "pyproject.toml", *extras, "--constraints", LOCK.name]
+    return python("-m", "pip", "install", "--quiet", UV) or install(
+        ["-m", "uv", "pip", "install"], ALL_PACKAGES if tools else workbook_only
+    )
 
 
 def install_with_pip() -> int:
+    """Install everything, because pip cannot select part of a lock file that has hashes."""
     print("uv failed; trying pip, which takes longer ...", flush=True)
-    return install("-m", "pip", "install")
+    return install(["-m", "pip", "install"], ALL_PACKAGES)
 
 
-def install(*installer: str) -> int:
+def install(installer: "list[str]", packages: "list[str]") -> int:
     """Install the pinned packages, then build Lock Lab with the pinned version of hatchling."""
-    return python(*installer, "--quiet", "--require-hashes", "-r", str(LOCK)) or python(
+    return python(*installer, "--quiet", *packages) or python(
         *installer, "--quiet", "--no-deps", "--no-build-isolation", "-e", str(ROOT)
     )
 

@@ -1,12 +1,15 @@
 """lab.py: its commands, error messages, choice of Python and environment setup."""
 
 import os
+import re
 import subprocess
 import sys
+import sysconfig
 import warnings
 from pathlib import Path
 
 import pytest
+import yaml
 
 import lab
 from labkit.workbook import opening
@@ -22,7 +25,7 @@ def run_main(monkeypatch, *arguments: str) -> int:
 
 @pytest.fixture
 def no_set_up(monkeypatch):
-    monkeypatch.setattr(lab, "set_up", lambda: 0)
+    monkeypatch.setattr(lab, "set_up", lambda tools: 0)
 
 
 @pytest.fixture
@@ -96,32 +99,52 @@ def fake_project(tmp_path, monkeypatch) -> Path:
 
 
 @pytest.mark.parametrize("version", [(3, 11), (3, 12), (3, 13), (3, 14), (3, 15)])
-def test_a_supported_python_is_used_as_it_is(monkeypatch, calls, version):
+def test_a_python_that_may_work_is_used_if_there_is_no_other(monkeypatch, calls, version):
     monkeypatch.setattr(sys, "version_info", (*version, 1))
-    assert lab.use_supported_python() == 0
-    assert calls == []
+    monkeypatch.setenv("PATH", "")
+    assert run_main(monkeypatch, "check") == 0
+    assert calls == [("-m", "labkit")]
 
 
 @pytest.mark.parametrize("version", [(3, 6), (3, 10)])
 def test_an_old_python_is_rejected_in_one_line(monkeypatch, capsys, calls, version):
     monkeypatch.setattr(sys, "version_info", (*version, 1))
     monkeypatch.setenv("PATH", "")
-    assert lab.use_supported_python() == 1
+    assert run_main(monkeypatch, "check") == 1
     said = capsys.readouterr().err
     assert said.count("\n") == 1
-    assert "Python 3.11 or later is required, but this is {}.{}".format(*version) in said
+    assert "Python 3.11 to 3.14, but this is {}.{}".format(*version) in said
+    assert calls == []
 
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows finds programs in another way")
-def test_a_supported_python_on_the_path_takes_over_if_it_runs(monkeypatch, calls, tmp_path):
-    for name, code in (("python3.13", 1), ("python3.12", 0)):  # the first one is only a launcher
-        (tmp_path / name).write_text(f"#!/bin/sh\nexit {code}\n")
+@pytest.mark.parametrize("version", [(3, 10), (3, 15)])
+@pytest.mark.parametrize("command", [["python3.12"], ["py", "-3.12"]])
+def test_a_supported_python_on_the_path_takes_over(monkeypatch, calls, tmp_path, version, command):
+    scripts = {
+        "python3.13": "exit 1",  # a shim for a version that is not installed
+        "python3.12": f'exec "{sys.executable}" "$@"',
+        "py": f'[ "$1" = -3.12 ] && shift && exec "{sys.executable}" "$@"',
+    }
+    for name in ("python3.13", command[0]):
+        (tmp_path / name).write_text(f"#!/bin/sh\n{scripts[name]}\n")
         (tmp_path / name).chmod(0o755)
-    monkeypatch.setattr(sys, "version_info", (3, 10, 1))
-    monkeypatch.setattr(sys, "argv", ["lab.py", "test", "--fast"])
+    monkeypatch.setattr(sys, "version_info", (*version, 1))
     monkeypatch.setenv("PATH", str(tmp_path))
-    lab.use_supported_python()
-    assert calls == [(str(tmp_path / "python3.12"), str(ROOT / "lab.py"), "test", "--fast")]
+    assert run_main(monkeypatch, "check") == 0
+    assert calls == [(str(tmp_path / command[0]), *command[1:], str(ROOT / "lab.py"), "check")]
+
+
+def test_the_supported_versions_are_those_that_are_declared_tested_and_documented():
+    versions = ["{}.{}".format(*version) for version in sorted(lab.SUPPORTED)]
+    assert (
+        re.findall(r"Python :: (3\.\d+)", (ROOT / "pyproject.toml").read_text("utf-8")) == versions
+    )
+    workflow = yaml.safe_load((ROOT / ".github/workflows/test.yml").read_text("utf-8"))
+    assert workflow["jobs"]["default"]["strategy"]["matrix"]["python"] == versions
+    assert f"Python {versions[0]} to {versions[-1]}" in (ROOT / "docs/install.md").read_text(
+        "utf-8"
+    )
 
 
 # --- set-up -------------------------------------------------------------------------------------
@@ -154,6 +177,20 @@ def test_set_up_installs_the_lock_and_then_labkit_once(installs):
     assert installs == []
 
 
+def test_the_development_tools_are_installed_only_when_a_command_needs_them(installs, monkeypatch):
+    def installed_by(command: str) -> str:
+        del installs[:]
+        assert run_main(monkeypatch, command) == 0
+        return " ".join(line for line in installs if "install" in line.split())
+
+    assert "--extra=workbook --extra=servers --constraints requirements.lock" in installed_by(
+        "check"
+    )
+    assert installed_by("reset") == ""
+    assert "--require-hashes -r" in installed_by("test")
+    assert installed_by("check") == installed_by("site") == ""
+
+
 @pytest.mark.parametrize("changed", ["requirements.lock", "pyproject.toml"])
 def test_set_up_runs_again_when_the_requirements_change(installs, fake_project, changed):
     lab.set_up()
@@ -176,7 +213,7 @@ def test_set_up_runs_again_in_a_folder_that_was_moved(installs, fake_project, mo
 
 
 def test_pip_is_the_fallback_when_uv_fails(installs, monkeypatch):
-    monkeypatch.setattr(lab, "install_with_uv", lambda: 1)
+    monkeypatch.setattr(lab, "install_with_uv", lambda tools: 1)
     assert lab.set_up() == 0
     assert any(line.startswith("-m pip install --quiet --require-hashes") for line in installs)
 
@@ -186,6 +223,30 @@ def test_a_failed_set_up_is_reported_and_not_marked_as_done(installs, monkeypatc
     assert lab.set_up() == 1
     assert "could not be installed" in capsys.readouterr().err
     assert not lab.STAMP.exists()
+
+
+@pytest.mark.parametrize(
+    ("version", "platform", "advice"),
+    [((3, 15), "linux-x86_64", "3.14, but this is 3.15"), ((3, 13), "win-arm64", "x86-64 build")],
+)
+def test_a_failed_set_up_blames_an_unsupported_python_and_leaves_no_environment_of_it(
+    installs, monkeypatch, capsys, version, platform, advice
+):
+    monkeypatch.setattr(sys, "version_info", (*version, 1))
+    monkeypatch.setattr(sysconfig, "get_platform", lambda: platform)
+    monkeypatch.setattr(lab, "install", lambda *_: 1)
+    assert lab.set_up() == 1
+    message = capsys.readouterr().err
+    assert advice in message and "connection" not in message
+    assert not lab.VENV.exists()
+
+
+def test_a_failed_update_keeps_the_environment(installs, monkeypatch):
+    lab.set_up()
+    lab.LOCK.write_text("two==2\n")
+    monkeypatch.setattr(lab, "install", lambda *_: 1)
+    assert lab.set_up() == 1
+    assert lab.PYTHON.exists()
 
 
 def test_a_missing_venv_module_names_the_package_to_install(installs, monkeypatch, capsys):
