@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import tempfile
 from collections.abc import Callable
+from importlib import resources
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -30,6 +31,9 @@ TTL_MS = 2500
 
 PHP_DRIVER = """<?php
 require __DIR__ . '/answer.php';
+if (!function_exists('callRedis')) {
+    require __DIR__ . '/call_redis.php';
+}
 $redis = new Redis();
 $redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));
 [, $key, $ttlMs, $rounds] = $argv;
@@ -201,6 +205,8 @@ def _grade_php(source: str) -> Mark:
     with tempfile.TemporaryDirectory() as folder:
         answer = "<?php " + source.lstrip().removeprefix("<?php")
         Path(folder, "answer.php").write_text(answer, "utf-8")
+        call_redis = resources.files("locklab.decision") / "code/includes/call_redis.php"
+        Path(folder, "call_redis.php").write_bytes(call_redis.read_bytes())
         driver = Path(folder, "driver.php")
         driver.write_text(PHP_DRIVER, "utf-8")
         command = ["php", str(driver), KEY, str(TTL_MS)]

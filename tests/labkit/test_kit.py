@@ -1,5 +1,7 @@
 """The kit selects the right parts of a notebook and leaves the user's files alone."""
 
+import json
+import re
 import sys
 
 import pytest
@@ -10,6 +12,8 @@ from labkit.kit.timelines import rows
 from labkit.workbook.__main__ import main
 from labkit.workbook.files import WorkbookError
 from tests.notebooks.contents import NOTEBOOKS
+from tests.notebooks.listings import LISTINGS, called_functions, defined_functions
+from tests.project.source import ROOT
 
 
 def test_notes_run_from_one_quotation_to_the_next():
@@ -31,6 +35,18 @@ def test_notes_keep_the_listing_that_their_prose_introduces():
 def test_a_missing_or_ambiguous_quotation_names_the_outline(quote):
     with pytest.raises(WorkbookError, match=r"outlines/00\.jinja"):
         Chapter(NOTEBOOKS[0]).output(quote)
+
+
+def test_the_handout_prints_every_function_that_its_code_calls():
+    template = (ROOT / "labkit/kit/templates/handout.html").read_text("utf-8")
+    chapters = {chapter.number: chapter for chapter in map(Chapter, NOTEBOOKS)}
+    code = "\n".join(
+        chapters[number].php(name)
+        for number, names in re.findall(r'call pattern\(".*?", "(\w+)", (\[.*?\])', template)
+        for name in json.loads(names)
+    )
+    ours = {name for listing in LISTINGS for name in defined_functions(listing)}
+    assert "callRedis" in called_functions(code) & ours <= set(defined_functions(code))
 
 
 def test_a_long_timeline_is_split_into_rows():

@@ -2,8 +2,6 @@
 
 import pytest
 
-from tests.notebooks.contents import block
-
 SCHEMA = (
     "CREATE TABLE customers (id INT PRIMARY KEY, credit INT CHECK (credit < 999), version INT)",
     "INSERT INTO customers VALUES (1, 100, 1)",
@@ -16,13 +14,8 @@ SCHEMA = (
 )
 
 HARNESS = r"""
-require 'Illuminate/Database/autoload.php';
-class DB extends Illuminate\Database\Capsule\Manager {}
+bootLaravel();
 $driver = $db->getAttribute(PDO::ATTR_DRIVER_NAME);
-$laravel = new DB();
-$laravel->addConnection(['driver' => $driver, 'database' => '']);
-$laravel->setAsGlobal();
-DB::connection()->setPdo($db);
 $other = new PDO($dsn);
 
 // Lets a test act on the other connection just before one of this connection's statements.
@@ -57,5 +50,4 @@ mariadb_only = pytest.mark.parametrize("shop", [MARIADB], indirect=True)
 def shop(request, php, real):
     """Run PHP fragments against the shop's tables, and return what they put in `$out`."""
     dsn = real(request.param, *SCHEMA).dsn
-    transaction = block("05", "function transaction")
-    return lambda *code: php(HARNESS, transaction, *code, "echo json_encode($out);", dsn=dsn)
+    return lambda *code: php(HARNESS, *code, "echo json_encode($out);", dsn=dsn)

@@ -4,23 +4,19 @@ import subprocess
 
 import pytest
 
-from tests.notebooks.contents import block
+from tests.notebooks.listings import listing
+from tests.php_stacks import current_php
 
-pytestmark = pytest.mark.needs("php", "redis-server")
+pytestmark = pytest.mark.needs("current-php", "redis-server")
 
 PRODUCTS = (
     "CREATE TABLE products (id INT PRIMARY KEY, stock INT NOT NULL)",
     "INSERT INTO products VALUES (1, 1), (2, 5)",
 )
-LARAVEL = r"""
-require '/usr/share/php/Illuminate/Database/autoload.php';
-Illuminate\Support\Facades\DB::swap(new Illuminate\Database\MySqlConnection($db));
-$productId = 1;
-"""
 
 
 def test_acquire_succeeds_once_and_sets_a_ttl(php):
-    acquire = block("01", "$acquired")
+    acquire = listing("01", "$acquired")
     report = "echo json_encode([$first, $acquired, $redis->ttl('lock:stock') > 0]);"
     assert php(acquire, "$first = $acquired;", acquire, report) == [True, False, True]
 
@@ -30,8 +26,8 @@ def test_acquire_succeeds_once_and_sets_a_ttl(php):
 def test_last_item_is_sold_once(php, real, client):
     database = real("MariaDB", *PRODUCTS)
     code = {
-        "PDO": [block("01", "function sellOne"), "$sold = sellOne($db, 1);"],
-        "Laravel": [LARAVEL, block("01", "DB::table")],
+        "PDO": [listing("01", "function sellOne"), "$sold = sellOne($db, 1);"],
+        "Laravel": ["bootLaravel(); $productId = 1;", listing("01", "DB::table")],
     }[client]
     sales = [php(*code, "echo json_encode($sold);", dsn=database.dsn) for _ in range(2)]
     assert sales == [True, False]
@@ -49,6 +45,6 @@ def test_last_item_is_sold_once(php, real, client):
 )
 def test_php_skips_finally_on_exit_and_fatal_errors(statement, runs_finally):
     code = f"try {{ echo 'started'; {statement} }} finally {{ echo 'released'; }}"
-    output = subprocess.run(["php", "-r", code], capture_output=True, text=True).stdout
+    output = subprocess.run([current_php(), "-r", code], capture_output=True, text=True).stdout
     assert "started" in output
     assert ("released" in output) == runs_finally

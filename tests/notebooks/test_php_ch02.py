@@ -2,19 +2,11 @@
 
 import pytest
 
-from tests.notebooks.contents import block
+from tests.notebooks.listings import listing
 
-pytestmark = pytest.mark.needs("php", "redis-server")
+pytestmark = pytest.mark.needs("current-php", "redis-server")
 
-LARAVEL = r"""
-require '/usr/share/php/Illuminate/Cache/autoload.php';
-require '/usr/share/php/Illuminate/Redis/autoload.php';
-$manager = new Illuminate\Redis\RedisManager(
-    null, 'phpredis', ['default' => ['host' => $redisHost, 'port' => (int) $redisPort]]
-);
-Illuminate\Support\Facades\Cache::swap(new Illuminate\Cache\RedisStore($manager));
-"""
-SYMFONY = "require '/usr/share/php/Symfony/Component/Lock/autoload.php';"
+SYMFONY = "require 'Symfony/Component/Lock/autoload.php';"
 # Symfony stores its lock as a sorted set, with each owner's expiry as the score.
 OTHER_OWNER = {
     "phpredis": "$redis->set('lock:credit', 'other');",
@@ -31,11 +23,10 @@ def checkout(client, work=""):
     return (
         setup
         + {
-            "phpredis": block("02", "function acquireLock")
-            + block("02", "function withCreditLock")
+            "phpredis": listing("02", "function withCreditLock")
             + "$acquired = withCreditLock($redis, $checkout);",
-            "Laravel": LARAVEL + block("02", "Cache::lock"),
-            "Symfony": SYMFONY + block("02", "LockFactory"),
+            "Laravel": "bootLaravel();" + listing("02", "Cache::lock("),
+            "Symfony": SYMFONY + listing("02", "new LockFactory"),
         }[client]
     )
 
@@ -85,17 +76,41 @@ def test_lock_works_with_client_options_and_earlier_errors(php, setup):
     calls = """$token = acquireLock($redis, 'lock', 600000);
     echo json_encode([acquireLock($redis, 'lock', 600000), releaseLock($redis, 'lock', 'other'),
         releaseLock($redis, 'lock', $token), releaseLock($redis, 'lock', $token)]);"""
-    assert php(block("02", "function acquireLock"), setup, calls) == [None, False, True, False]
+    assert php(listing("02", "function acquireLock"), setup, calls) == [None, False, True, False]
 
 
 @pytest.mark.parametrize(
-    "call", ["acquireLock($redis, 'lock', 0)", "releaseLock($redis, 'list', 'token')"]
+    "call", ["acquireLock($redis, 'a', PHP_INT_MAX)", "releaseLock($redis, 'list', 't')"]
 )
 def test_redis_errors_throw(php, call):
     code = (
         f"$redis->lPush('list', 'x'); try {{ {call}; }} catch (RedisException) {{ echo 'true'; }}"
     )
-    assert php(block("02", "function acquireLock"), code) is True
+    assert php(listing("02", "function acquireLock"), code) is True
+
+
+def test_a_ttl_of_zero_creates_no_lock(php):
+    code = "echo json_encode([@acquireLock($redis, 'lock', 0), $redis->exists('lock')]);"
+    assert php(listing("02", "function acquireLock"), code) == [None, 0]
+
+
+def test_another_laravel_store_keeps_the_original_exception(php):
+    code = """
+    bootLaravel();
+    config(['cache.default' => 'array']);
+    try { callCacheLock(fn () => throw new RedisException('timeout')); }
+    catch (RedisException $e) { echo json_encode($e->getMessage()); }
+    """
+    assert php(listing("02", "function callCacheLock"), code) == "timeout"
+
+
+def test_symfonys_lock_never_has_a_longer_ttl_than_the_chosen_one(php):
+    first_step = r"""
+    $store = (fn () => $this->store)->call($factory);
+    $store->save(new \Symfony\Component\Lock\Key('lock:new'));
+    echo $redis->ttl('lock:new');
+    """
+    assert 0 < php(checkout("Symfony"), first_step) <= 10
 
 
 def test_symfony_releases_a_lock_that_is_not_kept_in_a_variable(php):

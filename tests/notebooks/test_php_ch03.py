@@ -3,29 +3,40 @@
 import pytest
 
 from tests.notebooks.contents import block
+from tests.notebooks.listings import listing
+from tests.requirements import php_of
 
-pytestmark = pytest.mark.needs("php")
+pytestmark = pytest.mark.needs("current-php")
 
 SYMFONY = r"""
-require '/usr/share/php/Symfony/Component/Lock/autoload.php';
-$store = new Symfony\Component\Lock\Store\RedisStore($redis);
-$factory = new Symfony\Component\Lock\LockFactory($store);
+require 'Symfony/Component/Lock/autoload.php';
+$store = new \Symfony\Component\Lock\Store\RedisStore($redis);
+$factory = new \Symfony\Component\Lock\LockFactory($store);
 """
+LARAVEL_CLIENT = "bootLaravel(); $redis = app('redis')->connection('locks')->client();"
 SERIALIZER = """
 $redis->setOption(Redis::OPT_SERIALIZER, Redis::SERIALIZER_PHP);
 $redis->setOption(Redis::OPT_PREFIX, 'shop:');
 """
 
 
-@pytest.fixture(params=["phpredis", "serializer", "symfony"])
+# Laravel 10 has no refresh().
+LARAVEL_13 = pytest.param("laravel", marks=pytest.mark.needs("newest-php"))
+
+
+@pytest.fixture(params=["phpredis", "serializer", "symfony", "laravel-client", LARAVEL_13])
 def run_import(request, php):
     """Import two batches. `$takeOver()` gives the lock to another worker for an hour."""
+    program = None
     if request.param == "symfony":
-        setup, run = SYMFONY, block("03", "->refresh()")
+        setup, run = SYMFONY, listing("03", "createLock")
         acquire = "$GLOBALS['factory']->createLock('lock:import', 3600, false)->acquire();"
+    elif request.param == "laravel":
+        setup, run, program = "bootLaravel();", listing("03", "Cache::lock"), php_of("testing")
+        acquire = "Cache::lock('lock:import', 3600)->get();"
     else:
-        setup = block("02", "function acquireLock") + block("03", "function renewLock")
-        setup += SERIALIZER if request.param == "serializer" else ""
+        setup = listing("03", "function renewLock")
+        setup += {"serializer": SERIALIZER, "laravel-client": LARAVEL_CLIENT}.get(request.param, "")
         run = "importCatalog($redis, $batches, $import);"
         acquire = "acquireLock($redis, 'lock:import', 3_600_000);"
 
@@ -43,6 +54,7 @@ def run_import(request, php):
             try {{ {run} }} catch (RuntimeException $e) {{ $error = $e::class; }}
             echo json_encode([$ttls, $error, $redis->ttl('lock:import')]);
             """,
+            program=program,
         )
 
     return execute
@@ -68,6 +80,16 @@ def test_a_lost_lease_stops_the_import_and_leaves_the_new_lock_alone(run_import)
 def test_an_expired_lease_is_not_revived(run_import):
     ttls, error, _ = run_import(during="$redis->del('lock:import');")
     assert len(ttls) == 1 and error
+
+
+@pytest.mark.needs("newest-php")
+def test_laravels_refresh_fails_with_a_serializer(php):
+    code = """
+    bootLaravel(['options' => ['serializer' => Redis::SERIALIZER_PHP]]);
+    $lock = Cache::lock('lock:import', 600);
+    echo json_encode([$lock->get(), $lock->refresh(), $lock->release()]);
+    """
+    assert php(code, program=php_of("testing")) == [True, False, True]
 
 
 @pytest.mark.needs("mariadb")

@@ -3,20 +3,9 @@
 import pytest
 
 from tests.notebooks.contents import block
+from tests.notebooks.listings import listing
 
-pytestmark = pytest.mark.needs("php", "mariadb")
-
-LARAVEL = r"""
-foreach (['Cache', 'Redis', 'Database'] as $component) {
-    require_once "/usr/share/php/Illuminate/$component/autoload.php";
-}
-use Illuminate\Support\Facades\{Cache, DB};
-$manager = new Illuminate\Redis\RedisManager(null, 'phpredis', [
-    'default' => ['host' => $redisHost, 'port' => (int) $redisPort],
-]);
-Cache::swap(new Illuminate\Cache\Repository(new Illuminate\Cache\RedisStore($manager)));
-DB::swap(new Illuminate\Database\MySqlConnection($db));
-"""
+pytestmark = pytest.mark.needs("current-php", "mariadb")
 
 
 @pytest.fixture
@@ -29,8 +18,7 @@ def run(php, real):
         block("04", "ALTER TABLE", "sql"),
     )
     return lambda *code: php(
-        block("02", "function acquireLock"),
-        block("04", "function updateCredit"),
+        listing("04", "function updateCredit"),
         "$id = 1;",
         *code,
         "$credit = $db->query('SELECT credit FROM customers')->fetchColumn();",
@@ -42,7 +30,7 @@ def run(php, real):
 @pytest.fixture(params=["pdo", "laravel"])
 def buy(request):
     if request.param == "laravel":
-        return LARAVEL + block("04", "Cache::lock")
+        return "bootLaravel();" + listing("04", "Cache::lock")
     return "$bought = buy($redis, $db, $id, $calculate);"
 
 

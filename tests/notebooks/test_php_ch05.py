@@ -2,22 +2,24 @@
 
 import pytest
 
-from tests.notebooks.contents import block
+from tests.notebooks.listings import listing
 from tests.notebooks.sql_shop import mariadb_only, shop
 
 __all__ = ["shop"]
-pytestmark = pytest.mark.needs("php")
+pytestmark = pytest.mark.needs("current-php")
 
 
-def laravel(containing, parameters, then=""):
-    return f"function laravel($db, {parameters}) {{ {block('05', containing)} {then} }}"
+def laravel(result, parameters):
+    """Define a function that runs the Laravel listing that assigns to `result`."""
+    code = listing("05", f"{result} = DB::")
+    return f"function laravel($db, {parameters}) {{ {code} return {result}; }}"
 
 
 @pytest.mark.parametrize("redeem", ["redeemVoucher", "laravel"])
 def test_voucher_is_credited_once_and_other_errors_roll_back(shop, redeem):
     assert shop(
-        block("05", "function redeemVoucher"),
-        laravel("DB::table('redemptions')", "$code, $id, $amount"),
+        listing("05", "function redeemVoucher"),
+        laravel("$redeemed", "$code, $id, $amount"),
         f"foreach ([5000, 20, 20] as $n) $out[] = attempt(fn () => {redeem}($db, 'G', 1, $n));",
         "$out[] = credit();",
     ) == ["database error", True, False, 120]
@@ -26,8 +28,8 @@ def test_voucher_is_credited_once_and_other_errors_roll_back(shop, redeem):
 @pytest.mark.parametrize("redeem", ["redeemVoucher", "laravel"])
 def test_duplicate_key_from_another_statement_is_not_already_redeemed(shop, redeem):
     assert shop(
-        block("05", "function redeemVoucher"),
-        laravel("DB::table('redemptions')", "$code, $id, $amount"),
+        listing("05", "function redeemVoucher"),
+        laravel("$redeemed", "$code, $id, $amount"),
         "$db->exec('CREATE UNIQUE INDEX unique_credit ON customers (credit)');",
         "$db->exec('INSERT INTO customers VALUES (2, 120, 1)');",
         f"foreach ([20, 30] as $n) $out[] = attempt(fn () => {redeem}($db, 'G', 1, $n));",
@@ -56,8 +58,8 @@ def test_locking_read_without_an_index_locks_rows_that_do_not_match(shop):
 @pytest.mark.parametrize("take", ["takeStock", "laravel"])
 def test_stock_is_never_oversold(shop, take):
     assert shop(
-        block("05", "function takeStock"),
-        laravel("decrement(", "$id, $quantity"),
+        listing("05", "function takeStock"),
+        laravel("$taken", "$id, $quantity"),
         f"foreach ([2, 2, 1, 1] as $n) $out[] = {take}($db, 1, $n);",
     ) == [True, False, True, False]
 
@@ -68,7 +70,7 @@ def test_stock_is_never_oversold(shop, take):
 )
 def test_optimistic_purchase_reads_again_after_a_conflict(shop, conflicts, price, expected):
     result = shop(
-        block("05", "function buyOptimistic"),
+        listing("05", "function buyOptimistic"),
         f"""
         Statement::$before['UPDATE'] = fn () => $other->exec('UPDATE customers
             SET credit = credit - 10, version = version + 1 WHERE version <= {conflicts}');
@@ -80,7 +82,7 @@ def test_optimistic_purchase_reads_again_after_a_conflict(shop, conflicts, price
 
 def test_laravel_rejects_an_outdated_version(shop):
     assert shop(
-        laravel("$saved =", "$id, $row, $price", "return $saved;"),
+        laravel("$saved", "$id, $row, $price"),
         "$row = DB::table('customers')->first();",
         "$out = [laravel($db, 1, $row, 30), laravel($db, 1, $row, 10), credit()];",
     ) == [True, False, 70]
@@ -89,8 +91,8 @@ def test_laravel_rejects_an_outdated_version(shop):
 @pytest.mark.parametrize("buy", ["buyPessimistic", "laravel"])
 def test_pessimistic_purchase_locks_the_row_before_writing(shop, buy):
     assert shop(
-        block("05", "function buyPessimistic"),
-        laravel("lockForUpdate()", "$id, $price"),
+        listing("05", "function buyPessimistic"),
+        laravel("$bought", "$id, $price"),
         "Statement::$before['UPDATE'] = fn () => $GLOBALS['held'] = customerIsLocked();",
         f"$out = [{buy}($db, 1, 70), $held, {buy}($db, 1, 70), customerIsLocked(), credit()];",
     ) == [True, True, False, False, 30]
@@ -98,9 +100,7 @@ def test_pessimistic_purchase_locks_the_row_before_writing(shop, buy):
 
 def test_purchase_under_a_redis_lock(shop):
     assert shop(
-        block("02", "function acquireLock"),
-        block("05", "function buyPessimistic"),
-        block("05", "function buyUnderLock"),
+        listing("05", "function buyUnderLock"),
         """
         $buy = fn () => buyUnderLock($redis, $db, 1, 30);
         Statement::$before['UPDATE'] = fn () => $GLOBALS['second'] = attempt($buy);
@@ -111,9 +111,7 @@ def test_purchase_under_a_redis_lock(shop):
 
 def test_failed_release_does_not_hide_a_committed_purchase(shop):
     assert shop(
-        block("02", "function acquireLock"),
-        block("05", "function buyPessimistic"),
-        block("05", "function buyUnderLock"),
+        listing("05", "function buyUnderLock"),
         """
         ini_set('error_log', '/dev/null');
         // A key of the wrong type makes the release script fail.
@@ -126,6 +124,6 @@ def test_failed_release_does_not_hide_a_committed_purchase(shop):
 
 def test_nested_laravel_transaction_does_not_commit(shop):
     assert shop(
-        laravel("lockForUpdate()", "$id, $price"),
+        laravel("$bought", "$id, $price"),
         "$out = [DB::transaction(fn () => [laravel($db, 1, 30), credit()]), credit()];",
     ) == [[True, 100], 70]

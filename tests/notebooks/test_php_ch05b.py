@@ -2,16 +2,16 @@
 
 import pytest
 
-from tests.notebooks.contents import block
+from tests.notebooks.listings import listing
 from tests.notebooks.sql_shop import mariadb_only, shop
 
 __all__ = ["shop"]
-pytestmark = pytest.mark.needs("php")
+pytestmark = pytest.mark.needs("current-php")
 
 
 def test_pay_later_locks_the_customer_and_enforces_the_limit(shop):
     assert shop(
-        block("05b", "function payLater"),
+        listing("05b", "function payLater"),
         """
         Statement::$before['INSERT'] = fn () => $GLOBALS['held'] = customerIsLocked();
         $out = [payLater($db, 1, 41, 60), $held, payLater($db, 1, 42, 41),
@@ -22,10 +22,11 @@ def test_pay_later_locks_the_customer_and_enforces_the_limit(shop):
 
 @pytest.mark.parametrize("retry", ["retryTransaction", "laravel"])
 def test_deadlock_errors_retry_the_whole_transaction(shop, retry):
+    laravel = listing("05b", "DB::transaction($work")
     assert shop(
-        block("05b", "function retryTransaction"),
-        f"function laravel($db, $work) {{ {block('05b', 'DB::transaction($work')} }}",
-        f"$retry = '{retry}';",
+        listing("05b", "function retryTransaction"),
+        f"function laravel($db, $work) {{ {laravel} return $result; }}",
+        f"$retry = {retry}(...);",
         """
         $deadlock = $driver === 'mysql'
             ? "SIGNAL SQLSTATE '40001' SET MYSQL_ERRNO = 1213"
@@ -45,7 +46,7 @@ def test_deadlock_errors_retry_the_whole_transaction(shop, retry):
 @mariadb_only
 def test_advisory_lock_excludes_others_and_is_released_after_an_error(shop):
     assert shop(
-        block("05b", "function withAdvisoryLock"),
+        listing("05b", "function withAdvisoryLock"),
         """
         $rival = fn () => withAdvisoryLock($other, 'debt', fn () => 'acquired', wait: 0);
         $out = [attempt(fn () => withAdvisoryLock($db, 'debt', $rival)), $rival()];
@@ -67,9 +68,9 @@ def test_get_lock_survives_commit_and_rollback(shop):
 
 def test_claimed_refund_is_skipped_until_its_transaction_rolls_back(shop):
     assert shop(
-        block("05b", "function processRefund"),
+        listing("05b", "function processRefund"),
         "DB::beginTransaction();",
-        block("05b", "DB::table('refunds')"),
+        listing("05b", "DB::table('refunds')"),
         "$out = [$job->id, processRefund($other), processRefund($other), credit()];",
         "DB::rollBack(); array_push($out, processRefund($other), credit());",
     ) == [1, True, False, 105, True, 135]

@@ -2,16 +2,14 @@
 
 import pytest
 
-from tests.notebooks.contents import block
+from tests.notebooks.listings import listing
 
-pytestmark = pytest.mark.needs("php")
+pytestmark = pytest.mark.needs("current-php")
 
 
 @pytest.fixture
 def run(php):
-    return lambda code: php(
-        block("02", "function acquireLock"), block("06", "function runWithLock"), code
-    )
+    return lambda code: php(listing("06", "function runWithLock"), code)
 
 
 def test_retries_until_the_lock_is_free_and_releases_it(run):
@@ -35,7 +33,7 @@ def test_busy_and_unavailable_differ_and_neither_runs_the_work(run):
         }
         echo json_encode([...$errors, $redis->get('lock')]);
     """
-    assert run(code) == ["LockBusy", "RedisException", "other"]
+    assert run(code) == ["App\\LockBusy", "RedisException", "other"]
 
 
 def test_a_failed_release_does_not_hide_the_result(run):
@@ -49,25 +47,20 @@ def test_a_failed_release_does_not_hide_the_result(run):
     assert run(code) == "sold"
 
 
-@pytest.mark.slow
 def test_laravel_block_sells_or_reports_busy(php):
     code = r"""
-        require 'Illuminate/Cache/autoload.php';
-        require 'Illuminate/Redis/autoload.php';
-        $servers = ['default' => ['host' => $redisHost, 'port' => (int) $redisPort]];
-        $manager = new Illuminate\Redis\RedisManager(null, 'phpredis', $servers);
-        Cache::swap(new Illuminate\Cache\Repository(new Illuminate\Cache\RedisStore($manager)));
+        bootLaravel();
         $redis->set('lock:stock:2', 'other');
         echo json_encode([
             checkout(1, fn () => true),
             checkout(1, fn () => false),
             checkout(2, fn () => exit(1)),
-            checkout(3, function () use ($manager) {
+            checkout(3, function () {
                 // An unconnected client makes the release throw.
-                (fn () => $this->client = new Redis())->call($manager->connection());
+                (fn () => $this->client = new Redis())->call(Cache::lockConnection());
                 return true;
             }),
             $redis->exists('lock:stock:3'),
         ]);
     """
-    assert php(block("06", "Cache::lock"), code) == ["sold", "sold out", "busy", "sold", 1]
+    assert php(listing("06", "Cache::lock"), code) == ["sold", "sold out", "busy", "sold", 1]

@@ -2,10 +2,10 @@
 
 import pytest
 
-from locklab.servers import drop_reply
 from tests.notebooks.contents import block
+from tests.notebooks.listings import listing
 
-pytestmark = pytest.mark.needs("php")
+pytestmark = pytest.mark.needs("current-php")
 
 
 def schema(table):
@@ -32,7 +32,7 @@ def test_relay_retries_only_recent_unknown_outcomes_with_the_same_key(php, real)
         echo json_encode([$provider->calls, $states]);
     """
     database = real("MariaDB", *schema("outbox"))
-    calls, states = php(block("07", "function relay"), code, dsn=database.dsn)
+    calls, states = php(listing("07", "function relay"), code, dsn=database.dsn)
     assert calls == {"charge-1": [30, 30], "charge-2": [30]}
     assert states == ["paid", "declined", "pending"]
 
@@ -40,7 +40,7 @@ def test_relay_retries_only_recent_unknown_outcomes_with_the_same_key(php, real)
 @pytest.mark.needs("php", "mariadb")
 def test_a_slow_relay_run_skips_keys_that_have_become_too_old(php, real):
     code = """
-        $now = time();
+        $now = \\time();
         foreach ([1, 2] as $id) placeOrder($db, $id, 30);
         relay($db, new class implements PaymentProvider {
             public function charge(int $orderId, int $amount, string $key): bool {
@@ -50,7 +50,7 @@ def test_a_slow_relay_run_skips_keys_that_have_become_too_old(php, real):
         });
         echo $db->query("SELECT COUNT(*) FROM outbox WHERE state = 'paid'")->fetchColumn();
     """
-    relay = block("07", "function relay").replace("time()", "$GLOBALS['now']")
+    relay = "function time() { return $GLOBALS['now']; }" + listing("07", "function relay")
     assert php(relay, code, dsn=real("MariaDB", *schema("outbox")).dsn) == 1
 
 
@@ -67,7 +67,7 @@ def test_an_order_is_saved_once_and_only_with_its_outbox_row(php, real):
         echo json_encode([$errors, $db->query('SELECT COUNT(*) FROM orders')->fetchColumn()]);
     """
     database = real("MariaDB", *schema("outbox"))
-    assert php(block("07", "function relay"), code, dsn=database.dsn) == [[1062, 1264], 1]
+    assert php(listing("07", "function relay"), code, dsn=database.dsn) == [[1062, 1264], 1]
 
 
 @pytest.mark.needs("php", "mariadb")
@@ -92,27 +92,26 @@ def test_webhook_ignores_duplicates_and_can_be_retried_after_an_error(php, real)
         echo json_encode($credit);
     """
     database = real("MariaDB", *schema("processed_events"))
-    assert php(block("07", "function addCreditOnce"), code, dsn=database.dsn) == [130, 130, 160]
+    assert php(listing("07", "function addCreditOnce"), code, dsn=database.dsn) == [130, 130, 160]
 
 
+@pytest.mark.parametrize("fault", ["delay", "drop"])
 @pytest.mark.parametrize("busy", [False, True])
-def test_lost_acquire_reply_is_recovered_only_by_the_owner(php, redis_server, busy):
+def test_lost_acquire_reply_is_recovered_only_by_the_owner(php, redis_server, proxy, busy, fault):
     code = """
-        $connect = function () use ($port) {
-            $client = new Redis();
-            $client->connect('127.0.0.1', $port);
-            $client->setOption(Redis::OPT_SERIALIZER, Redis::SERIALIZER_PHP);
-            return $client;
-        };
+        $client = new Redis();
+        $client->connect('127.0.0.1', $port, 60, null, 0, 1);
+        $client->setOption(Redis::OPT_SERIALIZER, Redis::SERIALIZER_PHP);
         try {
-            $first = acquireOrRecover($connect, 'lock', 600_000) === $redis->get('lock');
+            $first = acquireOrRecover($client, 'lock', 600_000) === $client->get('lock');
         } catch (RedisException) {
             $first = 'unknown';
         }
-        echo json_encode([$first, acquireOrRecover(fn () => $redis, 'lock', 600_000)]);
+        echo json_encode([$first, acquireOrRecover($client, 'lock', 600_000)]);
     """
     if busy:
         redis_server.client().set("lock", "other")
-    with drop_reply(redis_server, "SET") as proxy:
-        result = php(block("07", "function acquireOrRecover"), f"$port = {proxy.port};", code)
+    proxy.arm(fault, 0)
+    result = php(listing("07", "function acquireOrRecover"), f"$port = {proxy.port};", code)
+    assert proxy.fired
     assert result == ["unknown" if busy else True, None]

@@ -2,14 +2,9 @@
 
 import pytest
 
-from tests.notebooks.contents import block
+from tests.notebooks.listings import listing
 
-pytestmark = pytest.mark.needs("php", "mariadb")
-
-LARAVEL = r"""
-require 'Illuminate/Database/autoload.php';
-Illuminate\Support\Facades\DB::swap(new Illuminate\Database\MySqlConnection($db));
-"""
+pytestmark = pytest.mark.needs("current-php", "mariadb")
 
 
 @pytest.mark.parametrize("stock", [0, 1])
@@ -21,9 +16,9 @@ def test_sells_only_what_is_in_stock(php, real, stock, laravel):
         f"INSERT INTO products VALUES (1, {stock}), (2, 5)",
     )
     if laravel:
-        code = [LARAVEL, block("08", "DB::table")]
+        code = ["bootLaravel();", listing("08", "DB::table")]
     else:
-        code = [block("08", "function sellItem"), "$sold = sellItem($db, $productId);"]
+        code = [listing("08", "function sellItem"), "$sold = sellItem($db, $productId);"]
     sold = php("$productId = 1;", *code, "echo json_encode($sold);", dsn=database.dsn)
     assert sold is bool(stock)
     assert list(database.execute("SELECT stock FROM products ORDER BY id")) == [(0,), (5,)]

@@ -9,6 +9,7 @@ import pytest
 
 from labkit import check_php
 from tests.notebooks.contents import NOTEBOOKS, block, sources
+from tests.notebooks.listings import listing
 
 SCHEMA = """CREATE TABLE customers (id INT PRIMARY KEY, credit INT, version INT);
 INSERT INTO customers VALUES (1, 100, 0)"""
@@ -38,28 +39,29 @@ class TestCase {
         echo json_encode([$expected, $actual, $message]);
     }
 }
-class_alias('TestCase', 'PHPUnit\Framework\TestCase');
+class_alias(TestCase::class, 'PHPUnit\Framework\TestCase');
 """
 
 
 def checkout_script(*, fixed):
     (path,) = (path for path in NOTEBOOKS if path.name.startswith("09-"))
-    script = re.search(r'(?s)CHECKOUT = """(.*?)"""', "\n".join(sources(path, "code")))[1]
+    script = re.search(r'(?s)CHECKOUT = r"""(.*?)"""', "\n".join(sources(path, "code")))[1]
     if fixed:
-        return re.sub(r"(?s)\$update = .*'purchased';", block("09", "RuntimeException"), script)
+        fix = block("09", "RuntimeException")
+        return re.sub(r"(?s)\$update = .*'purchased';", lambda _: fix, script)
     return script
 
 
 @pytest.mark.needs("php")
 def test_key_derived_from_the_order_prevents_the_double_charge(capsys):
     (path,) = (path for path in NOTEBOOKS if path.name.startswith("09-"))
-    script = re.search(r'(?s)CHARGE = """(.*?)"""', "\n".join(sources(path, "code")))[1]
+    script = re.search(r'(?s)CHARGE = r"""(.*?)"""', "\n".join(sources(path, "code")))[1]
     fixed = script.replace("bin2hex(random_bytes(16))", "'order-1042'")
     check_php(fixed, "--http PAYMENT_URL=charge.json", files={"charge.json": '{"id": "ch_1"}'})
     assert "PASSED" in capsys.readouterr().out
 
 
-@pytest.mark.needs("php")
+@pytest.mark.needs("current-php")
 @pytest.mark.parametrize(
     ("before", "work", "expected"),
     [
@@ -73,8 +75,7 @@ def test_key_derived_from_the_order_prevents_the_double_charge(capsys):
 )
 def test_records_each_outcome(php, before, work, expected):
     result, seen = php(
-        block("02", "function acquireLock"),
-        block("09", "function withMeasuredLock"),
+        listing("09", "function withMeasuredLock"),
         f"const KEY = 'lock:credit:1'; {before} $work = function () use ($redis) {{ {work} }};",
         MEASURE,
     )
@@ -84,7 +85,7 @@ def test_records_each_outcome(php, before, work, expected):
 
 
 @pytest.mark.slow
-@pytest.mark.needs("php", "mariadb", "virtual-time")
+@pytest.mark.needs("php", "current-php", "mariadb", "virtual-time")
 @pytest.mark.parametrize(("fixed", "exit_code"), [(False, 1), (True, 0)])
 def test_phpunit_example_passes_only_after_the_fix(php, tmp_path, monkeypatch, fixed, exit_code):
     monkeypatch.setenv("PATH", str(Path(sys.executable).parent), prepend=os.pathsep)
@@ -92,7 +93,7 @@ def test_phpunit_example_passes_only_after_the_fix(php, tmp_path, monkeypatch, f
     (tmp_path / "schema.sql").write_text(SCHEMA, "utf-8")
     expected, actual, report = php(
         TEST_CASE,
-        block("09", "class CheckoutTest"),
+        listing("09", "class CheckoutTest"),
         "(new CheckoutTest())->testConcurrentPurchasesAddUp();",
     )
     assert (expected, actual) == (0, exit_code), report

@@ -4,15 +4,12 @@ import pytest
 
 from labkit import exercises
 from tests.notebooks.contents import block
+from tests.notebooks.listings import listing
 
-pytestmark = pytest.mark.needs("php", "mariadb")
+pytestmark = pytest.mark.needs("current-php", "mariadb")
 
 CREDIT = "$credit = fn () => (int) $db->query('SELECT credit FROM customers')->fetchColumn();"
-LARAVEL = r"""
-require 'Illuminate/Database/autoload.php';
-Illuminate\Support\Facades\DB::swap(new Illuminate\Database\MySqlConnection($db));
-$pay = fn (...$arguments) => creditPayment(...$arguments);
-"""
+LARAVEL = "bootLaravel(); $pay = creditPayment(...);"
 PDO = "$pay = fn (...$arguments) => creditPayment($db, ...$arguments);"
 
 
@@ -33,13 +30,13 @@ def test_pull_request_respects_the_lock_but_credits_twice(php, dsn):
     acquireLock($redis, 'lock:credit:1', 600000);
     echo json_encode([...$results, $deliver()]);
     """
-    code = block("02", "function acquireLock"), block("10", "function handleWebhook")
-    assert php(*code, CREDIT, scenario, dsn=dsn) == [[200, 150], [200, 200], [503, 200]]
+    code = listing("10", "function handleWebhook")
+    assert php(code, CREDIT, scenario, dsn=dsn) == [[200, 150], [200, 200], [503, 200]]
 
 
 @pytest.mark.parametrize(
     ("marker", "setup"),
-    [("creditPayment(PDO", PDO), ("DB::transaction", LARAVEL)],
+    [("creditPayment(\\PDO", PDO), ("DB::transaction", LARAVEL)],
     ids=["pdo", "laravel"],
 )
 def test_fix_credits_each_payment_once(php, dsn, marker, setup):
@@ -68,8 +65,7 @@ def test_fix_credits_each_payment_once(php, dsn, marker, setup):
     $results['unrelated duplicate'] = $deliver('pay_c');
     echo json_encode($results);
     """
-    helper = block("05", "function transaction(")
-    assert php(helper, block("10", marker), setup, CREDIT, scenario, dsn=dsn) == {
+    assert php(listing("10", marker), setup, CREDIT, scenario, dsn=dsn) == {
         "unknown customer": "error",
         "retry": 150,
         "duplicate": 150,
@@ -80,6 +76,7 @@ def test_fix_credits_each_payment_once(php, dsn, marker, setup):
     }
 
 
+@pytest.mark.needs("php")
 def test_php_starter_has_the_race_condition():
     mark = eval(block("10", "$redis->decr", "python"), {"exercises": exercises})
     assert not mark.solved

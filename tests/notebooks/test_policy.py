@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.notebooks.contents import NOTEBOOKS, fenced, sources
+from tests.notebooks.contents import NOTEBOOKS, block, fenced, sources
 from tests.notebooks.rules import RULES, live_links, small_file
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -48,6 +48,11 @@ def test_php_blocks_have_the_opening_tag_that_jupyter_needs_to_highlight_them():
     for path in NOTEBOOKS:
         for code in fenced("\n".join(sources(path, "markdown")), "php"):
             assert code.startswith("<?php\n"), f"{path.name}: {code}"
+
+
+def test_chapter_02_shows_the_same_call_redis_as_the_checklist():
+    include = (ROOT / "locklab/decision/code/includes/call_redis.php").read_text("utf-8")
+    assert block("02", "function callRedis") == include.removeprefix("<?php\n\n")
 
 
 def test_php_catch_clauses_still_match_when_pasted_into_a_namespace():

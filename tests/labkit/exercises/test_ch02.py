@@ -95,8 +95,9 @@ def test_wrong_release_is_explained(answer, feedback):
 
 @pytest.mark.slow
 @pytest.mark.needs("php")
-def test_the_chapters_php_lock_passes():
-    mark = ch02.lock("\n<?php\n" + block("02", "function acquireLock"))
+@pytest.mark.parametrize("functions", [["acquireLock"], ["acquireLock", "callRedis"]])
+def test_the_chapters_php_lock_passes(functions):
+    mark = ch02.lock("\n<?php\n" + "".join(block("02", f"function {name}") for name in functions))
     assert mark.solved, mark
 
 
@@ -105,11 +106,11 @@ def test_the_chapters_php_lock_passes():
 @pytest.mark.parametrize(
     ("old", "new", "feedback"),
     [
-        (", 'PX', $ttlMs", "", "no TTL"),
+        (", 'px' => $ttlMs", "", "no TTL"),
         ("bin2hex(random_bytes(16))", "(string) getmypid()", "same token"),
         ("bin2hex(random_bytes(16))", "(string) rand()", "too short"),
         (" == ARGV[1]", "", "deleted B's lock"),
-        ("return $reply === 1;", "return $reply ===", "syntax error"),
+        ("=== 1;", "===", "syntax error"),
         ("function releaseLock", "function unlock", "releaseLock"),
     ],
 )

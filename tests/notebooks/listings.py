@@ -1,0 +1,43 @@
+"""Turn the chapters' PHP listings into code that a test can run.
+
+Each listing is evaluated on its own in a namespace, as if a reader had pasted it into a new file.
+It shares the test's variables, but sees only the classes that it imports itself.
+"""
+
+import re
+
+from tests.notebooks.contents import NOTEBOOKS, block, fenced, sources
+
+#: The source of every PHP listing, and the name of a notebook that shows it.
+LISTINGS = {
+    code.removeprefix("<?php\n"): path.name
+    for path in NOTEBOOKS
+    for code in fenced("\n".join(sources(path, "markdown")), "php")
+}
+
+
+def defined_functions(code: str) -> list[str]:
+    return re.findall(r"(?m)^function (\w+)\(", code)
+
+
+def called_functions(code: str) -> set[str]:
+    return set(re.findall(r"(?<![>:$\w])(?<!function )(\w+)\(", code))
+
+
+def with_dependencies(code: str) -> list[str]:
+    """Return the listings whose functions this code needs, followed by the code itself."""
+    needed = called_functions(code).difference(defined_functions(code))
+    direct = [other for other in LISTINGS if needed.intersection(defined_functions(other))]
+    return [*(listing for other in direct for listing in with_dependencies(other)), code]
+
+
+def _evaluate(code: str) -> str:
+    statement = f"eval(<<<'LISTING'\ndeclare(strict_types=1); namespace App; {code}\nLISTING);\n"
+    if functions := defined_functions(code):
+        return f"if (!function_exists('App\\{functions[0]}')) {statement}"
+    return statement
+
+
+def listing(chapter: str, containing: str) -> str:
+    """Return PHP statements that run the listing, after defining the functions that it calls."""
+    return "".join(map(_evaluate, with_dependencies(block(chapter, containing))))

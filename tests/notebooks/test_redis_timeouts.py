@@ -1,0 +1,209 @@
+"""Delay each Redis reply past the timeout, in every listing, and keep using the connection.
+
+The checks also hold if a slow machine causes further timeouts.
+"""
+
+import itertools
+import re
+from contextlib import suppress
+from typing import NamedTuple
+
+import pytest
+import redis
+
+from tests.notebooks.contents import NOTEBOOKS, block, cells
+from tests.notebooks.listings import LISTINGS, listing, with_dependencies
+from tests.requirements import php_of
+
+USES_REDIS = re.compile(r"(?i)redis|cache\b|\$\w*lock->(?!execute|fetch)|createLock")
+
+
+class Driver(NamedTuple):
+    """How to use a listing. `call` must run `$work` if it acquires the lock `key`."""
+
+    chapter: str
+    quote: str
+    key: str
+    call: str = ""
+    client: str = "phpredis"
+
+
+DRIVERS = {
+    "01-set": Driver("01", "$acquired", "lock:stock", "if ($acquired) $work();"),
+    "02-withCreditLock": Driver(
+        "02", "function withCreditLock", "lock:credit", "withCreditLock($redis, $work);"
+    ),
+    "02-Laravel": Driver("02", "Cache::lock(", "lock:credit", client="Laravel"),
+    "02-Symfony": Driver("02", "new LockFactory", "lock:credit", client="Symfony"),
+    "03-importCatalog": Driver(
+        "03", "function importCatalog", "lock:import", "importCatalog($redis, [1], $work);"
+    ),
+    "03-Laravel": Driver("03", "Cache::lock(", "lock:import", client="Laravel 13"),
+    "03-Symfony": Driver("03", "createLock", "lock:import", client="Symfony"),
+    "04-buy": Driver("04", "function buy(", "lock:credit:1", "buy($redis, $db, 1, $work);"),
+    "04-Laravel": Driver("04", "Cache::lock(", "lock:credit:1", client="Laravel"),
+    "05-buyUnderLock": Driver(
+        "05", "function buyUnderLock", "lock:credit:1", "buyUnderLock($redis, $watchedDb, 1, 0);"
+    ),
+    "06-runWithLock": Driver(
+        "06", "function runWithLock", "lock", "runWithLock($redis, 'lock', 0, $work);"
+    ),
+    "06-Laravel": Driver("06", "Cache::lock(", "lock:stock:1", "checkout(1, $work);", "Laravel"),
+    "07-acquireOrRecover": Driver(
+        "07",
+        "function acquireOrRecover",
+        "lock",
+        "if (acquireOrRecover($redis, 'lock', 600_000)) $work();",
+    ),
+    "09-withMeasuredLock": Driver(
+        "09",
+        "function withMeasuredLock",
+        "lock:credit:1",
+        """$metrics = new class implements Metrics {
+            public function count(string $metric, array $labels): void {}
+            public function observe(string $metric, float $value, array $labels): void {}
+        };
+        withMeasuredLock($redis, $metrics, 'credit', 1, 600_000, $work);""",
+    ),
+    "10-handleWebhook": Driver(
+        "10", "function handleWebhook", "lock:credit:1", "handleWebhook($redis, $watchedDb, 1, 0);"
+    ),
+}
+
+#: The other drivers also run on phpredis 5, which forgets its database after a timeout.
+NOT_ON_SYSTEM_PHP = {
+    "01-set",  # This line is not a complete lock, and the chapter says so.
+    "06-Laravel",  # In Laravel 8, block() cannot skip its two seconds of waiting.
+}
+
+WORKER = r"""
+const TIMEOUT = 0.02;
+$observer = $redis;
+$observer->select(3);
+[$id, $batches] = [1, [1]];
+
+// Notes whose lock is in database 3 while the listing is in its critical section.
+$work = $checkout = $import = $calculate = function () use ($observer, $key, &$holders) {
+    $holders[] = $observer->exists($key) ? ($GLOBALS['held'] ? 'another worker' : 'us') : 'nobody';
+    return 0;
+};
+$watchedDb = new class($dsn) extends PDO {
+    public function prepare(string $query, array $options = []): PDOStatement|false {
+        $GLOBALS['work']();
+        return parent::prepare($query, $options);
+    }
+};
+
+$connect = function () use ($client, $port, &$redis, &$factory) {
+    $redis = new Redis();
+    $redis->connect('127.0.0.1', $port, 60, null, 0, 60);
+    $redis->select(3);
+    $redis->setOption(Redis::OPT_READ_TIMEOUT, TIMEOUT);
+    if ($client === 'Symfony') {
+        require_once 'Symfony/Component/Lock/autoload.php';
+        $store = new \Symfony\Component\Lock\Store\RedisStore($redis);
+        $factory = new \Symfony\Component\Lock\LockFactory($store);
+    } elseif ($client !== 'phpredis') {
+        bootLaravel(
+            ['host' => '127.0.0.1', 'port' => $port, 'database' => 3, 'read_timeout' => TIMEOUT]
+        );
+    }
+};
+$attempt = function (bool $isHeld) use ($observer, $key, $client, &$run, &$holders, &$held) {
+    [$holders, $held] = [[], $isHeld];
+    $observer->flushAll();
+    if ($held) { // Symfony stores its lock as a sorted set, with each owner's expiry as the score.
+        $client === 'Symfony'
+            ? $observer->zAdd($key, 1e15, 'other', 1e15, '__write__')
+            : $observer->set($key, 'other');
+    }
+    try { $run(); } catch (Exception) {}
+    return array_values(array_unique($holders));
+};
+$readsLateReply = function () use ($client, &$redis) {
+    try {
+        $used = str_starts_with($client, 'Laravel') ? Cache::lockConnection()->client() : $redis;
+        return $used->rawCommand('ECHO', 'probe') !== 'probe';
+    } catch (RedisException) {
+        return false;
+    }
+};
+"""
+
+
+def cases():
+    for name, driver in DRIVERS.items():
+        if driver.client == "Laravel 13":  # Laravel 10 has no refresh().
+            marks = pytest.mark.needs("current-php", "newest-php")
+            yield pytest.param(driver, php_of("testing"), id=name, marks=marks)
+            continue
+        yield pytest.param(driver, None, id=name, marks=pytest.mark.needs("current-php"))
+        if name not in NOT_ON_SYSTEM_PHP:
+            marks = pytest.mark.needs("php", "laravel-framework")
+            yield pytest.param(driver, "php", id=f"{name}-system-php", marks=marks)
+
+
+@pytest.mark.needs("mariadb")
+@pytest.mark.parametrize(("driver", "program"), list(cases()))
+def test_a_timeout_never_leads_to_a_wrong_answer(php_worker, real, proxy, driver, program):
+    database = real(
+        "MariaDB",
+        "CREATE TABLE customers (id INT PRIMARY KEY, credit INT, fence BIGINT)",
+        "INSERT INTO customers VALUES (1, 100, 0)",
+    )
+    worker = php_worker(
+        f"[$client, $key, $port] = ['{driver.client}', '{driver.key}', {proxy.port}];",
+        WORKER,
+        "$run = function () { extract($GLOBALS);",
+        listing(driver.chapter, driver.quote),
+        driver.call + "};",
+        dsn=database.dsn,
+        program=program,
+    )
+    # A second delay in a row hits the reconnect, as when Redis is still stalled.
+    for count in (1, 2):
+        for position in itertools.count():
+            proxy.disarm()
+            worker("connect")
+            proxy.arm("delay", position, count)
+            where = f"after {count} late replies from number {position}"
+            assert worker("attempt", False) in ([], ["us"]), where
+            if not proxy.fired:
+                assert position, "No command went through the proxy."
+                break
+            assert worker("attempt", True) == [], f"A held lock was granted {where}."
+            retries = (worker("attempt", False) for _ in range(100))
+            assert next(filter(None, retries), None) == ["us"], f"A free lock failed {where}."
+            assert not worker("readsLateReply"), f"The replies are out of step {where}."
+
+
+def test_every_listing_that_uses_redis_has_a_driver():
+    entries = (block(driver.chapter, driver.quote) for driver in DRIVERS.values())
+    driven = {code for entry in entries for code in with_dependencies(entry)}
+    assert {code for code in LISTINGS if USES_REDIS.search(code)} == {
+        code for code in driven if USES_REDIS.search(code)
+    }
+
+
+def test_the_checkers_scripts_end_with_their_first_redis_exception():
+    """These scripts are Python strings. They need no driver, because they never continue."""
+    text = "\n".join(source for path in NOTEBOOKS for _, source in cells(path))
+    scripts = re.findall(r'(?s)"""<\?php\n(.*?)"""', text)
+    assert scripts
+    for script in scripts:
+        assert "new \\Redis()" in script and "catch" not in script, script
+
+
+@pytest.mark.parametrize(("as_printed", "credit"), [(True, -30), (False, -60)])
+def test_redis_py_resends_a_command_unless_configured_as_in_chapter_07(
+    redis_server, proxy, as_printed, credit
+):
+    names = {"host": "127.0.0.1", "port": proxy.port}
+    exec(block("07", "NoBackoff", "python"), names)
+    with names["client"] if as_printed else redis.Redis("127.0.0.1", proxy.port) as client:
+        client.connection_pool.connection_kwargs["socket_timeout"] = 1
+        client.ping()
+        proxy.arm("delay", 0)
+        with suppress(redis.TimeoutError):
+            client.decrby("credit", 30)
+        assert int(client.get("credit")) == credit
