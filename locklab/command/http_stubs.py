@@ -14,6 +14,7 @@ from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.stores.http_stub import HttpStub
 
+MAX_BODY_BYTES = 100_000_000
 _RESERVED = {NAME, "redis", "REDIS_URL", "DATABASE_URL", "DB_URL"}
 
 
@@ -29,11 +30,17 @@ def load_stubs(options: Sequence[str]) -> dict[str, HttpStub]:
         if variable in stubs or variable in _RESERVED:
             raise LabkitError(f"--http: {variable} is already in use. Choose another variable.")
         try:
-            body = Path(file).expanduser().read_bytes()
+            with Path(file).expanduser().open("rb") as stream:
+                body = stream.read(MAX_BODY_BYTES + 1)
         except OSError as error:
             raise LabkitError(
                 f"--http {variable}: cannot read {file}: {error.strerror}."
             ) from error
+        if len(body) > MAX_BODY_BYTES:
+            raise LabkitError(
+                f"--http {variable}: {file} exceeds the limit of {MAX_BODY_BYTES / 1e6:g} MB. "
+                "Keep only the part of the response that the program reads."
+            )
         stubs[variable] = HttpStub(body, mimetypes.guess_type(file)[0] or "text/plain")
     return stubs
 

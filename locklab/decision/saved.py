@@ -5,6 +5,7 @@ import json
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +27,9 @@ from locklab.ttl.files.text import read_text
 
 #: A string (kept), or a non-breaking space or trailing comma outside one (dropped).
 _REPAIRS = re.compile(r'("(?:[^"\\]|\\.)*"?)|\u00a0|,(?=\s*[}\]])', re.S)
-MAX_BYTES = 5_000_000
+#: The limits of a record: its size, its valid and invalid answers, and the nesting of its JSON.
+MAX_BYTES, MAX_ANSWERS, MAX_DEPTH = 5_000_000, 500, 100
+_MAX_PROBLEMS = 10  #: the number of invalid answers that are described individually
 UNCHANGED, CHANGED, UNREADABLE = 0, 1, 2
 
 
@@ -62,7 +65,9 @@ def load(source: str, *, lang: str = "en") -> Saved:
         answers = data["unused"] | answers
     saved.answers, problems = check(answers)
     saved.unused = {key: value for key, value in answers.items() if key not in saved.answers}
-    saved.problems = [f"Kept but not used: {problem}" for problem in problems]
+    saved.problems = [f"Kept but not used: {problem}" for problem in problems[:_MAX_PROBLEMS]]
+    if omitted := len(problems[_MAX_PROBLEMS:]):
+        saved.problems.append(f"Kept but not used: {omitted} more of the answers.")
     for key in filter(data.get, FREE_TEXT_FIELDS):
         try:
             saved.typed[key] = _free_text(key, data[key])
@@ -98,7 +103,23 @@ def _record(source: str) -> dict[str, Any]:
         raise LabkitError(f'The record\'s "model" must be a number from 1 to {MODEL_VERSION}.')
     if not isinstance(data.get("answers"), dict):
         raise LabkitError('The record has no "answers" object. Restore it from version control.')
+    _check_limits(data)
     return data
+
+
+def _check_limits(data: dict[str, Any]) -> None:
+    advice = "Restore it from version control."
+    count = sum(len(data[key]) for key in ("answers", "unused") if isinstance(data.get(key), dict))
+    if count > MAX_ANSWERS:
+        raise LabkitError(
+            f"The record has {count:,} answers, and the limit is {MAX_ANSWERS}. {advice}"
+        )
+    level: list[Any] = [data]
+    for _ in range(MAX_DEPTH):
+        children = (parent.values() if isinstance(parent, dict) else parent for parent in level)
+        level = [child for child in chain.from_iterable(children) if isinstance(child, dict | list)]
+    if level:
+        raise LabkitError(f"The record is nested more than {MAX_DEPTH} levels deep. {advice}")
 
 
 def _parse(source: str) -> Any:

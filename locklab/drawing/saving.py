@@ -9,7 +9,7 @@ import re
 from string import Template
 
 from locklab.drawing.sequence import sequence
-from locklab.drawing.svg import escape, read_asset
+from locklab.drawing.svg import escape, read_asset, show_control_characters
 from locklab.drawing.timeline import outcome, timeline
 from locklab.engine.model.trace import RENDERERS, Trace
 
@@ -62,7 +62,7 @@ def code_block(language: str, text: str) -> str:
     fence = "`" * 3
     while fence in text:
         fence += "`"
-    return f"{fence}{language}\n{text}\n{fence}"
+    return f"{fence}{language}\n{show_control_characters(text)}\n{fence}"
 
 
 def heading(trace: Trace) -> str:
@@ -98,7 +98,7 @@ def steps_table(trace: Trace) -> str:
 
 def escape_markdown(text: str) -> str:
     """Escape text so that Markdown displays it literally, on one line."""
-    return " ".join(map(_escape_word, text.split()))
+    return " ".join(map(_escape_word, show_control_characters(text).split()))
 
 
 def _escape_word(word: str) -> str:

@@ -14,12 +14,25 @@ from pathlib import Path
 from locklab.drawing.vocabulary import COLOURS, HATCHES, MONO_EM, THEMES
 
 _NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ud800-\udfff\ufffe\uffff]")
+_MATH_DELIMITER = re.compile(r"\$|\\[(\[]|\\begin")
 
 
 def escape(text: object) -> str:
     """Escape text for XML and HTML. Characters that XML forbids become hex escapes."""
-    visible = _NOT_IN_XML.sub(lambda match: f"\\x{ord(match[0]):02x}", str(text))
-    return html.escape(visible, quote=True)
+    return html.escape(show_control_characters(str(text)), quote=True)
+
+
+def show_control_characters(text: str) -> str:
+    """Replace control characters other than tabs and line breaks with hex escapes."""
+    return _NOT_IN_XML.sub(lambda match: f"\\x{ord(match[0]):02x}", text)
+
+
+def without_math(markup: str) -> str:
+    """Stop Jupyter from typesetting parts of HTML or Markdown, such as "$a and $b", as formulas."""
+    if not _MATH_DELIMITER.search(markup):
+        return markup
+    # The blank lines let Markdown continue inside the element.
+    return f'<div class="tex2jax_ignore mathjax_ignore">\n\n{markup}\n\n</div>'
 
 
 def element(name: str, content: str = "", /, **attributes: object) -> str:

@@ -8,6 +8,7 @@ import textwrap
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
+from locklab.drawing.svg import without_math
 from locklab.engine.invariants.checks import Check
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitError
@@ -136,7 +137,7 @@ class Records:
             "<tr>" + "".join(f"<td {left}>{html.escape(field)}</td>" for field in line) + "</tr>"
             for line in self.lines
         )
-        return f"<table><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>"
+        return without_math(f"<table><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>")
 
 
 class Source:

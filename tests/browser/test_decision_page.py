@@ -117,6 +117,32 @@ def test_old_record_shows_both_recommendations_and_is_saved_whole(visit):
     assert saved["answers"] == original["answers"]
 
 
+def test_a_record_past_a_limit_is_refused(visit):
+    page, original = visit(), json.loads(OLD_RECORD.read_text("utf-8"))
+    for message, fields in {
+        "limit of 5 MB": {"name": "x" * 5_000_000},
+        "more than 500 answers": {"answers": dict.fromkeys(range(501))},
+        "more than 100 levels": {"extra": json.loads("[" * 100 + "]" * 100)},
+    }.items():
+        content = json.dumps(original | fields).encode()
+        file = {"name": "a.json", "mimeType": "application/json", "buffer": content}
+        page.locator("[type=file]").set_input_files(file)
+        expect(page.get_by_role("alert")).to_contain_text(message)
+
+
+def test_a_link_past_a_limit_is_explained_on_the_start_screen(visit):
+    for message, fragment in {
+        "inside another operation": "also=" * 10_000,
+        "more than 100 operations": "also=&" * 100,
+        "more than 500 answers": urlencode(dict.fromkeys(range(501))),
+        "more than 100 levels": 'unused={"a":' + "[" * 100_000 + "]" * 100_000 + "}",
+    }.items():
+        page = visit(fragment)
+        expect(page.get_by_role("alert").first).to_contain_text(message)
+    press(page, "Something happens twice")
+    expect(page.get_by_text("Cannot open this link")).to_have_count(0)
+
+
 def test_review_lists_gaps_and_keeps_the_form(visit):
     page = visit()
     press(page, "Review a lock")

@@ -41,6 +41,32 @@ def test_notebook_runs_without_errors(open_notebook, name):
     opened.screenshot(name)
 
 
+DOLLARS = """
+from IPython.display import HTML
+from labkit import be_the_scheduler, mutual_exclusion
+from locklab.decision import decide, record
+
+def job(me):
+    me.redis.set("$k$", 1)
+
+decision = decide({"problem": "oversell", "writes": "database"})
+display(record(decision, form="pr", name="Charge $order and $total"))
+display(HTML(be_the_scheduler(job, check=mutual_exclusion)._repr_mimebundle_()["text/html"]))
+display(HTML("$control$"))
+"""
+
+
+def test_dollar_signs_are_not_typeset_as_formulas(open_notebook, tmp_path):
+    opened = open_notebook(notebook(tmp_path, DOLLARS))
+    opened.show_all()
+    outputs = opened.page.locator(".jp-OutputArea-output")
+    outputs.nth(2).locator("mjx-container").wait_for()  # MathJax has reached the last output
+    opened.screenshot("dollars")
+    assert outputs.locator("mjx-container").count() == 1
+    assert "Charge $order and $total" in outputs.locator("h1").inner_text()
+    assert 'SET "$k$" 1' in outputs.nth(1).inner_text()
+
+
 def test_the_stepper_and_the_checklist_work_in_firefox(lab_server, tab, tmp_path):
     # Use one cell, because JupyterLab removes off-screen cells from the DOM.
     path = notebook(

@@ -9,7 +9,8 @@ from locklab import LabkitError, faults
 from locklab.decision import AnswerError, Page, check_file, decide, load, record
 from locklab.decision.evidence import CASES
 from locklab.decision.model import catalogue
-from locklab.decision.saved import MAX_BYTES, changes, load_file
+from locklab.decision.model.schema import REJECTED
+from locklab.decision.saved import MAX_ANSWERS, MAX_BYTES, MAX_DEPTH, changes, load_file
 from locklab.decision.view.strings import strings
 
 SAVED = Path(__file__).with_name("saved")
@@ -126,6 +127,41 @@ def test_an_invalid_answer_is_named(key):
     for value in (None, True, -1, 1.5, float("nan"), 10**5000, "x", [[]], {1: 2}):
         with pytest.raises(AnswerError, match=key):
             decide({key: value})
+
+
+def with_fields(**fields) -> str:
+    return json.dumps(json.loads(record(decide(WEBHOOK)).json) | fields)
+
+
+def test_many_invalid_answers_are_kept_and_summarized():
+    unknown = {f"k{number}": 1 for number in range(50)}
+    saved = load(with_fields(answers=unknown))
+    assert saved.unused == unknown
+    assert saved.problems[10:] == ["Kept but not used: 40 more of the answers."]
+    (problem,) = load(with_fields(answers={REJECTED: list(unknown)})).problems
+    assert problem.count("is not a valid pattern") == 3
+
+
+@pytest.mark.parametrize("key", ["answers", "unused"])
+def test_a_record_with_too_many_answers_is_rejected(key):
+    code, lines = changes(load(with_fields(**{key: dict.fromkeys(range(MAX_ANSWERS + 1))})))
+    assert code == 2 and "the limit is 500" in lines[0]
+
+
+def test_a_record_can_be_nested_only_up_to_the_limit():
+    deepest = json.loads("[" * (MAX_DEPTH - 1) + "]" * (MAX_DEPTH - 1))
+    assert load(with_fields(extra=deepest)).problems == []
+    assert "more than 100 levels" in load(with_fields(extra=[deepest])).problems[0]
+
+
+def test_a_record_whose_markdown_was_not_saved_can_be_saved_again(tmp_path):
+    written = record(decide(WEBHOOK))
+    markdown, _ = written.save(tmp_path / "a")
+    with pytest.raises(LabkitError, match="already exists"):
+        written.save(tmp_path / "a")
+    markdown.unlink()
+    written.save(tmp_path / "a")
+    assert markdown.read_text("utf-8") == written.markdown
 
 
 def test_saving_never_overwrites(tmp_path):

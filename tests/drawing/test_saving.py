@@ -121,3 +121,10 @@ def test_user_text_is_escaped_in_the_mermaid_diagram(tmp_path):
 def test_markdown_displays_user_text_literally(tmp_path, text, escaped):
     report = replace(TRACES["expiry"](), rule=f"No {text} here").save(tmp_path / "trace.md")
     assert report.read_text("utf-8").startswith(f"**No {escaped} here: violated**\n")
+
+
+def test_markdown_shows_control_characters_as_escapes(tmp_path):
+    trace = replace(TRACES["overlap"](), rule="Key \x1b[2J", broken="key \x01 is held twice")
+    text = trace.save(tmp_path / "trace.md").read_text("utf-8")
+    assert "x1b" in text and "x01" in text
+    assert text.replace("\n", "").isprintable()

@@ -125,3 +125,10 @@ def test_chunked_request_that_expects_100_continue():
 def test_invalid_option(option):
     with pytest.raises(LabkitError, match="--http"):
         load_stubs([option])
+
+
+def test_an_oversized_response_is_rejected(tmp_path, monkeypatch):
+    monkeypatch.setattr("locklab.command.http_stubs.MAX_BODY_BYTES", 1_000_000)
+    (tmp_path / "big").write_bytes(bytes(1_000_001))
+    with pytest.raises(LabkitError, match="big exceeds the limit of 1 MB"):
+        load_stubs([f"PAY={tmp_path / 'big'}"])

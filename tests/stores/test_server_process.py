@@ -47,3 +47,41 @@ def test_the_server_exits_with_python(which, number):
     process.send_signal(number)
     process.wait(timeout=20)
     wait_until(lambda: not alive(int(pid)) and not Path(log).parent.exists())
+
+
+KILLED_EARLY = """
+import os, signal
+from locklab.stores.{} import server
+def kill(*arguments):
+    print(*arguments, sep="\\n", flush=True)
+    os.kill(os.getpid(), signal.SIGKILL)
+{}
+"""
+
+
+@pytest.mark.server
+@pytest.mark.skipif(sys.platform == "win32", reason="signals as on Unix")
+@pytest.mark.parametrize(
+    "which",
+    [
+        pytest.param(
+            (
+                "mysql",
+                "server.launcher.launch = lambda _, socket: kill(socket.parent)\n"
+                "server.start_private_server(server.installation.find('MariaDB'))",
+            ),
+            marks=pytest.mark.needs("mariadb"),
+        ),
+        pytest.param(
+            ("postgresql", "server.unprivileged_user = kill; server._start_private_server()"),
+            marks=pytest.mark.needs("postgresql"),
+        ),
+    ],
+    ids=lambda which: which[0],
+)
+def test_the_folder_is_removed_if_python_is_killed_before_the_server_starts(which):
+    command = [sys.executable, "-c", KILLED_EARLY.format(*which)]
+    killed = subprocess.run(command, cwd=ROOT, text=True, capture_output=True)
+    folder = Path(killed.stdout.strip())
+    assert folder.name.startswith("labkit-"), killed.stderr
+    wait_until(lambda: not folder.exists())

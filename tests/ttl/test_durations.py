@@ -8,6 +8,7 @@ import pytest
 
 from labkit.ttl import example_durations
 from locklab.engine.model.errors import LabkitError
+from locklab.ttl.files import durations
 from locklab.ttl.files.durations import read_durations
 from tests.labkit.ttl.example import RUNS, example_csv
 from tests.ttl.corpus import ASKED, READ, WRONG, judged, samples
@@ -368,3 +369,27 @@ def test_a_missing_file_is_reported_as_a_file(tmp_path):
 
 def test_a_long_line_that_ends_in_a_file_name_is_still_data():
     assert len(read_durations("300 " * 2_000 + "# from runs.csv")) == 2_000
+
+
+@pytest.mark.parametrize("opening, closing", [("[", "]"), ('{"a":', "}")])
+def test_deeply_nested_json_is_rejected(opening, closing):
+    with pytest.raises(LabkitError, match="nested too deeply"):
+        read_durations(opening * 100_000 + "1" + closing * 100_000 + "\n")
+
+
+@pytest.mark.parametrize(
+    ("text", "limit"),
+    [
+        ("300\n" * 11, "10 lines"),
+        ("300\r" * 11, "10 lines"),
+        ("300, " * 31, "30 values"),
+        ("[" + ",".join(['{"ms":300}'] * 11) + "]", "10 objects"),
+        ("".join(f'{{"ms":300,"key{n}":1}}\n' for n in range(6)), "30 values"),
+    ],
+)
+def test_input_with_too_many_lines_or_values_is_rejected(monkeypatch, text, limit):
+    monkeypatch.setattr(durations, "MAX_LINES", 10)
+    monkeypatch.setattr(durations, "MAX_VALUES", 30)
+    assert len(read_durations("300\r\n" * 10)) == 10
+    with pytest.raises(LabkitError, match=f"exceeds the limit of {limit}"):
+        read_durations(text)

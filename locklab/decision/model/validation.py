@@ -4,10 +4,13 @@ import reprlib
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from difflib import get_close_matches
+from itertools import islice
 
 from locklab.decision.model.loading import catalogue
 from locklab.decision.model.schema import REJECTED, UNKNOWN
 from locklab.engine.model.errors import LabkitError
+
+_MAX_LIST_ERRORS = 3  #: each one may list every valid choice
 
 
 @dataclass(frozen=True)
@@ -50,9 +53,8 @@ def check_answer(key: str, value: object) -> str:
     if key == REJECTED:
         if not isinstance(value, list | tuple):
             return f"{key} must be a list of pattern IDs, such as ['redis_lock']."
-        return " ".join(
-            filter(None, (check_choice(one, model.patterns, "pattern") for one in value))
-        )
+        errors = filter(None, (check_choice(one, model.patterns, "pattern") for one in value))
+        return " ".join(islice(errors, _MAX_LIST_ERRORS))
     if key not in model.facts:
         return check_choice(key, model.facts, "question")
     return check_choice(value, [*model.facts[key].choices, UNKNOWN], f"answer to {key}")

@@ -23,10 +23,11 @@ export class App {
     root.classList.add("lock-lab-decision");
   }
 
-  // Shows a state that comes from the address or from Python.
-  open(state) {
+  // Shows a state that comes from the address or from Python, below the `error` if there is one.
+  open(state, error = "") {
     this.#earlier = [];
     this.#draw({ ...emptyState(), ...state });
+    if (error) this.root.lastChild.prepend(h("p.notice", { role: "alert" }, error));
   }
 
   // Moves to another screen, or redraws this one if a control is named to keep the focus.

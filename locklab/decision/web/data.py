@@ -17,11 +17,14 @@ from locklab.decision.migration.numbers import HIGH_LOAD, SHORT_MS, Z99
 from locklab.decision.migration.vocabulary import LOWER_UPPER_PAIRS, vocabulary
 from locklab.decision.model import MODEL_VERSION, catalogue
 from locklab.decision.review import PRIORITIES, form
+from locklab.decision.saved import MAX_ANSWERS, MAX_BYTES, MAX_DEPTH
 from locklab.decision.search import CUTOFF, FILLER, MAX_HITS, SHORT_QUERY, index, problems_of
 from locklab.decision.view.document import FIELDS, FORMAT, FREE_TEXT_FIELDS
 from locklab.decision.view.strings import strings
 from locklab.decision.web.stories import stories
 from locklab.ttl.calculation import CLOCK_ERROR
+
+MAX_OPERATIONS = 100  #: of one job, which a link holds together
 
 TITLE = "Which concurrency pattern do you need?"
 DESCRIPTION = "Answer a few questions to get a named pattern, code to paste and a way to test it."
@@ -49,6 +52,12 @@ def data() -> dict[str, Any]:
             "model": MODEL_VERSION,
             "typed": FREE_TEXT_FIELDS,
             "fields": FIELDS,
+        },
+        "limits": {
+            "bytes": MAX_BYTES,
+            "answers": MAX_ANSWERS,
+            "depth": MAX_DEPTH,
+            "operations": MAX_OPERATIONS,
         },
         "translation": translation_table(),
         "vocabulary": vocabulary() | {"ordered": LOWER_UPPER_PAIRS},

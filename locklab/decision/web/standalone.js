@@ -10,7 +10,16 @@ const pageApp = new App(pageRoot, {
   address: isPublished ? location.origin + location.pathname : undefined,
   save: (state, isNewScreen) => history[isNewScreen ? "pushState" : "replaceState"](null, "", `#${toFragment(state)}`),
 });
-const openAddress = () => pageApp.open(fromFragment(location.hash.slice(1)));
+
+function openAddress() {
+  let state;
+  try {
+    state = fromFragment(location.hash.slice(1));
+  } catch ({ message }) {
+    return pageApp.open({}, `Cannot open this link. ${message}. Open the saved record instead, or start again below.`);
+  }
+  pageApp.open(state);
+}
 
 await loadData(document.querySelector("#data").textContent);
 openAddress();

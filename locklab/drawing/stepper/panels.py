@@ -9,7 +9,7 @@ from locklab.drawing.stepper.model import Stepper
 from locklab.drawing.stepper.page import SERVER, TITLES, VIOLATED, rows, store_rows
 from locklab.drawing.stepper.source import Function, Position
 from locklab.drawing.stepper.strip import strip
-from locklab.drawing.svg import escape, read_asset
+from locklab.drawing.svg import escape, read_asset, without_math
 from locklab.drawing.vocabulary import COLOURS
 from locklab.engine.model.commands import Ended
 
@@ -76,7 +76,7 @@ def static(stepper: Stepper, hidden: Collection[str] = ()) -> str:
         ]
         messages.append((VIOLATED, stepper.trace.broken or ""))
         messages.append(("Possible next steps:", " · ".join(steps)))
-    return "\n".join([*parts, status(messages)])
+    return without_math("\n".join([*parts, status(messages)]))
 
 
 def _static_listing(lines: Sequence[Line]) -> str:

@@ -186,6 +186,7 @@ def start_private_server(program: Installation, *options: str) -> MariaServer:
             prefix="labkit-", dir=launcher.parent_directory(program), ignore_cleanup_errors=True
         )
         directory = Path(stack.enter_context(folder))
+        stack.enter_context(launcher.removed_if_killed(directory))
         path = str(directory / "s")
         if len(os.fsencode(path)) > SOCKET_PATH_MAX:
             raise NoServer(

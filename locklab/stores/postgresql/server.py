@@ -149,6 +149,8 @@ def _start_private_server() -> PostgresServer:
     with contextlib.ExitStack() as stack:
         folder = tempfile.TemporaryDirectory(prefix="labkit-", ignore_cleanup_errors=True)
         directory = Path(stack.enter_context(folder))
+        if os.name == "posix":  # This watchdog removes the folder even if no server is running yet.
+            stack.callback(reap_server, spawn_server(["true"], directory, stop_signal=0))
         bin_dir, user = next(iter(_find_installations().values())), unprivileged_user(directory)
         if user:
             bin_dir = _accessible_binaries(bin_dir, directory)
@@ -215,11 +217,11 @@ def _run_initdb(bin_dir: Path, folder: Path, url: str, user: dict[str, Any]) -> 
         if user:
             os.chown(folder / "password", NOBODY, NOBODY)
         auth_options = ["--auth=scram-sha-256", f"--pwfile={folder / 'password'}"]
-    initdb = subprocess.run(
+    initdb = spawn_server(
         [
-            bin_dir / "initdb",
+            str(bin_dir / "initdb"),
             "--pgdata",
-            folder / "data",
+            str(folder / "data"),
             "--username=labkit",
             *auth_options,
             "--no-sync",
@@ -227,13 +229,17 @@ def _run_initdb(bin_dir: Path, folder: Path, url: str, user: dict[str, Any]) -> 
             "--encoding=UTF8",
             "--no-instructions",
         ],
-        cwd=folder,
-        capture_output=True,
-        text=True,
+        folder,
         **user,
     )
+    try:
+        initdb.wait()
+    finally:
+        initdb.kill()
+        reap_server(initdb)
     if initdb.returncode:
-        output = " / ".join((initdb.stderr or initdb.stdout).strip().split("\n")[-3:])
+        log = (folder / "log").read_text("utf-8", "replace")
+        output = " / ".join(log.strip().split("\n")[-3:])
         raise NoServer(f"PostgreSQL did not start: initdb failed: {output}")
 
 

@@ -13,6 +13,7 @@ import re
 import statistics
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -33,6 +34,10 @@ from locklab.ttl.files.units import UNIT_MS, UNITS, has_ambiguous_min
 
 #: The input size limit. A million runs, one per line, take about 10 MB.
 MAX_BYTES = 50_000_000
+#: Memory use depends on these counts rather than on bytes. Every cell of a table is a value.
+MAX_LINES, MAX_VALUES = 1_500_000, 4_000_000
+_LINE_END = re.compile("\r\n|[\n\r\v\f\x1c-\x1e\x85\u2028\u2029]")  # as in str.splitlines
+_VALUE_END = re.compile(r"[,;|\[\]]\s*|\s+")
 MIN_SAMPLE_SIZE = 5  #: the smallest sample that gives an upper confidence bound for the median
 #: A median below this many milliseconds suggests that the values are really seconds.
 SUSPICIOUS_MEDIAN_MS = 60
@@ -252,8 +257,9 @@ def _read(
 ) -> Durations:
     """Detect the format of the text, and parse it."""
     text = normalize_characters(text)
+    _check_counts(text, origin or "The text")
     lines = [(n, line) for n, line in enumerate(text.splitlines(), 1) if line.strip()]
-    if json_table := parse_json_table(text):
+    if json_table := parse_json_table(text, MAX_LINES, MAX_VALUES):
         decimal = decimal or "."
         entries = extract_column(json_table, column, origin or "pasted JSON")
     else:
@@ -294,6 +300,16 @@ def _read(
         warnings=warnings,
         notes=entries.notes,
     )
+
+
+def _check_counts(text: str, name: str) -> None:
+    """Reject text with too many lines or values, without splitting it."""
+    for end, limit, what in ((_LINE_END, MAX_LINES, "lines"), (_VALUE_END, MAX_VALUES, "values")):
+        if len(text) > limit and next(islice(end.finditer(text), limit, None), None):
+            raise LabkitError(
+                f"{name} exceeds the limit of {limit:,} {what}. Use a shorter period, or remove "
+                "the columns that you do not need."
+            )
 
 
 def _extract_entries(

@@ -358,18 +358,28 @@ def _header_warnings(table: Table, index: int) -> Iterator[str]:
 # -- JSON arrays and JSON Lines --------------------------------------------------------------------
 
 
-def parse_json_table(text: str) -> Table | None:
+def parse_json_table(text: str, max_rows: int, max_cells: int) -> Table | None:
     """Parse JSON objects as a table with one column per key. Return None for other text."""
     if not text.lstrip().startswith(("{", "[")):
         return None
+    advice = "Export one object per run, with only its duration."
     try:
-        objects = [(n + 1, entry) for n, entry in enumerate(_objects(text))]
+        objects = _objects(text)
+        if not objects or not all(isinstance(entry, Mapping) for entry in objects):
+            return None
+        if len(objects) > max_rows:
+            raise LabkitError(f"The JSON exceeds the limit of {max_rows:,} objects. {advice}")
+        flat = [(number, dict(_flatten(entry))) for number, entry in enumerate(objects, 1)]
+    except RecursionError:
+        raise LabkitError(f"The JSON is nested too deeply. {advice}") from None
     except ValueError:
         return None
-    if not objects or not all(isinstance(entry, Mapping) for _, entry in objects):
-        return None
-    flat = [(number, dict(_flatten(entry))) for number, entry in objects]
     names = list(dict.fromkeys(key for _, entry in flat for key in entry))
+    if len(flat) * len(names) > max_cells:
+        raise LabkitError(
+            f"The JSON has {len(flat):,} objects and {len(names):,} different keys, which exceeds "
+            f"the limit of {max_cells:,} values. {advice}"
+        )
     rows = [(number, [entry.get(name, MISSING) for name in names]) for number, entry in flat]
     return Table(names, [(1, names)], [], rows)
 

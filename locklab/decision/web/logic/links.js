@@ -1,5 +1,6 @@
 // Converts between the page's state and the fragment of its address.
 import { data, isEmpty, isObject, own, pick } from "./data.js";
+import { checkCount, checkDepth } from "./limits.js";
 import { checkAnswers, isValid, listEntries } from "./migration.js";
 
 // `others` are the job's other operations. `view` names a screen or pattern, and `ask` a reopened question.
@@ -21,18 +22,29 @@ export function toFragment(state) {
   ]).toString();
 }
 
+// Throws an error whose message is meant for the user.
 export function fromFragment(fragment) {
+  const parameters = new URLSearchParams(fragment);
+  const others = parameters.getAll("also");
+  checkCount([fragment, ...others], "operations");
+  parameters.delete("also");
+  return { ...readOperation(parameters), others: others.map((other) => readOperation(new URLSearchParams(other))) };
+}
+
+function readOperation(parameters) {
+  if (parameters.has("also")) throw new Error("It has an operation inside another operation");
   const state = emptyState();
   const answers = [];
-  for (const [key, text] of new URLSearchParams(fragment)) {
-    const json = parseOrNull(text);
+  for (const [key, text] of parameters) {
+    const json = key === "history" || key === "unused" ? parseOrNull(text) : null;
+    checkDepth(json);
     if (data.record.typed.includes(key)) state.typed[key] = text;
     else if (key === "view" || key === "ask") state[key] = text;
     else if (key === "review") state.review = splitPairs(text);
-    else if (key === "also") state.others.push(fromFragment(text));
     else if (key === "history" && Array.isArray(json) && json.every(isObject)) state.history = json;
-    else if (key === "unused" && isObject(json)) answers.push(...Object.entries(json));
+    else if (key === "unused" && isObject(json)) Object.entries(json).forEach((entry) => answers.push(entry));
     else answers.push([key, parseAnswer(key, text)]);
+    checkCount(answers, "answers");
   }
   return { ...state, answers: Object.fromEntries(answers) };
 }

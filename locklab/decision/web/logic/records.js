@@ -1,5 +1,6 @@
 // Reads and writes JSON records, as saved.py and view/document.py do.
 import { data, equal, fill, isEmpty, isObject, own, pick } from "./data.js";
+import { checkCount, checkDepth } from "./limits.js";
 import { checkAnswers, isValid } from "./migration.js";
 import { resultView } from "./view.js";
 
@@ -35,6 +36,8 @@ export function readRecord(source) {
     throw new Error("It is not a Lock Lab decision record");
   }
   if (record.model > data.record.model) throw new Error("It needs a newer version of Lock Lab");
+  checkDepth(record);
+  checkCount([record.answers, record.unused].filter(isObject).flatMap(Object.keys), "answers");
   const fields = pick(record, (key) => data.record.typed.includes(key));
   const answers = {
     ...pick(fields, (_, value) => typeof value !== "string"),

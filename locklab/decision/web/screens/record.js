@@ -40,7 +40,8 @@ export function recordSection(app) {
     h("div.actions",
       downloadButton("decision.md", () => jobMarkdown(app)),
       downloadButton("decision.json", () => `${JSON.stringify(writeRecord(app.state), null, 1)}\n`),
-      linkButton("Add another operation of this job", () => app.addOperation())),
+      app.state.others.length + 1 < data.limits.operations &&
+        linkButton("Add another operation of this job", () => app.addOperation())),
   ];
 }
 

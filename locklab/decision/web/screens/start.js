@@ -1,5 +1,6 @@
 // The start screen: search, problem families and the other entry points.
 import { data } from "../logic/data.js";
+import { checkSize } from "../logic/limits.js";
 import { readRecord } from "../logic/records.js";
 import { search } from "../logic/search.js";
 import { card, form, h, heading, linkButton } from "./elements.js";
@@ -49,6 +50,7 @@ function recordOpener(app) {
   const change = async ({ target }) => {
     const [file] = target.files;
     try {
+      checkSize(file.size);
       app.go({ ...readRecord(await file.text()), view: "result" });
     } catch ({ message }) {
       error.textContent = `Cannot open ${file.name}. ${message}. Choose a JSON file saved by this checklist.`;
