@@ -61,7 +61,7 @@ def main() -> None:
     names = sys.argv[1:] or list(SCENARIOS)
     if not set(names) <= set(SCENARIOS):
         sys.exit(f"{__doc__}\nScenarios: {', '.join(SCENARIOS)}")
-    os.environ.update(QUEUE_CONNECTION="database", CACHE_DRIVER="redis")
+    os.environ.update(QUEUE_CONNECTION="database", CACHE_STORE="redis")
     with tempfile.TemporaryDirectory() as temporary:
         folder = shutil.copytree(APPLICATION, Path(temporary, "shop"))
         plain_s = plain_cpu_s(folder)

@@ -2,7 +2,7 @@
 /** A Redis lock using Predis. Setup: composer require predis/predis */
 require getenv('AUTOLOAD') ?: 'vendor/autoload.php';
 
-$redis = new Predis\Client(getenv('REDIS_URL') . '?read_write_timeout=2.5');
+$redis = new \Predis\Client(getenv('REDIS_URL') . '?read_write_timeout=2.5');
 $token = bin2hex(random_bytes(16));
 
 if (!$redis->set('invoices', $token, 'PX', 30000, 'NX')) {

@@ -30,11 +30,11 @@ final class Refund
     }
 }
 
-$redis = new Redis();
+$redis = new \Redis();
 $redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'), 1.0, null, 0, 2.5);
 $params = (new DsnParser(['mysql' => 'pdo_mysql']))->parse(getenv('DATABASE_URL'));
 $db = DriverManager::getConnection($params);
 
-$handler = new $argv[1]($db, new LockFactory(new RedisStore($redis)));
+$handler = new $argv[1]($db, new LockFactory(new RedisStore($redis, initialTtl: 30)));
 $bus = new MessageBus([new HandleMessageMiddleware(new HandlersLocator([Refund::class => [$handler]]))]);
 $bus->dispatch(new Refund(42));

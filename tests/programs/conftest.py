@@ -1,16 +1,24 @@
 """Fixtures for workers that are external programs."""
 
+import os
 import subprocess
 
 import pytest
 
 from locklab import process
+from tests.php_stacks import current_php
 
 PRELUDE = """<?php
 $redis = new Redis();
 $redis->connect(getenv("REDIS_HOST"), (int) getenv("REDIS_PORT"), 1.0, null, 0, 2.5);
 $name = getenv("LABKIT_WORKER");
 """
+
+
+@pytest.fixture
+def current_php_on_path(monkeypatch):
+    """Make `php` mean the current PHP. The test must be marked as needing "current-php"."""
+    monkeypatch.setenv("PATH", str(current_php().parent), prepend=os.pathsep)
 
 
 @pytest.fixture

@@ -15,17 +15,24 @@ from tests.project.source import ROOT
 from tests.requirements import GO_ENVIRONMENT, NODE_MODULES
 
 EXAMPLES = ROOT / "examples"
-PACKAGES = "/usr/share/php"  # Debian's location; users have vendor/autoload.php
-ILLUMINATE = [f"{PACKAGES}/Illuminate/{part}/autoload.php" for part in ("Cache", "Redis")]
+pytestmark = pytest.mark.usefixtures("current_php_on_path")
+
+
+def php_packages(*names):
+    """Debian's autoloaders are on the include path. Users have vendor/autoload.php."""
+    return {"AUTOLOAD": ",".join(f"{name}/autoload.php" for name in names)}
+
+
+def needing(folder):
+    return pytest.mark.needs("current-php" if folder in ("php", "laravel", "symfony") else folder)
+
+
 #: Example -> its environment variables, and a schedule that violates mutual exclusion.
 RUN = {
     "php/phpredis.php": ({}, "A t B"),
-    "php/predis.php": ({"AUTOLOAD": f"{PACKAGES}/Predis/autoload.php"}, "A t B"),
-    "php/laravel.php": ({"AUTOLOAD": ",".join(ILLUMINATE)}, "A t B"),
-    "php/symfony.php": (
-        {"AUTOLOAD": f"{PACKAGES}/Symfony/Component/Lock/autoload.php"},
-        "A A A B t t B B",
-    ),
+    "php/predis.php": (php_packages("Predis"), "A t B"),
+    "php/laravel.php": (php_packages("Illuminate/Cache", "Illuminate/Redis"), "A t B"),
+    "php/symfony.php": (php_packages("Symfony/Component/Lock"), "A A A t t B B B"),
     "node/node-redis.js": ({}, "A t B"),
     "node/redlock.js": ({}, "A B t B t B"),
     "ruby/worker.rb": ({}, "A t B"),
@@ -46,7 +53,7 @@ def program(script, folder, **environment):
 
 @pytest.mark.parametrize(
     "script",
-    [pytest.param(script, marks=pytest.mark.needs(script.split("/")[0])) for script in RUN],
+    [pytest.param(script, marks=needing(script.split("/")[0])) for script in RUN],
 )
 @pytest.mark.needs("virtual-time")
 def test_an_expired_lease_breaks_mutual_exclusion_in_every_library(script, tmp_path):
@@ -79,10 +86,6 @@ def test_every_example_is_tested():
     assert files == {*RUN, "php/sell.php"}  # test_page.py runs the example from the README
 
 
-def php_packages(*names):
-    return {"AUTOLOAD": ",".join(f"{PACKAGES}/{name}/autoload.php" for name in names)}
-
-
 #: Folder of a job -> its environment variables, and the expected violation.
 JOBS = {
     "laravel": (
@@ -104,11 +107,10 @@ JOBS = {
 (JOB_LINES,) = (text for _, text in blocks_of("examples/README.md") if "RefundHandler" in text)
 
 
-@pytest.mark.needs("php", "django", "mariadb")
-@pytest.mark.needs("virtual-time")
-@pytest.mark.parametrize("number", range(len(JOBS)), ids=JOBS)
-def test_a_job_fails_and_its_fixed_version_passes(number, typed, monkeypatch):  # noqa: F811
-    folder = list(JOBS)[number]
+@pytest.mark.needs("mariadb", "virtual-time")
+@pytest.mark.parametrize("folder", [pytest.param(name, marks=needing(name)) for name in JOBS])
+def test_a_job_fails_and_its_fixed_version_passes(folder, typed, monkeypatch):  # noqa: F811
+    number = list(JOBS).index(folder)
     environment, ends = JOBS[folder]
     for name, value in environment.items():
         monkeypatch.setenv(name, value)
