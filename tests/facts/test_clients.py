@@ -48,3 +48,14 @@ def test_database_error_codes():
     assert {code: psycopg.errors.lookup(code).__name__ for code in named} == named
     numbers = (ER.CHECKREAD, ER.LOCK_DEADLOCK, ER.DUP_ENTRY, ER.LOCK_WAIT_TIMEOUT)
     assert numbers == (1020, 1213, 1062, 1205)
+
+
+def test_redis_py_by_default_repeats_a_command_that_timed_out():
+    outcomes = iter([redis.TimeoutError(), None])
+
+    def send():
+        if error := next(outcomes):
+            raise error
+        return "sent again"
+
+    assert redis.Redis().get_retry().call_with_retry(send, lambda error: None) == "sent again"

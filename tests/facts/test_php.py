@@ -1,14 +1,17 @@
 """Check the claims in docs/facts.toml about phpredis and the Symfony and Laravel locks."""
 
 import json
+import shutil
 import subprocess
 from urllib.parse import urlsplit
 
 import pytest
 
 from locklab.servers import drop_reply, running
+from tests.php_stacks import current_php
+from tests.programs.test_page import blocks
 
-pytestmark = [pytest.mark.server, pytest.mark.needs("php")]
+pytestmark = [pytest.mark.server, pytest.mark.needs("current-php")]
 
 PRELUDE = """<?php
 error_reporting(E_ALL & ~E_DEPRECATED);
@@ -16,17 +19,32 @@ $redis = new Redis();
 $redis->connect(getenv("LAB_HOST"), (int) getenv("LAB_PORT"), 1.0, null, 0, 2.0);
 """
 SYMFONY = """
-require "/usr/share/php/Symfony/Component/Lock/autoload.php";
+require "Symfony/Component/Lock/autoload.php";
 use Symfony\\Component\\Lock\\{Key, Lock, Store\\RedisStore};
 $store = new RedisStore($redis);
 $key = new Key("lock");
 """
 LARAVEL = """
-require "/usr/share/php/Illuminate/Cache/autoload.php";
-require "/usr/share/php/Illuminate/Redis/autoload.php";
+require "Illuminate/Cache/autoload.php";
+require "Illuminate/Redis/autoload.php";
 use Illuminate\\Cache\\PhpRedisLock;
 $at = ["host" => getenv("LAB_HOST"), "port" => (int) getenv("LAB_PORT"), "read_timeout" => 2.0];
 $redis = (new Illuminate\\Redis\\Connectors\\PhpRedisConnector())->connect($at, []);
+"""
+#: stalled() runs a function while Redis withholds writes, and returns whether it timed out.
+STALLED = """
+$other = new Redis();
+$other->connect(getenv("LAB_HOST"), (int) getenv("LAB_PORT"));
+function stalled(Redis $client, callable $work): bool {
+    global $other;
+    $client->setOption(Redis::OPT_READ_TIMEOUT, 0.02);
+    $other->rawCommand("CLIENT", "PAUSE", 60000, "WRITE");
+    try { $work(); return false; } catch (RedisException) { return true; }
+    finally {
+        $other->rawCommand("CLIENT", "UNPAUSE");
+        $client->setOption(Redis::OPT_READ_TIMEOUT, 30);
+    }
+}
 """
 
 
@@ -47,11 +65,15 @@ def said(server, tmp_path):
     """Return a function that runs PHP code against an empty server and parses its JSON output."""
     server.client().flushdb()
 
-    def run(*code, line=server):
+    def run(*code, line=server, php=None):
         script = tmp_path / "said.php"
         script.write_text("".join([PRELUDE, *code]), "utf-8")
         done = subprocess.run(
-            ["php", script], capture_output=True, text=True, timeout=120, env=address(line)
+            [php or current_php(), script],
+            capture_output=True,
+            text=True,
+            timeout=120,
+            env=address(line),
         )
         assert done.returncode == 0, done.stdout + done.stderr
         return json.loads(done.stdout)
@@ -97,7 +119,7 @@ def test_symfony_stores_a_lock_for_300_seconds_and_then_shortens_it(said):
         SYMFONY,
         """
         class Watched extends RedisStore {
-            public function putOffExpiration(Key $key, float $ttl) {
+            public function putOffExpiration(Key $key, float $ttl): void {
                 global $redis, $before;
                 $before = $redis->ttl("lock");
                 parent::putOffExpiration($key, $ttl);
@@ -178,3 +200,103 @@ def test_laravel_throws_after_a_lost_reply_and_the_orphaned_lock_blocks_a_retry(
         assert said(LARAVEL, take, line=line) == "thrown"
     assert line.answers == ["OK"]
     assert said(LARAVEL, take) is False
+
+
+@pytest.mark.parametrize(
+    ("command", "reply"),
+    [
+        ('eval("return 7")', 7),
+        ('rawCommand("INCRBY", "n", 7)', 7),
+        ('set("n", 7)', 1),
+    ],
+)
+def test_phpredis_reads_a_late_reply_after_a_timeout_in_eval_or_raw_command(said, command, reply):
+    code = f"""
+        $timedOut = stalled($redis, fn () => $redis->{command});
+        echo json_encode([$timedOut, $redis->incr("next")]);"""
+    assert said(STALLED, code) == [True, reply]
+
+
+@pytest.mark.needs("php")
+@pytest.mark.parametrize("on_path", [False, True], ids=["current", "system"])
+def test_phpredis_selects_the_database_again_only_since_version_6(said, on_path):
+    major, *databases = said(
+        STALLED,
+        """
+        $redis->select(1);
+        stalled($redis, fn () => $redis->set("n", 7));
+        $afterTimeout = $redis->rawCommand("CLIENT", "INFO");
+        $redis->select(1);
+        $redis->close();
+        $afterClose = $redis->rawCommand("CLIENT", "INFO");
+        echo json_encode([(int) phpversion("redis"), $afterTimeout, $afterClose]);""",
+        php=on_path and shutil.which("php"),
+    )
+    assert [" db=1 " in info for info in databases] == [major >= 6] * 2
+
+
+def test_the_guides_fixed_lock_refuses_a_held_lock_after_a_timeout(said):
+    lock, _, fix = blocks("php")
+    fixed = lock[len("<?php") : lock.index("    public function release")] + fix + "}"
+    code = """
+        $other->set("held", "B");
+        $lock = new RedisLock($redis, "lock", 60000);
+        $lock->acquire();
+        $got = [stalled($redis, $lock->release(...))];
+        foreach (["free", "held"] as $key) $got[] = (new RedisLock($redis, $key, 60000))->acquire();
+        echo json_encode($got);"""
+    assert said(STALLED, fixed, code) == [True, True, False]
+
+
+def test_symfony_grants_a_held_lock_after_two_timeouts(said):
+    assert said(
+        SYMFONY,
+        STALLED,
+        """
+        $holder = new Lock(new Key("held"), new RedisStore($other), 60.0);
+        $holder->acquire();
+        $lock = new Lock($key, $store, 60.0);
+        $lock->acquire();
+        $timedOut = stalled($redis, function () use ($store, $key) {
+            try { $store->putOffExpiration($key, 60); }
+            catch (RedisException) { $store->putOffExpiration($key, 60); }
+        });
+        $second = new Lock(new Key("held"), $store, 60.0, false);
+        echo json_encode([$timedOut, $second->acquire(), $holder->isAcquired()]);
+        $redis->close();""",
+    ) == [True, True, True]
+
+
+def test_laravel_grants_a_held_lock_if_its_reconnect_also_fails(said):
+    """The connector stands for one whose SELECT or AUTH times out."""
+    assert said(
+        LARAVEL,
+        STALLED,
+        """
+        $client = $redis->client();
+        $connector = fn () => throw new RedisException("read error on connection");
+        $redis = new Illuminate\\Redis\\Connections\\PhpRedisConnection($client, $connector);
+        $other->set("held", "B");
+        $lock = new PhpRedisLock($redis, "lock", 60);
+        $lock->get();
+        $got = [stalled($client, $lock->release(...))];
+        foreach (["free", "held"] as $key) $got[] = (new PhpRedisLock($redis, $key, 60))->get();
+        echo json_encode($got);""",
+    ) == [True, False, True]
+
+
+def test_laravel_refresh_returns_false_for_a_lost_lock_or_with_a_serializer(said):
+    version, replies = said(
+        LARAVEL,
+        """
+        require "Illuminate/autoload.php";
+        $lock = new PhpRedisLock($redis, "lock", 60);
+        $got = [];
+        if (method_exists($lock, "refresh")) {
+            $got = [$lock->get(), $lock->refresh(60), $lock->release(), $lock->refresh(60)];
+            $redis->client()->setOption(Redis::OPT_SERIALIZER, Redis::SERIALIZER_PHP);
+            $got = [...$got, $lock->get(), $lock->refresh(60)];
+        }
+        echo json_encode([(int) Illuminate\\Foundation\\Application::VERSION, $got]);""",
+    )
+    assert replies == ([True, True, True, False, True, False] if version >= 12 else [])
