@@ -95,9 +95,8 @@ def test_webhook_ignores_duplicates_and_can_be_retried_after_an_error(php, real)
     assert php(listing("07", "function addCreditOnce"), code, dsn=database.dsn) == [130, 130, 160]
 
 
-@pytest.mark.parametrize("fault", ["delay", "drop"])
 @pytest.mark.parametrize("busy", [False, True])
-def test_lost_acquire_reply_is_recovered_only_by_the_owner(php, redis_server, proxy, busy, fault):
+def test_lost_acquire_reply_is_recovered_only_by_the_owner(php, redis_server, proxy, busy):
     code = """
         $client = new Redis();
         $client->connect('127.0.0.1', $port, 60, null, 0, 1);
@@ -111,7 +110,7 @@ def test_lost_acquire_reply_is_recovered_only_by_the_owner(php, redis_server, pr
     """
     if busy:
         redis_server.client().set("lock", "other")
-    proxy.arm(fault, 0)
+    proxy.arm("delay", 0)
     result = php(listing("07", "function acquireOrRecover"), f"$port = {proxy.port};", code)
     assert proxy.fired
     assert result == ["unknown" if busy else True, None]

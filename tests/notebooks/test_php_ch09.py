@@ -85,7 +85,7 @@ def test_records_each_outcome(php, before, work, expected):
 
 
 @pytest.mark.slow
-@pytest.mark.needs("php", "current-php", "mariadb", "virtual-time")
+@pytest.mark.needs("php", "mariadb", "virtual-time")
 @pytest.mark.parametrize(("fixed", "exit_code"), [(False, 1), (True, 0)])
 def test_phpunit_example_passes_only_after_the_fix(php, tmp_path, monkeypatch, fixed, exit_code):
     monkeypatch.setenv("PATH", str(Path(sys.executable).parent), prepend=os.pathsep)
@@ -95,6 +95,7 @@ def test_phpunit_example_passes_only_after_the_fix(php, tmp_path, monkeypatch, f
         TEST_CASE,
         listing("09", "class CheckoutTest"),
         "(new CheckoutTest())->testConcurrentPurchasesAddUp();",
+        program="php",  # The checker starts the same PHP.
     )
     assert (expected, actual) == (0, exit_code), report
 
