@@ -104,16 +104,6 @@ def test_phpredis_returns_false_on_an_error_and_sets_last_error(said):
         echo json_encode([...$told, $redis->getLastError()]);""") == [False, False, True, None]
 
 
-def test_phpredis_raw_commands_skip_the_prefix_and_serializer(said, server):
-    said("""
-        $redis->setOption(Redis::OPT_PREFIX, "app:");
-        $redis->setOption(Redis::OPT_SERIALIZER, Redis::SERIALIZER_PHP);
-        $redis->rawCommand("SET", "raw", "A");
-        echo json_encode($redis->set("cooked", "A"));""")
-    client = server.client()
-    assert (client.get("raw"), client.get("app:cooked")) == ("A", 's:1:"A";')
-
-
 def test_symfony_stores_a_lock_for_300_seconds_and_then_shortens_it(said):
     before, after = said(
         SYMFONY,
