@@ -2,6 +2,7 @@
 
 The type stubs that come with mypy say which modules and attributes Windows lacks. Other packages
 still see the real modules, because they need them to run on this system.
+Use this for imports and start-up only: virtual time does not work with the stand-in modules.
 """
 
 import ast
