@@ -11,6 +11,7 @@ import ipywidgets as widgets
 from labkit.fold import fold
 from labkit.stored_widget import StoredWidget
 from locklab.drawing.svg import escape
+from locklab.engine.model.writing import write_atomically
 from locklab.faults.snippets import CLOSING, OPENING, Snippet
 from locklab.site.quiz import explanation
 
@@ -81,7 +82,7 @@ def _load(file: Path) -> dict[str, str]:
 def _save(file: Path, chosen: Mapping[str, str]) -> str:
     """Write the opening answers and return a message for the reader."""
     try:
-        file.write_text(json.dumps(chosen, indent=1) + "\n", "utf-8")
+        write_atomically(file, json.dumps(chosen, indent=1) + "\n")
     except OSError as error:
         return escape(
             f"Could not save your answers to {file}: {error.strerror}. "

@@ -7,6 +7,7 @@ would also match a report that the user has edited, or has pasted into their not
 from __future__ import annotations
 
 import contextlib
+import errno
 import hashlib
 import re
 import tempfile
@@ -14,6 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.writing import write_atomically
 
 _FENCED = r"\n(?:(?!(?P=fence)).)*(?P=fence)\n"
 _TIMELINE = (
@@ -68,7 +70,13 @@ def save(path: Path, report: str) -> None:
     check_writable(path)  # the file may have appeared during the search
     body = report.encode("utf-8", "surrogateescape").removesuffix(b"\n") + b"\n"
     with _explain_errors(path, "write"):
-        path.write_bytes(body + _stamp(body, path.suffix))
+        try:
+            write_atomically(path, body + _stamp(body, path.suffix))
+        except OSError as error:
+            # A read-only folder or a bind mount lets us write to the file, but not replace it.
+            if error.errno not in (errno.EACCES, errno.EPERM, errno.EROFS, errno.EBUSY):
+                raise
+            path.write_bytes(body + _stamp(body, path.suffix))
 
 
 def remove_stale(path: Path) -> bool:

@@ -19,6 +19,7 @@ from locklab.command.report import documents
 from locklab.command.report.content import Failure, Report
 from locklab.command.report.terminal import Style, as_text
 from locklab.drawing import saving
+from locklab.drawing.svg import show_control_characters
 from locklab.engine.invariants.builtin import serializable, serializable_outcome
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import fill
@@ -250,7 +251,7 @@ def as_test(trace: Trace) -> str:
 
     After a fix, the schedule may no longer be possible (exit code 3), which is not a failure.
     """
-    violation = " ".join(f"{trace.rule}: {trace.broken}".split())
+    violation = " ".join(show_control_characters(f"{trace.rule}: {trace.broken}").split())
     return f"""#!/bin/sh
 # {violation}
 # Exits with 0 once the bug is fixed. Run it from the directory where you ran the search.

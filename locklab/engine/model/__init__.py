@@ -16,5 +16,6 @@ resp          encoding and decoding of the Redis wire protocol
 errors        the checker's exception types
 formatting    values, function names and tables as text
 option_names  options spelled for either Python or the command line
+writing       atomic writes of a user's files, and backups
 lazy          lazy imports, memoization and interning
 """

@@ -23,6 +23,7 @@ from locklab.engine.model.store import Contents
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.model.transitions import Transition, Turn
 from locklab.engine.model.verdict import Doubt
+from locklab.engine.model.writing import write_atomically
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,7 +172,7 @@ class Trace:
         if render is None:
             extensions = ", ".join(sorted(RENDERERS))
             raise LabkitError(f'"{path.name}": unknown file extension. Use one of {extensions}.')
-        path.write_text(render(self), encoding="utf-8", newline="\n")
+        write_atomically(path, render(self))
         return path
 
 

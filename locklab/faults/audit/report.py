@@ -12,6 +12,7 @@ from pathlib import Path
 from locklab.compat.audit_questions import LEGACY_QUESTIONS
 from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.model.formatting import fill, table, wrapped
+from locklab.engine.model.writing import write_atomically
 from locklab.faults.case import Case
 from locklab.faults.rules import lock_contended
 from locklab.faults.scorecard import CaseResult, Scorecard, score
@@ -94,13 +95,13 @@ class AuditReport:
         """Save the summary as an SVG badge for a README or a pull request."""
         text, path = html.escape(f"lock: {self.summary}"), Path(path)
         width = 7 * len(f"lock: {self.summary}") + 20  # about 7 px per character, plus padding
-        path.write_text(
+        write_atomically(
+            path,
             f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="24" role="img" '
             f'aria-label="{text}"><title>{text}</title>'
             f'<rect width="{width}" height="24" rx="4" fill="#24445c"/>'
             f'<text x="{width / 2:g}" y="16" fill="#fff" text-anchor="middle" font-size="12" '
             f'font-family="Verdana, sans-serif">{text}</text></svg>\n',
-            encoding="utf-8",
         )
         return path
 
