@@ -1,5 +1,5 @@
 <?php
-$redis = new Redis();
+$redis = new \Redis();
 $redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));
 
 if ($redis->set('lock', 'mine', ['nx', 'ex' => 10])) {

@@ -6,6 +6,7 @@ invariant compares those notes with what really happened to the lock key.
 
 from __future__ import annotations
 
+import os
 import tempfile
 from collections.abc import Callable
 from importlib import resources
@@ -194,6 +195,8 @@ def _python_driver(acquire: Acquire, release: Release, rounds: int) -> Callable[
 
 
 def _grade_php(source: str) -> Mark:
+    if os.name != "posix":
+        return Mark(False, "On Windows, PHP answers need WSL. You can also answer in Python.")
     if not has_php():
         return Mark(
             False,

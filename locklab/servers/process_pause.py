@@ -102,4 +102,4 @@ def _request_write(process: subprocess.Popen[str]) -> None:
 def _pause(process: subprocess.Popen[str]) -> None:
     """Send SIGSTOP and wait until the process has stopped."""
     process.send_signal(signal.SIGSTOP)
-    os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WNOWAIT)
+    os.waitpid(process.pid, os.WUNTRACED)

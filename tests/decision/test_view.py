@@ -21,12 +21,14 @@ def test_every_companion_has_a_summary_for_that_role():
         assert role == "main" or all(load_text(use.pattern).companion for use in uses)
 
 
-def test_companions_follow_the_main_code_from_laravel_to_pdo():
+def test_laravel_gets_a_migration_and_instructions_for_pdo_code():
     view = result_view(
         {"problem": "sequence", "writes": "database_and_external", "stack_framework": "laravel"}
     )
-    assert [part["language"] for part in view["parts"]] == ["php", "php"]
-    assert all("getPdo()" in part["caveat"] for part in view["parts"])
+    main, companion = view["parts"]
+    assert "getPdo()" in main["caveat"] and "extends Migration" in main["code"]["migration"]
+    assert "DB::transactionLevel()" in companion["code"]["source"]
+    assert "RefreshDatabase" in companion["caveat"] and "RefreshDatabase" not in main["caveat"]
 
 
 def test_redis_code_has_no_sql_caveat():
@@ -49,4 +51,4 @@ def test_the_terminal_lists_steps_as_bullets():
 def test_key_lines_of_the_idempotent_consumer_show_the_whole_transaction(framework):
     answers = {"problem": "duplicate", "repeat_effect": "change", "has_status": "no"}
     code = result_view(answers | {"stack_framework": framework})["parts"][0]["code"]["excerpt"]
-    assert all(word in code for word in ("transaction(", "processed_events", "balance"))
+    assert all(word in code for word in ("transaction(", "processed_events", "work()"))

@@ -16,6 +16,7 @@ def pattern_ids() -> list[str]:
 
 
 def languages(pattern: str) -> list[str]:
+    """The languages for which the pattern has a file of its own."""
     return [name for name, file in CODE_FILES.items() if (PATTERNS / pattern / file).exists()]
 
 

@@ -2,9 +2,10 @@
 
 Directives are whole-line comments that start with `#`, `//` or `--`:
 
-    if TAG ... / elif TAG ... / else / endif   keep a block for these databases or variants
+    if TAG ... / elif TAG ... / else / endif   keep a block for these databases, variants or Laravel
     begin excerpt / end excerpt                mark the lines that the result shows first
 
+A pattern without a laravel.php offers its code.php for Laravel, with the tag `laravel` active.
 An import from `includes/` is replaced with that file's code, so that the result stands alone.
 An included file's excerpt is shown only if the pattern marks none of its own.
 Python code uses `%s` placeholders, which become `?` for sqlite3 in string literals that start
@@ -20,7 +21,8 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from locklab.decision.code.folders import CODE_FILES, DATABASES, PatternFileError, read
+from locklab.decision.code.folders import CODE_FILES, DATABASES, PatternFileError, languages, read
+from locklab.decision.code.laravel_migration import laravel_migration
 from locklab.decision.code.texts import load_text
 
 INCLUDES = Path(__file__).parent / "includes"
@@ -31,6 +33,7 @@ _INCLUDE = re.compile(
     r"^(?:from locklab\.decision\.code\.includes\.|require_once .*/includes/)(\w+).*\n", re.M
 )
 _IMPORT = re.compile(r"^(?:import|from) (\w+).*\n", re.M)
+_USE = re.compile(r"^use .*;\n", re.M)
 _SQL_LITERAL = re.compile(r"""f?["']+\s*(?:SELECT|INSERT|UPDATE|DELETE|WITH|WHERE|AND)\b""")
 _PLACEHOLDER = re.compile(r"(?<!['%])%s\b")
 
@@ -42,6 +45,8 @@ class Code:
     schema: str
     constants: Mapping[str, float]
     includes: tuple[str, ...]
+    #: For Laravel, the schema as a migration.
+    migration: str = ""
 
 
 def select_blocks(source: str, active: Collection[str], known: Collection[str], where: str) -> str:
@@ -115,6 +120,12 @@ def _tidy_python(source: str) -> str:
     return re.sub(r"\n\n(?=def |class |@)", "\n\n\n", _tidy(source))
 
 
+def _tidy_php(source: str) -> str:
+    """Gather the imports at the top, because `use` applies only to the code below it."""
+    imports = "".join(sorted(set(_USE.findall(source))))
+    return _tidy(_USE.sub("", source).replace("<?php\n", f"<?php\n\n{imports}\n", 1))
+
+
 def _tidy(source: str) -> str:
     source = re.sub(r"\n{3,}", "\n\n", _EXCERPT.sub(r"\2", source)).strip()
     return source and source + "\n"
@@ -146,22 +157,23 @@ def render(
             raise PatternFileError(f"{pattern} has no code for {choice!r}. Use: {list(offered)}.")
 
     def selected(source: str, file: str) -> str:
-        known = [*DATABASES, *text.variants]
-        return select_blocks(source, (database, variant), known, f"{pattern}/{file}")
+        known = [*DATABASES, *text.variants, "laravel"]
+        return select_blocks(source, (database, variant, language), known, f"{pattern}/{file}")
 
-    file = CODE_FILES[language]
+    file = CODE_FILES[language if language in languages(pattern) else "php"]
     own_source = selected(read(pattern, file), file)
     # The included files have conditional blocks too.
     source = selected(_with_includes(own_source, Path(file).suffix, included), file)
     source = fill_constants(source, constants or {})
     own_regions = len(_EXCERPT.findall(own_source))
-    schema = selected(read(pattern, "schema.sql"), "schema.sql") if database else ""
+    schema = _tidy(selected(read(pattern, "schema.sql"), "schema.sql")) if database else ""
     if (language, database) == ("python", "sqlite"):
         source = sqlite_placeholders(source)
     return Code(
-        source=_tidy_python(source) if language == "python" else _tidy(source),
+        source=_tidy_python(source) if language == "python" else _tidy_php(source),
         excerpt="\n\n".join(_excerpts(source)[: own_regions or None]),
-        schema=_tidy(schema),
+        schema=schema,
         includes=tuple(_INCLUDE.findall(own_source)),
         constants={match[2]: float(match[3]) for match in _CONSTANT.finditer(source)},
+        migration=laravel_migration(schema) if language == "laravel" else "",
     )

@@ -14,6 +14,7 @@ TRANSACTION_CONTRACTS = {
     "requires": "Call it inside your transaction.",
     "refuses": "The code manages its own commits, and raises an error if a transaction is open.",
     "record_then_send": "Record inside your transaction, and send after the commit.",
+    "joins_except_cleanup": "Works inside your transaction, except for the clean-up job.",
     "outside": "Do not call it inside a database transaction.",
     "none": "",
 }

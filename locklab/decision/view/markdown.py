@@ -62,7 +62,7 @@ def appendix(view: View, answers: Iterable[str], evidence: Iterable[str]) -> str
             _paragraph("guarantees", part["guarantees"]),
             _paragraph("loser", [part["loser"]]),
             _paragraph("notes", [part["caveat"], part["transaction"], *part["notes"]]),
-            _code(part, "schema"),
+            _code(part, "migration") or _code(part, "schema"),
             _code(part, "source"),
             _paragraph("verify", [part["command"] and f"`{part['command']}`", part["verify"]]),
             _paragraph("metrics", ["; ".join(part["metrics"])]),

@@ -10,7 +10,6 @@ import re
 from dataclasses import asdict
 from typing import Any
 
-from locklab.decision.code.folders import languages
 from locklab.decision.code.rendering import Code, render
 from locklab.decision.code.texts import TRANSACTION_CONTRACTS, load_text
 from locklab.decision.migration import migrate
@@ -108,14 +107,19 @@ def _remaining_limits(result: Recommendation) -> list[str]:
     return [*unresolved, *text.limits, *filter(None, added)]
 
 
-def _caveat(code: Code, database: str, facts: Answers) -> str:
-    """How to use code that was not written for the reader's stack."""
+def _caveat(code: Code, database: str, contract: str, facts: Answers) -> str:
+    """How to use the code on the reader's stack."""
     texts, sentences = strings(), []
     if database and database != facts["stack_database"] and re.search(r"\b(db|DB)\b", code.source):
         label = catalogue().facts["stack_database"].choices[database].label
         sentences.append(texts["other_database"].format(database=label))
-    if facts["stack_framework"] == "laravel" and "PDO $db" in code.source:
-        sentences.append(texts["pdo_in_laravel"])
+    if facts["stack_framework"] == "laravel":
+        applies = {
+            "pdo_in_laravel": "PDO $db" in code.source,
+            "redis_in_laravel": "Redis $redis" in code.source,
+            "laravel_tests": contract != "joins" and texts["transaction_guard"] in code.source,
+        }
+        sentences += [texts[key] for key in applies if applies[key]]
     return " ".join(sentences)
 
 
@@ -130,9 +134,7 @@ def pattern_view(
 ) -> View:
     """One pattern for the stack in `facts`. Omits helpers already in `earlier_parts`."""
     text, framework = load_text(pattern), facts["stack_framework"]
-    language = earlier_parts[0]["language"] if earlier_parts else strings()["languages"][framework]
-    if language not in languages(pattern):
-        language = "php"
+    language = strings()["languages"][framework]
     database = facts["stack_database"] if text.databases else ""
     if database and database not in text.databases:
         database = text.databases[0]
@@ -154,7 +156,7 @@ def pattern_view(
         "database": database,
         "variant": loser.variant,
         "code": asdict(code) | {"includes": list(code.includes)},
-        "caveat": _caveat(code, database, facts),
+        "caveat": _caveat(code, database, text.transaction, facts),
         "transaction": TRANSACTION_CONTRACTS[text.transaction],
         "loser": loser.text,
         "guarantees": list(text.guarantees),

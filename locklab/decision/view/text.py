@@ -46,7 +46,8 @@ def pattern_text(part: View) -> str:
 
 def code_text(part: View) -> str:
     """A pattern's schema and complete code."""
-    blocks = [part["name"], part["caveat"], part["code"]["schema"], part["code"]["source"]]
+    code = part["code"]
+    blocks = [part["name"], part["caveat"], code["migration"] or code["schema"], code["source"]]
     return "\n\n".join(block.rstrip() for block in blocks if block) + "\n"
 
 

@@ -9,7 +9,7 @@ from itertools import combinations, product
 from pathlib import Path
 from typing import Any
 
-from locklab.decision.code.folders import languages
+from locklab.decision.code.folders import CODE_FILES
 from locklab.decision.code.rendering import render
 from locklab.decision.code.texts import MAX_NOTES, TRANSACTION_CONTRACTS, load_text
 from locklab.decision.migration import translation_table
@@ -80,9 +80,8 @@ def data() -> dict[str, Any]:
 
 def _content(pattern: str) -> dict[str, Any]:
     text = load_text(pattern)
-    stacks = product(languages(pattern), text.databases or [""], text.variants)
+    stacks = product(CODE_FILES, text.databases or [""], text.variants)
     return asdict(text) | {
-        "languages": languages(pattern),
         "problems": problems_of(pattern),
         "renderings": {"/".join(stack): _rendering(pattern, *stack) for stack in stacks},
     }

@@ -4,7 +4,6 @@ import re
 
 import pytest
 
-from locklab.decision.code.folders import languages
 from locklab.decision.code.rendering import render
 from locklab.decision.code.scenario import Case, CodeError
 from locklab.decision.code.texts import load_text
@@ -29,7 +28,7 @@ def handle_order(db):
     %s(db, %slambda: process_once(db, 'order_1', lambda: add_to_outbox(db, 'receipt')))
 """,
     "php": """
-function handleOrder(PDO $db) {
+function handleOrder(\\PDO $db) {
     %s($db, %sfn () => processOnce($db, 'order_1', fn () => addToOutbox($db, 'receipt')));
 }""",
     "laravel": """
@@ -48,8 +47,7 @@ def test_companions_define_different_names(language):
         companions = {use.pattern for need in pattern.needs for use in model.uses[need]}
         codes, defined = [], set()
         for key in [main, *sorted(companions - {main})]:
-            offered = language if language in languages(key) else "php"
-            code = render(key, offered, next(iter(load_text(key).databases), ""), after=codes)
+            code = render(key, language, next(iter(load_text(key).databases), ""), after=codes)
             names = set(DEFINITION.findall(code.source + code.schema))
             assert not names & defined, f"{key} as a companion of {main}"
             codes.append(code)

@@ -54,9 +54,14 @@ def unfinished_call_resumes_until_its_key_expires(worker, call):
     assert error_of(call, "call_once", "A", "60", send, time_out) == "timed out"
     assert "as a string" in error_of(call, "call_once", "a", "50", ignore, ignore)
     assert "different request" in error_of(call, "call_once", "a", "60", send, ignore)
+    assert not call("unfinished_calls")  # they could still be in flight
+    worker.lab.advance(301)
     assert dict(call("unfinished_calls")) == {"a": "50", "A": "60"}
+    assert not call("expired_calls")
     assert call("call_once", "a", "50", send, ignore)["first"]
     worker.lab.advance(86400)
+    assert not call("unfinished_calls")
+    assert dict(call("expired_calls")) == {"A": "60"}
     assert "expired" in error_of(call, "call_once", "A", "60", time_out, ignore)
     assert call("call_once", "a", "50", time_out, time_out) == {"result": "paid", "first": False}
 

@@ -29,7 +29,7 @@ def test_write_through_a_symbolic_link_reaches_its_target(pattern, language, dat
     run(pattern, work, language, database)
 
 
-@pytest.mark.needs("php", "redis")
+@pytest.mark.needs("current-php", "redis")
 @pytest.mark.parametrize("pattern", ["single_flight", "versioned_cache_key"])
 @pytest.mark.parametrize("value", [None, [1]])
 def test_php_does_not_cache_null_or_an_array_as_text(pattern, value):

@@ -89,7 +89,7 @@ def test_schema_changes_under_an_advisory_lock(database):
         lab.check_schedules(migrate)
 
 
-@pytest.mark.needs("mysql", "php", "laravel")
+@pytest.mark.needs("mysql", "current-php")
 @pytest.mark.parametrize("language", ["python", "php", "laravel"])
 def test_the_callers_snapshot_hides_the_winners_row(language):
     def insert_or_read(worker):

@@ -42,14 +42,19 @@ def test_failing_task_is_kept_and_does_not_block_the_queue(language, database):
 
 
 @each_stack("job_claim")
-def test_claim_is_abandoned_after_a_failed_save(language, database):
+def test_failing_job_is_retried_five_times_and_then_listed(language, database):
     def steps(call, worker):
         with pytest.raises(CodeError, match="work failed"):
             call("run_claimed", "a", lambda: 1, fail)
         assert call("run_claimed", "A", lambda: 1, lambda result: None) == "done"
         assert call("abandoned_claims") == []
         worker.sql("UPDATE job_claims SET expires_at = 0")
-        assert call("abandoned_claims") == ["a"]
+        for _ in range(4):
+            assert (call("abandoned_claims"), call("failed_claims")) == (["a"], [])
+            with pytest.raises(CodeError, match="work failed"):
+                call("run_claimed", "a", fail, fail)
+            worker.sql("UPDATE job_claims SET expires_at = 0")
+        assert (call("abandoned_claims"), call("failed_claims")) == ([], ["a"])
 
     run("job_claim", steps, language, database)
 

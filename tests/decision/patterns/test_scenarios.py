@@ -14,9 +14,11 @@ from tests.decision.patterns.harness.catalogue import (
     scenario,
     selected_patterns,
     stacks,
+    tier_marks,
 )
 from tests.decision.patterns.harness.lab import Lab, Violation
 from tests.decision.patterns.harness.model_checker import STORES, model_check
+from tests.decision.patterns.harness.php_runtime import Misuse
 
 RUNS = [
     pytest.param(
@@ -24,7 +26,7 @@ RUNS = [
         case,
         *stack,
         id="-".join(filter(None, [pattern, case.name, *stack])),
-        marks=marks(*stack) + ([pytest.mark.slow] if index else []),
+        marks=tier_marks(pattern, *stack) + ([pytest.mark.slow] if index else []),
     )
     for pattern in selected_patterns()
     for index, case in enumerate(scenario(pattern)["CASES"])
@@ -87,7 +89,7 @@ def test_mutant_fails(pattern, mutant, database):
         if is_offered and mutant.old in code.source + code.schema:
             cases.append(case)
     assert cases, f"The rendered code for {database!r} does not contain {mutant.old!r}"
-    with pytest.raises(Violation):
+    with pytest.raises((Violation, Misuse)):
         for case in cases:
             with Lab(pattern, case, mutant.language, database, (mutant.old, mutant.new)) as lab:
                 lab.check_schedules()

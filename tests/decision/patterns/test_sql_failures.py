@@ -38,9 +38,9 @@ def test_deadlock_is_retried_while_attempts_remain(language, database, attempts)
 @each_stack("transaction")
 def test_failed_transfer_is_rolled_back(language, database):
     def transfer(worker):
-        with pytest.raises(CodeError, match="No such account"):
+        with pytest.raises(CodeError, match="Account 9 is missing"):
             worker.call("transfer", worker.db, 1, 9, 10)
-        with pytest.raises(CodeError, match="(?i)constraint"):
+        with pytest.raises(CodeError, match="Account 2 .* too little money"):
             worker.call("transfer", worker.db, 2, 1, 500)
         return worker.lab.case.worker(worker)
 

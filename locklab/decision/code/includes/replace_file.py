@@ -1,6 +1,5 @@
 import os
 import secrets
-import shutil
 from contextlib import suppress
 
 
@@ -12,7 +11,7 @@ def replace_file(path, text):
     try:
         with open(temporary, "xb") as file:
             with suppress(FileNotFoundError):
-                shutil.copymode(path, temporary)
+                copy_permissions(os.stat(path), file.fileno())
             file.write(text.encode())
             file.flush()
             os.fsync(file.fileno())
@@ -27,3 +26,11 @@ def replace_file(path, text):
         os.fsync(directory)  # Makes the rename survive a power failure.
     finally:
         os.close(directory)
+
+
+def copy_permissions(old, descriptor):
+    """Also copy the owner if we may, so that a run as root does not lock the application out."""
+    with suppress(OSError):
+        os.fchown(descriptor, -1, old.st_gid)
+        os.fchown(descriptor, old.st_uid, -1)
+    os.fchmod(descriptor, old.st_mode & 0o777)

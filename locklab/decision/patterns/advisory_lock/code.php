@@ -1,14 +1,25 @@
 <?php
 
+// if laravel
+require_once __DIR__ . '/../../code/includes/transaction.php';
+
+// endif
 // if wait
 const WAIT_SECONDS = 10;
 // elif requeue
 const RETRY_SECONDS = 15;
 // endif
 
+// if laravel
+/**
+ * Returns true if $work ran. It must skip anything already done, and write inside
+ * transaction($db, ...), which throws if Laravel has reconnected and so lost the lock.
+ */
+// else
 /** Returns true if $work ran. It must skip anything already done, and commit through $db. */
+// endif
 function runLocked(
-    PDO $db,
+    \PDO $db,
     string $name,
     callable $work,
     // if requeue
@@ -16,21 +27,25 @@ function runLocked(
     // endif
 ): bool {
     if ($db->inTransaction()) {
-        throw new RuntimeException('Do not call this inside a transaction.');
+        throw new \RuntimeException('Do not call this inside a transaction.');
     }
     // begin excerpt
     // if wait
     $deadline = microtime(true) + WAIT_SECONDS;
     while (!tryAdvisoryLock($db, $name)) {
         if (microtime(true) >= $deadline) {
-            throw new RuntimeException("$name is still locked.");
+            throw new \RuntimeException("$name is still locked.");
         }
         usleep(random_int(100_000, 300_000));
     }
     // else
     if (!tryAdvisoryLock($db, $name)) {
         // if requeue
+        // if laravel
+        $job->release(RETRY_SECONDS); // Keep the message, because the holder may crash.
+        // else
         $job->requeue(RETRY_SECONDS); // Keep the message, because the holder may crash.
+        // endif
         // endif
         return false;
     }
@@ -42,13 +57,17 @@ function runLocked(
     }
     // end excerpt
     // if requeue
+    // if laravel
+    $job->delete();
+    // else
     $job->acknowledge();
+    // endif
     // endif
     return true;
 }
 
 /** Returns false if another connection holds the lock. */
-function tryAdvisoryLock(PDO $db, string $name): bool
+function tryAdvisoryLock(\PDO $db, string $name): bool
 {
     // begin excerpt
     // if postgresql
@@ -64,11 +83,15 @@ function tryAdvisoryLock(PDO $db, string $name): bool
 }
 
 /** An open transaction is rolled back, because a later commit would be unprotected. */
-function releaseAdvisoryLock(PDO $db, string $name): void
+function releaseAdvisoryLock(\PDO $db, string $name): void
 {
     $uncommitted = $db->inTransaction();
     if ($uncommitted) {
+        // if laravel
+        DB::rollBack(0);
+        // else
         $db->rollBack();
+        // endif
     }
     // if postgresql
     $db->prepare('SELECT pg_advisory_unlock(hashtextextended(?, 0))')->execute([$name]);
@@ -76,6 +99,6 @@ function releaseAdvisoryLock(PDO $db, string $name): void
     $db->prepare("SELECT RELEASE_LOCK(SHA2(CONCAT(DATABASE(), ':', ?), 256))")->execute([$name]);
     // endif
     if ($uncommitted) {
-        throw new RuntimeException('The work did not commit, so it was rolled back.');
+        throw new \RuntimeException('The work did not commit, so it was rolled back.');
     }
 }

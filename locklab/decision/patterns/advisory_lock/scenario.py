@@ -14,6 +14,8 @@ class Job:
     def acknowledge(self):
         self.status = "acknowledged"
 
+    release, delete = requeue, acknowledge  # Laravel's names
+
 
 def build(worker):
     if not worker.sql("SELECT name FROM reports"):

@@ -3,7 +3,7 @@
 const STALLED_AFTER_SECONDS = 600;
 
 /** Call this in the same transaction as your change. A retry keeps the first payload. */
-function recordDelivery(PDO $db, string $deliveryId, string $payload): void
+function recordDelivery(\PDO $db, string $deliveryId, string $payload): void
 {
     $db->prepare(
         'INSERT INTO deliveries (id, payload, changed_at) VALUES (?, ?, ?)'
@@ -16,15 +16,15 @@ function recordDelivery(PDO $db, string $deliveryId, string $payload): void
 }
 
 /** Returns 'sent' or 'unconfirmed'. $send throws unless it succeeds, and must not retry. */
-function sendAtMostOnce(PDO $db, string $deliveryId, callable $send): string
+function sendAtMostOnce(\PDO $db, string $deliveryId, callable $send): string
 {
     if ($db->inTransaction()) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     $select = $db->prepare('SELECT payload, status FROM deliveries WHERE id = ?');
     $select->execute([$deliveryId]);
-    [$payload, $status] = $select->fetchAll(PDO::FETCH_NUM)[0]
-        ?? throw new LogicException("Record delivery $deliveryId before sending it.");
+    [$payload, $status] = $select->fetchAll(\PDO::FETCH_NUM)[0]
+        ?? throw new \LogicException("Record delivery $deliveryId before sending it.");
     // begin excerpt
     $claim = $db->prepare(
         "UPDATE deliveries SET status = 'sending', changed_at = ?
@@ -41,11 +41,12 @@ function sendAtMostOnce(PDO $db, string $deliveryId, callable $send): string
 }
 
 /** Returns [ID, status] pairs. 'pending' was never sent, and 'sending' needs a person. */
-function stalledDeliveries(PDO $db): array
+function stalledDeliveries(\PDO $db): array
 {
     $select = $db->prepare(
-        "SELECT id, status FROM deliveries WHERE status <> 'sent' AND changed_at <= ?"
+        "SELECT id, status FROM deliveries WHERE status IN ('pending', 'sending')"
+        . ' AND changed_at <= ?'
     );
     $select->execute([time() - STALLED_AFTER_SECONDS]);
-    return $select->fetchAll(PDO::FETCH_NUM);
+    return $select->fetchAll(\PDO::FETCH_NUM);
 }

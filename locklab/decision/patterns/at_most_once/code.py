@@ -50,7 +50,8 @@ def stalled_deliveries(db):
     """Return (ID, status) pairs. "pending" was never sent, and "sending" needs a person."""
     with closing(db.cursor()) as cursor:
         cursor.execute(
-            "SELECT id, status FROM deliveries WHERE status <> 'sent' AND changed_at <= %s",
+            "SELECT id, status FROM deliveries WHERE status IN ('pending', 'sending')"
+            " AND changed_at <= %s",
             (int(time.time()) - STALLED_AFTER_SECONDS,),
         )
         # if mysql mariadb

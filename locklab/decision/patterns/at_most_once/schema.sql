@@ -12,3 +12,5 @@ CREATE TABLE deliveries (
     status VARCHAR(10) NOT NULL DEFAULT 'pending', -- pending, sending or sent
     changed_at BIGINT NOT NULL -- Unix time
 );
+
+CREATE INDEX deliveries_by_status ON deliveries (status, changed_at);

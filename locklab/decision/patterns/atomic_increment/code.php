@@ -3,7 +3,7 @@
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /** Adds $delta, which may be negative, and returns the new total. */
-function increment(PDO $db, int $counterId, int $delta): int
+function increment(\PDO $db, int $counterId, int $delta): int
 {
     if (!$db->inTransaction()) { // Keep the row locked until the total has been read.
         return transaction($db, fn () => increment($db, $counterId, $delta));

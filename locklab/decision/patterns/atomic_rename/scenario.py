@@ -45,7 +45,9 @@ CASES = [
     Case("two writers", replace, check, setup=setup, workers="AC", symmetric=True),
 ]
 MUTANTS = [
-    Mutant("python", "shutil.copymode(path, temporary)", "os.chmod(temporary, 0o644)"),
+    Mutant(
+        "python", "copy_permissions(os.stat(path), file.fileno())", "os.chmod(temporary, 0o644)"
+    ),
     Mutant(
         "php", "rename($temporary, $path)", "fwrite(fopen($path, 'w'), $text) && unlink($temporary)"
     ),

@@ -3,13 +3,13 @@
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /** $loadPrices returns [product ID, cents] pairs. Returns false if a newer build is live. */
-function rebuildPrices(PDO $db, callable $loadPrices): bool
+function rebuildPrices(\PDO $db, callable $loadPrices): bool
 {
     // begin excerpt
     $generation = nextGeneration($db); // Before loading, so that numbers follow start order.
     $rows = [...$loadPrices()];
     if (!$rows) {
-        throw new RuntimeException('The new price list is empty, so it was not published.');
+        throw new \RuntimeException('The new price list is empty, so it was not published.');
     }
     $insert = $db->prepare('INSERT INTO prices VALUES (?, ?, ?)');
     foreach ($rows as [$productId, $cents]) {
@@ -23,15 +23,15 @@ function rebuildPrices(PDO $db, callable $loadPrices): bool
     return $isPublished;
 }
 
-function readPrices(PDO $db): array
+function readPrices(\PDO $db): array
 {
     return $db->query(
         'SELECT product_id, cents FROM prices'
         . " JOIN generations ON name = 'prices' AND generation = live"
-    )->fetchAll(PDO::FETCH_NUM);
+    )->fetchAll(\PDO::FETCH_NUM);
 }
 
-function nextGeneration(PDO $db): int
+function nextGeneration(\PDO $db): int
 {
     return transaction($db, function () use ($db): int {
         $db->exec(

@@ -1,10 +1,10 @@
 <?php
 
 /** Returns false if there is not enough stock, or no such product. */
-function takeStock(PDO $db, int $productId, int $quantity): bool
+function takeStock(\PDO $db, int $productId, int $quantity): bool
 {
     if ($quantity < 1) {
-        throw new InvalidArgumentException('The quantity must be positive.');
+        throw new \InvalidArgumentException('The quantity must be positive.');
     }
     // begin excerpt
     $update = $db->prepare(

@@ -21,7 +21,7 @@ function createIfAbsent(object $store, string $key, string $body): string
         usleep(random_int(0, 50_000 * 2 ** $attempt)); // The winner may still be writing.
     }
     // end excerpt
-    throw new RuntimeException("Too many conflicts on $key. Retry later.");
+    throw new \RuntimeException("Too many conflicts on $key. Retry later.");
 }
 // else
 /**
@@ -51,7 +51,7 @@ function updateDocument(object $store, string $key, ?string $operationId, callab
         usleep(random_int(0, 50_000 * 2 ** $attempt));
     }
     // end excerpt
-    throw new RuntimeException(
+    throw new \RuntimeException(
         "Too many conflicts on $key. Retry later with the same operation ID."
     );
 }
@@ -75,7 +75,7 @@ function putIf(object $store, string $key, string $body, array $condition): bool
     return match ($status) {
         200, 201, 204 => true,
         409, 412 => false, // S3 and Azure use both for conflicts.
-        default => throw new RuntimeException(
+        default => throw new \RuntimeException(
             "Writing $key returned HTTP $status. The outcome is unknown."
         ),
     };

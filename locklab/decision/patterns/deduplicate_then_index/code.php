@@ -3,29 +3,37 @@
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /** Returns [duplicate ID, ID to keep] pairs for a person to review. */
-function findDuplicates(PDO $db): array
+function findDuplicates(\PDO $db): array
 {
     return $db->query(
         'SELECT d.id, MIN(k.id) FROM users d
          JOIN users k ON k.email = d.email AND k.id < d.id GROUP BY d.id'
-    )->fetchAll(PDO::FETCH_NUM);
+    )->fetchAll(\PDO::FETCH_NUM);
 }
 
 /** Throws a duplicate-key error if duplicates remain. Review them and run this again. */
-function deduplicate(PDO $db, array $reviewedPairs): void
+function deduplicate(\PDO $db, array $reviewedPairs): void
 {
     if ($db->inTransaction()) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     // begin excerpt
     foreach ($reviewedPairs as [$duplicateId, $keepId]) {
         // Archive the duplicate, move its children, and delete it.
         transaction($db, fn () => mergeUser($db, $duplicateId, $keepId));
     }
+    // end excerpt
+    addUniqueIndex($db);
+}
+
+/** Safe to repeat. Call it from a migration too, so that new databases get the index. */
+function addUniqueIndex(\PDO $db): void
+{
+    // begin excerpt
     // if mysql mariadb
     try {
         $db->exec('CREATE UNIQUE INDEX users_one_per_email ON users (email)');
-    } catch (PDOException $error) {
+    } catch (\PDOException $error) {
         if ($error->errorInfo[1] !== 1061) { // 1061: an earlier run created the index.
             throw $error;
         }
@@ -36,7 +44,7 @@ function deduplicate(PDO $db, array $reviewedPairs): void
     // end excerpt
 }
 
-function mergeUser(PDO $db, int $duplicateId, int $keepId): void
+function mergeUser(\PDO $db, int $duplicateId, int $keepId): void
 {
     $pair = [$keepId, $duplicateId];
     // if mysql mariadb postgresql
@@ -55,14 +63,17 @@ function mergeUser(PDO $db, int $duplicateId, int $keepId): void
     $db->prepare('DELETE FROM users WHERE id = ?')->execute([$duplicateId]);
 }
 
-/** Deploy this only after the index exists. */
-function getOrCreateUser(PDO $db, string $email): array
+/**
+ * Deploy this only after the index exists.
+ * A call for an existing user can use up an auto-increment value, so keep the ID a BIGINT.
+ */
+function getOrCreateUser(\PDO $db, string $email): array
 {
     // if mysql mariadb
     try {
         $db->prepare('INSERT INTO users (email) VALUES (?)')->execute([$email]);
         $created = true;
-    } catch (PDOException $error) {
+    } catch (\PDOException $error) {
         if ($error->errorInfo[1] !== 1062) { // ER_DUP_ENTRY
             throw $error;
         }
@@ -81,7 +92,7 @@ function getOrCreateUser(PDO $db, string $email): array
     $select->execute([$email]);
     $id = $select->fetchColumn();
     if ($id === false) {
-        throw new RuntimeException('The row was just deleted, or another unique key conflicts.');
+        throw new \RuntimeException('The row was just deleted, or another unique key conflicts.');
     }
     return ['id' => (int) $id, 'created' => $created];
 }

@@ -13,49 +13,50 @@ const ASSET_NOW = 'UNIX_TIMESTAMP()';
 // endif
 
 /** Returns true if the asset is protected until releaseAsset(). Call this before using it. */
-function useAsset(PDO $db, int $assetId, string $usedBy): bool
+function useAsset(\PDO $db, int $assetId, string $usedBy): bool
 {
-    return transaction($db, function () use ($db, $assetId, $usedBy) {
-        // if sqlite
-        // Writing first acquires SQLite's write lock.
-        $db->prepare('UPDATE assets SET status = status WHERE id = ?')->execute([$assetId]);
-        $query = $db->prepare('SELECT status FROM assets WHERE id = ?');
-        $query->execute([$assetId]);
-        // else
-        $query = $db->prepare('SELECT status FROM assets WHERE id = ? FOR UPDATE');
-        $query->execute([$assetId]);
-        // endif
-        $asset = $query->fetch(PDO::FETCH_NUM);
-        if ($asset && $asset[0] === 'active') {
+    if (!$db->inTransaction()) {
+        return transaction($db, fn () => useAsset($db, $assetId, $usedBy));
+    }
+    // if sqlite
+    // Writing first acquires SQLite's write lock.
+    $db->prepare('UPDATE assets SET status = status WHERE id = ?')->execute([$assetId]);
+    $query = $db->prepare('SELECT status FROM assets WHERE id = ?');
+    // else
+    $query = $db->prepare('SELECT status FROM assets WHERE id = ? FOR UPDATE');
+    // endif
+    $query->execute([$assetId]);
+    if ($query->fetchColumn() === 'active') {
+        $db->prepare(
+            'INSERT INTO asset_uses (asset_id, used_by) VALUES (?, ?)'
             // if mysql mariadb
-            $db->prepare(
-                'INSERT INTO asset_uses (asset_id, used_by) VALUES (?, ?)'
-                . ' ON DUPLICATE KEY UPDATE asset_id = asset_id'
-            )->execute([$assetId, $usedBy]);
+            . ' ON DUPLICATE KEY UPDATE asset_id = asset_id'
             // else
-            $db->prepare(
-                'INSERT INTO asset_uses (asset_id, used_by) VALUES (?, ?)'
-                . ' ON CONFLICT DO NOTHING'
-            )->execute([$assetId, $usedBy]);
+            . ' ON CONFLICT DO NOTHING'
             // endif
-            return true;
-        }
-        // An earlier attempt may have registered this use before the asset was retired.
-        $query = $db->prepare('SELECT 1 FROM asset_uses WHERE asset_id = ? AND used_by = ?');
-        $query->execute([$assetId, $usedBy]);
-        return (bool) $query->fetchColumn();
-    });
+        )->execute([$assetId, $usedBy]);
+        return true;
+    }
+    // An earlier attempt may have registered this use before the asset was retired.
+    // if sqlite
+    $query = $db->prepare('SELECT 1 FROM asset_uses WHERE asset_id = ? AND used_by = ?');
+    // else
+    // A locking read, because your snapshot could still show a use that has been released.
+    $query = $db->prepare('SELECT 1 FROM asset_uses WHERE asset_id = ? AND used_by = ? FOR UPDATE');
+    // endif
+    $query->execute([$assetId, $usedBy]);
+    return (bool) $query->fetchColumn();
 }
 
 /** Call this when the job or record no longer needs the asset. */
-function releaseAsset(PDO $db, int $assetId, string $usedBy): void
+function releaseAsset(\PDO $db, int $assetId, string $usedBy): void
 {
     $db->prepare('DELETE FROM asset_uses WHERE asset_id = ? AND used_by = ?')
         ->execute([$assetId, $usedBy]);
 }
 
 /** Call this instead of deleting. No new use can be registered afterwards. */
-function retireAsset(PDO $db, int $assetId): void
+function retireAsset(\PDO $db, int $assetId): void
 {
     // begin excerpt
     $db->prepare(
@@ -66,10 +67,10 @@ function retireAsset(PDO $db, int $assetId): void
 }
 
 /** Call this on a schedule. $deleteFile must succeed if the file is already gone. */
-function purgeAssets(PDO $db, callable $deleteFile): void
+function purgeAssets(\PDO $db, callable $deleteFile): void
 {
     if ($db->inTransaction()) {
-        throw new RuntimeException('Do not call this inside a transaction.');
+        throw new \RuntimeException('Do not call this inside a transaction.');
     }
     // begin excerpt
     // Later, in the clean-up job. Retirement is final, so an unused asset stays unused.
@@ -77,7 +78,7 @@ function purgeAssets(PDO $db, callable $deleteFile): void
         "SELECT id FROM assets WHERE status = 'retired' AND delete_after <= " . ASSET_NOW
         . " AND NOT EXISTS (SELECT 1 FROM asset_uses WHERE asset_id = assets.id)"
     );
-    foreach ($query->fetchAll(PDO::FETCH_COLUMN) as $assetId) {
+    foreach ($query->fetchAll(\PDO::FETCH_COLUMN) as $assetId) {
         $deleteFile($assetId);
         $db->prepare("UPDATE assets SET status = 'deleted' WHERE id = ?")->execute([$assetId]);
     }

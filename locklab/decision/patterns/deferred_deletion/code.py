@@ -15,8 +15,10 @@ ASSET_NOW = "UNIX_TIMESTAMP()"
 
 def use_asset(db, asset_id, used_by):
     """Return True if the asset is protected until release_asset(). Call this before using it."""
-    with transaction(db) as cursor:
+    with closing(db.cursor()) if in_transaction(db) else transaction(db) as cursor:
         # if sqlite
+        # Writing first acquires SQLite's write lock.
+        cursor.execute("UPDATE assets SET status = status WHERE id = %s", (asset_id,))
         cursor.execute("SELECT status FROM assets WHERE id = %s", (asset_id,))
         # else
         cursor.execute("SELECT status FROM assets WHERE id = %s FOR UPDATE", (asset_id,))
@@ -38,7 +40,12 @@ def use_asset(db, asset_id, used_by):
             return True
         # An earlier attempt may have registered this use before the asset was retired.
         cursor.execute(
+            # if sqlite
             "SELECT 1 FROM asset_uses WHERE asset_id = %s AND used_by = %s",
+            # else
+            # A locking read, because your snapshot could still show a use that has been released.
+            "SELECT 1 FROM asset_uses WHERE asset_id = %s AND used_by = %s FOR UPDATE",
+            # endif
             (asset_id, used_by),
         )
         return cursor.fetchone() is not None

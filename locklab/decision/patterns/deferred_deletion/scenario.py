@@ -15,6 +15,12 @@ def use_or_delete(worker):
     return "finished"
 
 
+def use_in_a_transaction_or_delete(worker):
+    if worker.name == "A":
+        return worker.transaction(lambda: use_or_delete(worker))
+    return use_or_delete(worker)
+
+
 def check_then_act(worker):
     if worker.name == "A":
         if not worker.step("Does the file exist?", lambda: not worker.lab.effects):
@@ -43,6 +49,13 @@ CASES = [
         naive=check_then_act,
         timeline_steps=2,
         constants={"GRACE_SECONDS": 0},
-    )
+    ),
+    Case(
+        "in_a_transaction",
+        use_in_a_transaction_or_delete,
+        check,
+        setup,
+        constants={"GRACE_SECONDS": 0},
+    ),
 ]
 MUTANTS = [Mutant(language, " FOR UPDATE", "", "postgresql") for language in ("python", "php")]

@@ -4,6 +4,8 @@ CREATE TABLE assets (
     delete_after BIGINT
 );
 
+CREATE INDEX assets_to_purge ON assets (status, delete_after);
+
 CREATE TABLE asset_uses (
     asset_id BIGINT NOT NULL,
     -- if mysql mariadb

@@ -19,7 +19,7 @@ const LEASE_NOW = 'UNIX_TIMESTAMP()';
 
 /** Returns true if $work ran. It receives the token, and must write with fencedWrite(). */
 function runWithLease(
-    PDO $db,
+    \PDO $db,
     string $name,
     callable $work,
     // if requeue
@@ -30,14 +30,18 @@ function runWithLease(
     $deadline = microtime(true) + WAIT_SECONDS;
     while (!($token = acquireLease($db, $name))) {
         if (microtime(true) >= $deadline) {
-            throw new RuntimeException("$name is still locked.");
+            throw new \RuntimeException("$name is still locked.");
         }
         usleep(random_int(100_000, 300_000));
     }
     // else
     if (!($token = acquireLease($db, $name))) {
         // if requeue
+        // if laravel
+        $job->release(RETRY_SECONDS); // Keep the message, because the holder may crash.
+        // else
         $job->requeue(RETRY_SECONDS); // Keep the message, because the holder may crash.
+        // endif
         // endif
         return false;
     }
@@ -49,13 +53,17 @@ function runWithLease(
             ->execute([$name, $token]);
     }
     // if requeue
+    // if laravel
+    $job->delete();
+    // else
     $job->acknowledge();
+    // endif
     // endif
     return true;
 }
 
 /** Returns a new fencing token, or null if the lease is held. */
-function acquireLease(PDO $db, string $name): ?int
+function acquireLease(\PDO $db, string $name): ?int
 {
     return transaction($db, function () use ($db, $name) {
         // if mysql mariadb
@@ -82,7 +90,7 @@ function acquireLease(PDO $db, string $name): ?int
 }
 
 /** Renews the lease. $write runs in the same transaction, and must write through $db. */
-function fencedWrite(PDO $db, string $name, int $token, callable $write): mixed
+function fencedWrite(\PDO $db, string $name, int $token, callable $write): mixed
 {
     // begin excerpt
     return transaction($db, function () use ($db, $name, $token, $write) {
@@ -92,7 +100,7 @@ function fencedWrite(PDO $db, string $name, int $token, callable $write): mixed
         );
         $update->execute([TTL_SECONDS, $name, $token]);
         if ($update->rowCount() === 0) {
-            throw new RuntimeException("The lease on $name was lost. Stop this run.");
+            throw new \RuntimeException("The lease on $name was lost. Stop this run.");
         }
         return $write(); // The lease stays locked until the commit, so no takeover can intervene.
     });

@@ -16,6 +16,8 @@ class Job:
     def acknowledge(self):
         self.status = "acknowledged"
 
+    release, delete = requeue, acknowledge  # Laravel's names
+
 
 def expire(lab):
     lab.sql(EXPIRE)

@@ -7,13 +7,13 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
  *
  * $fetch($id) returns the current state as a string, and throws if it fails.
  */
-function fetchLatest(PDO $db, string $objectId, callable $fetch): bool
+function fetchLatest(\PDO $db, string $objectId, callable $fetch): bool
 {
     // begin excerpt
     $sequence = nextFetchSequence($db, $objectId); // Number the fetch before it starts.
     $state = $fetch($objectId); // Ignore the state in the event.
     if (!is_string($state)) {
-        throw new TypeError('$fetch must return the state as a string.');
+        throw new \TypeError('$fetch must return the state as a string.');
     }
     $update = $db->prepare(
         'UPDATE remote_objects SET state = ?, saved_fetch = ? WHERE id = ? AND saved_fetch < ?'
@@ -23,7 +23,7 @@ function fetchLatest(PDO $db, string $objectId, callable $fetch): bool
     // end excerpt
 }
 
-function nextFetchSequence(PDO $db, string $objectId): int
+function nextFetchSequence(\PDO $db, string $objectId): int
 {
     return transaction($db, function () use ($db, $objectId) {
         $db->prepare(

@@ -13,14 +13,15 @@ function runIfFree(string $path, callable $work, int $slots = 1): bool
     // begin excerpt
     for ($slot = 0; $slot < $slots; $slot++) {
         $name = "$path.$slot.lock";
-        $lock = fopen($name, 'ce') ?: throw new RuntimeException("Cannot open $name.");
+        $lock = @fopen($name, 'ce') ?: fopen($name, 're') // Another user may have created it.
+            ?: throw new \RuntimeException("Cannot open $name.");
         try {
             if (flock($lock, LOCK_EX | LOCK_NB, $isBusy)) {
                 $work();
                 return true;
             }
             if (!$isBusy) {
-                throw new RuntimeException("Cannot lock $name. Use a local disk.");
+                throw new \RuntimeException("Cannot lock $name. Use a local disk.");
             }
         } finally {
             fclose($lock); // Releases the lock.
@@ -42,7 +43,7 @@ function runWhenFree(string $path, callable $work, int $slots = 1): void
     $deadline = microtime(true) + WAIT_SECONDS;
     while (!runIfFree($path, $work, $slots)) {
         if (microtime(true) >= $deadline) {
-            throw new RuntimeException("$path is still locked.");
+            throw new \RuntimeException("$path is still locked.");
         }
         usleep(100_000);
     }
@@ -52,9 +53,17 @@ function runWhenFree(string $path, callable $work, int $slots = 1): void
 function handleJob(string $path, callable $work, object $job, int $slots = 1): void
 {
     if (runIfFree($path, $work, $slots)) {
+        // if laravel
+        $job->delete();
+        // else
         $job->acknowledge();
+        // endif
     } else {
+        // if laravel
+        $job->release(RETRY_SECONDS); // Keep the message, because the holder may crash.
+        // else
         $job->requeue(RETRY_SECONDS); // Keep the message, because the holder may crash.
+        // endif
     }
 }
 // endif

@@ -3,6 +3,10 @@ import fcntl
 # if wait
 import time
 
+# endif
+from locklab.decision.code.includes.open_lock_file import open_lock_file
+
+# if wait
 WAIT_SECONDS = 10
 # elif requeue
 RETRY_SECONDS = 15
@@ -13,7 +17,7 @@ def run_if_free(path, work, slots=1):
     """Return False without running `work` if every slot is locked. Requires Unix."""
     # begin excerpt
     for slot in range(slots):
-        with open(f"{path}.{slot}.lock", "a") as lock:  # Closing it releases the lock.
+        with open_lock_file(f"{path}.{slot}.lock") as lock:  # Closing it releases the lock.
             try:
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError:

@@ -29,6 +29,8 @@ class Job:
     def acknowledge(self):
         self.worker.step("Acknowledge the message", lambda: None)
 
+    release, delete = requeue, acknowledge  # Laravel's names
+
 
 def call(worker, function, *arguments):
     return worker.call(function, worker.lab.folder / "import", partial(work, worker), *arguments)

@@ -25,6 +25,16 @@ def check(lab):
     return "The invoices have the numbers 1 and 2."
 
 
+def issue_for_the_same_order(worker):
+    return worker.call("issue_invoice", worker.db, "INV", ORDERS["A"])
+
+
+def check_one_invoice(lab):
+    assert lab.results == {"A": 1, "B": 1}, "The attempts got different numbers."
+    assert lab.value("SELECT last_number FROM number_series") == 1, "A number is skipped."
+    return "Both attempts get the number 1."
+
+
 CASES = [
     Case(
         "new_series",
@@ -34,7 +44,8 @@ CASES = [
         naive_schema_omits=" UNIQUE",
         symmetric=True,
         timeline_steps=3,
-    )
+    ),
+    Case("overlapping_retry", issue_for_the_same_order, check_one_invoice, symmetric=True),
 ]
 MUTANTS = [
     Mutant(

@@ -4,6 +4,7 @@ from contextlib import closing
 from locklab.decision.code.includes.transaction import in_transaction, transaction
 
 RETRY_WINDOW_SECONDS = 82800  # 23 hours. The provider must remember keys for longer.
+RESUME_AFTER_SECONDS = 300  # Longer than the timeout of `send`.
 
 
 def call_once(db, operation_id, request, send, on_result):
@@ -61,8 +62,22 @@ def record_call(db, operation_id, request):
 
 def unfinished_calls(db):
     """Return (operation ID, request) pairs for a scheduled job to pass to `call_once`."""
+    now = int(time.time())
+    return calls_without_result(db, now - RETRY_WINDOW_SECONDS, now - RESUME_AFTER_SECONDS)
+
+
+def expired_calls(db):
+    """Return the calls whose keys may have expired, for a person to check with the provider."""
+    return calls_without_result(db, 0, int(time.time()) - RETRY_WINDOW_SECONDS)
+
+
+def calls_without_result(db, start, end):
     with closing(db.cursor()) as cursor:
-        cursor.execute("SELECT operation_id, request FROM api_calls WHERE result IS NULL")
+        cursor.execute(
+            "SELECT operation_id, request FROM api_calls WHERE result IS NULL"
+            " AND created_at >= %s AND created_at < %s ORDER BY created_at LIMIT 1000",
+            (start, end),
+        )
         # if mysql mariadb
         return [(key.decode(), request) for key, request in cursor.fetchall()]
         # else

@@ -13,3 +13,9 @@ CREATE TABLE api_calls (
     -- endif
     created_at BIGINT NOT NULL -- Unix time
 );
+
+-- if mysql mariadb
+CREATE INDEX api_calls_unfinished ON api_calls (result(1), created_at);
+-- else
+CREATE INDEX api_calls_unfinished ON api_calls (created_at) WHERE result IS NULL;
+-- endif

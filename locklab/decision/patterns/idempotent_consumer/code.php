@@ -2,85 +2,55 @@
 
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
-class OperationRejected extends RuntimeException
+class OperationRejected extends \RuntimeException
 {
 }
 
 /** Returns false for a duplicate. Acknowledge the event unless this throws. */
-function creditWallet(PDO $db, string $eventId, int $walletId, int $cents): bool
+function creditWallet(\PDO $db, string $eventId, int $walletId, int $cents): bool
 {
-    // begin excerpt
-    $credit = function () use ($db, $eventId, $walletId, $cents) {
-        // if mysql mariadb
-        try { // event_id is the primary key.
-            $db->prepare('INSERT INTO processed_events (event_id) VALUES (?)')->execute([$eventId]);
-        } catch (PDOException $error) {
-            if ($error->errorInfo[1] === 1062) { // Duplicate key.
-                return false; // Already processed: acknowledge it and change nothing.
-            }
-            throw $error;
-        }
-        // else
-        $insert = $db->prepare( // event_id is the primary key.
-            'INSERT INTO processed_events (event_id) VALUES (?) ON CONFLICT DO NOTHING'
-        );
-        $insert->execute([$eventId]);
-        if ($insert->rowCount() === 0) {
-            return false; // Already processed: acknowledge it and change nothing.
-        }
-        // endif
+    return processOnce($db, $eventId, function () use ($db, $walletId, $cents) {
         $update = $db->prepare('UPDATE wallets SET balance = balance + ? WHERE id = ?');
         $update->execute([$cents, $walletId]);
         if ($cents !== 0 && $update->rowCount() === 0) {
-            throw new RuntimeException('No such wallet.'); // Rolls back the event ID too.
+            throw new \RuntimeException('No such wallet.'); // Rolls back the event ID too.
         }
-        return true;
-    };
-    return $db->inTransaction() ? $credit() : transaction($db, $credit); // Both commit together.
-    // end excerpt
+    });
 }
 
 /**
- * The same for any change. $work makes the change, or returns false to reject it.
+ * Returns false for a duplicate. $work makes the change, or returns false to reject it.
  *
  * If another function opens the transaction, call this inside that function's callback.
  * Catch exceptions outside the transaction, so that the ID is rolled back.
  */
-function processOnce(PDO $db, string $eventId, callable $work): bool
+function processOnce(\PDO $db, string $eventId, callable $work): bool
 {
-    if (!$db->inTransaction()) {
+    // begin excerpt
+    if (!$db->inTransaction()) { // The ID and the change must commit together.
         return transaction($db, fn () => processOnce($db, $eventId, $work));
     }
-    if (!insertEventId($db, $eventId)) { // The ID is the primary key.
+    // if mysql mariadb
+    try { // event_id is the primary key.
+        $db->prepare('INSERT INTO processed_events (event_id) VALUES (?)')->execute([$eventId]);
+    } catch (\PDOException $error) {
+        if ($error->errorInfo[1] === 1062) { // Duplicate key.
+            return false; // Already processed: acknowledge it and change nothing.
+        }
+        throw $error;
+    }
+    // else
+    $insert = $db->prepare( // event_id is the primary key.
+        'INSERT INTO processed_events (event_id) VALUES (?) ON CONFLICT DO NOTHING'
+    );
+    $insert->execute([$eventId]);
+    if ($insert->rowCount() === 0) {
         return false; // Already processed: acknowledge it and change nothing.
     }
+    // endif
     if ($work() === false) { // Roll back the ID, or a retry would look like a success.
         throw new OperationRejected("Operation $eventId was rejected.");
     }
     return true;
-}
-
-/** Returns false if the event has already been processed. */
-function insertEventId(PDO $db, string $eventId): bool
-{
-    if (!$db->inTransaction()) {
-        throw new LogicException('Insert the event ID in the same transaction as the change.');
-    }
-    // if mysql mariadb
-    try {
-        $db->prepare('INSERT INTO processed_events (event_id) VALUES (?)')->execute([$eventId]);
-    } catch (PDOException $error) {
-        if ($error->errorInfo[1] === 1062) { // ER_DUP_ENTRY
-            return false;
-        }
-        throw $error;
-    }
-    return true;
-    // else
-    $insert = $db->prepare(
-        'INSERT INTO processed_events (event_id) VALUES (?) ON CONFLICT DO NOTHING'
-    );
-    $insert->execute([$eventId]);
-    return $insert->rowCount() === 1;
-    // endif
+    // end excerpt
 }

@@ -65,8 +65,7 @@ CASES = [
 ]
 MUTANTS = [
     # Committing the ID before the credit loses the payment in a crash.
-    Mutant("python", "return cursor.rowcount == 1", "db.commit(); return cursor.rowcount == 1"),
-    Mutant("python", "if cursor.rowcount == 0:", "if db.commit() or cursor.rowcount == 0:"),
+    Mutant("python", "if work() is False:", "if db.commit() or work() is False:"),
     Mutant("php", "$update = ", "$db->commit(); $db->beginTransaction(); $update = ", "mysql"),
     Mutant("laravel", " PRIMARY KEY", ""),
 ]

@@ -3,6 +3,7 @@
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 const CLAIM_SECONDS = 300; // Longer than the slowest job.
+const MAX_CLAIM_ATTEMPTS = 5;
 // The database's clock, in seconds, so that all workers agree on the time.
 // if postgresql
 const CLAIM_NOW = 'FLOOR(EXTRACT(EPOCH FROM clock_timestamp()))';
@@ -13,10 +14,10 @@ const CLAIM_NOW = 'UNIX_TIMESTAMP()';
 // endif
 
 /** Returns "done" (acknowledge) or "busy" (retry later). $save must write through $db. */
-function runClaimed(PDO $db, string $key, callable $work, callable $save): string
+function runClaimed(\PDO $db, string $key, callable $work, callable $save): string
 {
     if ($db->inTransaction()) {
-        throw new RuntimeException('Do not call this inside a transaction.');
+        throw new \RuntimeException('Do not call this inside a transaction.');
     }
     $token = bin2hex(random_bytes(16));
     // if mysql mariadb
@@ -30,7 +31,8 @@ function runClaimed(PDO $db, string $key, callable $work, callable $save): strin
     // endif
     // begin excerpt
     $update = $db->prepare(
-        'UPDATE job_claims SET token = ?, expires_at = ' . CLAIM_NOW . ' + ?'
+        'UPDATE job_claims SET token = ?, attempts = attempts + 1,'
+        . ' expires_at = ' . CLAIM_NOW . ' + ?'
         . ' WHERE job_key = ? AND done = 0 AND expires_at <= ' . CLAIM_NOW
     );
     $update->execute([$token, CLAIM_SECONDS, $key]);
@@ -45,7 +47,7 @@ function runClaimed(PDO $db, string $key, callable $work, callable $save): strin
 }
 
 /** Runs $save unless another worker has taken over the claim. */
-function completeClaim(PDO $db, string $key, string $ownerToken, callable $save): void
+function completeClaim(\PDO $db, string $key, string $ownerToken, callable $save): void
 {
     transaction($db, function () use ($db, $key, $ownerToken, $save) {
         $update = $db->prepare('UPDATE job_claims SET done = 1 WHERE job_key = ? AND token = ?');
@@ -57,10 +59,21 @@ function completeClaim(PDO $db, string $key, string $ownerToken, callable $save)
 }
 
 /** Returns the keys that a scheduled task should pass to runClaimed() again. */
-function abandonedClaims(PDO $db): array
+function abandonedClaims(\PDO $db): array
 {
-    $query = $db->query(
-        'SELECT job_key FROM job_claims WHERE done = 0 AND expires_at <= ' . CLAIM_NOW
-    );
-    return $query->fetchAll(PDO::FETCH_COLUMN);
+    return expiredClaims($db, 'attempts < ' . MAX_CLAIM_ATTEMPTS);
+}
+
+/** Returns the keys of jobs that keep failing, for a person to review. */
+function failedClaims(\PDO $db): array
+{
+    return expiredClaims($db, 'attempts >= ' . MAX_CLAIM_ATTEMPTS);
+}
+
+function expiredClaims(\PDO $db, string $condition): array
+{
+    return $db->query(
+        "SELECT job_key FROM job_claims WHERE done = 0 AND $condition"
+        . ' AND expires_at <= ' . CLAIM_NOW
+    )->fetchAll(\PDO::FETCH_COLUMN);
 }

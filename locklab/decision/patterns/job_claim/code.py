@@ -4,6 +4,7 @@ from contextlib import closing
 from locklab.decision.code.includes.transaction import in_transaction, transaction
 
 CLAIM_SECONDS = 300  # Longer than the slowest job.
+MAX_CLAIM_ATTEMPTS = 5
 # The database's clock, in seconds, so that all workers agree on the time.
 # if postgresql
 CLAIM_NOW = "FLOOR(EXTRACT(EPOCH FROM clock_timestamp()))"
@@ -34,7 +35,8 @@ def run_claimed(db, key, work, save):
         # endif
         # begin excerpt
         cursor.execute(
-            f"UPDATE job_claims SET token = %s, expires_at = {CLAIM_NOW} + %s"
+            "UPDATE job_claims SET token = %s, attempts = attempts + 1,"
+            f" expires_at = {CLAIM_NOW} + %s"
             f" WHERE job_key = %s AND done = 0 AND expires_at <= {CLAIM_NOW}",
             (token, CLAIM_SECONDS, key),
         )
@@ -59,9 +61,19 @@ def complete_claim(db, key, owner_token, save):
 
 def abandoned_claims(db):
     """Return the keys that a scheduled task should pass to run_claimed() again."""
+    return expired_claims(db, f"attempts < {MAX_CLAIM_ATTEMPTS}")
+
+
+def failed_claims(db):
+    """Return the keys of jobs that keep failing, for a person to review."""
+    return expired_claims(db, f"attempts >= {MAX_CLAIM_ATTEMPTS}")
+
+
+def expired_claims(db, condition):
     with closing(db.cursor()) as cursor:
         cursor.execute(
-            f"SELECT job_key FROM job_claims WHERE done = 0 AND expires_at <= {CLAIM_NOW}"
+            f"SELECT job_key FROM job_claims WHERE done = 0 AND {condition}"
+            f" AND expires_at <= {CLAIM_NOW}"
         )
         # if mysql mariadb
         return [row[0].decode() for row in cursor.fetchall()]

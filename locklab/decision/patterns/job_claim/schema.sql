@@ -6,7 +6,9 @@ CREATE TABLE job_claims (
     -- endif
     token CHAR(32),
     expires_at BIGINT NOT NULL DEFAULT 0,
+    attempts INTEGER NOT NULL DEFAULT 0,
     done SMALLINT NOT NULL DEFAULT 0
 );
 
-CREATE INDEX job_claims_unfinished ON job_claims (done);
+-- For finding unfinished jobs, and for deleting old finished ones.
+CREATE INDEX job_claims_by_state ON job_claims (done, expires_at);

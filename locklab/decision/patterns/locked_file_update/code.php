@@ -8,14 +8,14 @@ function updateFile(string $path, callable $change): bool
     clearstatcache(true, $path);
     $path = realpath($path) ?: $path; // All symbolic links to the file must share one lock.
     // begin excerpt
-    $lock = fopen("$path.lock", 'ce');
+    $lock = @fopen("$path.lock", 'ce') ?: fopen("$path.lock", 're'); // Another user may own it.
     if (!$lock || !flock($lock, LOCK_EX)) {
-        throw new RuntimeException("Cannot lock $path.lock.");
+        throw new \RuntimeException("Cannot lock $path.lock.");
     }
     try {
         $text = file_exists($path) ? file_get_contents($path) : null;
         if ($text === false || ($text !== null && strlen($text) !== filesize($path))) {
-            throw new RuntimeException("Cannot read $path.");
+            throw new \RuntimeException("Cannot read $path.");
         }
         $changed = $change($text);
         if ($changed !== null) {

@@ -2,6 +2,7 @@ import fcntl
 import json
 import os
 
+from locklab.decision.code.includes.open_lock_file import open_lock_file
 from locklab.decision.code.includes.replace_file import replace_file
 
 
@@ -9,7 +10,7 @@ def update_file(path, change):
     """`change` receives the text or None. It returns the new text, or None to decline."""
     path = os.path.realpath(path)  # All symbolic links to the file must share one lock.
     # begin excerpt
-    with open(f"{path}.lock", "a") as lock:  # Closing it releases the lock.
+    with open_lock_file(f"{path}.lock") as lock:  # Closing it releases the lock.
         fcntl.flock(lock, fcntl.LOCK_EX)
         try:
             with open(path, encoding="utf-8", newline="") as file:

@@ -11,10 +11,10 @@ const MIGRATION_LOCK_ID = 724001; // Any number that no other advisory lock uses
 // endif
 
 /** $migrations maps each name to one SQL statement, in order. Stop the release on error. */
-function migrate(PDO $db, array $migrations): void
+function migrate(\PDO $db, array $migrations): void
 {
     if ($db->inTransaction()) {
-        throw new RuntimeException('Do not call this inside a transaction.');
+        throw new \RuntimeException('Do not call this inside a transaction.');
     }
     // if sqlite
     applyPending($db, $migrations);
@@ -26,7 +26,7 @@ function migrate(PDO $db, array $migrations): void
     $query = $db->prepare("SELECT GET_LOCK('migrations', ?)");
     $query->execute([MIGRATION_WAIT_SECONDS]);
     if (!$query->fetchColumn()) {
-        throw new RuntimeException('Another server is still migrating. Retry the release.');
+        throw new \RuntimeException('Another server is still migrating. Retry the release.');
     }
     // endif
     try {
@@ -43,7 +43,7 @@ function migrate(PDO $db, array $migrations): void
 }
 
 /** Applies the migrations that are not in the history yet. */
-function applyPending(PDO $db, array $migrations): void
+function applyPending(\PDO $db, array $migrations): void
 {
     // if mysql mariadb
     $db->exec(
@@ -57,9 +57,9 @@ function applyPending(PDO $db, array $migrations): void
         // if mysql mariadb
         $query = $db->prepare('SELECT finished FROM applied_migrations WHERE name = ?');
         $query->execute([$name]);
-        $row = $query->fetch(PDO::FETCH_NUM);
+        $row = $query->fetch(\PDO::FETCH_NUM);
         if ($row && !$row[0]) {
-            throw new RuntimeException("Migration $name was interrupted. Inspect the schema.");
+            throw new \RuntimeException("Migration $name was interrupted. Inspect the schema.");
         }
         if (!$row) {
             // DDL commits implicitly, so record the attempt before making it.

@@ -5,11 +5,11 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 const EXPIRY_MARGIN_SECONDS = 60;
 
 /** $refresh($refreshToken) returns the provider's token response as an array, or throws. */
-function getAccessToken(PDO $db, int $accountId, callable $refresh): string
+function getAccessToken(\PDO $db, int $accountId, callable $refresh): string
 {
     // A caller's rollback would discard the only valid refresh token.
     if ($db->inTransaction()) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     $select = 'SELECT * FROM oauth_tokens WHERE account_id = ?';
     $tokens = readTokens($db, $select, $accountId);
@@ -36,15 +36,15 @@ function getAccessToken(PDO $db, int $accountId, callable $refresh): string
     // end excerpt
 }
 
-function readTokens(PDO $db, string $select, int $accountId): object
+function readTokens(\PDO $db, string $select, int $accountId): object
 {
     $statement = $db->prepare($select);
     $statement->execute([$accountId]);
-    return $statement->fetch(PDO::FETCH_OBJ)
-        ?: throw new RuntimeException("Account $accountId has no tokens. Connect it first.");
+    return $statement->fetch(\PDO::FETCH_OBJ)
+        ?: throw new \RuntimeException("Account $accountId has no tokens. Connect it first.");
 }
 
-function saveTokens(PDO $db, int $accountId, array $response, int $requestedAt): void
+function saveTokens(\PDO $db, int $accountId, array $response, int $requestedAt): void
 {
     // OAuth makes refresh_token and expires_in optional. Use your provider's default lifetime.
     $expiresAt = $requestedAt + (int) ($response['expires_in'] ?? 300);

@@ -4,7 +4,7 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /** Returns false if the period is taken. $onBooked runs in a new booking's transaction. */
 function bookRoom(
-    PDO $db,
+    \PDO $db,
     string $bookingId,
     int $roomId,
     int $start,
@@ -12,11 +12,11 @@ function bookRoom(
     ?callable $onBooked = null,
 ): bool {
     if ($start >= $end) {
-        throw new InvalidArgumentException('The booking must end after it starts.');
+        throw new \InvalidArgumentException('The booking must end after it starts.');
     }
     // if mysql mariadb
     if ($db->inTransaction()) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
     // endif
@@ -32,7 +32,7 @@ function bookRoom(
         // endif
         $lock->execute([$roomId]);
         if ($lock->rowCount() === 0) {
-            throw new RuntimeException('No such room.');
+            throw new \RuntimeException('No such room.');
         }
         $select = $db->prepare(
             'SELECT (id = ? AND starts_at = ? AND ends_at = ?) AS is_retry FROM bookings

@@ -11,10 +11,10 @@ function bookRoom(
     ?callable $onBooked = null,
 ): bool {
     if ($start >= $end) {
-        throw new InvalidArgumentException('The booking must end after it starts.');
+        throw new \InvalidArgumentException('The booking must end after it starts.');
     }
     if (DB::transactionLevel() > 0) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     // if mysql mariadb
     DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
@@ -31,7 +31,7 @@ function bookRoom(
         $found = DB::table('rooms')->lockForUpdate()->find($roomId);
         // endif
         if (!$found) {
-            throw new RuntimeException('No such room.');
+            throw new \RuntimeException('No such room.');
         }
         $overlap = DB::table('bookings')
             ->where('room_id', $roomId)

@@ -5,7 +5,7 @@ const SAVE_ATTEMPTS = 5;
 // endif
 
 /** Returns false if the document has been changed or deleted since it was loaded. */
-function saveDocument(PDO $db, int $id, string $body, int $loadedVersion): bool
+function saveDocument(\PDO $db, int $id, string $body, int $loadedVersion): bool
 {
     // begin excerpt
     $update = $db->prepare(
@@ -18,12 +18,12 @@ function saveDocument(PDO $db, int $id, string $body, int $loadedVersion): bool
 
 // if retry
 /** $change maps the old body to the new one, and may run several times. */
-function changeDocument(PDO $db, int $id, callable $change): void
+function changeDocument(\PDO $db, int $id, callable $change): void
 {
     $select = $db->prepare('SELECT body, version FROM documents WHERE id = ?');
     for ($attempt = 1; $attempt <= SAVE_ATTEMPTS; $attempt++) {
         $select->execute([$id]);
-        $document = $select->fetchObject() ?: throw new RuntimeException('No such document.');
+        $document = $select->fetchObject() ?: throw new \RuntimeException('No such document.');
         $select->closeCursor();
         if (saveDocument($db, $id, $change($document->body), $document->version)) {
             return;
@@ -33,6 +33,6 @@ function changeDocument(PDO $db, int $id, callable $change): void
         $select = $db->prepare('SELECT body, version FROM documents WHERE id = ? FOR UPDATE');
         // endif
     }
-    throw new RuntimeException('The document keeps changing, so nothing was saved. Retry later.');
+    throw new \RuntimeException('The document keeps changing, so nothing was saved. Retry later.');
 }
 // endif

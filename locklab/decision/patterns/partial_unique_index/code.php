@@ -1,7 +1,11 @@
 <?php
 
-/** @return array{id: int, created: bool} */
-function getOrCreateUser(PDO $db, string $email): array
+/**
+ * A call for an existing user can use up an auto-increment value, so keep the ID a BIGINT.
+ *
+ * @return array{id: int, created: bool}
+ */
+function getOrCreateUser(\PDO $db, string $email): array
 {
     // begin excerpt
     // The unique index covers only rows whose deleted_at is NULL.
@@ -9,7 +13,7 @@ function getOrCreateUser(PDO $db, string $email): array
     try {
         $db->prepare('INSERT INTO users (email) VALUES (?)')->execute([$email]);
         $created = true;
-    } catch (PDOException $error) {
+    } catch (\PDOException $error) {
         if ($error->errorInfo[1] !== 1062) { // ER_DUP_ENTRY
             throw $error;
         }
@@ -32,7 +36,7 @@ function getOrCreateUser(PDO $db, string $email): array
     // end excerpt
     $id = $select->fetchColumn();
     if ($id === false) {
-        throw new RuntimeException('The row was just deleted, or another unique key conflicts.');
+        throw new \RuntimeException('The row was just deleted, or another unique key conflicts.');
     }
     return ['id' => (int) $id, 'created' => $created];
 }

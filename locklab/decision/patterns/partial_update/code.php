@@ -1,7 +1,7 @@
 <?php
 
 // if rows
-function saveAnswer(PDO $db, int $formId, string $field, string $answer): void
+function saveAnswer(\PDO $db, int $formId, string $field, string $answer): void
 {
     // begin excerpt
     $db->prepare(
@@ -15,13 +15,13 @@ function saveAnswer(PDO $db, int $formId, string $field, string $answer): void
     // end excerpt
 }
 // else
-function saveAnswerInHash(Redis $redis, int $formId, string $field, string $answer): void
+require_once __DIR__ . '/../../code/includes/call_redis.php';
+
+function saveAnswerInHash(\Redis $redis, int $formId, string $field, string $answer): void
 {
     // begin excerpt
     // HSET leaves the other fields unchanged. Read them all with HGETALL.
-    if ($redis->hSet("answers:$formId", $field, $answer) === false) {
-        throw new RuntimeException("Cannot save the answer: {$redis->getLastError()}");
-    }
+    callRedis($redis, fn () => $redis->hSet("answers:$formId", $field, $answer));
     // end excerpt
 }
 // endif

@@ -4,7 +4,7 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /** Safe to repeat, and to call in your transaction. $sequence counts from 1 for each key. */
 function enqueueJob(
-    PDO $db,
+    \PDO $db,
     string $key,
     string $operationId,
     string $payload,
@@ -24,14 +24,14 @@ function enqueueJob(
 }
 
 /** Returns the keys to pass to runNextJob(). Catch errors separately for each key. */
-function pendingKeys(PDO $db): array
+function pendingKeys(\PDO $db): array
 {
     $query = $db->query('SELECT DISTINCT queue_key FROM queued_jobs WHERE done = 0');
-    return $query->fetchAll(PDO::FETCH_COLUMN);
+    return $query->fetchAll(\PDO::FETCH_COLUMN);
 }
 
 /** Returns false if no job of this key can run now. $process runs in the transaction. */
-function runNextJob(PDO $db, string $key, callable $process): bool
+function runNextJob(\PDO $db, string $key, callable $process): bool
 {
     createQueue($db, $key);
     return transaction($db, function () use ($db, $key, $process) {
@@ -49,7 +49,7 @@ function runNextJob(PDO $db, string $key, callable $process): bool
         );
         $query->execute([$key]);
         // endif
-        $queue = $query->fetch(PDO::FETCH_NUM);
+        $queue = $query->fetch(\PDO::FETCH_NUM);
         if (!$queue) {
             return false; // Another worker has this key. The jobs stay queued.
         }
@@ -59,7 +59,7 @@ function runNextJob(PDO $db, string $key, callable $process): bool
         );
         $query->execute([$key]);
         // end excerpt
-        $job = $query->fetch(PDO::FETCH_NUM);
+        $job = $query->fetch(\PDO::FETCH_NUM);
         if (!$job) {
             return false;
         }
@@ -80,11 +80,11 @@ function runNextJob(PDO $db, string $key, callable $process): bool
 }
 
 /** The read comes first because the insert could wait for a running job. */
-function createQueue(PDO $db, string $key): void
+function createQueue(\PDO $db, string $key): void
 {
     $query = $db->prepare('SELECT 1 FROM job_queues WHERE queue_key = ?');
     $query->execute([$key]);
-    if (!$query->fetchAll(PDO::FETCH_NUM)) {
+    if (!$query->fetchAll(\PDO::FETCH_NUM)) {
         // if mysql mariadb
         $db->prepare(
             'INSERT INTO job_queues (queue_key) VALUES (?)'

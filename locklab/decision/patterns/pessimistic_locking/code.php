@@ -7,12 +7,12 @@ const WAIT_SECONDS = 5;
 // endif
 
 /** Returns false if the team is full. */
-function addMember(PDO $db, int $teamId, int $userId): bool
+function addMember(\PDO $db, int $teamId, int $userId): bool
 {
     return withLockedTeams($db, [$teamId], function () use ($db, $teamId, $userId) {
         $select = $db->prepare('SELECT user_id FROM members WHERE team_id = ?');
         $select->execute([$teamId]);
-        $members = $select->fetchAll(PDO::FETCH_COLUMN);
+        $members = $select->fetchAll(\PDO::FETCH_COLUMN);
         if (in_array($userId, $members)) {
             return true;
         }
@@ -28,11 +28,11 @@ function addMember(PDO $db, int $teamId, int $userId): bool
 }
 
 /** Record any operation ID or outbox message inside $work. Only an exception rolls back. */
-function withLockedTeams(PDO $db, array $teamIds, callable $work): mixed
+function withLockedTeams(\PDO $db, array $teamIds, callable $work): mixed
 {
     // if mysql mariadb
     if ($db->inTransaction()) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
     // endif
@@ -54,7 +54,7 @@ function withLockedTeams(PDO $db, array $teamIds, callable $work): mixed
         foreach ($teamIds as $teamId) {
             $lock->execute([$teamId]);
             if ($lock->rowCount() === 0) {
-                throw new RuntimeException('No such team.');
+                throw new \RuntimeException('No such team.');
             }
         }
         return $work(); // Reads, checks and writes while the rows are locked.

@@ -25,7 +25,7 @@ function addMember(int $teamId, int $userId): bool
 function withLockedTeams(array $teamIds, callable $work): mixed
 {
     if (DB::transactionLevel() > 0) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     // if mysql mariadb
     // This timeout also applies to later queries on the connection.
@@ -47,7 +47,7 @@ function withLockedTeams(array $teamIds, callable $work): mixed
             $found = DB::table('teams')->lockForUpdate()->find($teamId);
             // endif
             if (!$found) {
-                throw new RuntimeException('No such team.');
+                throw new \RuntimeException('No such team.');
             }
         }
         return $work(); // Reads, checks and writes while the rows are locked.

@@ -2,8 +2,10 @@
 
 // if sql
 require_once __DIR__ . '/../../code/includes/transaction.php';
-
+// else
+require_once __DIR__ . '/../../code/includes/call_redis.php';
 // endif
+
 const MAX_CALLS = 60;
 const WINDOW_SECONDS = 60;
 
@@ -13,6 +15,7 @@ const ADMIT = <<<'LUA'
     local time = redis.call('TIME')
     local now, window = time[1] + time[2] / 1000000, tonumber(ARGV[2])
     redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', now - window)
+    if redis.call('ZSCORE', KEYS[1], ARGV[3]) then return 0 end -- The client resent this call.
     if redis.call('ZCARD', KEYS[1]) >= tonumber(ARGV[1]) then
         local oldest = redis.call('ZRANGE', KEYS[1], 0, 0)[1]
         return math.ceil(redis.call('ZSCORE', KEYS[1], oldest) + window - now) -- Seconds to wait.
@@ -24,18 +27,14 @@ const ADMIT = <<<'LUA'
 // end excerpt
 
 /** Returns 0 if the call is admitted, or the seconds to wait before trying again. */
-function throttle(Redis $redis, string $name): int
+function throttle(\Redis $redis, string $name): int
 {
-    $callId = bin2hex(random_bytes(16));
-    $delay = $redis->eval(ADMIT, ["rate:$name", MAX_CALLS, WINDOW_SECONDS, $callId], 1);
-    if ($delay === false) {
-        throw new RuntimeException("Cannot check the rate limit: {$redis->getLastError()}");
-    }
-    return $delay;
+    $arguments = ["rate:$name", MAX_CALLS, WINDOW_SECONDS, bin2hex(random_bytes(16))];
+    return callRedis($redis, fn () => $redis->eval(ADMIT, $arguments, 1));
 }
 // else
 /** Returns 0 if the call is admitted, or the seconds to wait before trying again. */
-function throttleInDatabase(PDO $db, string $name): int
+function throttleInDatabase(\PDO $db, string $name): int
 {
     // begin excerpt
     return transaction($db, function () use ($db, $name): int {

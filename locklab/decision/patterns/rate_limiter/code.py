@@ -19,6 +19,7 @@ ADMIT = """
 local time = redis.call('TIME')
 local now, window = time[1] + time[2] / 1000000, tonumber(ARGV[2])
 redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', now - window)
+if redis.call('ZSCORE', KEYS[1], ARGV[3]) then return 0 end -- The client resent this call.
 if redis.call('ZCARD', KEYS[1]) >= tonumber(ARGV[1]) then
     local oldest = redis.call('ZRANGE', KEYS[1], 0, 0)[1]
     return math.ceil(redis.call('ZSCORE', KEYS[1], oldest) + window - now) -- Seconds to wait.

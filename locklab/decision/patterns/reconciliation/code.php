@@ -4,7 +4,7 @@
 const SETTLE_SECONDS = 3600;
 
 /** Call this in the same transaction as your change. A retry keeps the first payload. */
-function recordRequest(PDO $db, string $reference, string $payload): void
+function recordRequest(\PDO $db, string $reference, string $payload): void
 {
     $db->prepare(
         'INSERT INTO external_requests (reference, payload) VALUES (?, ?)'
@@ -22,15 +22,15 @@ function recordRequest(PDO $db, string $reference, string $payload): void
  * $provider->send() throws unless it succeeds, and must not retry by itself.
  * $provider->exists() returns false only for a definite "not found", and throws on errors.
  */
-function sendOrReconcile(PDO $db, string $reference, object $provider): string
+function sendOrReconcile(\PDO $db, string $reference, object $provider): string
 {
     if ($db->inTransaction()) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     $select = $db->prepare('SELECT * FROM external_requests WHERE reference = ?');
     $select->execute([$reference]);
-    $request = $select->fetchAll(PDO::FETCH_OBJ)[0]
-        ?? throw new LogicException("Record request $reference before sending it.");
+    $request = $select->fetchAll(\PDO::FETCH_OBJ)[0]
+        ?? throw new \LogicException("Record request $reference before sending it.");
     if ($request->status === 'done') {
         return 'done';
     }
@@ -57,8 +57,8 @@ function sendOrReconcile(PDO $db, string $reference, object $provider): string
 }
 
 /** Returns the references for a scheduled job to pass to sendOrReconcile(). */
-function pendingRequests(PDO $db): array
+function pendingRequests(\PDO $db): array
 {
     return $db->query("SELECT reference FROM external_requests WHERE status = 'pending'")
-        ->fetchAll(PDO::FETCH_COLUMN);
+        ->fetchAll(\PDO::FETCH_COLUMN);
 }

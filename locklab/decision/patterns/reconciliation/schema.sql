@@ -13,3 +13,5 @@ CREATE TABLE external_requests (
     attempts INTEGER NOT NULL DEFAULT 0,
     retry_at BIGINT NOT NULL DEFAULT 0 -- Unix time
 );
+
+CREATE INDEX external_requests_by_status ON external_requests (status);

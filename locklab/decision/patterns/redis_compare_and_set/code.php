@@ -1,5 +1,7 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_redis.php';
+
 const MAX_ATTEMPTS = 5;
 const RETENTION_SECONDS = 604800; // Longer than the latest possible retry.
 
@@ -18,31 +20,27 @@ const COMPARE_AND_SET = <<<'LUA'
  * $change receives the current string or null. It returns the new string, or null to decline.
  * $redis must not serialize or compress values.
  */
-function updateCart(Redis $redis, int $cartId, string $operationId, callable $change): bool
+function updateCart(\Redis $redis, int $cartId, string $operationId, callable $change): bool
 {
     $key = 'cart:{' . $cartId . '}'; // The braces keep both keys in one Redis Cluster slot.
     $doneKey = "$key:done:$operationId";
     for ($attempt = 0; $attempt < MAX_ATTEMPTS; $attempt++) {
-        $cart = $redis->hMGet($key, ['value', 'version'])
-            ?: throw new RuntimeException("Cannot read $key. It must be a hash.");
+        $cart = callRedis($redis, fn () => $redis->hMGet($key, ['value', 'version']));
         $changed = $change($cart['value'] === false ? null : $cart['value']);
         if ($changed === null) {
-            return (bool) $redis->exists($doneKey); // An earlier attempt may have succeeded.
+            // An earlier attempt may have succeeded.
+            return (bool) callRedis($redis, fn () => $redis->exists($doneKey));
         }
         if (!is_string($changed)) {
-            throw new TypeError('The new value must be a string. Use json_encode() for arrays.');
+            throw new \TypeError('The new value must be a string. Use json_encode() for arrays.');
         }
         // Unlike a counter, a random version does not repeat after the key is deleted.
         $next = bin2hex(random_bytes(16));
         $arguments = [$key, $doneKey, $cart['version'] ?: '', $next, $changed, RETENTION_SECONDS];
-        $reply = $redis->eval(COMPARE_AND_SET, $arguments, 2);
-        if ($reply === false) {
-            throw new RuntimeException("Cannot save the cart: {$redis->getLastError()}");
-        }
-        if ($reply === 1) {
+        if (callRedis($redis, fn () => $redis->eval(COMPARE_AND_SET, $arguments, 2)) === 1) {
             return true;
         }
         usleep(random_int(0, 10_000 * 2 ** $attempt));
     }
-    throw new RuntimeException('The cart keeps changing. Retry later.');
+    throw new \RuntimeException('The cart keeps changing. Retry later.');
 }

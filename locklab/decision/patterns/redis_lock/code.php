@@ -1,5 +1,7 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_redis.php';
+
 const TTL_SECONDS = 60; // Longer than the slowest build.
 // if wait
 const WAIT_SECONDS = 10;
@@ -17,7 +19,7 @@ const RELEASE = <<<'LUA'
 
 /** Returns true once the report is up to date. $redis must not serialize or compress values. */
 function buildReport(
-    Redis $redis,
+    \Redis $redis,
     object $reports,
     int $reportId,
     // if requeue
@@ -29,14 +31,14 @@ function buildReport(
     $token = bin2hex(random_bytes(16));
     // if wait
     $deadline = microtime(true) + WAIT_SECONDS;
-    while (!$redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS])) {
+    while (!callRedis($redis, fn () => $redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS]))) {
         if (microtime(true) >= $deadline) {
-            throw new RuntimeException('The report is still locked.');
+            throw new \RuntimeException('The report is still locked.');
         }
         usleep(random_int(100_000, 300_000));
     }
     // else
-    if (!$redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS])) {
+    if (!callRedis($redis, fn () => $redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS]))) {
         // if requeue
         $job->requeue(RETRY_SECONDS); // Keep the message, because the holder may crash.
         return false;
@@ -50,7 +52,8 @@ function buildReport(
             $reports->build($reportId);
         }
     } finally {
-        $redis->eval(RELEASE, [$key, $token], 1); // Deletes the key only if it has our token.
+        // Deletes the key only if it has our token.
+        callRedis($redis, fn () => $redis->eval(RELEASE, [$key, $token], 1));
     }
     // end excerpt
     // if requeue

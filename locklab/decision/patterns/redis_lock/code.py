@@ -30,18 +30,19 @@ def build_report(
     job,
     # endif
 ):
-    """Return True once the report is up to date."""
+    """Return True once the report is up to date. `redis` needs `decode_responses=True`."""
     # begin excerpt
     key = f"lock:report:{report_id}"
     token = secrets.token_hex(16)
+    # The GET finds our own token if redis-py has resent the SET after a timeout.
     # if wait
     deadline = time.monotonic() + WAIT_SECONDS
-    while not redis.set(key, token, nx=True, ex=TTL_SECONDS):
+    while not (redis.set(key, token, nx=True, ex=TTL_SECONDS) or redis.get(key) == token):
         if time.monotonic() >= deadline:
             raise TimeoutError("The report is still locked.")
         time.sleep(random.uniform(0.1, 0.3))
     # else
-    if not redis.set(key, token, nx=True, ex=TTL_SECONDS):
+    if not (redis.set(key, token, nx=True, ex=TTL_SECONDS) or redis.get(key) == token):
         # if requeue
         job.requeue(RETRY_SECONDS)  # Keep the message, because the holder may crash.
         return False

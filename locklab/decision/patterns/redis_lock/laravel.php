@@ -2,6 +2,8 @@
 
 use Illuminate\Support\Facades\Cache;
 
+require_once __DIR__ . '/../../code/includes/call_cache_lock.php';
+
 const TTL_SECONDS = 60; // Longer than the slowest build.
 // if wait
 const WAIT_SECONDS = 10;
@@ -20,9 +22,9 @@ function buildReport(
     // begin excerpt
     $lock = Cache::lock("lock:report:$reportId", TTL_SECONDS);
     // if wait
-    $lock->block(WAIT_SECONDS); // Throws LockTimeoutException.
+    callCacheLock(fn () => $lock->block(WAIT_SECONDS)); // Throws LockTimeoutException.
     // else
-    if (!$lock->get()) {
+    if (!callCacheLock(fn () => $lock->get())) {
         // if requeue
         $job->release(RETRY_SECONDS); // Keep the message, because the holder may crash.
         return false;
@@ -36,7 +38,7 @@ function buildReport(
             $reports->build($reportId);
         }
     } finally {
-        $lock->release();
+        callCacheLock(fn () => $lock->release());
     }
     // end excerpt
     return true;

@@ -1,5 +1,7 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_redis.php';
+
 const RETENTION_SECONDS = 604800; // Longer than the latest possible retry.
 
 // begin excerpt
@@ -17,7 +19,7 @@ const CHANGE_BALANCE = <<<'LUA'
 
 /** Returns the new balance, or null if it would be too low. A null $minimum sets no limit. */
 function changeBalance(
-    Redis $redis,
+    \Redis $redis,
     int $accountId,
     string $operationId,
     int $amount,
@@ -25,9 +27,6 @@ function changeBalance(
 ): ?int {
     $key = 'balance:{' . $accountId . '}'; // The braces keep both keys in one Redis Cluster slot.
     $arguments = [$key, "$key:done:$operationId", $amount, $minimum ?? '', RETENTION_SECONDS];
-    $reply = $redis->eval(CHANGE_BALANCE, $arguments, 2);
-    if ($reply === false) {
-        throw new RuntimeException("Cannot change the balance: {$redis->getLastError()}");
-    }
+    $reply = callRedis($redis, fn () => $redis->eval(CHANGE_BALANCE, $arguments, 2));
     return $reply ? (int) $reply[0] : null;
 }

@@ -1,10 +1,12 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_redis.php';
+
 const MAX_DELAY_SECONDS = 86400; // How late a duplicate can start.
 
 /** Returns false if the slot is already claimed. */
 function runOncePerSlot(
-    Redis $redis,
+    \Redis $redis,
     string $name,
     int $scheduledAt, // A Unix time.
     int $periodSeconds, // The shortest interval between runs.
@@ -13,7 +15,7 @@ function runOncePerSlot(
     // begin excerpt
     $slot = intdiv($scheduledAt, $periodSeconds);
     $ttl = $periodSeconds + MAX_DELAY_SECONDS;
-    if (!$redis->set("slot:$name:$slot", '1', ['nx', 'ex' => $ttl])) {
+    if (!callRedis($redis, fn () => $redis->set("slot:$name:$slot", '1', ['nx', 'ex' => $ttl]))) {
         return false; // Another server has claimed this slot.
     }
     $work(); // Keep the key afterwards, so that a late server skips the slot too.

@@ -1,3 +1,5 @@
+import secrets
+
 MAX_DELAY_SECONDS = 86400  # How late a duplicate can start.
 
 
@@ -8,8 +10,10 @@ def run_once_per_slot(redis, name, scheduled_at, period_seconds, work):
     """
     # begin excerpt
     slot = int(scheduled_at // period_seconds)
+    key, token = f"slot:{name}:{slot}", secrets.token_hex(16)
     ttl = period_seconds + MAX_DELAY_SECONDS
-    if not redis.set(f"slot:{name}:{slot}", 1, nx=True, ex=ttl):
+    # The GET finds our own token if redis-py has resent the SET after a timeout.
+    if not (redis.set(key, token, nx=True, ex=ttl) or redis.get(key) in (token, token.encode())):
         return False  # Another server has claimed this slot.
     work()  # Keep the key afterwards, so that a late server skips the slot too.
     return True

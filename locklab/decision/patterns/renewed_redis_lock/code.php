@@ -1,5 +1,7 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_redis.php';
+
 const TTL_SECONDS = 60; // Several times the slowest step.
 // if wait
 const WAIT_SECONDS = 10;
@@ -27,7 +29,7 @@ const RELEASE = <<<'LUA'
  * Returns true once the task is finished. $task stores its progress for all workers to see.
  * $redis must not serialize or compress values.
  */
-function runTask(Redis $redis, string $name, object $task): bool
+function runTask(\Redis $redis, string $name, object $task): bool
 {
     $key = "lock:$name";
     $token = bin2hex(random_bytes(16));
@@ -36,14 +38,14 @@ function runTask(Redis $redis, string $name, object $task): bool
     // endif
     // begin excerpt
     // if wait
-    while (!$redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS])) {
+    while (!callRedis($redis, fn () => $redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS]))) {
         if (microtime(true) >= $deadline) {
-            throw new RuntimeException('The task is still locked.');
+            throw new \RuntimeException('The task is still locked.');
         }
         usleep(random_int(100_000, 300_000));
     }
     // else
-    if (!$redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS])) {
+    if (!callRedis($redis, fn () => $redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS]))) {
         // if requeue
         return false; // handleJob() requeues the message.
         // else
@@ -53,29 +55,37 @@ function runTask(Redis $redis, string $name, object $task): bool
     // endif
     try {
         while (!$task->isFinished()) {
-            if (!$redis->eval(RENEW, [$key, $token, TTL_SECONDS], 1)) {
+            if (!callRedis($redis, fn () => $redis->eval(RENEW, [$key, $token, TTL_SECONDS], 1))) {
                 // if requeue
                 return false; // The lock was lost, so stop and requeue.
                 // else
-                throw new RuntimeException('The lock was lost. Run the task again.');
+                throw new \RuntimeException('The lock was lost. Run the task again.');
                 // endif
             }
             $task->runNextStep();
         }
     } finally {
-        $redis->eval(RELEASE, [$key, $token], 1);
+        callRedis($redis, fn () => $redis->eval(RELEASE, [$key, $token], 1));
     }
     // end excerpt
     return true;
 }
 // if requeue
 
-function handleJob(Redis $redis, string $name, object $task, object $job): void
+function handleJob(\Redis $redis, string $name, object $task, object $job): void
 {
     if (runTask($redis, $name, $task)) {
+        // if laravel
+        $job->delete();
+        // else
         $job->acknowledge();
+        // endif
     } else {
+        // if laravel
+        $job->release(RETRY_SECONDS); // Keep the message, because the holder may crash.
+        // else
         $job->requeue(RETRY_SECONDS); // Keep the message, because the holder may crash.
+        // endif
     }
 }
 // endif

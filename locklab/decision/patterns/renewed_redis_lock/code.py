@@ -31,20 +31,24 @@ return 0
 
 
 def run_task(redis, name, task):
-    """Return True once the task is finished. `task` stores its progress for all workers to see."""
+    """Return True once the task is finished. `task` stores its progress for all workers to see.
+
+    `redis` needs `decode_responses=True`.
+    """
     key = f"lock:{name}"
     token = secrets.token_hex(16)
     # if wait
     deadline = time.monotonic() + WAIT_SECONDS
     # endif
     # begin excerpt
+    # The GET finds our own token if redis-py has resent the SET after a timeout.
     # if wait
-    while not redis.set(key, token, nx=True, ex=TTL_SECONDS):
+    while not (redis.set(key, token, nx=True, ex=TTL_SECONDS) or redis.get(key) == token):
         if time.monotonic() >= deadline:
             raise TimeoutError("The task is still locked.")
         time.sleep(random.uniform(0.1, 0.3))
     # else
-    if not redis.set(key, token, nx=True, ex=TTL_SECONDS):
+    if not (redis.set(key, token, nx=True, ex=TTL_SECONDS) or redis.get(key) == token):
         # if requeue
         return False  # handle_job() requeues the message.
         # else

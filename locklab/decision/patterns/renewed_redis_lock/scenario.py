@@ -35,6 +35,8 @@ class Job:
     def acknowledge(self):
         self.worker.step("Acknowledge the message", lambda: None)
 
+    release, delete = requeue, acknowledge  # Laravel's names
+
 
 def outcome(worker):
     return "done" if Task(worker).is_finished() else "finished early"

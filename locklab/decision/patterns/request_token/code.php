@@ -12,17 +12,17 @@ function newRequestToken(): string
  * $payload is the action and its input. $work writes through the same connection
  * and returns a small JSON value, such as the new order's ID.
  */
-function submitOnce(PDO $db, int $userId, string $token, string $payload, callable $work): mixed
+function submitOnce(\PDO $db, int $userId, string $token, string $payload, callable $work): mixed
 {
     if (strlen($token) < 16 || strlen($token) > 64) {
-        throw new InvalidArgumentException('The request token must have 16 to 64 bytes.');
+        throw new \InvalidArgumentException('The request token must have 16 to 64 bytes.');
     }
     $hash = hash('sha256', $payload);
     // begin excerpt
     return transaction($db, function () use ($db, $userId, $token, $hash, $work) {
         $request = claimToken($db, $userId, $token, $hash); // Inserts it if it is new.
         if ($request->payload_hash !== $hash) {
-            throw new InvalidArgumentException('This token was already used with different data.');
+            throw new \InvalidArgumentException('This token was already used with different data.');
         }
         if ($request->result === null) { // A retry waits for the row, then finds the result.
             $request->result = json_encode($work(), JSON_THROW_ON_ERROR);
@@ -34,7 +34,7 @@ function submitOnce(PDO $db, int $userId, string $token, string $payload, callab
     // end excerpt
 }
 
-function claimToken(PDO $db, int $userId, string $token, string $hash): object
+function claimToken(\PDO $db, int $userId, string $token, string $hash): object
 {
     // begin excerpt
     $db->prepare(

@@ -7,8 +7,16 @@ CREATE TABLE request_tokens (
     -- endif
     payload_hash CHAR(64) NOT NULL,
     result TEXT,
+    -- if postgresql
+    created_at TIMESTAMPTZ NOT NULL DEFAULT CURRENT_TIMESTAMP,
+    -- else
+    created_at DATETIME NOT NULL DEFAULT CURRENT_TIMESTAMP,
+    -- endif
     PRIMARY KEY (user_id, token)
 );
+
+-- For deleting old rows.
+CREATE INDEX request_tokens_by_age ON request_tokens (created_at);
 
 -- An example of what the callback writes.
 CREATE TABLE submitted_orders (

@@ -13,10 +13,10 @@ const HOLD_NOW = 'UNIX_TIMESTAMP()';
 // endif
 
 /** Returns "held" or "sold_out". A retry returns the reservation's current status. */
-function reserve(PDO $db, string $reservationId, int $productId, int $quantity): string
+function reserve(\PDO $db, string $reservationId, int $productId, int $quantity): string
 {
     if ($quantity <= 0) {
-        throw new InvalidArgumentException('The quantity must be positive.');
+        throw new \InvalidArgumentException('The quantity must be positive.');
     }
     return transaction($db, function () use ($db, $reservationId, $productId, $quantity) {
         // begin excerpt
@@ -26,7 +26,7 @@ function reserve(PDO $db, string $reservationId, int $productId, int $quantity):
         if ($existing) {
             [$status, $reserved] = $existing;
             if ((int) $reserved !== $quantity) {
-                throw new InvalidArgumentException('A different quantity needs a new ID.');
+                throw new \InvalidArgumentException('A different quantity needs a new ID.');
             }
             return $status;
         }
@@ -44,13 +44,13 @@ function reserve(PDO $db, string $reservationId, int $productId, int $quantity):
 }
 
 /** Returns "confirmed" or "refund". $save receives that outcome once, in the transaction. */
-function confirmReservation(PDO $db, string $reservationId, int $productId, callable $save): string
+function confirmReservation(\PDO $db, string $reservationId, int $productId, callable $save): string
 {
     return transaction($db, function () use ($db, $reservationId, $productId, $save) {
         lockAndExpire($db, $productId);
         $existing = findReservation($db, $reservationId, $productId);
         if (!$existing) {
-            throw new RuntimeException("There is no reservation $reservationId for this product.");
+            throw new \RuntimeException("There is no reservation $reservationId for this product.");
         }
         [$status, $quantity] = $existing;
         if ($status === 'confirmed' || $status === 'refund') {
@@ -66,7 +66,7 @@ function confirmReservation(PDO $db, string $reservationId, int $productId, call
 }
 
 /** Call this first in the transaction, so that later reads see current data. */
-function lockAndExpire(PDO $db, int $productId): void
+function lockAndExpire(\PDO $db, int $productId): void
 {
     // if sqlite
     // Writing first acquires SQLite's write lock.
@@ -77,15 +77,15 @@ function lockAndExpire(PDO $db, int $productId): void
     $query = $db->prepare('SELECT available FROM inventory WHERE id = ? FOR UPDATE');
     $query->execute([$productId]);
     // endif
-    if (!$query->fetch(PDO::FETCH_NUM)) {
-        throw new RuntimeException("There is no product $productId.");
+    if (!$query->fetch(\PDO::FETCH_NUM)) {
+        throw new \RuntimeException("There is no product $productId.");
     }
     $query = $db->prepare(
         "SELECT id, quantity FROM reservations WHERE product_id = ? AND status = 'held'"
         . " AND expires_at <= " . HOLD_NOW
     );
     $query->execute([$productId]);
-    foreach ($query->fetchAll(PDO::FETCH_NUM) as [$expiredId, $quantity]) {
+    foreach ($query->fetchAll(\PDO::FETCH_NUM) as [$expiredId, $quantity]) {
         $db->prepare("UPDATE reservations SET status = 'expired' WHERE id = ?")
             ->execute([$expiredId]);
         $db->prepare('UPDATE inventory SET available = available + ? WHERE id = ?')
@@ -94,17 +94,17 @@ function lockAndExpire(PDO $db, int $productId): void
 }
 
 /** Returns the status and quantity, if the reservation exists. */
-function findReservation(PDO $db, string $reservationId, int $productId): array|false
+function findReservation(\PDO $db, string $reservationId, int $productId): array|false
 {
     $query = $db->prepare(
         'SELECT status, quantity FROM reservations WHERE id = ? AND product_id = ?'
     );
     $query->execute([$reservationId, $productId]);
-    return $query->fetch(PDO::FETCH_NUM);
+    return $query->fetch(\PDO::FETCH_NUM);
 }
 
 /** Returns false if too little is left. */
-function takeAvailable(PDO $db, int $productId, int $quantity): bool
+function takeAvailable(\PDO $db, int $productId, int $quantity): bool
 {
     // begin excerpt
     // Taking the stock is a conditional update.

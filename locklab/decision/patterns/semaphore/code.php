@@ -11,12 +11,15 @@ const SLOT_NOW = 'unixepoch()'; // Requires SQLite 3.38.
 // else
 const SLOT_NOW = 'UNIX_TIMESTAMP()';
 // endif
+// else
+require_once __DIR__ . '/../../code/includes/call_redis.php';
+
 // endif
 const TTL_SECONDS = 60; // Acquire again well within this time to renew the slot.
 
 // if table
 /** Returns false if all slots are taken: do not start or continue, and retry later. */
-function acquireSlot(PDO $db, string $name, string $holder): bool
+function acquireSlot(\PDO $db, string $name, string $holder): bool
 {
     return transaction($db, function () use ($db, $name, $holder) {
         // begin excerpt
@@ -35,10 +38,10 @@ function acquireSlot(PDO $db, string $name, string $holder): bool
         );
         $query->execute([$holder, $name]);
         // endif
-        $slots = $query->fetchAll(PDO::FETCH_NUM);
+        $slots = $query->fetchAll(\PDO::FETCH_NUM);
         // end excerpt
         if (!$slots) {
-            throw new RuntimeException("Insert the slots for $name into semaphore_slots first.");
+            throw new \RuntimeException("Insert the slots for $name into semaphore_slots first.");
         }
         $chosen = null;
         foreach ($slots as [$slot, $isOurs, $isFree]) {
@@ -61,7 +64,7 @@ function acquireSlot(PDO $db, string $name, string $holder): bool
 }
 
 /** Call this in a finally block. It never frees another holder's slot. */
-function releaseSlot(PDO $db, string $name, string $holder): void
+function releaseSlot(\PDO $db, string $name, string $holder): void
 {
     $db->prepare('UPDATE semaphore_slots SET expires_at = 0 WHERE name = ? AND holder = ?')
         ->execute([$name, $holder]);
@@ -85,19 +88,17 @@ LUA;
 // end excerpt
 
 /** Returns false if all slots are taken: do not start or continue, and retry later. */
-function acquireRedisSlot(Redis $redis, string $name, string $holder): bool
+function acquireRedisSlot(\Redis $redis, string $name, string $holder): bool
 {
-    $reply = $redis->eval(ACQUIRE_SLOT, ["semaphore:$name", $holder, SLOTS, TTL_SECONDS], 1);
-    if ($reply === false) {
-        throw new RuntimeException('The semaphore script failed: ' . $redis->getLastError());
-    }
-    return $reply === 1;
+    $arguments = ["semaphore:$name", $holder, SLOTS, TTL_SECONDS];
+    return callRedis($redis, fn () => $redis->eval(ACQUIRE_SLOT, $arguments, 1)) === 1;
 }
 
 /** Call this in a finally block. It never frees another holder's slot. */
-function releaseRedisSlot(Redis $redis, string $name, string $holder): void
+function releaseRedisSlot(\Redis $redis, string $name, string $holder): void
 {
     // Unlike zRem(), a script bypasses the client's serializer, as the acquisition did.
-    $redis->eval("return redis.call('ZREM', KEYS[1], ARGV[1])", ["semaphore:$name", $holder], 1);
+    $script = "return redis.call('ZREM', KEYS[1], ARGV[1])";
+    callRedis($redis, fn () => $redis->eval($script, ["semaphore:$name", $holder], 1));
 }
 // endif

@@ -5,7 +5,7 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 const TRANSACTION_ATTEMPTS = 5;
 
 /** Returns false if the team would have no administrator left. */
-function demoteAdmin(PDO $db, int $teamId, int $userId): bool
+function demoteAdmin(\PDO $db, int $teamId, int $userId): bool
 {
     return runSerializable($db, function () use ($db, $teamId, $userId) {
         $others = $db->prepare(
@@ -25,10 +25,10 @@ function demoteAdmin(PDO $db, int $teamId, int $userId): bool
  * $work may run several times, so it must only change the database.
  * Record any operation ID or outbox message inside $work.
  */
-function runSerializable(PDO $db, callable $work): mixed
+function runSerializable(\PDO $db, callable $work): mixed
 {
     if ($db->inTransaction()) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     // begin excerpt
     for ($attempt = 1; ; $attempt++) {
@@ -44,7 +44,7 @@ function runSerializable(PDO $db, callable $work): mixed
             // else
             return transaction($db, $work); // Reads, checks the rule, and writes.
             // endif
-        } catch (PDOException $error) {
+        } catch (\PDOException $error) {
             if ($attempt >= TRANSACTION_ATTEMPTS || !isConflict($error)) {
                 throw $error;
             }
@@ -55,7 +55,7 @@ function runSerializable(PDO $db, callable $work): mixed
 }
 
 /** A lost connection is not retried, because the commit may have succeeded. */
-function isConflict(PDOException $error): bool
+function isConflict(\PDOException $error): bool
 {
     // if mysql mariadb
     // A deadlock, or a row that has changed since the snapshot.

@@ -24,7 +24,7 @@ function demoteAdmin(int $teamId, int $userId): bool
 function runSerializable(callable $work): mixed
 {
     if (DB::transactionLevel() > 0) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     // begin excerpt
     for ($attempt = 1; ; $attempt++) {
@@ -32,8 +32,14 @@ function runSerializable(callable $work): mixed
             // if mysql mariadb
             // This lasts for one transaction, so Laravel's own retries would lose it.
             DB::unprepared('SET TRANSACTION ISOLATION LEVEL SERIALIZABLE');
-            // endif
-            // if postgresql
+            $connection = DB::getPdo();
+            return DB::transaction(function () use ($work, $connection) {
+                if (DB::getPdo() !== $connection) { // Laravel reconnects silently if BEGIN fails.
+                    throw new \RuntimeException('The isolation level was lost. Retry later.');
+                }
+                return $work(); // Reads, checks the rule, and writes.
+            });
+            // elif postgresql
             return DB::transaction(function () use ($work) {
                 DB::unprepared('SET TRANSACTION ISOLATION LEVEL SERIALIZABLE');
                 return $work(); // Reads, checks the rule, and writes.
@@ -41,18 +47,18 @@ function runSerializable(callable $work): mixed
             // else
             return DB::transaction(fn () => $work()); // Reads, checks the rule, and writes.
             // endif
-        } catch (PDOException $error) {
+        } catch (\PDOException $error) {
             if ($attempt >= TRANSACTION_ATTEMPTS || !isConflict($error)) {
                 throw $error;
             }
         }
+        // end excerpt
         usleep(random_int(0, 20_000 * 2 ** $attempt)); // Backoff with jitter.
     }
-    // end excerpt
 }
 
 /** A lost connection is not retried, because the commit may have succeeded. */
-function isConflict(PDOException $error): bool
+function isConflict(\PDOException $error): bool
 {
     // if mysql mariadb
     // A deadlock, or a row that has changed since the snapshot.

@@ -5,10 +5,10 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 const CALCULATION_ATTEMPTS = 5;
 
 /** $calculate may run several times. $save runs once, and must write through $db. */
-function updateCart(PDO $db, int $cartId, callable $calculate, callable $save): void
+function updateCart(\PDO $db, int $cartId, callable $calculate, callable $save): void
 {
     if ($db->inTransaction()) {
-        throw new RuntimeException('Do not call this inside a transaction.');
+        throw new \RuntimeException('Do not call this inside a transaction.');
     }
     for ($attempt = 0; $attempt < CALCULATION_ATTEMPTS; $attempt++) {
         // begin excerpt
@@ -19,24 +19,24 @@ function updateCart(PDO $db, int $cartId, callable $calculate, callable $save): 
         }
         // end excerpt
     }
-    throw new RuntimeException("Cart $cartId keeps changing. Nothing was saved, so retry later.");
+    throw new \RuntimeException("Cart $cartId keeps changing. Nothing was saved, so retry later.");
 }
 
 /** Returns everything that the calculation depends on. */
-function readCart(PDO $db, int $cartId): string
+function readCart(\PDO $db, int $cartId): string
 {
     $query = $db->prepare('SELECT contents FROM carts WHERE id = ?');
     $query->execute([$cartId]);
-    $row = $query->fetch(PDO::FETCH_NUM);
+    $row = $query->fetch(\PDO::FETCH_NUM);
     if (!$row) {
-        throw new RuntimeException("There is no cart $cartId.");
+        throw new \RuntimeException("There is no cart $cartId.");
     }
     return $row[0];
 }
 
 /** Returns false if the cart changed during the calculation. */
 function saveIfUnchanged(
-    PDO $db,
+    \PDO $db,
     int $cartId,
     string $contents,
     mixed $result,
@@ -53,7 +53,7 @@ function saveIfUnchanged(
         $query = $db->prepare('SELECT contents FROM carts WHERE id = ? FOR UPDATE');
         $query->execute([$cartId]);
         // endif
-        $row = $query->fetch(PDO::FETCH_NUM);
+        $row = $query->fetch(\PDO::FETCH_NUM);
         if (!$row || $row[0] !== $contents) {
             return false;
         }

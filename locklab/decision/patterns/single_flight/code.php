@@ -1,5 +1,7 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_redis.php';
+
 const CACHE_SECONDS = 300;
 const TTL_SECONDS = 10; // Longer than the slowest computation.
 const WAIT_SECONDS = 15; // Longer than the TTL, so that a waiting worker can take over.
@@ -13,27 +15,31 @@ const RELEASE = <<<'LUA'
     LUA;
 
 /** $compute returns a string. $redis must not serialize or compress values. */
-function getOrCompute(Redis $redis, string $key, callable $compute): string
+function getOrCompute(\Redis $redis, string $key, callable $compute): string
 {
+    $lock = "lock:$key";
     $token = bin2hex(random_bytes(16));
     $deadline = microtime(true) + WAIT_SECONDS;
     // begin excerpt
-    while (($value = $redis->get($key)) === false) {
-        if ($redis->set("lock:$key", $token, ['nx', 'ex' => TTL_SECONDS])) {
+    while (($value = callRedis($redis, fn () => $redis->get($key))) === false) {
+        if (callRedis($redis, fn () => $redis->set($lock, $token, ['nx', 'ex' => TTL_SECONDS]))) {
             try {
-                $value = $redis->get($key); // The previous holder may have just stored it.
+                // The previous holder may have just stored it.
+                $value = callRedis($redis, fn () => $redis->get($key));
                 if ($value === false) {
                     $value = $compute();
                     cacheString($redis, $key, $value);
                 }
                 return $value;
             } finally {
-                $redis->eval(RELEASE, ["lock:$key", $token], 1);
+                callRedis($redis, fn () => $redis->eval(RELEASE, [$lock, $token], 1));
             }
         }
+        // end excerpt
         if (microtime(true) >= $deadline) {
-            throw new RuntimeException("Timed out waiting for $key.");
+            throw new \RuntimeException("Timed out waiting for $key.");
         }
+        // begin excerpt
         usleep(random_int(50_000, 150_000));
     }
     // end excerpt
@@ -41,7 +47,7 @@ function getOrCompute(Redis $redis, string $key, callable $compute): string
 }
 
 /** The parameter type rejects an array, which phpredis would store as the text "Array". */
-function cacheString(Redis $redis, string $key, string $value): void
+function cacheString(\Redis $redis, string $key, string $value): void
 {
-    $redis->set($key, $value, ['ex' => CACHE_SECONDS]);
+    callRedis($redis, fn () => $redis->set($key, $value, ['ex' => CACHE_SECONDS]));
 }

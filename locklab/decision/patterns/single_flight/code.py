@@ -17,11 +17,13 @@ return 0
 
 def get_or_compute(redis, key, compute):
     """`compute` returns a string. Create `redis` with `decode_responses=True`."""
+    lock = f"lock:{key}"
     token = secrets.token_hex(16)
     deadline = time.monotonic() + WAIT_SECONDS
     # begin excerpt
     while (value := redis.get(key)) is None:
-        if redis.set(f"lock:{key}", token, nx=True, ex=TTL_SECONDS):
+        # The GET finds our own token if redis-py has resent the SET after a timeout.
+        if redis.set(lock, token, nx=True, ex=TTL_SECONDS) or redis.get(lock) == token:
             try:
                 value = redis.get(key)  # The previous holder may have just stored it.
                 if value is None:
@@ -29,7 +31,7 @@ def get_or_compute(redis, key, compute):
                     redis.set(key, value, ex=CACHE_SECONDS)
                 return value
             finally:
-                redis.eval(RELEASE, 1, f"lock:{key}", token)
+                redis.eval(RELEASE, 1, lock, token)
         if time.monotonic() >= deadline:
             raise TimeoutError(f"Timed out waiting for {key}.")
         time.sleep(random.uniform(0.05, 0.15))

@@ -3,22 +3,24 @@
 use Illuminate\Contracts\Cache\LockTimeoutException;
 use Illuminate\Support\Facades\Cache;
 
+require_once __DIR__ . '/../../code/includes/call_cache_lock.php';
+
 const CACHE_SECONDS = 300;
 const TTL_SECONDS = 10; // Longer than the slowest computation.
 const WAIT_SECONDS = 15; // Longer than the TTL, so that a waiting worker can take over.
 
 /** $compute must not return null. All servers must use the same Redis cache store. */
-function getOrCompute(string $key, Closure $compute): mixed
+function getOrCompute(string $key, \Closure $compute): mixed
 {
     $deadline = microtime(true) + WAIT_SECONDS;
     // begin excerpt
     $lock = Cache::lock("lock:$key", TTL_SECONDS);
     while (($value = Cache::get($key)) === null) {
-        if ($lock->get()) {
+        if (callCacheLock(fn () => $lock->get())) {
             try {
                 return Cache::remember($key, CACHE_SECONDS, $compute); // Reads again first.
             } finally {
-                $lock->release();
+                callCacheLock(fn () => $lock->release());
             }
         }
         if (microtime(true) >= $deadline) {

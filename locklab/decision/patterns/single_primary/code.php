@@ -3,7 +3,7 @@
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /** Throws an error if the server is read-only. $write must read and write through $db. */
-function writeOnPrimary(PDO $db, callable $write): mixed
+function writeOnPrimary(\PDO $db, callable $write): mixed
 {
     // begin excerpt
     return transaction($db, function () use ($db, $write) {
@@ -16,7 +16,7 @@ function writeOnPrimary(PDO $db, callable $write): mixed
         $writable = in_array((string) $query->fetchColumn(), ['0', 'OFF'], true);
         // endif
         if (!$writable) {
-            throw new RuntimeException('This server is read-only. Reconnect to the primary.');
+            throw new \RuntimeException('This server is read-only. Reconnect to the primary.');
         }
         return $write();
     });

@@ -3,10 +3,10 @@
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /** Returns false if no task is available. $process must write through $db. */
-function processNextTask(PDO $db, callable $process): bool
+function processNextTask(\PDO $db, callable $process): bool
 {
     if ($db->inTransaction()) {
-        throw new RuntimeException('Do not call this inside a transaction.');
+        throw new \RuntimeException('Do not call this inside a transaction.');
     }
     // if mysql mariadb
     // Avoid gap locks, which block inserts and can deadlock the workers.
@@ -27,7 +27,7 @@ function processNextTask(PDO $db, callable $process): bool
                 . ' ORDER BY failures, id LIMIT 1 FOR UPDATE SKIP LOCKED'
             );
             // endif
-            $tasks = $query->fetchAll(PDO::FETCH_NUM);
+            $tasks = $query->fetchAll(\PDO::FETCH_NUM);
             if (!$tasks) {
                 return false;
             }
@@ -39,7 +39,7 @@ function processNextTask(PDO $db, callable $process): bool
             return true;
         });
         // end excerpt
-    } catch (Throwable $error) {
+    } catch (\Throwable $error) {
         if ($taskId !== null) { // Move the task back, so that it cannot block the queue.
             $db->prepare('UPDATE tasks SET failures = failures + 1 WHERE id = ?')
                 ->execute([$taskId]);

@@ -3,7 +3,7 @@
 const MAX_PUSHES = 5;
 
 /** Call this in your change's transaction. Store a deletion as a state too. */
-function setDesiredState(PDO $db, string $itemId, string $state): void
+function setDesiredState(\PDO $db, string $itemId, string $state): void
 {
     $db->prepare(
         'INSERT INTO desired_states (id, state, version) VALUES (?, ?, 1)'
@@ -20,10 +20,10 @@ function setDesiredState(PDO $db, string $itemId, string $state): void
  *
  * Returns 'done' or 'requeue'. $send($id, $state, $version) must throw if it fails.
  */
-function pushState(PDO $db, string $itemId, callable $send): string
+function pushState(\PDO $db, string $itemId, callable $send): string
 {
     if ($db->inTransaction()) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     // begin excerpt
     [$state, $version] = readDesiredState($db, $itemId);
@@ -40,10 +40,10 @@ function pushState(PDO $db, string $itemId, callable $send): string
     // end excerpt
 }
 
-function readDesiredState(PDO $db, string $itemId): array
+function readDesiredState(\PDO $db, string $itemId): array
 {
     $select = $db->prepare('SELECT state, version FROM desired_states WHERE id = ?');
     $select->execute([$itemId]);
-    return $select->fetch(PDO::FETCH_NUM)
-        ?: throw new LogicException("Set the state of $itemId before pushing it.");
+    return $select->fetch(\PDO::FETCH_NUM)
+        ?: throw new \LogicException("Set the state of $itemId before pushing it.");
 }

@@ -3,7 +3,7 @@
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /** Returns whether this call made the transition, and the current status. */
-function confirmDeposit(PDO $db, int $depositId): array
+function confirmDeposit(\PDO $db, int $depositId): array
 {
     return transaction($db, function () use ($db, $depositId) {
         // begin excerpt
@@ -18,14 +18,14 @@ function confirmDeposit(PDO $db, int $depositId): array
         $deposit = $select->fetchObject();
         // A row that is still pending was inserted after the UPDATE ran.
         if (!$deposit || $deposit->status === 'pending') {
-            throw new RuntimeException('The deposit was not found. Retry later.');
+            throw new \RuntimeException('The deposit was not found. Retry later.');
         }
         // begin excerpt
         if ($changed) { // Only the winner does this, in the same transaction.
             $credit = $db->prepare('UPDATE accounts SET balance = balance + ? WHERE id = ?');
             $credit->execute([$deposit->cents, $deposit->account_id]);
             if ($credit->rowCount() === 0) {
-                throw new RuntimeException('No such account.');
+                throw new \RuntimeException('No such account.');
             }
         }
         return ['changed' => $changed, 'status' => $deposit->status];

@@ -3,7 +3,7 @@
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /** Returns 'applied', 'to_refund' or 'duplicate'. Acknowledge the event unless this throws. */
-function recordPayment(PDO $db, string $paymentId, int $orderId, int $cents): string
+function recordPayment(\PDO $db, string $paymentId, int $orderId, int $cents): string
 {
     return transaction($db, function () use ($db, $paymentId, $orderId, $cents) {
         lockOrder($db, $orderId);
@@ -27,7 +27,7 @@ function recordPayment(PDO $db, string $paymentId, int $orderId, int $cents): st
     });
 }
 
-function lockOrder(PDO $db, int $orderId): void
+function lockOrder(\PDO $db, int $orderId): void
 {
     // if sqlite
     $lock = $db->prepare('UPDATE orders SET status = status WHERE id = ? RETURNING id');
@@ -36,6 +36,6 @@ function lockOrder(PDO $db, int $orderId): void
     // endif
     $lock->execute([$orderId]);
     if (!$lock->fetchAll()) {
-        throw new RuntimeException("Order $orderId was not found. Retry this payment event later.");
+        throw new \RuntimeException("Order $orderId was not found. Retry this event later.");
     }
 }

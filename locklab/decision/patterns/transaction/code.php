@@ -4,21 +4,23 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 
 const TRANSACTION_ATTEMPTS = 5;
 
-function transfer(PDO $db, int $fromId, int $toId, int $cents): void
+function transfer(\PDO $db, int $fromId, int $toId, int $cents): void
 {
     if ($cents < 1 || $fromId === $toId) {
-        throw new InvalidArgumentException('Use a positive amount and two different accounts.');
+        throw new \InvalidArgumentException('Use a positive amount and two different accounts.');
     }
     // begin excerpt
     $changes = [$fromId => -$cents, $toId => $cents];
     ksort($changes); // Every transfer locks the lower ID first.
     // end excerpt
     retryTransaction($db, function () use ($db, $changes) {
-        $update = $db->prepare('UPDATE accounts SET balance = balance + ? WHERE id = ?');
+        $update = $db->prepare(
+            'UPDATE accounts SET balance = balance + ? WHERE id = ? AND balance >= ?'
+        );
         foreach ($changes as $id => $delta) {
-            $update->execute([$delta, $id]);
+            $update->execute([$delta, $id, -$delta]);
             if ($update->rowCount() === 0) {
-                throw new RuntimeException('No such account.');
+                throw new \RuntimeException("Account $id is missing or has too little money.");
             }
         }
     });
@@ -28,13 +30,13 @@ function transfer(PDO $db, int $fromId, int $toId, int $cents): void
  * $work may run several times, so it must only change the database.
  * Record any operation ID or outbox message inside $work.
  */
-function retryTransaction(PDO $db, callable $work): mixed
+function retryTransaction(\PDO $db, callable $work): mixed
 {
     // begin excerpt
     for ($attempt = 1; ; $attempt++) {
         try {
             return transaction($db, $work); // Commits everything or nothing.
-        } catch (PDOException $error) {
+        } catch (\PDOException $error) {
             if ($attempt >= TRANSACTION_ATTEMPTS || !isConflict($error)) {
                 throw $error;
             }
@@ -45,7 +47,7 @@ function retryTransaction(PDO $db, callable $work): mixed
 }
 
 /** A lost connection is not retried, because the commit may have succeeded. */
-function isConflict(PDOException $error): bool
+function isConflict(\PDOException $error): bool
 {
     // if mysql mariadb
     // A deadlock, or a row that has changed since the snapshot.

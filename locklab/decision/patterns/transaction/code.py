@@ -18,13 +18,13 @@ def transfer(db, from_id, to_id, cents):
     def work():
         with closing(db.cursor()) as cursor:
             # begin excerpt
-            # Every transfer locks the lower ID first.
-            for account_id, delta in sorted([(from_id, -cents), (to_id, cents)]):
+            for account_id, delta in sorted([(from_id, -cents), (to_id, cents)]):  # Lower ID first.
                 cursor.execute(
-                    "UPDATE accounts SET balance = balance + %s WHERE id = %s", (delta, account_id)
+                    "UPDATE accounts SET balance = balance + %s WHERE id = %s AND balance >= %s",
+                    (delta, account_id, -delta),
                 )
                 if cursor.rowcount == 0:
-                    raise LookupError("No such account.")
+                    raise LookupError(f"Account {account_id} is missing or has too little money.")
             # end excerpt
 
     retry_transaction(db, work)

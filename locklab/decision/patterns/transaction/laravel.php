@@ -7,7 +7,7 @@ const TRANSACTION_ATTEMPTS = 5;
 function transfer(int $fromId, int $toId, int $cents): void
 {
     if ($cents < 1 || $fromId === $toId) {
-        throw new InvalidArgumentException('Use a positive amount and two different accounts.');
+        throw new \InvalidArgumentException('Use a positive amount and two different accounts.');
     }
     // begin excerpt
     $changes = [$fromId => -$cents, $toId => $cents];
@@ -15,8 +15,9 @@ function transfer(int $fromId, int $toId, int $cents): void
     // end excerpt
     retryTransaction(function () use ($changes) {
         foreach ($changes as $id => $delta) {
-            if (DB::table('accounts')->where('id', $id)->increment('balance', $delta) === 0) {
-                throw new RuntimeException('No such account.');
+            $account = DB::table('accounts')->where('id', $id)->where('balance', '>=', -$delta);
+            if ($account->increment('balance', $delta) === 0) {
+                throw new \RuntimeException("Account $id is missing or has too little money.");
             }
         }
     });
@@ -31,7 +32,7 @@ function retryTransaction(callable $work): mixed
     // begin excerpt
     // Laravel retries only the outermost transaction after a deadlock.
     if (DB::transactionLevel() > 0) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     return DB::transaction(fn () => $work(), TRANSACTION_ATTEMPTS);
     // end excerpt

@@ -2,10 +2,10 @@
 
 const OUTBOX_RETRY_SECONDS = 60; // Longer than the timeout of $send.
 
-function addToOutbox(PDO $db, string $payload): void
+function addToOutbox(\PDO $db, string $payload): void
 {
     if (!$db->inTransaction()) {
-        throw new LogicException('Add the message in the same transaction as the change.');
+        throw new \LogicException('Add the message in the same transaction as the change.');
     }
     // begin excerpt
     // In the same transaction as your change:
@@ -15,10 +15,10 @@ function addToOutbox(PDO $db, string $payload): void
 }
 
 /** Call this in a loop. $send($key, $payload) must throw unless the receiver confirms. */
-function relayOutbox(PDO $db, callable $send): void
+function relayOutbox(\PDO $db, callable $send): void
 {
     if ($db->inTransaction()) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     $due = $db->prepare(
         'SELECT id, payload, attempts FROM outbox WHERE due_at <= ? ORDER BY due_at LIMIT 100'
@@ -27,7 +27,7 @@ function relayOutbox(PDO $db, callable $send): void
         'UPDATE outbox SET attempts = attempts + 1, due_at = ? WHERE id = ? AND attempts = ?'
     );
     $due->execute([time()]);
-    foreach ($due->fetchAll(PDO::FETCH_NUM) as [$id, $payload, $attempts]) {
+    foreach ($due->fetchAll(\PDO::FETCH_NUM) as [$id, $payload, $attempts]) {
         $claim->execute([time() + OUTBOX_RETRY_SECONDS, $id, $attempts]);
         if ($claim->rowCount() === 0) {
             continue; // Another relay claimed it.
@@ -36,7 +36,7 @@ function relayOutbox(PDO $db, callable $send): void
         // In the relay, for each committed message:
         try {
             $send($id, $payload); // The ID is the idempotency key.
-        } catch (Throwable $error) {
+        } catch (\Throwable $error) {
             error_log("Outbox message $id will be retried: $error");
             continue;
         }

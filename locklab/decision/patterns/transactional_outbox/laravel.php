@@ -7,7 +7,7 @@ const OUTBOX_RETRY_SECONDS = 60; // Longer than the timeout of $send.
 function addToOutbox(string $payload): void
 {
     if (DB::transactionLevel() === 0) {
-        throw new LogicException('Add the message in the same transaction as the change.');
+        throw new \LogicException('Add the message in the same transaction as the change.');
     }
     // begin excerpt
     // In the same DB::transaction() as your change:
@@ -23,13 +23,14 @@ function addToOutbox(string $payload): void
 function relayOutbox(callable $send): void
 {
     if (DB::transactionLevel() > 0) {
-        throw new LogicException('Do not call this inside a transaction.');
+        throw new \LogicException('Do not call this inside a transaction.');
     }
     $due = DB::table('outbox')->where('due_at', '<=', time())->orderBy('due_at')->limit(100)->get();
     foreach ($due as $message) {
-        $claimed = DB::table('outbox')
+        // Outside a transaction, Laravel would repeat a write after a lost connection.
+        $claimed = DB::transaction(fn () => DB::table('outbox')
             ->where(['id' => $message->id, 'attempts' => $message->attempts])
-            ->increment('attempts', 1, ['due_at' => time() + OUTBOX_RETRY_SECONDS]);
+            ->increment('attempts', 1, ['due_at' => time() + OUTBOX_RETRY_SECONDS]));
         if ($claimed === 0) {
             continue; // Another relay claimed it.
         }
@@ -37,11 +38,11 @@ function relayOutbox(callable $send): void
         // In the relay, for each committed message:
         try {
             $send($message->id, $message->payload); // The ID is the idempotency key.
-        } catch (Throwable $error) {
+        } catch (\Throwable $error) {
             error_log("Outbox message {$message->id} will be retried: $error");
             continue;
         }
-        DB::table('outbox')->delete($message->id);
+        DB::transaction(fn () => DB::table('outbox')->delete($message->id));
         // end excerpt
     }
 }

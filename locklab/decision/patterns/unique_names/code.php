@@ -6,7 +6,7 @@ function withExportFile(string $directory, callable $work): mixed
     // begin excerpt
     $path = "$directory/export-" . bin2hex(random_bytes(16)) . '.csv';
     // Mode x fails if the file exists.
-    $file = fopen($path, 'x') ?: throw new RuntimeException("Cannot create $path.");
+    $file = fopen($path, 'x') ?: throw new \RuntimeException("Cannot create $path.");
     fclose($file);
     try {
         return $work($path);

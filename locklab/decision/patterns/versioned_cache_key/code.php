@@ -1,8 +1,10 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_redis.php';
+
 const CACHE_SECONDS = 3600;
 
-function renameArticle(PDO $db, int $articleId, string $title): void
+function renameArticle(\PDO $db, int $articleId, string $title): void
 {
     // begin excerpt
     // Writer: unlike a counter, a random version is not reused after a rollback.
@@ -12,7 +14,7 @@ function renameArticle(PDO $db, int $articleId, string $title): void
 }
 
 /** $render loads the data and returns a string. Returns null if there is no such article. */
-function articlePage(PDO $db, Redis $redis, int $articleId, callable $render): ?string
+function articlePage(\PDO $db, \Redis $redis, int $articleId, callable $render): ?string
 {
     $select = $db->prepare('SELECT cache_version FROM articles WHERE id = ?');
     $select->execute([$articleId]);
@@ -24,13 +26,13 @@ function articlePage(PDO $db, Redis $redis, int $articleId, callable $render): ?
     // begin excerpt
     // Reader: load the data only after reading the version.
     $key = "article:$articleId:$version";
-    $page = $redis->get($key);
+    $page = callRedis($redis, fn () => $redis->get($key));
     if ($page === false) {
         $page = $render($articleId);
         if (!is_string($page)) { // phpredis would store an array as the text "Array".
-            throw new TypeError('The page must be a string. Use json_encode() for arrays.');
+            throw new \TypeError('The page must be a string. Use json_encode() for arrays.');
         }
-        $redis->set($key, $page, ['ex' => CACHE_SECONDS]);
+        callRedis($redis, fn () => $redis->set($key, $page, ['ex' => CACHE_SECONDS]));
     }
     // end excerpt
     return $page;

@@ -5,10 +5,10 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 
 // endif
 /** Returns false for an outdated or repeated event. Acknowledge it unless this throws. */
-function applyIfNewer(PDO $db, string $shipmentId, string $state, int $version): bool
+function applyIfNewer(\PDO $db, string $shipmentId, string $state, int $version): bool
 {
     if ($version < 0) {
-        throw new InvalidArgumentException('The version must not be negative.');
+        throw new \InvalidArgumentException('The version must not be negative.');
     }
     // if mysql mariadb
     if (!$db->inTransaction()) {

@@ -55,12 +55,16 @@ function remainingLimits({ pattern, companions, unmetNeeds, facts }) {
   return [...unresolved, ...text.limits, ...companions.map((key) => data.content[key].companion_limit).filter(Boolean)];
 }
 
-function stackCaveat({ source }, database, facts) {
+function stackCaveat({ source }, database, contract, facts) {
   const sentences = [];
   if (database && database !== facts.stack_database && /\b(db|DB)\b/.test(source)) {
     sentences.push(fill(data.strings.other_database, { database: data.facts.stack_database.choices[database].label }));
   }
-  if (facts.stack_framework === "laravel" && source.includes("PDO $db")) sentences.push(data.strings.pdo_in_laravel);
+  if (facts.stack_framework === "laravel") {
+    if (source.includes("PDO $db")) sentences.push(data.strings.pdo_in_laravel);
+    if (source.includes("Redis $redis")) sentences.push(data.strings.redis_in_laravel);
+    if (contract !== "joins" && source.includes(data.strings.transaction_guard)) sentences.push(data.strings.laravel_tests);
+  }
   return sentences.join(" ");
 }
 
@@ -72,8 +76,7 @@ function equivalent(text, database) {
 export function patternView(pattern, facts, earlierParts = [], ttl = null) {
   const text = data.content[pattern];
   const framework = facts.stack_framework;
-  const preferred = earlierParts[0]?.language ?? data.strings.languages[framework];
-  const language = text.languages.includes(preferred) ? preferred : "php";
+  const language = data.strings.languages[framework];
   let database = text.databases.length ? facts.stack_database : "";
   if (database && !text.databases.includes(database)) [database] = text.databases;
   const values = { ...facts, database: facts.stack_database, framework };
@@ -90,7 +93,7 @@ export function patternView(pattern, facts, earlierParts = [], ttl = null) {
     database,
     variant: loser.variant,
     code: withTtl(codeAfter(rendering, earlierParts), ttl),
-    caveat: stackCaveat(rendering.code, database, facts),
+    caveat: stackCaveat(rendering.code, database, text.transaction, facts),
     transaction: data.transaction_contracts[text.transaction],
     loser: loser.text,
     guarantees: text.guarantees,

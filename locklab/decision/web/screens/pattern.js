@@ -16,14 +16,14 @@ export function keyCode(app, part) {
 }
 
 export function patternDetails(app, part, isCompanion = false) {
-  const { source, schema } = part.code;
+  const { source, schema, migration } = part.code;
   return [
     h("h2.section.full-code", { tabindex: -1 }, `${part.name}: full code`),
     isCompanion && h("p.soft", prose(`${part.caveat} ${part.transaction} Add it to the code above, whose helpers it may use.`)),
     h("div.columns.wide-first",
       codeBlock({ php: "PHP", laravel: "Laravel", python: "Python" }[part.language], highlight(source)),
       h("div",
-        schema && codeBlock("Schema", highlight(schema)),
+        schema && codeBlock(migration ? "Migration" : "Schema", highlight(migration || schema)),
         topic("guarantees", part.guarantees),
         isCompanion && [topic("loser", [part.loser]), topic("limits", part.limits), topic("notes", [...part.steps, ...part.notes])],
         topic("metrics", part.metrics),

@@ -6,10 +6,14 @@ import runpy
 
 import pytest
 
-from locklab.decision.code.folders import PATTERNS, languages, pattern_ids
+from locklab.decision.code.folders import CODE_FILES, PATTERNS, languages, pattern_ids
 from locklab.decision.code.texts import load_text
 
-LANGUAGE_NEEDS = {"python": [], "php": ["php", "redis"], "laravel": ["php", "redis", "laravel"]}
+LANGUAGE_NEEDS = {
+    "python": [],
+    "php": ["current-php", "redis"],
+    "laravel": ["current-php", "redis"],
+}
 
 
 def selected_patterns():
@@ -29,7 +33,7 @@ def databases(pattern):
 def stacks(pattern, case=None):
     return [
         (language, database)
-        for language in (case and case.languages) or languages(pattern)
+        for language in (case and case.languages) or CODE_FILES
         for database in (case and case.databases) or databases(pattern)
     ]
 
@@ -40,6 +44,15 @@ def marks(language, database):
     return [pytest.mark.needs(*needs), pytest.mark.slow] if needs else []
 
 
+def tier_marks(pattern, language, database):
+    """As `marks`, but a run that nearly repeats another one is weekly.
+
+    MariaDB gets MySQL's code, and Laravel gets the plain PHP unless it has a file of its own.
+    """
+    repeats = database == "mariadb" or language not in languages(pattern)
+    return marks(language, database) + ([pytest.mark.weekly] if repeats else [])
+
+
 def stack_parameters(pattern):
     """Return the values for `parametrize("language, database", ...)`."""
-    return [pytest.param(*stack, marks=marks(*stack)) for stack in stacks(pattern)]
+    return [pytest.param(*stack, marks=tier_marks(pattern, *stack)) for stack in stacks(pattern)]

@@ -6,6 +6,8 @@ declare(strict_types=1);
 
 namespace Harness;
 
+use Illuminate\Support\Facades\{DB, Redis as RedisFacade};
+
 require __DIR__ . '/gates.php';
 
 function send(mixed ...$message): void
@@ -29,7 +31,8 @@ function serve(): mixed
             return decode($arguments[0]);
         }
         if ($kind === 'throw') {
-            $class = class_exists($arguments[0]) ? $arguments[0] : \RuntimeException::class;
+            $classes = ["App\\$arguments[0]", $arguments[0], \RuntimeException::class];
+            $class = current(array_filter($classes, class_exists(...)));
             throw new $class($arguments[1]);
         }
         try {
@@ -45,7 +48,7 @@ function decode(mixed $value): mixed
 {
     return !is_array($value) ? $value : match ($value['@'] ?? null) {
         'db' => Driver::$db,
-        'redis' => Driver::$redis,
+        'redis' => Driver::$laravel ? RedisFacade::client() : Driver::$redis,
         'closure' => fn (...$arguments) => request('invoke', $value['id'], '__call__', $arguments),
         'object' => new RemoteObject($value['id']),
         null => array_map(decode(...), $value),
@@ -74,20 +77,30 @@ final class Driver
 
     public static function connect(array $sources, array $redis, ?array $pdo, ?string $query): int
     {
-        self::$redis = new GatedRedis();
-        self::$redis->connect($redis['path'] ?? $redis['host'], $redis['port'] ?? 0);
-        if ($redis['password']) {
-            self::$redis->auth($redis['password']);
-        }
-        self::$redis->select($redis['db'] ?? 0);
+        $connectRedis = function () use ($redis): \Redis {
+            $client = new GatedRedis();
+            $host = $redis['path'] ?? $redis['host'];
+            $timeout = $redis['timeout'] ?? 60;
+            // Only a reconnection may time out, not the first connection on a busy machine.
+            $client->connect($host, $redis['port'] ?? 0, 0, null, 0, self::$gated ? $timeout : 60);
+            if ($redis['password']) {
+                $client->auth($redis['password']);
+            }
+            $client->select($redis['db'] ?? 0);
+            $client->setOption(\Redis::OPT_READ_TIMEOUT, $timeout);
+            return $client;
+        };
+        self::$redis = $connectRedis();
         self::$db = $pdo ? new GatedPdo(...$pdo) : null;
         $session = (int) self::$db?->query($query)->fetchColumn();
         if (self::$laravel) {
-            bootLaravel(self::$db, self::$redis);
+            bootLaravel($pdo, $connectRedis);
         }
-        $imports = 'use function Harness\Files\{flock, ' . implode(', ', FILE_FUNCTIONS) . '};';
+        // Applications are namespaced, and there an unqualified class name is not the global one.
+        $header = 'namespace App; use function Harness\Files\{flock, '
+            . implode(', ', FILE_FUNCTIONS) . '};';
         foreach ($sources as $source) {
-            eval(preg_replace('/^<\?php(\s*declare\(.*?\);)?/', '$1' . $imports, $source));
+            eval(preg_replace('/^<\?php(\s*declare\(.*?\);)?/', '$1' . $header, $source));
         }
         self::$gated = true;
         return $session;
@@ -95,23 +108,38 @@ final class Driver
 
     public static function call(string $function, array $arguments): mixed
     {
-        return $function(...decode($arguments));
+        return ("App\\$function")(...decode($arguments));
     }
 
     public static function sql(string $sql): array
     {
+        if (self::$laravel && self::$db->inTransaction()) { // A reader's callback would use DB::.
+            $rows = preg_match('/^\s*SELECT/', $sql) ? DB::select($sql) : DB::unprepared($sql);
+            return is_array($rows) ? array_map(fn ($row) => array_values((array) $row), $rows) : [];
+        }
         $statement = self::$db->query($sql);
         return $statement->columnCount() ? $statement->fetchAll(\PDO::FETCH_NUM) : [];
     }
 
     public static function control(string $method): void
     {
-        self::$laravel ? \Illuminate\Support\Facades\DB::$method() : self::$db->$method();
+        self::$laravel ? DB::connection()->$method() : self::$db->$method();
     }
 
     public static function inTransaction(): bool
     {
         return self::$db->inTransaction();
+    }
+
+    /** Returns the next reply on the connection that the code uses. */
+    public static function echo(string $text): mixed
+    {
+        self::$gated = false;
+        try {
+            return (self::$laravel ? RedisFacade::client() : self::$redis)->echo($text);
+        } finally {
+            self::$gated = true;
+        }
     }
 
     public static function crash(): void

@@ -11,6 +11,9 @@ namespace Harness {
     function step(string $kind, array $words, callable $action): mixed
     {
         if (Driver::$gated) {
+            if (Driver::$laravel && $kind === 'sql') {
+                requireSameTransactionState($words[0]);
+            }
             request('gate', $kind, implode(' ', array_filter($words, 'is_scalar')));
         }
         while (true) {
@@ -77,7 +80,7 @@ namespace Harness {
     foreach ((new \ReflectionClass(\Redis::class))->getMethods() as $method) {
         $byReference = array_filter($method->getParameters(), fn ($p) => $p->isPassedByReference());
         $type = $method->hasReturnType() ? ": {$method->getReturnType()}" : '';
-        $local = preg_match('/^_|Option$|LastError$/', $method->name);
+        $local = preg_match('/^_|Option$|LastError$|^(getDbNum|close|connect|auth|select)$/', $method->name);
         if (!$byReference && !$local && $type !== ': void') {
             $methods .= "function $method->name(...\$a)$type { return \Harness\step(
                 'redis', ['$method->name', ...\$a], fn () => parent::$method->name(...\$a)); }";

@@ -35,6 +35,9 @@ def redis_url():
 class Lab(ExitStack):
     """Implements `scenario.Lab`. `edit` is an (old, new) replacement in the code and schema."""
 
+    #: The PHP to run, instead of the current one.
+    php = None
+
     def __init__(self, pattern, case, language="python", database="", edit=("", "")):
         super().__init__()
         self.case = case
@@ -57,6 +60,16 @@ class Lab(ExitStack):
             self.redis = redis.Redis.from_url(redis_url(), decode_responses=True)
         self.callback(self.redis.close)
         self.runtimes = {}
+
+    @property
+    def redis_settings(self):
+        """How a PHP worker connects to Redis."""
+        settings = self.redis.connection_pool.connection_kwargs
+        return {key: settings.get(key) for key in ("path", "host", "port", "password", "db")}
+
+    def redis_client(self):
+        """A Python worker's client."""
+        return redis.Redis(connection_pool=self.redis.connection_pool)
 
     def runtime(self, name):
         if name not in self.runtimes:

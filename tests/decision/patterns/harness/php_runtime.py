@@ -6,13 +6,18 @@ import subprocess
 from pathlib import Path
 
 from locklab.decision.code.scenario import CodeError
+from tests.php_stacks import current_php
 
-COMMAND = [
-    "php",
+ARGUMENTS = [
     "-ddisplay_errors=stderr",
+    "-dzend.exception_ignore_args=1",  # or an exception keeps gates.php's statements open
     "-ddisable_functions=sleep,usleep,time,microtime,hrtime",  # gates.php redefines them
     str(Path(__file__).with_name("driver.php")),
 ]
+
+
+class Misuse(AssertionError):
+    """The code used Laravel in a way that loses data after a lost connection. See laravel.php."""
 
 
 class PhpRuntime:
@@ -24,9 +29,9 @@ class PhpRuntime:
         self.worker = None
         self.connected = False
         self.objects = []
-        self.process = subprocess.Popen(
-            [*COMMAND, lab.language], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
-        )
+        command = [lab.php or current_php(), *ARGUMENTS, lab.language]
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        self.process = subprocess.Popen(command, text=True, **pipes)
 
     def _encode(self, value):
         if value is self.db or value is self.redis:
@@ -53,6 +58,8 @@ class PhpRuntime:
                 return arguments[0]
             if kind == "throw":
                 raise CodeError(*arguments)
+            if kind == "misuse":
+                raise Misuse(*arguments)
             handler = self._invoke if kind == "invoke" else getattr(self.worker, kind)
             try:
                 self._send("return", handler(*arguments))
@@ -65,8 +72,7 @@ class PhpRuntime:
 
     def connect(self):
         if not self.connected:
-            settings = self.lab.redis.connection_pool.connection_kwargs
-            redis = {key: settings.get(key) for key in ("path", "host", "port", "password", "db")}
+            redis = self.lab.redis_settings
             db = self.lab.db
             self.session = self._request(
                 "connect", self.lab.sources, redis, db and db.pdo, db and db.session_query
@@ -74,9 +80,10 @@ class PhpRuntime:
             self.connected = True
 
     def call(self, function, *arguments):
-        if self.lab.language == "laravel":
-            arguments = [item for item in arguments if item not in (self.db, self.redis)]
         name = re.sub("_(.)", lambda match: match[1].upper(), function)
+        takes_connection = rf"function {name}\(\s*\\(PDO|Redis) "
+        if not re.search(takes_connection, "".join(self.lab.sources)):  # it uses Laravel's facades
+            arguments = [item for item in arguments if item not in (self.db, self.redis)]
         return self._request("call", name, arguments)
 
     def exception(self, name, message):
@@ -90,6 +97,9 @@ class PhpRuntime:
 
     def in_transaction(self):
         return self.connected and self.lab.db and self._request("inTransaction")
+
+    def echo(self, text):
+        return self._request("echo", text)
 
     def disconnect(self):
         if self.connected:

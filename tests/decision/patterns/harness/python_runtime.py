@@ -7,8 +7,6 @@ import os
 import re
 import sqlite3
 
-import redis
-
 from locklab.decision.code.scenario import CodeError
 from tests.decision.patterns.harness.databases import query
 
@@ -101,11 +99,14 @@ class PythonRuntime:
         return gated
 
     def _redis_client(self):
-        client = redis.Redis(connection_pool=self.lab.redis.connection_pool)
+        client = self.lab.redis_client()
+        self.echo = functools.partial(client.execute_command, "ECHO")
         client.execute_command = self._gated("redis", "", client.execute_command)
 
+        open_pipeline = client.pipeline
+
         def pipeline(*arguments, **options):
-            pipe = self.lab.redis.pipeline(*arguments, **options)
+            pipe = open_pipeline(*arguments, **options)
             pipe.execute = self._gated("redis", "MULTI … EXEC", pipe.execute)
             immediate = pipe.immediate_execute_command
             pipe.immediate_execute_command = self._gated("redis", "", immediate)

@@ -2,8 +2,11 @@
 
 // Runs Laravel's real schedule:run command without a full application.
 
+namespace App;
+
 use Illuminate\Console\OutputStyle;
 use Illuminate\Console\Scheduling\{Schedule, ScheduleRunCommand};
+use Illuminate\Console\View\Components\Factory as Components;
 use Illuminate\Container\Container;
 use Illuminate\Contracts\Cache\Factory;
 use Illuminate\Contracts\Debug\ExceptionHandler;
@@ -12,11 +15,8 @@ use Symfony\Component\Console\Input\ArrayInput;
 use Symfony\Component\Console\Output\NullOutput;
 
 /** Calls $define with a new schedule and the arguments, then runs the tasks that are due. */
-function runScheduler(callable $define, mixed ...$arguments): void
+function runScheduler(string $define, mixed ...$arguments): void
 {
-    require_once 'Illuminate/Console/autoload.php';
-    require_once 'Illuminate/Events/autoload.php';
-
     Container::getInstance()->instance(Factory::class, new class implements Factory {
         public function store($name = null)
         {
@@ -24,10 +24,15 @@ function runScheduler(callable $define, mixed ...$arguments): void
         }
     });
     $schedule = new Schedule('UTC');
-    $define($schedule, ...$arguments);
+    ("App\\$define")($schedule, ...$arguments);
 
     $command = new ScheduleRunCommand();
-    $command->setOutput(new OutputStyle(new ArrayInput([]), new NullOutput()));
+    $output = new OutputStyle(new ArrayInput([]), new NullOutput());
+    (function () use ($output) { // Artisan would set these before it calls handle().
+        $this->input = new ArrayInput([], $this->getDefinition());
+        $this->output = $output;
+        $this->components = new Components($output);
+    })->call($command);
     $command->setLaravel(new class extends Container {
         public function isDownForMaintenance(): bool
         {
@@ -39,23 +44,24 @@ function runScheduler(callable $define, mixed ...$arguments): void
             return 'production';
         }
     });
-    $command->handle($schedule, new Dispatcher(), new class implements ExceptionHandler {
-        public function report(Throwable $error)
+    $cache = Container::getInstance()->make('cache');
+    $command->handle($schedule, new Dispatcher(), $cache, new class implements ExceptionHandler {
+        public function report(\Throwable $error)
         {
             throw $error;
         }
 
-        public function shouldReport(Throwable $error)
+        public function shouldReport(\Throwable $error)
         {
             return true;
         }
 
-        public function render($request, Throwable $error)
+        public function render($request, \Throwable $error)
         {
             throw $error;
         }
 
-        public function renderForConsole($output, Throwable $error)
+        public function renderForConsole($output, \Throwable $error)
         {
             throw $error;
         }
