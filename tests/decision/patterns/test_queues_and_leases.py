@@ -126,7 +126,7 @@ def test_schema_changes_apply_once_and_in_order(language, database):
 def test_uncommitted_work_does_not_outlive_the_lock(language, database):
     def steps(call, worker):
         def work():
-            worker.sql("BEGIN")
+            worker.runtime.control("begin")
             worker.sql("INSERT INTO reports VALUES ('daily')")
 
         with pytest.raises(CodeError, match="did not commit"):
