@@ -298,6 +298,8 @@ MOVED_NAMES = {
     "locklab.site": {"graph_of": "locklab.site:build_graph"},
     "locklab.site.graph": {"graph_of": "locklab.site.graph:build_graph"},
     "locklab.site.chapters": {"TAUGHT": "locklab.site.chapters:CHAPTERS"},
+    "labkit.workbook.files": {"write_atomically": "locklab.engine.model.writing"},
+    "locklab.ttl.files.text": {"write_new": "locklab.engine.model.writing"},
     "locklab.ttl.files.typed": {
         "number_from": "locklab.ttl.files.typed:parse_number",
         "duration_from": "locklab.ttl.files.typed:parse_duration",

@@ -21,15 +21,15 @@ _TEMPORARY = ".locklab-{}.part"
 _ABANDONED_AFTER_S = 600
 
 
-def write_atomically(path: Path, content: str | bytes) -> None:
+def write_atomically(path: Path, text: str | bytes) -> None:
     """Create or replace a file. As with `open`, a symbolic link is followed."""
     if path.exists() and not path.is_file():  # a pipe or a device, which must not be replaced
-        path.write_bytes(_encode(content))
+        path.write_bytes(_encode(text))
         return
     path = Path(os.path.realpath(path))
     if path.exists() and not os.access(path, os.W_OK):
         raise PermissionError(errno.EACCES, os.strerror(errno.EACCES), str(path))
-    with _staged(path, content) as temporary:
+    with _staged(path, text) as temporary:
         os.replace(temporary, path)
 
 

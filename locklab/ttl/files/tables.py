@@ -11,6 +11,7 @@ from __future__ import annotations
 import csv
 import json
 import re
+import sys
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -358,7 +359,9 @@ def _header_warnings(table: Table, index: int) -> Iterator[str]:
 # -- JSON arrays and JSON Lines --------------------------------------------------------------------
 
 
-def parse_json_table(text: str, max_rows: int, max_cells: int) -> Table | None:
+def parse_json_table(
+    text: str, max_rows: int = sys.maxsize, max_cells: int = sys.maxsize
+) -> Table | None:
     """Parse JSON objects as a table with one column per key. Return None for other text."""
     if not text.lstrip().startswith(("{", "[")):
         return None
