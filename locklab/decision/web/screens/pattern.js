@@ -24,6 +24,7 @@ export function patternDetails(app, part, isCompanion = false) {
       codeBlock({ php: "PHP", laravel: "Laravel", python: "Python" }[part.language], highlight(source)),
       h("div",
         schema && codeBlock(migration ? "Migration" : "Schema", highlight(migration || schema)),
+        migration && fold("The same as schema.sql", codeBlock("Schema", highlight(schema))),
         topic("guarantees", part.guarantees),
         isCompanion && [topic("loser", [part.loser]), topic("limits", part.limits), topic("notes", [...part.steps, ...part.notes])],
         topic("metrics", part.metrics),
