@@ -25,7 +25,8 @@ array_map('class_exists', [
     Database\Query\Grammars\Grammar::class,
     \Illuminate\Support\Collection::class,
 ]);
-Carbon::setTestNow(fn () => new Carbon('@' . (int) Driver::$now));
+$epoch = new Carbon('@0'); // Creating it inside the callback would call the callback again.
+Carbon::setTestNow(fn () => $epoch->copy()->setTimestamp((int) Driver::$now));
 
 /** Both connections reconnect by Laravel's own rules. */
 function bootLaravel(?array $pdoArguments, \Closure $connectRedis): void
