@@ -196,7 +196,7 @@ def _python_driver(acquire: Acquire, release: Release, rounds: int) -> Callable[
 
 def _grade_php(source: str) -> Mark:
     if os.name != "posix":
-        return Mark(False, "On Windows, PHP answers need WSL. You can also answer in Python.")
+        return Mark(False, "On Windows, PHP answers need WSL. Answer in Python instead.")
     if not has_php():
         return Mark(
             False,
