@@ -52,9 +52,9 @@ function runSerializable(callable $work): mixed
                 throw $error;
             }
         }
-        // end excerpt
         usleep(random_int(0, 20_000 * 2 ** $attempt)); // Backoff with jitter.
     }
+    // end excerpt
 }
 
 /** A lost connection is not retried, because the commit may have succeeded. */

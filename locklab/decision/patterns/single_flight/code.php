@@ -24,8 +24,7 @@ function getOrCompute(\Redis $redis, string $key, callable $compute): string
     while (($value = callRedis($redis, fn () => $redis->get($key))) === false) {
         if (callRedis($redis, fn () => $redis->set($lock, $token, ['nx', 'ex' => TTL_SECONDS]))) {
             try {
-                // The previous holder may have just stored it.
-                $value = callRedis($redis, fn () => $redis->get($key));
+                $value = callRedis($redis, fn () => $redis->get($key)); // It may exist by now.
                 if ($value === false) {
                     $value = $compute();
                     cacheString($redis, $key, $value);
@@ -35,11 +34,9 @@ function getOrCompute(\Redis $redis, string $key, callable $compute): string
                 callRedis($redis, fn () => $redis->eval(RELEASE, [$lock, $token], 1));
             }
         }
-        // end excerpt
         if (microtime(true) >= $deadline) {
             throw new \RuntimeException("Timed out waiting for $key.");
         }
-        // begin excerpt
         usleep(random_int(50_000, 150_000));
     }
     // end excerpt
