@@ -207,13 +207,13 @@ def exec_program(command: "list[str]") -> int:
 def workbook(*arguments: str) -> int:
     """Switch to the workbook launcher, which opens a browser."""
     os.chdir(str(ROOT))
-    return exec_program([str(PYTHON), "-m", "labkit.workbook", *arguments])
+    return exec_program([str(PYTHON), "-m", "lockcourse.workbook", *arguments])
 
 
 def kit(*arguments: str) -> int:
     """Write the trainer's kit. A relative folder refers to the caller's directory."""
     resolved = (word if word.startswith("-") else os.path.abspath(word) for word in arguments)
-    return python("-m", "labkit.workbook", "kit", *resolved)
+    return python("-m", "lockcourse.workbook", "kit", *resolved)
 
 
 def lock(*upgrades: str) -> int:
@@ -243,11 +243,11 @@ COMMANDS = {
     "--edit": lambda: workbook("open", "--originals"),
     "--notebook": lambda: workbook("open", "--notebook"),
     "check": lambda: python("-m", "labkit"),
-    "reset": lambda *numbers: python("-m", "labkit.workbook", "reset", *numbers),
-    "notebooks": lambda *numbers: python("-m", "labkit.workbook", "regenerate", *numbers),
+    "reset": lambda *numbers: python("-m", "lockcourse.workbook", "reset", *numbers),
+    "notebooks": lambda *numbers: python("-m", "lockcourse.workbook", "regenerate", *numbers),
     "test": lambda *arguments: python("-m", "tests", *arguments),
     "app": lambda: exec_program([str(PYTHON), "-m", "locklab", "decide", "--page"]),
-    "site": lambda: python("-m", "labkit.book", "_site"),
+    "site": lambda: python("-m", "lockcourse.book", "_site"),
     "kit": kit,
     "lock": lock,
 }

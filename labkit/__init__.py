@@ -1,23 +1,18 @@
-"""Helpers for the notebooks, plus everything that `locklab` exports.
+"""The notebooks' widgets and charts, and every name that the notebooks import.
 
-    shop              the running example's data and invariants
-    predicting        the prediction widget; `questions` holds each chapter's questions
-    exercises         the graders
+    predicting        the prediction widget
     stepper           step through a schedule by hand
     recorded          recorded results for cells that need PHP or MariaDB
     merging           the code review quiz: which pull requests are safe to merge?
     checklist_widget  the checklist
     sliders, ttl      lease expiry and choosing a TTL
     contention        charts and sliders for a busy lock
-    charts, stress    duration charts; random testing in virtual time
+    charts            duration charts
     stored_widget     widgets that also have a static form
-    kit               slides and other material for trainers
     fold              collapsible output
-    workbook          the readers' copies of the notebooks
-    book              the website, with the chapters and the manual
-    compat            what only earlier releases use
 
-Each exported name is imported on first use.
+The content comes from `lockcourse`, and the checker from `locklab`. Each exported name is imported
+on first use.
 """
 
 from __future__ import annotations
@@ -34,9 +29,6 @@ if TYPE_CHECKING:
     from labkit.charts import collisions_chart as collisions_chart
     from labkit.charts import durations_chart as durations_chart
     from labkit.checklist_widget import checklist as checklist
-    from labkit.compat.final import final_table as final_table
-    from labkit.compat.glossary import Glossary as Glossary
-    from labkit.compat.selecting import select as select
     from labkit.contention.chart import contention_chart as contention_chart
     from labkit.contention.sliders import contention_picture as contention_picture
     from labkit.contention.sliders import contention_sliders as contention_sliders
@@ -48,6 +40,19 @@ if TYPE_CHECKING:
     from labkit.sliders import lease_sliders as lease_sliders
     from labkit.stepper import be_the_scheduler as be_the_scheduler
     from labkit.ttl.chooser import ttl_chooser as ttl_chooser
+    from lockcompat.bugs.libraries import known_locks as known_locks
+    from lockcompat.bugs.promises import frameworks as frameworks
+    from lockcompat.bugs.showing import show_case as show_case
+    from lockcompat.notebooks.final import final_table as final_table
+    from lockcompat.notebooks.glossary import Glossary as Glossary
+    from lockcompat.notebooks.selecting import select as select
+    from lockcourse import exercises as exercises
+    from lockcourse import shop as shop
+    from lockcourse.bugs.lease_picture import lease_picture as lease_picture
+    from lockcourse.bugs.redis_py import traps as traps
+    from lockcourse.bugs.workers import account as account
+    from lockcourse.shop import never_oversold as never_oversold
+    from lockcourse.stress import stress_test as stress_test
     from locklab.command.php import check_php as check_php
     from locklab.drawing.tables import all_schedules as all_schedules
     from locklab.drawing.tables import show_schedules as show_schedules
@@ -77,13 +82,13 @@ if TYPE_CHECKING:
     from locklab.engine.replay import earliest as earliest
     from locklab.engine.replay import replay as replay
     from locklab.engine.replay import simulate as simulate
-    from locklab.faults.lease_picture import lease_picture as lease_picture
-    from locklab.faults.libraries import known_locks as known_locks
-    from locklab.faults.promises import frameworks as frameworks
-    from locklab.faults.redis_py import traps as traps
-    from locklab.faults.showing import show_case as show_case
-    from locklab.faults.workers import account as account
     from locklab.programs.worker import process as process
+    from locklab.stores import ServiceTimeout as ServiceTimeout
+    from locklab.stores import mariadb as mariadb
+    from locklab.stores import postgres as postgres
+    from locklab.stores import redis_server as redis_server
+    from locklab.stores import service as service
+    from locklab.stores import sqlite as sqlite
 
     # Types for the released names that locklab.compat.aliases provides at run time.
     no_shared_number = unique_fencing_tokens
@@ -96,29 +101,39 @@ _EXPORTS = locklab.EXPORTS | {
     "predict": "labkit.predicting",
     "predictions": "labkit.predicting",
     "be_the_scheduler": "labkit.stepper",
-    "show_case": "locklab.faults.showing",
+    "show_case": "lockcompat.bugs.showing",
     "check_php": "locklab.command.php",
-    "account": "locklab.faults.workers",
+    "account": "lockcourse.bugs.workers",
     "all_schedules": "locklab.drawing.tables",
     "show_schedules": "locklab.drawing.tables",
     "show_source": "locklab.drawing.tables",
     "collisions_chart": "labkit.charts",
     "durations_chart": "labkit.charts",
     "lease_sliders": "labkit.sliders",
-    "lease_picture": "locklab.faults.lease_picture",
+    "lease_picture": "lockcourse.bugs.lease_picture",
     "contention_chart": "labkit.contention.chart",
     "contention_sliders": "labkit.contention.sliders",
     "contention_picture": "labkit.contention.sliders",
     "ttl_chooser": "labkit.ttl.chooser",
     "Folded": "labkit.fold",
-    "Glossary": "labkit.compat.glossary",
-    "frameworks": "locklab.faults.promises",
-    "known_locks": "locklab.faults.libraries",
-    "traps": "locklab.faults.redis_py",
-    "select": "labkit.compat.selecting",
-    "final_table": "labkit.compat.final",
+    "Glossary": "lockcompat.notebooks.glossary",
+    "frameworks": "lockcompat.bugs.promises",
+    "known_locks": "lockcompat.bugs.libraries",
+    "traps": "lockcourse.bugs.redis_py",
+    "select": "lockcompat.notebooks.selecting",
+    "final_table": "lockcompat.notebooks.final",
     "merge_or_not": "labkit.merging",
     "checklist": "labkit.checklist_widget",
+    "exercises": "lockcourse",
+    "shop": "lockcourse",
+    "never_oversold": "lockcourse.shop",
+    "stress_test": "lockcourse.stress",
+    "sqlite": "locklab.stores",
+    "postgres": "locklab.stores",
+    "mariadb": "locklab.stores",
+    "service": "locklab.stores",
+    "ServiceTimeout": "locklab.stores",
+    "redis_server": "locklab.stores",
 }
 
 __all__ = sorted(_EXPORTS)

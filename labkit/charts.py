@@ -6,7 +6,7 @@ import io
 from collections.abc import Mapping
 from typing import Any
 
-from locklab.ttl.calculation import TtlChoice
+from lockcourse.ttl.calculation import TtlChoice
 
 #: Okabe-Ito colours that are dark enough for lines and text on white.
 BLUE, ORANGE = "#0072B2", "#D55E00"

@@ -9,13 +9,13 @@ import anywidget
 import ipywidgets
 import traitlets
 
-from locklab.decision import panel
-from locklab.decision.decided import Decision
-from locklab.decision.page import OWN, Page
-from locklab.decision.records import Record
-from locklab.decision.saved import Saved
-from locklab.decision.web.building import bundle, file
-from locklab.decision.web.data import packed
+from lockcourse.checklist import panel
+from lockcourse.checklist.decided import Decision
+from lockcourse.checklist.page import OWN, Page
+from lockcourse.checklist.records import Record
+from lockcourse.checklist.saved import Saved
+from lockcourse.checklist.web.building import bundle, file
+from lockcourse.checklist.web.data import packed
 
 
 class _View(anywidget.AnyWidget):

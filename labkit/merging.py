@@ -10,10 +10,10 @@ import ipywidgets as widgets
 
 from labkit.fold import fold
 from labkit.stored_widget import StoredWidget
+from lockcourse.bugs.snippets import CLOSING, OPENING, Snippet
+from lockcourse.site.quiz import explanation
 from locklab.drawing.svg import escape
 from locklab.engine.model.writing import write_atomically
-from locklab.faults.snippets import CLOSING, OPENING, Snippet
-from locklab.site.quiz import explanation
 
 #: Maps each title of the opening round to YES or NO. Readers keep this file across upgrades.
 FILE = Path("my-review.json")

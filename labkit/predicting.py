@@ -11,10 +11,10 @@ from typing import Any
 
 import ipywidgets as widgets
 
-from labkit import questions
-from labkit.compat.questions import asked
 from labkit.fold import fold
 from labkit.stored_widget import StoredWidget
+from lockcompat.notebooks.questions import asked
+from lockcourse import questions
 from locklab.drawing.svg import escape
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.result_html import FAILED, PASSED, result_html
@@ -138,7 +138,7 @@ def predict(
     """Show a prediction question. The saved output includes the answer, collapsed.
 
     Args:
-        question: the key of a question in `labkit.questions`, or the text of your own.
+        question: the key of a question in `lockcourse.questions`, or the text of your own.
         choices: the possible values, or a mapping from each value to its label.
         answer: the correct value or, preferably, a function that computes it.
     """

@@ -26,13 +26,13 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from labkit.fold import pre
+from lockcourse.workbook.files import MODE_VARIABLE
 from locklab.command.php import has_php
 from locklab.drawing.svg import escape
 from locklab.engine.model.errors import LabkitError, NoServer
 from locklab.stores.mysql.server import available_product, server_source
 
 FOLDER = Path(__file__).with_name("recordings")
-MODE_VARIABLE = "LABKIT_RECORDINGS"
 
 
 class Program(NamedTuple):
@@ -44,7 +44,7 @@ class Program(NamedTuple):
 def _can_check_php() -> bool:
     if os.name != "posix" or not has_php():
         return False
-    from locklab.programs import clock
+    from locklab.programs.determinism import clock
 
     return not clock.unavailable_reason()
 

@@ -9,11 +9,11 @@ from typing import Any
 import ipywidgets as widgets
 
 from labkit.stored_widget import StoredWidget
+from lockcourse.bugs.lease import lease_run
+from lockcourse.bugs.lease_picture import lease_picture as lease_picture
 from locklab.drawing.sheet import Picture
 from locklab.drawing.svg import escape
 from locklab.engine.model.errors import LabkitError
-from locklab.faults.lease import lease_run
-from locklab.faults.lease_picture import lease_picture as lease_picture
 
 
 class Sliders(StoredWidget):

@@ -14,6 +14,7 @@ from typing import Any
 import ipywidgets as widgets
 
 from labkit.stored_widget import StoredWidget
+from lockcourse.bugs.case import Case
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.model import Stepper
 from locklab.drawing.stepper.options import HINT, Keys, Option, visible_options
@@ -22,7 +23,6 @@ from locklab.drawing.stepper.panels import report, static, status, stylesheet
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.schedule import Move
 from locklab.engine.search.reply_tree import Worker
-from locklab.faults.case import Case
 
 #: The background search runs in short slices so that the kernel can handle clicks in between.
 _SEARCH_SLICE_S = 0.010

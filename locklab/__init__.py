@@ -1,4 +1,4 @@
-"""Lock Lab: a model checker that finds race conditions in Redis locks and SQL transactions.
+"""Lock Lab's model checker, which finds race conditions in Redis locks and SQL transactions.
 
 This package does not need Jupyter. Each subpackage may import only those listed to its right, and
 a test enforces this table:
@@ -10,14 +10,11 @@ a test enforces this table:
     servers    ->  engine locks stores
     programs   ->  sql engine stores
     drawing    ->  engine
-    faults     ->  engine locks stores drawing
-    ttl        ->  engine locks
-    decision   ->  engine ttl locks stores faults
-    site       ->  engine faults drawing
-    command    ->  sql engine stores servers programs drawing faults decision site
+    command    ->  sql engine stores servers programs drawing
 
-`compat` provides backward compatibility. It may import any subpackage, and a few modules take
-released names from it. The public names are imported on first use, to keep `import locklab` fast.
+`command` also loads `lockcourse`, but only inside the functions that need it. `compat` keeps the
+names of earlier releases working. The public names are imported on first use, to keep
+`import locklab` fast.
 """
 
 from __future__ import annotations

@@ -15,7 +15,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 NODE_MODULES = ROOT / "examples/node/node_modules"
-AZURITE = ROOT / "tests/decision/azurite/node_modules/.bin/azurite-blob"
+AZURITE = ROOT / "tests/lockcourse/checklist/azurite/node_modules/.bin/azurite-blob"
 #: Debian's `rabbitmq-server` on PATH is a wrapper that only root and the service account may run.
 RABBITMQ = Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
 #: Where .ci/install puts the programs that Debian 12 lacks.
@@ -83,7 +83,7 @@ def _chromium() -> object:
 def _virtual_time() -> bool:
     if os.name != "posix":
         return False
-    from locklab.programs import clock
+    from locklab.programs.determinism import clock
 
     return not clock.unavailable_reason()
 

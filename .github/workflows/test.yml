@@ -48,7 +48,7 @@ jobs:
           python-version: "3.12"
       - run: python lab.py check
       - run: >
-          python lab.py test --tier=default --nbval notebooks tests/labkit/exercises
+          python lab.py test --tier=default --nbval notebooks tests/lockcourse/exercises
           tests/project/test_windows.py tests/project/test_layout.py
 
   # `--full` for every change, and `--all` weekly or on request.

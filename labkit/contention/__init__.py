@@ -3,7 +3,7 @@
     chart     the effect of the hold time
     sliders   an interactive view of the worker pool
 
-The model behind them is `locklab.faults.contention`.
+The model behind them is `lockcourse.bugs.contention`.
 """
 
 from typing import TYPE_CHECKING
@@ -11,19 +11,19 @@ from typing import TYPE_CHECKING
 from locklab.engine.model.lazy import lazy
 
 if TYPE_CHECKING:
-    from labkit.compat.services import dashboard as dashboard
     from labkit.contention.chart import lost_requests_chart as lost_requests_chart
-    from locklab.faults.contention import contend as contend
-    from locklab.faults.contention import mean_wait_ms as mean_wait_ms
-    from locklab.faults.contention import refused_share as refused_share
+    from lockcompat.notebooks.services import dashboard as dashboard
+    from lockcourse.bugs.contention import contend as contend
+    from lockcourse.bugs.contention import mean_wait_ms as mean_wait_ms
+    from lockcourse.bugs.contention import refused_share as refused_share
 
 #: The module that defines each lazily imported name.
 _EXPORTS = {
-    "contend": "locklab.faults.contention",
-    "dashboard": "labkit.compat.services",
+    "contend": "lockcourse.bugs.contention",
+    "dashboard": "lockcompat.notebooks.services",
     "lost_requests_chart": ".chart",
-    "mean_wait_ms": "locklab.faults.contention",
-    "refused_share": "locklab.faults.contention",
+    "mean_wait_ms": "lockcourse.bugs.contention",
+    "refused_share": "lockcourse.bugs.contention",
 }
 
 __all__ = sorted(_EXPORTS)

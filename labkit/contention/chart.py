@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from labkit.charts import BLUE, ORANGE, Chart
+from lockcourse.bugs.contention import Contention, contend, mean_wait_ms
 from locklab.engine.model.formatting import table
-from locklab.faults.contention import Contention, contend, mean_wait_ms
 
 
 def lost_requests_chart(holds_ms: Sequence[int], **setting: Any) -> Chart:

@@ -6,10 +6,10 @@ from functools import partial
 from typing import Any
 
 from labkit.sliders import Sliders, slider
+from lockcourse.bugs.contention import Contention, contend
 from locklab.drawing.sheet import COLUMNS, Picture, Sheet
 from locklab.drawing.svg import number, path
 from locklab.drawing.vocabulary import LABEL_WIDTH, MARGIN
-from locklab.faults.contention import Contention, contend
 
 #: The height of the plot area in pixels, which represents the whole pool.
 HEIGHT = 120

@@ -1,6 +1,6 @@
 """Tools for choosing a lease's TTL from measured run durations.
 
-    chooser   a notebook form for `locklab.ttl.calculation`
+    chooser   a notebook form for `lockcourse.ttl.calculation`
 
 The TTL limits how long other workers are blocked after a crash. No TTL prevents a stale write.
 """
@@ -12,17 +12,17 @@ from typing import TYPE_CHECKING
 from locklab.engine.model.lazy import lazy
 
 if TYPE_CHECKING:
-    from locklab.faults.lease import lease_run as lease_run
-    from locklab.ttl.calculation import choose_ttl as choose_ttl
-    from locklab.ttl.calculation import example_durations as example_durations
-    from locklab.ttl.files.durations import read_durations as read_durations
+    from lockcourse.bugs.lease import lease_run as lease_run
+    from lockcourse.ttl.calculation import choose_ttl as choose_ttl
+    from lockcourse.ttl.calculation import example_durations as example_durations
+    from lockcourse.ttl.files.durations import read_durations as read_durations
 
 #: The module that defines each lazily imported name.
 _EXPORTS = {
-    "choose_ttl": "locklab.ttl.calculation",
-    "read_durations": "locklab.ttl.files.durations",
-    "example_durations": "locklab.ttl.calculation",
-    "lease_run": "locklab.faults.lease",
+    "choose_ttl": "lockcourse.ttl.calculation",
+    "read_durations": "lockcourse.ttl.files.durations",
+    "example_durations": "lockcourse.ttl.calculation",
+    "lease_run": "lockcourse.bugs.lease",
 }
 
 __all__ = sorted(_EXPORTS)

@@ -12,11 +12,11 @@ from typing import Any
 import ipywidgets as widgets
 
 from labkit.stored_widget import StoredWidget
+from lockcourse.ttl.calculation import TtlChoice, choose_ttl, example_durations
+from lockcourse.ttl.files.durations import Durations, read_durations, read_upload
+from lockcourse.ttl.files.typed import parse_duration, parse_number
 from locklab.drawing.svg import escape
 from locklab.engine.model.errors import LabkitError
-from locklab.ttl.calculation import TtlChoice, choose_ttl, example_durations
-from locklab.ttl.files.durations import Durations, read_durations, read_upload
-from locklab.ttl.files.typed import parse_duration, parse_number
 
 #: Each field's label and default. Numbers use text fields so that we can report invalid input.
 FIELDS: dict[str, tuple[str, Any]] = {

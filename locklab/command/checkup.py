@@ -237,7 +237,7 @@ def _php() -> str:
 
 def _virtual_time() -> str:
     try:
-        from locklab.programs.clock import unavailable_reason
+        from locklab.programs.determinism.clock import unavailable_reason
 
         return f"none; {unavailable_reason()}" if unavailable_reason() else "found"
     except ImportError:

@@ -92,7 +92,7 @@ def workbook(chosen: argparse.Namespace) -> int:
             file=sys.stderr,
         )
         return 1
-    command = [sys.executable, "-m", "labkit.workbook", "open"]
+    command = [sys.executable, "-m", "lockcourse.workbook", "open"]
     if os.name == "posix":  # replace this process, so that signals go directly to the workbook
         os.execv(command[0], command)
     signal.signal(signal.SIGINT, signal.SIG_IGN)
@@ -105,7 +105,7 @@ def no_arguments(parser: argparse.ArgumentParser) -> None:
 
 def verified(chosen: argparse.Namespace) -> int:
     """Replay the example locks on the available real servers, and compare with the simulation."""
-    from locklab.faults.ladder import RUNGS
+    from lockcourse.bugs.ladder import RUNGS
     from locklab.servers import verified_on
 
     print(verified_on(RUNGS))
@@ -114,7 +114,7 @@ def verified(chosen: argparse.Namespace) -> int:
 
 def audit(chosen: argparse.Namespace) -> int:
     """Check the locks of installed libraries, and print the report used for docs/audit.md."""
-    from locklab.faults.audit.libraries import audit as page
+    from lockcourse.bugs.audit import audit as page
 
     print(page(), end="")
     return 0
@@ -122,7 +122,7 @@ def audit(chosen: argparse.Namespace) -> int:
 
 def case(chosen: argparse.Namespace) -> int:
     """Print a catalogue case's counterexample and the verdict for its fixed version."""
-    from locklab import faults
+    from lockcourse import bugs as faults
     from locklab.engine.model.errors import LabkitError
 
     try:
@@ -141,12 +141,12 @@ def case_arguments(parser: argparse.ArgumentParser) -> None:
 
 def decide(chosen: argparse.Namespace) -> int:
     """Recommend a pattern for a concurrency problem, or review an existing lock."""
-    from locklab.decision import terminal
+    from lockcourse.checklist import terminal
 
     if chosen.check:
         return terminal.recheck(chosen.check)
     if chosen.page:
-        from locklab.command.serve_page import serve
+        from lockcourse.checklist.web.serve_page import serve
 
         return serve()
     if chosen.open:
@@ -167,7 +167,7 @@ def decide_arguments(parser: argparse.ArgumentParser) -> None:
 
 def site(chosen: argparse.Namespace) -> int:
     """Build the static website, which works offline and without a server."""
-    from locklab.command import build_site
+    from lockcourse.site import build_site
 
     return build_site.main(chosen.folder, *chosen.faults)
 

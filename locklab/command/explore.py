@@ -44,7 +44,7 @@ from locklab.engine.replay import replay
 from locklab.engine.report import Exploration
 from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
-from locklab.programs import clock
+from locklab.programs.determinism import clock
 from locklab.programs.worker import ExternalWorker, process
 from locklab.stores.http_stub import HttpStub
 

@@ -175,6 +175,68 @@ MOVED = {
     "locklab.stores.reading": "locklab.stores.postgresql.dialect",
     "locklab.stores.script": "locklab.stores.sql_script",
     "locklab.stores.statements": "locklab.stores.sql_commands",
+    "labkit.book": "lockcourse.book",
+    "labkit.compat": "lockcompat.notebooks",
+    "labkit.exercises": "lockcourse.exercises",
+    "labkit.kit": "lockcourse.kit",
+    "labkit.questions": "lockcourse.questions",
+    "labkit.shop": "lockcourse.shop",
+    "labkit.stress": "lockcourse.stress",
+    "labkit.workbook": "lockcourse.workbook",
+    "locklab.command.build_site": "lockcourse.site.build_site",
+    "locklab.command.previews": "lockcourse.site.previews",
+    "locklab.command.serve_page": "lockcourse.checklist.web.serve_page",
+    "locklab.compat.audit_questions": "lockcompat.audit.audit_questions",
+    "locklab.compat.checklist": "lockcompat.checklist",
+    "locklab.decision": "lockcourse.checklist",
+    "locklab.engine.invariants.comparison": "locklab.engine.invariants.serial.comparison",
+    "locklab.engine.invariants.exclusions": "locklab.engine.invariants.serial.exclusions",
+    "locklab.engine.invariants.generated_ids": "locklab.engine.invariants.serial.generated_ids",
+    "locklab.engine.invariants.job_claims": "locklab.engine.invariants.serial.job_claims",
+    "locklab.engine.invariants.net_changes": "locklab.engine.invariants.serial.net_changes",
+    "locklab.engine.invariants.outcome": "locklab.engine.invariants.serial.outcome",
+    "locklab.engine.invariants.serializability": "locklab.engine.invariants.serial.serializability",
+    "locklab.faults": "lockcourse.bugs",
+    "locklab.faults.audit": "lockcompat.audit",
+    "locklab.faults.audit.libraries": "lockcourse.bugs.audit",
+    "locklab.faults.calling": "lockcompat.bugs.calling",
+    "locklab.faults.libraries": "lockcompat.bugs.libraries",
+    "locklab.faults.nightly_report": "lockcompat.bugs.nightly_report",
+    "locklab.faults.promises": "lockcompat.bugs.promises",
+    "locklab.faults.random_arrivals": "lockcompat.bugs.random_arrivals",
+    "locklab.faults.showing": "lockcompat.bugs.showing",
+    "locklab.faults.ways": "lockcompat.bugs.ways",
+    "locklab.programs.clock": "locklab.programs.determinism.clock",
+    "locklab.programs.clock_use": "locklab.programs.determinism.clock_use",
+    "locklab.programs.database_env": "locklab.programs.proxies.database_env",
+    "locklab.programs.encoded_values": "locklab.programs.determinism.encoded_values",
+    "locklab.programs.endpoints": "locklab.programs.isolation.endpoints",
+    "locklab.programs.file_calls": "locklab.programs.isolation.file_calls",
+    "locklab.programs.http_proxy": "locklab.programs.proxies.http_proxy",
+    "locklab.programs.loaded_files": "locklab.programs.php.loaded_files",
+    "locklab.programs.mysql_proxy": "locklab.programs.proxies.mysql_proxy",
+    "locklab.programs.parallel_reads": "locklab.programs.proxies.parallel_reads",
+    "locklab.programs.php_sessions": "locklab.programs.php.php_sessions",
+    "locklab.programs.php_settings": "locklab.programs.php.php_settings",
+    "locklab.programs.policy": "locklab.programs.isolation.policy",
+    "locklab.programs.postgresql_proxy": "locklab.programs.proxies.postgresql_proxy",
+    "locklab.programs.random_values": "locklab.programs.determinism.random_values",
+    "locklab.programs.read_watch": "locklab.programs.isolation.read_watch",
+    "locklab.programs.reaper": "locklab.programs.isolation.reaper",
+    "locklab.programs.redis_proxy": "locklab.programs.proxies.redis_proxy",
+    "locklab.programs.sandbox": "locklab.programs.isolation.sandbox",
+    "locklab.programs.seccomp": "locklab.programs.isolation.seccomp",
+    "locklab.programs.seeding": "locklab.programs.determinism.seeding",
+    "locklab.programs.setup_policy": "locklab.programs.isolation.setup_policy",
+    "locklab.programs.setup_proxies": "locklab.programs.proxies.setup_proxies",
+    "locklab.programs.shared_files": "locklab.programs.isolation.shared_files",
+    "locklab.programs.sql_proxy": "locklab.programs.proxies.sql_proxy",
+    "locklab.programs.subscriptions": "locklab.programs.proxies.subscriptions",
+    "locklab.site": "lockcourse.site",
+    "locklab.stores.busy_timeout": "lockcompat.stores.busy_timeout",
+    "locklab.stores.object_store": "lockcompat.stores.object_store",
+    "locklab.tests_to_copy": "lockcompat.audit.tests_to_copy",
+    "locklab.ttl": "lockcourse.ttl",
 }
 MOVED |= {
     f"labkit.{package}.nb{chapter}": f"labkit.compat.{package}.nb{chapter}"
@@ -209,16 +271,16 @@ MOVED_NAMES = {
     "labkit": _INVARIANT_NAMES,
     "locklab.engine.invariants.builtin": _INVARIANT_NAMES,
     "labkit.__main__": dict.fromkeys(_COMMAND_NAMES, "locklab.command.commands"),
-    "labkit.cases": dict.fromkeys(("Case", "FAULTS", "every", "named", "of"), "locklab.faults"),
-    "labkit.cases.gap": {"look_then_take": "locklab.faults.random_arrivals:get_then_set"},
+    "labkit.cases": dict.fromkeys(("Case", "FAULTS", "every", "named", "of"), "lockcourse.bugs"),
+    "labkit.cases.gap": {"look_then_take": "lockcompat.bugs.random_arrivals:get_then_set"},
     "labkit.decision": dict.fromkeys(("Checklist", "checklist"), "labkit.checklist_widget"),
-    "labkit.questions": dict.fromkeys(("asked", "every"), "labkit.compat.questions"),
+    "lockcourse.questions": dict.fromkeys(("asked", "every"), "lockcompat.notebooks.questions"),
     "labkit.resources.connection": {"sqlite": "locklab.stores"},
     "labkit.scheduler": {"be_the_scheduler": "labkit.stepper"},
     "labkit.servers.server": {"ServerGone": "locklab.servers"},
-    "labkit.show.libraries": {"traps": "locklab.faults.redis_py"},
-    "labkit.site": {"build": "locklab.command.build_site"},
-    "labkit.ttl.reading": {"example_durations": "locklab.ttl.calculation"},
+    "labkit.show.libraries": {"traps": "lockcourse.bugs.redis_py"},
+    "labkit.site": {"build": "lockcourse.site.build_site"},
+    "labkit.ttl.reading": {"example_durations": "lockcourse.ttl.calculation"},
     "locklab.engine.evidence": {
         "Rule": "locklab.engine.invariants.vacuity:KeyScope",
         "TAKEN": "locklab.engine.invariants.vacuity:CONTENDED",
@@ -232,106 +294,108 @@ MOVED_NAMES = {
     },
     "locklab.engine.machine": {"Machine": "locklab.engine.search.state_space:StateSpace"},
     "locklab.engine.model.commands": {"Words": "locklab.engine.model.commands:Argv"},
-    "labkit.exercises.marking": {
-        "mark_repair": "labkit.exercises.marking:mark_fix",
-        "with_price": "labkit.exercises.marking:with_command_count",
-        "somebody_is_done": "labkit.exercises.marking:some_worker_finishes",
+    "lockcourse.exercises.marking": {
+        "mark_repair": "lockcourse.exercises.marking:mark_fix",
+        "with_price": "lockcourse.exercises.marking:with_command_count",
+        "somebody_is_done": "lockcourse.exercises.marking:some_worker_finishes",
     },
     "locklab.command.commands": {"nothing": "locklab.command.commands:no_arguments"},
     "locklab.command.install_hints": {
         "how_to_add": "locklab.command.install_hints:install_command"
     },
-    "locklab.decision.evidence": {"Shown": "locklab.decision.evidence:EvidenceItem"},
-    "locklab.decision.panel": {"stored": "locklab.decision.panel:static_html"},
+    "lockcourse.checklist.evidence": {"Shown": "lockcourse.checklist.evidence:EvidenceItem"},
+    "lockcourse.checklist.panel": {"stored": "lockcourse.checklist.panel:static_html"},
     "locklab.drawing.stepper.bounded_space": {
         "Game": "locklab.drawing.stepper.bounded_space:BoundedSpace"
     },
     "locklab.drawing.stepper.page": {"stored": "locklab.drawing.stepper.page:store_rows"},
-    "locklab.faults.audit.report": {
-        "Card": "locklab.faults.audit.report:AuditReport",
-        "card_of": "locklab.faults.audit.report:audit_worker",
+    "lockcompat.audit.report": {
+        "Card": "lockcompat.audit.report:AuditReport",
+        "card_of": "lockcompat.audit.report:audit_worker",
     },
-    "locklab.faults.cases.fencing": {
-        "counted_twice": "locklab.faults.cases.fencing:setup_duplicate_token",
-        "money_is_right": "locklab.faults.cases.fencing:balance_matches_withdrawals",
-        "taking": "locklab.faults.cases.fencing:withdrawal_worker",
-        "right": "locklab.faults.cases.fencing:fenced_worker",
-        "raise_then_read": "locklab.faults.cases.fencing:advance_fence_then_read",
+    "lockcourse.bugs.cases.fencing": {
+        "counted_twice": "lockcourse.bugs.cases.fencing:setup_duplicate_token",
+        "money_is_right": "lockcourse.bugs.cases.fencing:balance_matches_withdrawals",
+        "taking": "lockcourse.bugs.cases.fencing:withdrawal_worker",
+        "right": "lockcourse.bugs.cases.fencing:fenced_worker",
+        "raise_then_read": "lockcourse.bugs.cases.fencing:advance_fence_then_read",
     },
-    "locklab.faults.cases.lock_loss": {
-        "numbered_by_the_database": "locklab.faults.cases.lock_loss:database_fenced_worker"
+    "lockcourse.bugs.cases.lock_loss": {
+        "numbered_by_the_database": "lockcourse.bugs.cases.lock_loss:database_fenced_worker"
     },
-    "locklab.faults.cases.mariadb": {
-        "lost": "locklab.faults.cases.mariadb:count_lost_updates",
-        "looking_first": "locklab.faults.cases.mariadb:read_before_lock_worker",
+    "lockcourse.bugs.cases.mariadb": {
+        "lost": "lockcourse.bugs.cases.mariadb:count_lost_updates",
+        "looking_first": "lockcourse.bugs.cases.mariadb:read_before_lock_worker",
     },
-    "locklab.faults.cases.transactions": {
-        "the_report_is_written": "locklab.faults.cases.transactions:report_is_written",
-        "patiently": "locklab.faults.cases.transactions:execute_with_retry",
+    "lockcourse.bugs.cases.transactions": {
+        "the_report_is_written": "lockcourse.bugs.cases.transactions:report_is_written",
+        "patiently": "lockcourse.bugs.cases.transactions:execute_with_retry",
     },
-    "locklab.faults.cases.enforcement": {
-        "look_then_pay": "locklab.faults.cases.enforcement:check_then_pay"
+    "lockcourse.bugs.cases.enforcement": {
+        "look_then_pay": "lockcourse.bugs.cases.enforcement:check_then_pay"
     },
-    "locklab.faults.cases.renewal_threads": {
-        "Helper": "locklab.faults.cases.renewal_threads:RenewalThread"
+    "lockcourse.bugs.cases.renewal_threads": {
+        "Helper": "lockcourse.bugs.cases.renewal_threads:RenewalThread"
     },
-    "locklab.faults.cases.renewing": {
-        "right": "locklab.faults.cases.renewing:renew_with_owner_check",
-        "overwriting": "locklab.faults.cases.renewing:renew_with_set_xx",
-        "setting": "locklab.faults.cases.renewing:renew_with_set",
+    "lockcourse.bugs.cases.renewing": {
+        "right": "lockcourse.bugs.cases.renewing:renew_with_owner_check",
+        "overwriting": "lockcourse.bugs.cases.renewing:renew_with_set_xx",
+        "setting": "lockcourse.bugs.cases.renewing:renew_with_set",
     },
-    "locklab.faults.cases.tickets": {
-        "the_lock": "locklab.faults.cases.tickets:concert_lock",
-        "claiming": "locklab.faults.cases.tickets:reserving_buyer",
-        "tried": "locklab.faults.cases.tickets:describe_throughput",
+    "lockcourse.bugs.cases.tickets": {
+        "the_lock": "lockcourse.bugs.cases.tickets:concert_lock",
+        "claiming": "lockcourse.bugs.cases.tickets:reserving_buyer",
+        "tried": "lockcourse.bugs.cases.tickets:describe_throughput",
     },
-    "locklab.faults.audit.adapters": {"bring": "locklab.faults.audit.adapters:audit_lock"},
+    "lockcompat.audit.adapters": {"bring": "lockcompat.audit.adapters:audit_lock"},
     "locklab.servers.lossy_proxy": {"losing": "locklab.servers.lossy_proxy:drop_reply"},
-    "locklab.faults.audit": {"bring": "locklab.faults.audit:audit_lock"},
+    "lockcompat.audit": {"bring": "lockcompat.audit:audit_lock"},
     "locklab.servers": {"losing": "locklab.servers:drop_reply"},
-    "locklab.faults.lease": {"Stay": "locklab.faults.lease:CriticalSection"},
-    "locklab.faults.scorecard": {"Line": "locklab.faults.scorecard:CaseResult"},
-    "locklab.faults.ways": {
-        "Line": "locklab.faults.ways:Measurement",
-        "Ways": "locklab.faults.ways:TechniqueTable",
+    "lockcourse.bugs.lease": {"Stay": "lockcourse.bugs.lease:CriticalSection"},
+    "lockcourse.bugs.scorecard": {"Line": "lockcourse.bugs.scorecard:CaseResult"},
+    "lockcompat.bugs.ways": {
+        "Line": "lockcompat.bugs.ways:Measurement",
+        "Ways": "lockcompat.bugs.ways:TechniqueTable",
     },
-    "locklab.site": {"graph_of": "locklab.site:build_graph"},
-    "locklab.site.graph": {"graph_of": "locklab.site.graph:build_graph"},
-    "locklab.site.chapters": {"TAUGHT": "locklab.site.chapters:CHAPTERS"},
-    "labkit.workbook.files": {"write_atomically": "locklab.engine.model.writing"},
-    "locklab.ttl.files.text": {"write_new": "locklab.engine.model.writing"},
-    "locklab.ttl.files.typed": {
-        "number_from": "locklab.ttl.files.typed:parse_number",
-        "duration_from": "locklab.ttl.files.typed:parse_duration",
+    "lockcourse.site": {"graph_of": "lockcourse.site:build_graph"},
+    "lockcourse.site.graph": {"graph_of": "lockcourse.site.graph:build_graph"},
+    "lockcourse.site.chapters": {"TAUGHT": "lockcourse.site.chapters:CHAPTERS"},
+    "lockcourse.workbook.files": {"write_atomically": "locklab.engine.model.writing"},
+    "lockcourse.ttl.files.text": {"write_new": "locklab.engine.model.writing"},
+    "lockcourse.ttl.files.typed": {
+        "number_from": "lockcourse.ttl.files.typed:parse_number",
+        "duration_from": "lockcourse.ttl.files.typed:parse_duration",
     },
-    "locklab.faults.rules": {
-        "one_writer_per_number": "locklab.faults.rules:one_writer_per_token",
-        "in_order_of_grants": "locklab.faults.rules:writes_in_acquisition_order",
-        "reported": "locklab.faults.rules:event_occurred",
+    "lockcourse.bugs.rules": {
+        "one_writer_per_number": "lockcourse.bugs.rules:one_writer_per_token",
+        "in_order_of_grants": "lockcourse.bugs.rules:writes_in_acquisition_order",
+        "reported": "lockcourse.bugs.rules:event_occurred",
     },
-    "locklab.faults.workers": {
-        "what_can_be_left": "locklab.faults.workers:possible_balances",
-        "by_hand": "locklab.faults.workers:raw_lock_worker",
-        "leased": "locklab.faults.workers:lease_lock",
-        "right": "locklab.faults.workers:correct_worker",
-        "using": "locklab.faults.workers:lock_worker",
+    "lockcourse.bugs.workers": {
+        "what_can_be_left": "lockcourse.bugs.workers:possible_balances",
+        "by_hand": "lockcourse.bugs.workers:raw_lock_worker",
+        "leased": "lockcourse.bugs.workers:lease_lock",
+        "right": "lockcourse.bugs.workers:correct_worker",
+        "using": "lockcourse.bugs.workers:lock_worker",
     },
-    "locklab.tests_to_copy": {
-        "test_only_one_gets_in": ("locklab.tests_to_copy:test_mutual_exclusion_without_faults"),
+    "lockcompat.audit.tests_to_copy": {
+        "test_only_one_gets_in": (
+            "lockcompat.audit.tests_to_copy:test_mutual_exclusion_without_faults"
+        ),
         "test_a_process_that_ends_before_the_release_blocks_nobody_for_ever": (
-            "locklab.tests_to_copy:test_lock_expires_after_a_crash"
+            "lockcompat.audit.tests_to_copy:test_lock_expires_after_a_crash"
         ),
         "test_nobody_goes_in_without_an_answer": (
-            "locklab.tests_to_copy:test_mutual_exclusion_with_lost_messages"
+            "lockcompat.audit.tests_to_copy:test_mutual_exclusion_with_lost_messages"
         ),
         "test_nobody_goes_in_while_the_server_is_down": (
-            "locklab.tests_to_copy:test_mutual_exclusion_during_an_outage"
+            "lockcompat.audit.tests_to_copy:test_mutual_exclusion_during_an_outage"
         ),
         "test_a_late_worker_does_not_release_the_lock_of_the_next_one": (
-            "locklab.tests_to_copy:test_stale_holder_cannot_release"
+            "lockcompat.audit.tests_to_copy:test_stale_holder_cannot_release"
         ),
         "test_when_the_lease_ends_during_the_work_the_late_write_is_refused": (
-            "locklab.tests_to_copy:test_stale_write_is_rejected"
+            "lockcompat.audit.tests_to_copy:test_stale_write_is_rejected"
         ),
     },
 }
@@ -343,7 +407,7 @@ RENAMED_MEMBERS = {
     },
     "locklab.engine.model.trace": {"Trace": {"letters": "worker_names"}},
     "locklab.engine.search.state_space": {"StateSpace": {"letters": "worker_names"}},
-    "labkit.exercises.marking": {
+    "lockcourse.exercises.marking": {
         "Criterion": {
             "fails": "feedback",
             "work": "requires_progress",
@@ -369,7 +433,7 @@ RENAMED_MEMBERS = {
         "Span": {"who": "workers"},
         "Write": {"who": "worker", "number": "fencing_token"},
     },
-    "locklab.faults.contention": {
+    "lockcourse.bugs.contention": {
         "Contention": {
             "came": "arrivals",
             "late": "expired_leases",
@@ -387,7 +451,7 @@ RENAMED_MEMBERS = {
             "late": "lease_expired",
         },
     },
-    "locklab.faults.lease": {
+    "lockcourse.bugs.lease": {
         "Run": {"stays": "sections", "together": "overlaps", "ends": "end_ms"},
         "CriticalSection": {
             "who": "worker",
@@ -397,8 +461,8 @@ RENAMED_MEMBERS = {
             "late": "is_stale",
         },
     },
-    "locklab.faults.redis_py": {"Trap": {"instead": "fix", "seen": "outcome"}},
-    "locklab.faults.scorecard": {
+    "lockcourse.bugs.redis_py": {"Trap": {"instead": "fix", "seen": "outcome"}},
+    "lockcourse.bugs.scorecard": {
         "CaseResult": {
             "found": "exploration",
             "problem": "error",
@@ -412,7 +476,7 @@ RENAMED_MEMBERS = {
             "remark": "baseline_note",
         },
     },
-    "locklab.faults.ways": {
+    "lockcompat.bugs.ways": {
         "Measurement": {"found": "exploration", "met": "event_counts"},
         "TechniqueTable": {"mine": "predicted_ranking"},
     },
@@ -422,7 +486,7 @@ RENAMED_MEMBERS = {
         "LockStore": {"place": "address"},
     },
     "locklab.servers.server": {"Server": {"another": "start_extra", "beside": "extra_server"}},
-    "locklab.ttl.calculation": {
+    "lockcourse.ttl.calculation": {
         "Row": {
             "outlasting": "expired_runs",
             "a_day": "expiries_per_day",
@@ -430,11 +494,11 @@ RENAMED_MEMBERS = {
             "a_day_high": "expiries_per_day_high",
         }
     },
-    "locklab.ttl.files.entries": {"Entries": {"words": "raw_values"}},
-    "locklab.ttl.files.durations": {
+    "lockcourse.ttl.files.entries": {"Entries": {"words": "raw_values"}},
+    "lockcourse.ttl.files.durations": {
         "Durations": {"ask": "raise_if_unconfirmed", "doubts": "warnings"}
     },
-    "locklab.faults.case": {
+    "lockcourse.bugs.case": {
         "Case": {
             "broken": "violation_counts",
             "met": "coverage_counts",

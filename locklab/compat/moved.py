@@ -40,7 +40,7 @@ def forward_names(module: ModuleType, old_name: str) -> None:
             path, _, renamed = location.partition(":")
             return getattr(importlib.import_module(path), renamed or name)
         submodule = f"{old_name}.{name}"
-        if submodule in MOVED:
+        if new_name(submodule) not in (None, f"{module.__name__}.{name}"):
             return importlib.import_module(submodule)
         contents = BECAME_PACKAGE.get(old_name)
         if contents and not name.startswith("__") and not importlib.util.find_spec(submodule):

@@ -24,7 +24,7 @@ from locklab.engine.model.timestamps import starting_at
 from locklab.engine.model.trace import Trace
 from locklab.engine.runtime import time_limit
 from locklab.programs.controller import Controller
-from locklab.programs.reaper import run_folder
+from locklab.programs.isolation.reaper import run_folder
 from locklab.programs.recorded_path import RecordedPath, find_path
 from locklab.programs.reply_tree import Node, repeat_step
 from locklab.programs.worker import ExternalWorker

@@ -24,16 +24,18 @@ from pathlib import Path
 
 from locklab.engine.model.formatting import strip_terminal_codes
 from locklab.engine.runtime import time_limit
-from locklab.programs import clock, php_sessions, reaper, seccomp
 from locklab.programs.capture import STILL_PARSING, Capture, OutputLimiter, line_batches
-from locklab.programs.clock import Clock, Wait
-from locklab.programs.database_env import database_environment
-from locklab.programs.http_proxy import stub_environment
+from locklab.programs.determinism import clock
+from locklab.programs.determinism.clock import Clock, Wait
+from locklab.programs.determinism.seeding import RandomSource
+from locklab.programs.isolation import reaper, seccomp
+from locklab.programs.isolation.policy import Policy
+from locklab.programs.isolation.sandbox import Sandbox
+from locklab.programs.isolation.shared_files import Run
 from locklab.programs.markers import MARKER_PREFIX, may_be_event
-from locklab.programs.policy import Policy
-from locklab.programs.sandbox import Sandbox
-from locklab.programs.seeding import RandomSource
-from locklab.programs.shared_files import Run
+from locklab.programs.php import php_sessions
+from locklab.programs.proxies.database_env import database_environment
+from locklab.programs.proxies.http_proxy import stub_environment
 from locklab.stores.http_stub import HttpStub
 
 _TAIL_LINES, _SUMMARY_LINES = 8, 3

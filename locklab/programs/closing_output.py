@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from locklab.engine.invariants.outcome.conflicts import is_refusal
+from locklab.engine.invariants.serial.outcome.conflicts import is_refusal
 from locklab.engine.model.commands import Command, Pending, Reply
 from locklab.programs.markers import MARKER_PREFIX
 

@@ -40,15 +40,15 @@ from locklab.engine.model.errors import (
 )
 from locklab.engine.redis.versions import REDIS_7
 from locklab.engine.runtime import time_limit
-from locklab.programs import clock
 from locklab.programs.capture import time_limited
 from locklab.programs.child_process import ChildProcess
-from locklab.programs.http_proxy import HttpProxy, TimedOutInPause
+from locklab.programs.determinism import clock
+from locklab.programs.determinism.random_values import ValueMap
+from locklab.programs.determinism.seeding import NameCollision
 from locklab.programs.markers import MarkerEvent, parse_events
-from locklab.programs.parallel_reads import is_read
-from locklab.programs.random_values import ValueMap
-from locklab.programs.redis_proxy import RedisProxy
-from locklab.programs.seeding import NameCollision
+from locklab.programs.proxies.http_proxy import HttpProxy, TimedOutInPause
+from locklab.programs.proxies.parallel_reads import is_read
+from locklab.programs.proxies.redis_proxy import RedisProxy
 from locklab.stores.sql_commands import extract_values, without_types
 
 #: Seconds that a program may take from a reply to its next command.

@@ -17,9 +17,9 @@ from typing import Any
 
 from locklab.engine.model.commands import Command, Ended, Reply
 from locklab.engine.model.errors import NondeterminismError, NotModelled
-from locklab.programs import random_values
 from locklab.programs.controller import Action, Controller
-from locklab.programs.encoded_values import decode
+from locklab.programs.determinism import random_values
+from locklab.programs.determinism.encoded_values import decode
 from locklab.programs.seeded_tokens import Step, TokenFinder
 
 #: How many processes to keep suspended per tree. Each one can save a replay from the root.

@@ -12,9 +12,15 @@ from typing import NamedTuple
 from locklab.engine.model.commands import Reply
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.runtime.time_limit import OutOfTime
-from locklab.programs import seeding
 from locklab.programs.controller import Action, Controller
-from locklab.programs.random_values import MEASURED, RANDOM, UNEXPLAINED, Difference, differences
+from locklab.programs.determinism import seeding
+from locklab.programs.determinism.random_values import (
+    MEASURED,
+    RANDOM,
+    UNEXPLAINED,
+    Difference,
+    differences,
+)
 
 
 class Step(NamedTuple):

@@ -17,11 +17,11 @@ from locklab.programs.capture import OutputLimiter
 from locklab.programs.child_process import ChildProcess, defer_sigint
 from locklab.programs.command_line import parse_command
 from locklab.programs.controller import Controller
-from locklab.programs.endpoints import parse_endpoints
-from locklab.programs.random_values import ValueMap
-from locklab.programs.reaper import run_folder
-from locklab.programs.seeding import NameCollision, RandomSource
-from locklab.programs.setup_policy import SetupPolicy
+from locklab.programs.determinism.random_values import ValueMap
+from locklab.programs.determinism.seeding import NameCollision, RandomSource
+from locklab.programs.isolation.endpoints import parse_endpoints
+from locklab.programs.isolation.reaper import run_folder
+from locklab.programs.isolation.setup_policy import SetupPolicy
 from locklab.stores.http_stub import OK, HttpRequest, HttpStub
 from locklab.stores.migration import Migration, Recorder
 
@@ -97,7 +97,9 @@ class SetupCommands:
         cleanup.callback(self._policy.files.close)
         make_sql_proxy = None
         if database:
-            from locklab.programs.setup_proxies import PROXIES  # the drivers are slow to import
+            from locklab.programs.proxies.setup_proxies import (
+                PROXIES,  # the drivers are slow to import
+            )
 
             make_sql_proxy = partial(PROXIES[database.protocol_name], database)
             cleanup.callback(database.close)

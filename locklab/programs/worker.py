@@ -26,22 +26,23 @@ from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.redis.store import FakeRedis
 from locklab.engine.redis.versions import REDIS_7
 from locklab.engine.runtime.handles import Me
-from locklab.programs import clock, clock_use, seccomp
 from locklab.programs.capture import OutputLimiter
 from locklab.programs.child_process import ChildProcess, defer_sigint
 from locklab.programs.closing_output import ClosingOutput
 from locklab.programs.command_line import parse_command
 from locklab.programs.controller import Action, ConnectionProxy, Controller
-from locklab.programs.endpoints import Endpoint, parse_endpoints
-from locklab.programs.http_proxy import TimedOutInPause
-from locklab.programs.loaded_files import LoadedFiles
-from locklab.programs.parallel_reads import ParallelReads
-from locklab.programs.php_settings import Opcache
-from locklab.programs.policy import Policy
-from locklab.programs.random_values import ValueMap
-from locklab.programs.reaper import run_folder
+from locklab.programs.determinism import clock, clock_use
+from locklab.programs.determinism.random_values import ValueMap
+from locklab.programs.determinism.seeding import NameCollision, RandomSource
+from locklab.programs.isolation import seccomp
+from locklab.programs.isolation.endpoints import Endpoint, parse_endpoints
+from locklab.programs.isolation.policy import Policy
+from locklab.programs.isolation.reaper import run_folder
+from locklab.programs.php.loaded_files import LoadedFiles
+from locklab.programs.php.php_settings import Opcache
+from locklab.programs.proxies.http_proxy import TimedOutInPause
+from locklab.programs.proxies.parallel_reads import ParallelReads
 from locklab.programs.reply_tree import Node, ReplyTree
-from locklab.programs.seeding import NameCollision, RandomSource
 from locklab.stores.http_stub import HttpStub
 
 if TYPE_CHECKING:

@@ -53,7 +53,7 @@ def verified_on(programs: Programs, servers: Sequence[Server] | None = None) -> 
     """Replay each program's schedules on every server that supports its commands.
 
     Args:
-        programs: (worker, setup, schedules) by name, such as `locklab.faults.ladder.RUNGS`.
+        programs: (worker, setup, schedules) by name, such as `lockcourse.bugs.ladder.RUNGS`.
         servers: defaults to one server of each available kind.
 
     Raises:

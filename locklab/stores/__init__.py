@@ -12,7 +12,6 @@ Resources:
     mysql/            a real MariaDB or MySQL server
     postgresql/       a real PostgreSQL server
     external_service  a service with optional fencing, idempotency keys and lookups
-    object_store      versioned files or objects
     extra_redis       additional Redis servers
 
 Database support:
@@ -35,7 +34,6 @@ Database support:
     timeouts          PostgreSQL's timeouts in virtual time
     transient_locks   NOWAIT and SKIP LOCKED conflicts with autocommit statements
     server_process    starting and cleaning up private servers
-    busy_timeout      a real-time demonstration of SQLite's busy timeout
 """
 
 from typing import TYPE_CHECKING

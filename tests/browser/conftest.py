@@ -23,8 +23,8 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import Browser, Page, sync_playwright
 
-from labkit.workbook import opening
-from labkit.workbook.copies import strip_outputs
+from lockcourse.workbook import opening
+from lockcourse.workbook.copies import strip_outputs
 from locklab.command.checkup import chromium
 from tests.browser.firefox import Firefox, firefox
 from tests.project.source import ROOT

@@ -10,9 +10,9 @@ from urllib.request import url2pathname
 import pytest
 from playwright.sync_api import expect
 
-from labkit.book.build import build
-from labkit.book.contents import manual_order
-from locklab.command import previews
+from lockcourse.book.build import build
+from lockcourse.book.contents import manual_order
+from lockcourse.site import previews
 from tests.browser.helpers import complaints
 from tests.project.source import ROOT
 

@@ -7,11 +7,11 @@ from urllib.parse import urlencode
 import pytest
 from playwright.sync_api import expect
 
-from locklab.command.build_site import decision
+from lockcourse.site.build_site import decision
 from tests.browser.helpers import WEBHOOK, answer_checklist, complaints
 
 pytestmark = pytest.mark.browser
-OLD_RECORD = Path(__file__).parents[1] / "decision" / "saved" / "model-2.json"
+OLD_RECORD = Path(__file__).parents[1] / "lockcourse/checklist/saved/model-2.json"
 OLD_LINK = "name=Tickets&shape=guard&scope=one_db&held=no&would_help=D02&confirmed=OWN_ROW_ONLY"
 
 

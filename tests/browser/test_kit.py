@@ -5,8 +5,8 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from labkit.kit.build import build
-from labkit.kit.chapter import Chapter
+from lockcourse.kit.build import build
+from lockcourse.kit.chapter import Chapter
 from tests.browser.helpers import complaints
 from tests.notebooks.contents import NOTEBOOKS
 

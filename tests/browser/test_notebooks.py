@@ -44,7 +44,7 @@ def test_notebook_runs_without_errors(open_notebook, name):
 DOLLARS = """
 from IPython.display import HTML
 from labkit import be_the_scheduler, mutual_exclusion
-from locklab.decision import decide, record
+from lockcourse.checklist import decide, record
 
 def job(me):
     me.redis.set("$k$", 1)

@@ -6,14 +6,14 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from locklab import LabkitError, faults
-from locklab.command import build_site, previews
+from lockcourse import bugs as faults
+from lockcourse.site import build_graph, build_site, previews
+from locklab import LabkitError
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.model import Stepper
 from locklab.drawing.stepper.page import rows, store_rows
 from locklab.drawing.timeline import timeline
 from locklab.engine.model.schedule import Schedule
-from locklab.site import build_graph
 from tests.browser.helpers import complaints
 
 pytestmark = pytest.mark.browser

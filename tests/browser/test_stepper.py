@@ -9,7 +9,7 @@ from tests.browser.helpers import complaints, notebook
 pytestmark = pytest.mark.browser
 
 SCHEDULER = """
-from locklab.faults import named
+from lockcourse.bugs import named
 from labkit import be_the_scheduler
 
 case = named("late-delete")

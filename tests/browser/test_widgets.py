@@ -2,7 +2,7 @@
 
 import pytest
 
-from locklab.faults.snippets import CLOSING
+from lockcourse.bugs.snippets import CLOSING
 from tests.browser.helpers import complaints, notebook
 
 pytestmark = pytest.mark.browser
@@ -11,7 +11,7 @@ CELLS = (
     "from labkit import contention_sliders\n"
     "contention_sliders(arrivals_per_s=8, hold_ms=50, budget_ms=2_000)",
     "from labkit import ttl_chooser\nttl_chooser()",
-    "from locklab.faults import named\nfrom labkit import be_the_scheduler\n"
+    "from lockcourse.bugs import named\nfrom labkit import be_the_scheduler\n"
     "be_the_scheduler(named('late-delete'), schedule='AAtBA')",
     "from labkit import predict\npredict('Who is inside?', ['A', 'B'], answer='A')",
     "from labkit import checklist\nchecklist()",

@@ -1,5 +1,5 @@
 """Reuse the real-database fixture of the decision tests."""
 
-from tests.decision.conftest import real
+from tests.lockcourse.checklist.conftest import real
 
 __all__ = ["real"]

@@ -8,8 +8,8 @@ from urllib.parse import urlsplit
 import pytest
 
 from locklab.servers import drop_reply, running
+from tests.locklab.programs.test_page import blocks
 from tests.php_stacks import current_php
-from tests.programs.test_page import blocks
 
 pytestmark = [pytest.mark.server, pytest.mark.needs("current-php")]
 

@@ -5,8 +5,8 @@ import json
 import pytest
 
 from labkit.merging import NO, YES, merge_or_not
-from locklab.faults.snippets import CLOSING, OPENING
-from locklab.site.quiz import explanation
+from lockcourse.bugs.snippets import CLOSING, OPENING
+from lockcourse.site.quiz import explanation
 
 #: A perfect score, as saved by every released version.
 SAVED = {

@@ -6,6 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from lockcourse.bugs import every
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.model import Stepper
 from locklab.drawing.stepper.options import Keys, Option
@@ -15,7 +16,6 @@ from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.replay import replay
-from locklab.faults import every
 from tests.labkit.traces import account, ask_twice, constant_value, look_then_take, sampled
 
 CASES = list(every())

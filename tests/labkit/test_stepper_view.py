@@ -7,10 +7,10 @@ import pytest
 
 from labkit import stepper
 from labkit.stepper import be_the_scheduler
+from lockcourse.bugs import every, named
 from locklab.drawing.svg import escape
 from locklab.engine.invariants.builtin import mutual_exclusion
 from locklab.engine.model.errors import LabkitError
-from locklab.faults import every, named
 from tests.labkit.traces import (
     account,
     ask_twice,

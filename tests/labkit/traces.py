@@ -3,6 +3,7 @@
 import pytest
 import redis
 
+from lockcourse.bugs import named
 from locklab.engine.invariants.builtin import (
     freed_after_crash,
     mutual_exclusion,
@@ -10,7 +11,6 @@ from locklab.engine.invariants.builtin import (
     only_the_owner_releases,
 )
 from locklab.engine.replay import replay, simulate
-from locklab.faults import named
 
 RELEASE = """-- compare and delete
 if redis.call("GET", KEYS[1]) == ARGV[1] then return redis.call("DEL", KEYS[1]) end

@@ -8,8 +8,8 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from tests.decision.conftest import one_redis, real, redis_server
 from tests.faulty_proxy import FaultyProxy
+from tests.lockcourse.checklist.conftest import one_redis, real, redis_server
 from tests.php_stacks import current_php
 
 __all__ = ["one_redis", "real", "redis_server"]

@@ -12,16 +12,16 @@ from types import ModuleType
 
 import pytest
 
-from labkit.exercises.marking import Mark
-from labkit.kit.chapter import Chapter
-from labkit.kit.solved import solved
 from labkit.predicting import PREDICTIONS
 from labkit.recorded import MODE_VARIABLE, LabelledOutput
+from lockcourse.exercises.marking import Mark
+from lockcourse.kit.chapter import Chapter
+from lockcourse.kit.solved import solved
 from locklab.servers import running
 from locklab.servers.live_replay import replay_trace
 from locklab.stores.mysql import installation
+from tests.locklab.servers.recording import recorded
 from tests.notebooks.contents import NOTEBOOKS, cells, fenced
-from tests.servers.recording import recorded
 
 SOLUTION = re.compile(r"(?s)<summary>Solution.*?</details>")
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from labkit import exercises
+from lockcourse import exercises
 from tests.notebooks.contents import block
 from tests.notebooks.listings import listing
 

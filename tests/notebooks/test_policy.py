@@ -51,7 +51,7 @@ def test_php_blocks_have_the_opening_tag_that_jupyter_needs_to_highlight_them():
 
 
 def test_chapter_02_shows_the_same_call_redis_as_the_checklist():
-    include = (ROOT / "locklab/decision/code/includes/call_redis.php").read_text("utf-8")
+    include = (ROOT / "lockcourse/checklist/code/includes/call_redis.php").read_text("utf-8")
     assert block("02", "function callRedis") == include.removeprefix("<?php\n\n")
 
 

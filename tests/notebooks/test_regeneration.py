@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from labkit.workbook.regenerate import rerun
+from lockcourse.workbook.regenerate import rerun
 from tests.notebooks.rules import Notebook, cells
 
 FOLDER = Path(__file__).resolve().parents[2] / "notebooks"

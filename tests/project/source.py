@@ -1,15 +1,15 @@
-"""List the project's files, and analyze the imports and functions of its two packages."""
+"""List the project's files, and analyze the imports and functions of its packages."""
 
 import ast
 import io
-import re
 import subprocess
 import tokenize
 from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-LOCKLAB, LABKIT = ROOT / "locklab", ROOT / "labkit"
+LOCKLAB = ROOT / "locklab"
+PACKAGES = ("labkit", "lockcourse", "locklab", "lockcompat")
 
 
 def project_files() -> list[Path]:
@@ -25,46 +25,7 @@ def project_files() -> list[Path]:
 
 
 def modules() -> list[Path]:
-    return sorted([*LOCKLAB.rglob("*.py"), *LABKIT.rglob("*.py")])
-
-
-def room_of(module: Path) -> str:
-    """The subpackage or top module of locklab that a file belongs to: `engine`, `locks`, ..."""
-    return module.relative_to(LOCKLAB).parts[0].removesuffix(".py")
-
-
-def import_table(docstring: str) -> dict[str, set[str]]:
-    """The table of allowed imports: lines like `faults -> locks stores engine`."""
-    lines = re.findall(r"(?m)^[ \t]+(\w+)[ \t]*->[ \t]*([\w \t]*)$", docstring)
-    return {part: set(allowed.split()) for part, allowed in lines}
-
-
-def imported_rooms(code: str, package: str) -> Iterator[str]:
-    """The rooms of locklab that this code imports, and "labkit" if it imports that.
-
-    `package` is where its dots start from.
-    """
-    for node in ast.walk(ast.parse(code)):
-        if isinstance(node, ast.Import):
-            names = [alias.name for alias in node.names]
-        elif isinstance(node, ast.ImportFrom):
-            names = [f"{_base(node, package)}.{alias.name}" for alias in node.names]
-        else:
-            continue
-        for name in names:
-            first, _, rest = name.partition(".")
-            if first == "locklab":
-                yield rest.partition(".")[0]
-            elif first == "labkit":
-                yield first
-
-
-def _base(node: ast.ImportFrom, package: str) -> str:
-    """The module that `from ... import` names, its leading dots resolved."""
-    if not node.level:
-        return node.module or ""
-    above = package.split(".")[: len(package.split(".")) - node.level + 1]
-    return ".".join([*above, node.module] if node.module else above)
+    return sorted(path for package in PACKAGES for path in (ROOT / package).rglob("*.py"))
 
 
 def lines_of_code(code: str) -> set[int]:

@@ -47,6 +47,6 @@ def test_the_private_apis_that_we_use_exist_in_the_oldest_packages(tmp_path):
         # The project's own options need plugins that this environment does not have.
         arguments=[
             "--override-ini=addopts=--import-mode=importlib",
-            "tests/engine/redis/test_private_apis.py",
+            "tests/locklab/engine/redis/test_private_apis.py",
         ],
     )

@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.project.source import ROOT, project_files
-from tests.project.test_copies import links
+from tests.lockcourse.workbook.test_copies import links
+from tests.project.source import PACKAGES, ROOT, project_files
 from tests.project.test_images import empty_environment, uv
 
 pytestmark = pytest.mark.needs("downloads")
@@ -82,8 +82,8 @@ def unpacked(built: Path, tmp_path_factory) -> Path:
 def files_of_the_packages() -> set[str]:
     """Modules, data and notebooks, as git keeps them, and where the wheel has them."""
     kept = {p.relative_to(ROOT).as_posix() for p in project_files()}
-    return {name for name in kept if name.startswith(("locklab/", "labkit/"))} | {
-        f"labkit/workbook/{name}" for name in kept if name.startswith(WORKBOOK)
+    return {name for name in kept if name.partition("/")[0] in PACKAGES} | {
+        f"lockcourse/workbook/{name}" for name in kept if name.startswith(WORKBOOK)
     }
 
 
@@ -107,7 +107,7 @@ def test_the_sdist_contains_the_project_and_no_local_files(unpacked):
         "conftest.py",
         "README.md",
         "LICENSE",
-        "labkit",
+        *PACKAGES,
         "notebooks",
         "tests",
         "environment.yml",

@@ -6,13 +6,13 @@ import importlib
 import pytest
 
 import locklab
-from tests.project.source import ROOT
+from tests.project.source import PACKAGES, ROOT
 
 PROMPT = ">>> "
 SLOW = "locklab.programs.worker"  # it starts programs
 MODULES = sorted(
     ".".join(path.relative_to(ROOT).with_suffix("").parts)
-    for package in ("locklab", "labkit")
+    for package in PACKAGES
     for path in (ROOT / package).rglob("*.py")
     if PROMPT in path.read_text("utf-8")
 )
@@ -20,7 +20,7 @@ HARD = (
     "locklab.engine.search.state_space",
     "locklab.engine.search.reply_tree",
     "locklab.stores.sessions",
-    "locklab.programs.clock",
+    "locklab.programs.determinism.clock",
 )
 
 

@@ -17,7 +17,7 @@ from tests.project.packages import (
     pip_packages,
     requirements,
 )
-from tests.project.source import ROOT, modules
+from tests.project.source import PACKAGES, ROOT, modules
 
 PLAN = {"jupyterlab", "redis", "fakeredis", "ipywidgets", "matplotlib", "nbval"}
 CONDA_FILES = ("environment.yml", "binder/environment.yml")
@@ -97,12 +97,12 @@ def imported(code: str) -> set[str]:
 def test_every_imported_package_is_a_declared_dependency():
     project = tomllib.loads(text_of("pyproject.toml"))["project"]
     asked = {r.name.replace("-", "_") for r in requirements(project, "workbook")}
-    known = asked | {"labkit", "locklab", *sys.stdlib_module_names}
+    known = asked | {*PACKAGES, *sys.stdlib_module_names}
     # They come with ipywidgets and nbclient, and are the same project.
     known |= {"IPython", "traitlets"}
     optional = {r.name.replace("-", "_") for r in requirements(project, "servers")}
     extras = {
-        ROOT / "labkit" / name: {r.name for r in requirements(project, name)}
+        ROOT / "lockcourse" / name: {r.name for r in requirements(project, name)}
         for name in ("book", "kit")
     }
     for path in modules():

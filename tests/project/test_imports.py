@@ -1,6 +1,7 @@
-"""Imports are acyclic, locklab does not need Jupyter, and importing either package is cheap."""
+"""Imports are acyclic, locklab does not need Jupyter, and importing a package is cheap."""
 
 import ast
+import graphlib
 import importlib
 import importlib.util
 import re
@@ -10,7 +11,10 @@ import sys
 import pytest
 
 import labkit.ttl
-from tests.project.source import LABKIT, LOCKLAB, ROOT, import_table, imported_rooms, room_of
+import locklab
+from locklab.compat.moved import new_name
+from tests.lockcompat.recordings import notebooks
+from tests.project.source import LOCKLAB, PACKAGES, ROOT, modules
 
 HEAVY = {"redis", "fakeredis", "matplotlib", "ipywidgets", "greenlet", "numpy", "IPython"}
 #: Packages that only the notebooks need.
@@ -25,57 +29,112 @@ OF_NOTEBOOKS = {
     "numpy",
     "traitlets",
 }
-# Entry points may import any subpackage, and are not listed in the import table.
-ENTRANCES = {"__init__", "__main__", "tests_to_copy", "compat"}
-#: These modules take released names from the compatibility layer.
+#: The other packages that each package may import.
+PACKAGE_IMPORTS = {
+    "labkit": {"lockcourse", "locklab"},
+    "lockcourse": {"locklab"},
+    "locklab": set(),
+    "lockcompat": {"labkit", "lockcourse", "locklab"},
+}
+#: Entry points may import any subpackage of locklab, and are not listed in its import table.
+ENTRY_POINTS = {"__init__", "__main__", "compat"}
+#: These modules offer released names, and so may import `lockcompat` or `locklab.compat`.
 USE_COMPAT = {
+    "labkit/__init__.py",
+    "labkit/contention/__init__.py",
+    "labkit/predicting.py",
+    "lockcourse/checklist/decided.py",
+    "lockcourse/checklist/page.py",
     "locklab/command/invariants.py",
     "locklab/command/explore.py",
-    "locklab/decision/decided.py",
-    "locklab/decision/page.py",
-    "locklab/faults/audit/report.py",
     "locklab/engine/invariants/vacuity.py",
 }
 #: The engine's packages, lowest first.
 ENGINE_LAYERS = ["model", "redis", "runtime", "reduction", "search", "invariants", "soundness"]
+#: The table in locklab's docstring, whose lines look like `stores -> sql engine`.
+TABLE = {
+    subpackage: set(allowed.split())
+    for subpackage, allowed in re.findall(r"(?m)^ *(\w+) +->([\w ]*)$", locklab.__doc__)
+}
 
 
-@pytest.fixture(scope="module")
-def table() -> dict[str, set[str]]:
-    docstring = ast.get_docstring(ast.parse((LOCKLAB / "__init__.py").read_text()), clean=False)
-    table = import_table(docstring or "")
-    assert table, "locklab/__init__.py has no table of imports in its docstring"
-    return table
+def imported_names(code, package):
+    """Yield the full name of everything that the code imports, also inside functions."""
+    for node in ast.walk(ast.parse(code)):
+        if isinstance(node, ast.Import):
+            yield from (alias.name for alias in node.names)
+        elif isinstance(node, ast.ImportFrom):
+            module = importlib.util.resolve_name("." * node.level + (node.module or ""), package)
+            yield from (f"{module}.{alias.name}" for alias in node.names)
 
 
-def tool() -> list:
-    return sorted(LOCKLAB.rglob("*.py"))
+def own_imports(folder):
+    """Yield each module's path, with the parts of each name that it imports from Lock Lab."""
+    for module in sorted(folder.rglob("*.py")):
+        path = module.relative_to(ROOT)
+        for name in imported_names(module.read_text("utf-8"), ".".join(path.parent.parts)):
+            if name.partition(".")[0] in PACKAGES:
+                yield path, name.split(".")
 
 
-def test_the_import_table_lists_exactly_the_existing_subpackages(table):
-    assert set(table) == {room_of(module) for module in tool()} - ENTRANCES
+def subpackage_of(path):
+    return path.parts[1].removesuffix(".py")
 
 
-def test_the_import_table_is_acyclic(table):
-    left = dict(table)
-    while free := [part for part, allowed in left.items() if not allowed & left.keys()]:
-        for part in free:
-            del left[part]
-    assert not left, f"these import each other, directly or in a circle: {sorted(left)}"
-
-
-def test_every_import_is_in_the_table(table):
+@pytest.mark.parametrize("package", PACKAGES)
+def test_a_package_imports_only_the_packages_below_it(package):
     wrong = []
-    for module in tool():
-        room = room_of(module)
-        where = module.relative_to(LOCKLAB.parent)
-        package = ".".join(where.parent.parts)
-        for target in imported_rooms(module.read_text("utf-8"), package):
-            allowed = table.get(room, set()) | {room, "__version__"}  # a plain string
-            if where.as_posix() in USE_COMPAT:
-                allowed.add("compat")
-            if target == "labkit" or room not in ENTRANCES and target not in allowed:
-                wrong.append(f"{where} imports {target or 'locklab itself'}")
+    for path, name in own_imports(ROOT / package):
+        allowed = {package, *PACKAGE_IMPORTS[package]}
+        if path.as_posix() in USE_COMPAT:
+            allowed.add("lockcompat")
+        if path.is_relative_to("locklab/command"):
+            allowed.add("lockcourse")  # another test checks that this is lazy
+        if name[0] not in allowed:
+            wrong.append(f"{path} imports {'.'.join(name)}")
+    assert wrong == []
+
+
+def test_the_notebooks_import_only_labkit():
+    imported = {
+        name.partition(".")[0]
+        for cells in notebooks(ROOT).values()
+        for cell in cells
+        for name in imported_names(cell, "")
+    }
+    assert imported & set(PACKAGES) == {"labkit"}
+
+
+def test_no_current_module_imports_a_released_path():
+    aliased = [
+        f"{path} imports {'.'.join(name)}"
+        for package in ("labkit", "lockcourse", "locklab")
+        for path, name in own_imports(ROOT / package)
+        if new_name(".".join(name[:-1]))
+    ]
+    assert aliased == []
+
+
+def test_the_import_table_lists_exactly_the_existing_subpackages():
+    existing = {subpackage_of(module.relative_to(ROOT)) for module in LOCKLAB.rglob("*.py")}
+    assert set(TABLE) == existing - ENTRY_POINTS
+
+
+def test_the_import_table_is_acyclic():
+    graphlib.TopologicalSorter(TABLE).prepare()  # raises CycleError
+
+
+def test_every_import_is_in_the_table():
+    wrong = []
+    for path, name in own_imports(LOCKLAB):
+        subpackage = subpackage_of(path)
+        if subpackage in ENTRY_POINTS or name[0] != "locklab":
+            continue
+        allowed = {*TABLE[subpackage], subpackage, "__version__"}
+        if path.as_posix() in USE_COMPAT:
+            allowed.add("compat")
+        if len(name) == 1 or name[1] not in allowed:
+            wrong.append(f"{path} imports {'.'.join(name)}")
     assert not wrong, "\n".join(["not in the table in locklab/__init__.py:", *wrong])
 
 
@@ -85,70 +144,60 @@ def test_every_import_is_in_the_table(table):
 def test_an_engine_layer_imports_only_lower_layers(layer):
     allowed = ENGINE_LAYERS[: ENGINE_LAYERS.index(layer) + 1]
     upward = [
-        f"{path.name} imports {name}"
-        for path in (LOCKLAB / "engine" / layer).glob("*.py")
-        for name in imported_names(path.read_text("utf-8"), f"locklab.engine.{layer}")
-        if name.startswith("locklab.engine.") and name.split(".")[2] not in allowed
+        f"{path} imports {'.'.join(name)}"
+        for path, name in own_imports(LOCKLAB / "engine" / layer)
+        if name[:2] == ["locklab", "engine"] and name[2] not in allowed
     ]
     assert upward == []
 
 
-def imported_names(code, package):
-    for node in ast.walk(ast.parse(code)):
-        if isinstance(node, ast.Import):
-            yield from (alias.name for alias in node.names)
-        elif isinstance(node, ast.ImportFrom):
-            module = importlib.util.resolve_name("." * node.level + (node.module or ""), package)
-            yield from (f"{module}.{alias.name}" for alias in node.names)
-
-
-def test_locklab_imports_without_the_notebook_packages():
-    """Import every module with Jupyter, matplotlib and numpy blocked."""
+def import_without(blocked, folders):
+    """Import every module of the folders in a new interpreter that lacks some packages."""
     names = [
-        ".".join(module.relative_to(LOCKLAB.parent).with_suffix("").parts)
-        for module in tool()
+        ".".join(module.relative_to(ROOT).with_suffix("").parts).removesuffix(".__init__")
+        for folder in folders
+        for module in sorted((ROOT / folder).rglob("*.py"))
         if module.name != "__main__.py"
     ]
     code = f"""
 import importlib, sys
 class Missing:
     def find_spec(self, name, path, target=None):
-        if name.partition(".")[0] in {OF_NOTEBOOKS}:
+        if name.partition(".")[0] in {blocked}:
             raise ModuleNotFoundError(f"No module named {{name!r}}", name=name)
 sys.meta_path.insert(0, Missing())
 for name in {names}:
-    importlib.import_module(name.removesuffix(".__init__"))
-print("all")
+    importlib.import_module(name)
 """
-    ran = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
-    assert ran.stdout.strip() == "all", ran.stderr[-2000:]
+    return subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
+
+
+def test_the_checker_imports_without_the_course():
+    result = import_without({*OF_NOTEBOOKS, "labkit", "lockcourse", "lockcompat"}, ["locklab"])
+    assert result.returncode == 0, result.stderr[-2000:]
+
+
+def test_the_course_modules_behind_commands_import_without_the_notebook_packages():
+    folders = [f"lockcourse/{name}" for name in ("bugs", "checklist", "site", "ttl")]
+    result = import_without(OF_NOTEBOOKS, folders)
+    assert result.returncode == 0, result.stderr[-2000:]
 
 
 @pytest.mark.parametrize(
-    ("code", "rooms"),
+    ("code", "names"),
     [
-        ("import locklab.engine.model.trace", ["engine"]),
-        ("from locklab.engine import trace", ["engine"]),
-        ("from locklab import locks, explore", ["locks", "explore"]),
-        ("from . import trace", ["drawing"]),
-        ("from .timeline import Lane", ["drawing"]),
-        ("from ..engine.trace import Trace", ["engine"]),
-        ("from .. import engine", ["engine"]),
-        ("def f():\n    from locklab.faults import naive", ["faults"]),
-        ("from labkit import predict", ["labkit"]),
-        ("import labkitchen, redis\nfrom redis import Redis", []),
+        ("import locklab.engine.model.trace", ["locklab.engine.model.trace"]),
+        ("from locklab import locks, explore", ["locklab.locks", "locklab.explore"]),
+        ("from . import svg", ["locklab.drawing.svg"]),
+        ("from ..engine.replay import replay", ["locklab.engine.replay.replay"]),
+        ("def f():\n    from labkit import predict", ["labkit.predict"]),
     ],
 )
-def test_every_form_of_import_is_detected(code, rooms):
-    assert list(imported_rooms(code, "locklab.drawing")) == rooms
+def test_every_form_of_import_is_detected(code, names):
+    assert list(imported_names(code, "locklab.drawing")) == names
 
 
-def test_the_table_is_read_from_a_docstring():
-    text = "Imports.\n\n    engine  ->\n    faults  ->  locks engine\n\n    a -> b: no line of it\n"
-    assert import_table(text) == {"engine": set(), "faults": {"locks", "engine"}}
-
-
-@pytest.mark.parametrize("package", ["locklab", "labkit"])
+@pytest.mark.parametrize("package", PACKAGES)
 def test_importing_a_package_loads_no_heavy_dependency(package):
     code = f"import {package}, sys; print(*sorted({HEAVY} & sys.modules.keys()))"
     ran = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
@@ -158,7 +207,7 @@ def test_importing_a_package_loads_no_heavy_dependency(package):
 def test_no_lazy_export_has_the_name_of_a_submodule():
     """Importing the submodule would shadow the export."""
     shadowed = []
-    for init in [*LOCKLAB.rglob("__init__.py"), *LABKIT.rglob("__init__.py")]:
+    for init in (module for module in modules() if module.name == "__init__.py"):
         package = importlib.import_module(".".join(init.parent.relative_to(ROOT).parts))
         modules_here = {path.stem for path in init.parent.glob("*.py")}
         shadowed += [
@@ -174,10 +223,18 @@ def test_an_unknown_attribute_lists_the_exports():
         labkit.ttl.choose  # noqa: B018
 
 
-@pytest.mark.parametrize("room", sorted(path.parent.name for path in LOCKLAB.glob("*/__init__.py")))
-def test_a_package_docstring_mentions_each_of_its_modules(room):
-    folder = LOCKLAB / room
-    said = ast.get_docstring(ast.parse((folder / "__init__.py").read_text("utf-8"))) or ""
+@pytest.mark.parametrize(
+    "package",
+    [
+        path.parent.relative_to(ROOT).as_posix()
+        for pattern in ("lockcourse", "lockcompat", "locklab/*", "locklab/programs/*")
+        for path in sorted(ROOT.glob(f"{pattern}/__init__.py"))
+    ]
+    + [f"lockcourse/{name}" for name in ("bugs", "checklist", "site", "ttl")],
+)
+def test_a_package_docstring_mentions_each_of_its_modules(package):
+    folder = ROOT / package
+    docstring = ast.get_docstring(ast.parse((folder / "__init__.py").read_text("utf-8"))) or ""
     files = {path.stem for path in folder.glob("*.py")} - {"__init__", "__main__"}
     folders = {path.parent.name for path in folder.glob("*/__init__.py")}
-    assert files | folders <= set(re.findall(r"\w+", said))
+    assert files | folders <= set(re.findall(r"\w+", docstring))

@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 import lab
-from labkit.workbook import opening
+from lockcourse.workbook import opening
 from tests.project.source import ROOT
 
 PYTHON = str(lab.PYTHON)
@@ -61,17 +61,20 @@ def test_an_extra_argument_is_rejected(monkeypatch, capsys, calls):
 @pytest.mark.parametrize(
     ("typed", "expected"),
     [
-        (["reset", "01"], ("-m", "labkit.workbook", "reset", "01")),
-        (["notebooks"], ("-m", "labkit.workbook", "regenerate")),
-        (["notebooks", "01", "02"], ("-m", "labkit.workbook", "regenerate", "01", "02")),
+        (["reset", "01"], ("-m", "lockcourse.workbook", "reset", "01")),
+        (["notebooks"], ("-m", "lockcourse.workbook", "regenerate")),
+        (["notebooks", "01", "02"], ("-m", "lockcourse.workbook", "regenerate", "01", "02")),
         (["check"], ("-m", "labkit")),
-        ([], (PYTHON, "-m", "labkit.workbook", "open")),
-        (["--edit"], (PYTHON, "-m", "labkit.workbook", "open", "--originals")),
-        (["--notebook"], (PYTHON, "-m", "labkit.workbook", "open", "--notebook")),
+        ([], (PYTHON, "-m", "lockcourse.workbook", "open")),
+        (["--edit"], (PYTHON, "-m", "lockcourse.workbook", "open", "--originals")),
+        (["--notebook"], (PYTHON, "-m", "lockcourse.workbook", "open", "--notebook")),
         (["app"], (PYTHON, "-m", "locklab", "decide", "--page")),
         (["test"], ("-m", "tests")),
         (["test", "--fast"], ("-m", "tests", "--fast")),
-        (["test", "tests/engine", "-k", "replay"], ("-m", "tests", "tests/engine", "-k", "replay")),
+        (
+            ["test", "tests/locklab/engine", "-k", "replay"],
+            ("-m", "tests", "tests/locklab/engine", "-k", "replay"),
+        ),
     ],
 )
 def test_each_command_runs_the_expected_program(monkeypatch, calls, typed, expected):

@@ -1,13 +1,14 @@
 """The repository's layout, the length of functions, and forbidden file contents."""
 
 from tests.project.source import (
+    PACKAGES,
     ROOT,
     long_functions,
     modules,
     project_files,
 )
 
-NEEDED = {"notebooks", "labkit", "locklab", "tests", "binder", "environment.yml", "README.md"}
+NEEDED = {*PACKAGES, "notebooks", "tests", "binder", "environment.yml", "README.md"}
 ALLOWED = NEEDED | {
     *(".ci", ".github", ".gitattributes", ".gitignore", "benchmarks", "container"),
     *("CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "conftest.py", "docs", "lab.py"),

@@ -5,10 +5,9 @@ import importlib
 import inspect
 import re
 
-from tests.project.source import LOCKLAB, ROOT, modules
+from tests.project.source import LOCKLAB, PACKAGES, ROOT, modules
 
 PRIVATE_APIS = LOCKLAB / "engine" / "redis" / "private_apis.py"
-OWN_PACKAGES = ("locklab", "labkit")
 PRIVATE = re.compile(r"_(?!_)\w*")
 #: Allowed despite the leading underscore, because they are documented or generated.
 ALLOWED = {
@@ -69,7 +68,7 @@ def test_private_attributes_and_imports_are_detected():
 
 def overridden(cls: type) -> set[str]:
     """Return the private methods of a dependency's base class that this class overrides."""
-    foreign = [base for base in cls.__mro__ if not base.__module__.startswith(OWN_PACKAGES)]
+    foreign = [base for base in cls.__mro__ if not base.__module__.startswith(PACKAGES)]
     inherited = {name for base in foreign for name in vars(base)}
     own = {name for name, value in vars(cls).items() if inspect.isfunction(value)}
     return {name for name in own & inherited if PRIVATE.fullmatch(name)} - ALLOWED
@@ -85,7 +84,7 @@ def test_no_other_class_overrides_private_methods_of_another_package():
         cls
         for name in names
         for cls in vars(importlib.import_module(name)).values()
-        if isinstance(cls, type) and cls.__module__.startswith(OWN_PACKAGES)
+        if isinstance(cls, type) and cls.__module__.startswith(PACKAGES)
     }
     overrides = {cls.__module__: names for cls in classes if (names := overridden(cls))}
     assert overrides.keys() == {"locklab.engine.redis.private_apis"}

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from locklab.decision.code.folders import pattern_ids
-from locklab.decision.code.rendering import render
-from locklab.decision.code.texts import load_text
+from lockcourse.checklist.code.folders import pattern_ids
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.texts import load_text
 from tests.notebooks.contents import fenced
 from tests.notebooks.listings import LISTINGS
 from tests.php_stacks import current_php

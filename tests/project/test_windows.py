@@ -5,18 +5,18 @@ import sys
 
 import pytest
 
-from tests.project.source import ROOT, modules
+from tests.project.source import PACKAGES, ROOT, modules
 
 #: Code to paste, which is shown but never imported, and a hook that runs inside Python workers.
 NOT_IMPORTED = (
-    "locklab/decision/patterns/",
-    "locklab/decision/code/includes/",
+    "lockcourse/checklist/patterns/",
+    "lockcourse/checklist/code/includes/",
     "locklab/programs/stack_hooks/",
 )
 
 
 def run_as_on_windows(code: str) -> subprocess.CompletedProcess[str]:
-    prelude = "from tests.project.as_on_windows import install; install('locklab', 'labkit')\n"
+    prelude = f"from tests.project.as_on_windows import install; install(*{PACKAGES})\n"
     command = [sys.executable, "-c", prelude + code]
     return subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
 
@@ -40,7 +40,7 @@ def test_every_module_can_be_imported():
         for path in paths
         if not path.startswith(NOT_IMPORTED)
     ]
-    assert "labkit.exercises.ch10" in names
+    assert "lockcourse.exercises.ch10" in names
     result = run_as_on_windows(f"for name in {names}: __import__(name)")
     assert result.returncode == 0, result.stderr
 
@@ -57,7 +57,7 @@ def test_explore_recommends_wsl():
 
 def test_the_final_exercise_recommends_python_instead_of_php():
     result = run_as_on_windows(
-        "from labkit.exercises import ch10\n"
+        "from lockcourse.exercises import ch10\n"
         "ch10.has_php = lambda: True; print(ch10.flash_sale('<?php'))"
     )
     assert "WSL" in result.stdout and "in Python" in result.stdout, result.stderr

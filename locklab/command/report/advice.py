@@ -7,8 +7,6 @@ from __future__ import annotations
 
 import enum
 
-from locklab.decision.model import catalogue
-
 
 class Advice(enum.Enum):
     """A pattern's ID (or "" if none clearly applies), a notebook, and the essence of the fix."""
@@ -81,6 +79,8 @@ class Advice(enum.Enum):
         chapter = f"Chapter: {self.chapter}"
         if not self.pattern:
             return ["Choose a pattern: locklab decide", chapter]
+        from lockcourse.checklist.model import catalogue
+
         return [
             f"Pattern: {catalogue().patterns[self.pattern].name}. {self.summary}",
             f"Preconditions and code: locklab decide {self.pattern}",

@@ -13,9 +13,9 @@ from dataclasses import dataclass, replace
 from locklab.command.report.advice import Advice
 from locklab.command.report.races import Operation, Race, find_races, operations
 from locklab.engine.invariants.builtin import only_the_owner_releases
-from locklab.engine.invariants.comparison.bookkeeping import LEASE_NAMES, is_queue_name
 from locklab.engine.invariants.data_access import writes_if_absent
-from locklab.engine.invariants.outcome.conflicts import DEADLOCK, failure_in, is_refusal
+from locklab.engine.invariants.serial.comparison.bookkeeping import LEASE_NAMES, is_queue_name
+from locklab.engine.invariants.serial.outcome.conflicts import DEADLOCK, failure_in, is_refusal
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import READ_STEP_DONE
 from locklab.engine.model.contents import removed_names

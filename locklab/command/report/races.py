@@ -9,9 +9,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
-from locklab.engine.invariants.net_changes import changed_locations, has_written
-from locklab.engine.invariants.outcome.conflicts import DUPLICATE_KEY, Request, failure_in
 from locklab.engine.invariants.ownership import decode_name
+from locklab.engine.invariants.serial.net_changes import changed_locations, has_written
+from locklab.engine.invariants.serial.outcome.conflicts import DUPLICATE_KEY, Request, failure_in
 from locklab.engine.model.commands import READ_STEP_DONE, REDIS_READS
 from locklab.engine.model.contents import differences
 from locklab.engine.model.exchanges import Exchange, exchanges

@@ -19,6 +19,8 @@ from typing import Any
 
 from locklab.engine.runtime.process import Process
 
+#: The course's example workers are listed like the user's code, even when they are installed.
+_COURSE_MODULES = ("labkit.", "lockcourse.", "lockcompat.")
 _LIBRARY_PATHS = tuple(sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib"))
 
 
@@ -96,7 +98,7 @@ def _code(worker: Any) -> CodeType | None:
 
 def _is_user_code(frame: FrameType, entry: CodeType | None) -> bool:
     file, module = frame.f_code.co_filename, frame.f_globals.get("__name__", "")
-    if (entry and file == entry.co_filename) or module.startswith(("labkit.", "locklab.faults.")):
+    if (entry and file == entry.co_filename) or module.startswith(_COURSE_MODULES):
         return True
     return not module.startswith("locklab.") and not file.startswith(_LIBRARY_PATHS)
 

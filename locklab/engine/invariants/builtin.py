@@ -99,10 +99,6 @@ from typing import Any
 from locklab.engine.invariants.business_data import BusinessData
 from locklab.engine.invariants.capacity import slots_released_check
 from locklab.engine.invariants.effects import SideEffect
-from locklab.engine.invariants.exclusions import FinalCheck, SerialCheck
-from locklab.engine.invariants.net_changes import track_changes
-from locklab.engine.invariants.outcome.check import OutcomeCheck
-from locklab.engine.invariants.outcome.history import History, track_history
 from locklab.engine.invariants.ownership import (
     DELIVERS_REPLY,
     decode_name,
@@ -111,7 +107,11 @@ from locklab.engine.invariants.ownership import (
     owners,
     wrongly_released,
 )
-from locklab.engine.invariants.serializability import serializability_check
+from locklab.engine.invariants.serial.exclusions import FinalCheck, SerialCheck
+from locklab.engine.invariants.serial.net_changes import track_changes
+from locklab.engine.invariants.serial.outcome.check import OutcomeCheck
+from locklab.engine.invariants.serial.outcome.history import History, track_history
+from locklab.engine.invariants.serial.serializability import serializability_check
 from locklab.engine.invariants.vacuity import (
     CONTENDED,
     READ,

@@ -10,12 +10,12 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from locklab.engine.invariants.comparison.bookkeeping import is_bookkeeping, is_failed_job
-from locklab.engine.invariants.comparison.ignored import Ignored, pattern_for
-from locklab.engine.invariants.comparison.records import Kind, Record
 from locklab.engine.invariants.data_access import Write
-from locklab.engine.invariants.exclusions import SerialCheck
 from locklab.engine.invariants.incidental import printed_error, substantial_writes
+from locklab.engine.invariants.serial.comparison.bookkeeping import is_bookkeeping, is_failed_job
+from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.serial.comparison.records import Kind, Record
+from locklab.engine.invariants.serial.exclusions import SerialCheck
 from locklab.engine.invariants.vacuity import Evidence, KeyScope
 from locklab.engine.model.transitions import matches
 from locklab.engine.model.verdict import Doubt, Reason

@@ -10,9 +10,9 @@ import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from locklab.engine.invariants.comparison.records import Record, delta
 from locklab.engine.invariants.ownership import delivered_replies
-from locklab.engine.invariants.serializability import SoloRun
+from locklab.engine.invariants.serial.comparison.records import Record, delta
+from locklab.engine.invariants.serial.serializability import SoloRun
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import differences, scan
 from locklab.engine.model.store import Contents, frozen

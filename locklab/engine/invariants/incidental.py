@@ -8,10 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from locklab.engine.invariants.comparison.atoms import DAY_MS, split
-from locklab.engine.invariants.comparison.bookkeeping import is_cache
-from locklab.engine.invariants.comparison.records import Kind, Record
 from locklab.engine.invariants.data_access import DataAccess, Write
+from locklab.engine.invariants.serial.comparison.atoms import DAY_MS, split
+from locklab.engine.invariants.serial.comparison.bookkeeping import is_cache
+from locklab.engine.invariants.serial.comparison.records import Kind, Record
 
 _ERROR_MESSAGE = re.compile(
     r"\w(Exception|Error): |SQLSTATE\[|\bERROR[:\]]|(?i:^(\w+ )?(error|exception|failed): +[a-z])"

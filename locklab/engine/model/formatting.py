@@ -14,6 +14,9 @@ import textwrap
 from itertools import chain
 from typing import Any
 
+#: The top-level packages of Lock Lab.
+OWN_PACKAGES = ("labkit", "lockcourse", "locklab", "lockcompat")
+
 # -- Values ----------------------------------------------------------------------------------------
 
 #: Ends the display name of a value in an unknown format that mixes data with random bytes or time.
@@ -89,7 +92,8 @@ def name_in_caller(target: Any) -> str:
     It returns "" if no public name refers to the object.
     """
     frame = sys._getframe()
-    while frame.f_back and frame.f_globals.get("__name__", "").startswith(("locklab.", "labkit.")):
+    prefixes = tuple(f"{package}." for package in OWN_PACKAGES)
+    while frame.f_back and frame.f_globals.get("__name__", "").startswith(prefixes):
         frame = frame.f_back
     own_name, names = name_of(target), {**frame.f_globals, **frame.f_locals}
     attributes = (

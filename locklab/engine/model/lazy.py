@@ -5,7 +5,7 @@ Lazy exports keep imports fast, because a submodule is loaded only when one of i
 
 from __future__ import annotations
 
-import importlib
+import importlib.util
 import sys
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
@@ -19,15 +19,16 @@ def lazy(package: str, where: Mapping[str, str]) -> Callable[[str], Any]:
 
     Args:
         package: the package's `__name__`.
-        where: maps each name to the module that defines it, either absolute or relative
-            (".module").
+        where: maps each name to the module or package to import it from, either absolute or
+            relative (".module").
     """
 
     def load(name: str) -> Any:
         if name not in where:
             known = ", ".join(sorted(where))
             raise AttributeError(f"{package} has no {name!r}. It has: {known}.")
-        value = getattr(importlib.import_module(where[name], package), name)
+        module = __import__(importlib.util.resolve_name(where[name], package), fromlist=[name])
+        value = getattr(module, name)
         # Cache it on the package, which is also where replay lines look up its name.
         setattr(sys.modules[package], name, value)
         return value

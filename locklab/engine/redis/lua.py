@@ -4,7 +4,7 @@ This covers cjson, cmsgpack, struct, bit, math.random and parts of the `redis` t
 assume lupa's Lua 5.1 runtime, which is the Lua version that Redis embeds.
 
 They follow the manuals of lua-cjson 2.1, lua-cmsgpack 0.4, struct 0.2 and LuaBitOp, and the
-observed behavior of Redis 7.0. The tests in tests/servers compare them with real servers.
+observed behavior of Redis 7.0. The tests in tests/locklab/servers compare them with real servers.
 """
 
 from __future__ import annotations

@@ -2,8 +2,8 @@
 
 Any release of a dependency can change these APIs, so their use is confined to this module, which
 tests/project/test_private_names.py enforces. Each wrapper has a test in
-tests/engine/redis/test_private_apis.py that identifies what an upgrade broke. pyproject.toml allows
-only versions that pass those tests.
+tests/locklab/engine/redis/test_private_apis.py that identifies what an upgrade broke.
+pyproject.toml allows only versions that pass those tests.
 """
 
 from __future__ import annotations
@@ -546,7 +546,7 @@ def random_functions() -> list[str]:
     ]
 
 
-# -- PyMySQL (tested against a server in tests/stores/mysql/test_store.py) -------------------------
+# -- PyMySQL (tested against a server in tests/locklab/stores/mysql/test_store.py) -----------------
 
 
 def send_statements(connection: Any, statements: Iterable[str]) -> None:

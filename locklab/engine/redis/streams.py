@@ -1,6 +1,6 @@
 """Support streams: snapshots, blocking reads, idle times and corrections to fakeredis.
 
-tests/servers/test_streams.py compares the commands with real servers.
+tests/locklab/servers/test_streams.py compares the commands with real servers.
 """
 
 from __future__ import annotations

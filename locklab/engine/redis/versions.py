@@ -2,7 +2,7 @@
 
 The default is Redis 7. Select another version with `--redis valkey-9` or `lab.server = "valkey 9"`.
 Commands that fakeredis lacks are then added to that store only, without patching fakeredis. The
-tests in tests/servers compare them with real servers.
+tests in tests/locklab/servers compare them with real servers.
 """
 
 from __future__ import annotations

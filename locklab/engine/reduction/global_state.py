@@ -32,11 +32,13 @@ from logging import Logger
 from types import BuiltinFunctionType, CodeType, FunctionType, MemberDescriptorType, ModuleType
 from typing import Any
 
+from locklab.engine.model.formatting import OWN_PACKAGES
+
 #: Immutable types that are compared by value.
 SCALAR_TYPES = {bool, bytes, float, int, str, type(None)}
 #: Types that are assumed to hold no worker state and are compared by identity.
 _STATELESS_TYPES = {CodeType, Decimal, Logger, MemberDescriptorType, object, re.Pattern, timedelta}
-_STATELESS_MODULES = {*sys.stdlib_module_names, "labkit", "locklab", "redis"} - {"os", "sys"}
+_STATELESS_MODULES = {*sys.stdlib_module_names, *OWN_PACKAGES, "redis"} - {"os", "sys"}
 #: Code that uses one of these names can reach state that its bytecode does not mention.
 _REFLECTION_NAMES = {
     "__dict__",

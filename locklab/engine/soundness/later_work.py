@@ -12,11 +12,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from locklab.engine.invariants.comparison.bookkeeping import is_bookkeeping, is_cache
-from locklab.engine.invariants.comparison.ignored import pattern_for
 from locklab.engine.invariants.data_access import Write, writes_between
 from locklab.engine.invariants.incidental import moves_timestamp
-from locklab.engine.invariants.serializability import SerialExecutions
+from locklab.engine.invariants.serial.comparison.bookkeeping import is_bookkeeping, is_cache
+from locklab.engine.invariants.serial.comparison.ignored import pattern_for
+from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.start_time import format_start, later_starts
 from locklab.engine.model.timestamps import start_s

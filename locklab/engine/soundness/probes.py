@@ -14,7 +14,7 @@ from typing import NamedTuple, TypeGuard
 
 from locklab.engine.invariants import vacuity
 from locklab.engine.invariants.checks import Checks
-from locklab.engine.invariants.serializability import SerialExecutions
+from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.invariants.vacuity import Contention, Evidence, KeyScope, Need
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.verdict import Doubt, Reason

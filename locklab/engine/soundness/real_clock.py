@@ -1,7 +1,8 @@
 """Doubt a result that depends on a clock that the checker does not control.
 
 A pause makes keys expire, but a program on the real clock does not see any time pass. That is
-harmless unless the program uses its clock; see `locklab.programs.clock_use` for the evidence.
+harmless unless the program uses its clock; see `locklab.programs.determinism.clock_use` for the
+evidence.
 """
 
 from __future__ import annotations

@@ -1,8 +1,0 @@
-"""Manage the notebook files. `lab.py` and Binder call this as `python -m labkit.workbook`.
-
-copies      create and update the reader's working copies
-files       locate the original notebooks
-manual      copy the documentation for readers who have no clone
-opening     launch Jupyter
-regenerate  run the originals and save reproducible outputs
-"""

@@ -1,0 +1,23 @@
+"""The course material: everything that the workbook teaches, apart from its widgets.
+
+Learning:
+    exercises  the graders, one module per chapter
+    questions  the prediction questions
+    shop       the running example's data and invariants
+    stress     random testing in virtual time, for comparison with an exhaustive search
+
+Reference:
+    checklist  the questions, the patterns that they lead to, and the code to paste
+    bugs       the catalogue of concurrency bugs
+    ttl        choosing a TTL from measured durations
+
+Publishing:
+    workbook   the readers' copies of the notebooks
+    site       the pages of the bug catalogue, the checklist and the quiz
+    book       the website, which adds the chapters and the manual to those pages
+    kit        slides and other material for trainers
+
+This package builds on `locklab`, and never imports `labkit`.
+"""
+
+import locklab  # noqa: F401  (installs the import hook for released names)

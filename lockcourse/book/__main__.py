@@ -1,0 +1,18 @@
+"""Build the website: `python -m lockcourse.book [FOLDER [FAULT ...]]`."""
+
+import argparse
+import sys
+from pathlib import Path
+
+from lockcourse.book.build import build
+from locklab.command.commands import site_arguments
+from locklab.engine.model.errors import LabkitError
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser("python -m lockcourse.book", description="Build the website.")
+    site_arguments(parser)
+    arguments = parser.parse_args()
+    try:
+        sys.exit(build(Path(arguments.folder), *arguments.faults))
+    except LabkitError as error:
+        sys.exit(str(error))

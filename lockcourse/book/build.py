@@ -1,0 +1,54 @@
+"""Build the book from a temporary copy of its sources, laid out like the repository."""
+
+import shutil
+import subprocess
+import sys
+from importlib.util import find_spec
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from lockcourse.book import contents
+from lockcourse.site import build_site
+from locklab.engine.model.errors import LabkitError
+
+CONFIGURATION = Path(__file__).resolve().parent
+ROOT = CONFIGURATION.parents[1]
+
+
+def build(folder: Path, *fault_ids: str) -> int:
+    """Write the website and return the exit code. `fault_ids` limits the playable bug pages."""
+    if not (ROOT / "lab.py").exists() or not all(map(find_spec, ("myst_nb", "furo"))):
+        raise LabkitError(
+            "Building the book needs a Lock Lab checkout and the `book` extra. Run `python3 lab.py "
+            "site` in a checkout, or `locklab site` for the interactive pages only."
+        )
+    print("Building the chapters and the manual ...", flush=True)
+    with TemporaryDirectory() as temporary:
+        sources, html = Path(temporary, "sources"), Path(temporary, "html")
+        _prepare(sources, html)
+        options = ["--quiet", "--fail-on-warning", "-c", CONFIGURATION, "-d", f"{temporary}/cache"]
+        failed = subprocess.call(
+            [sys.executable, "-m", "sphinx", *map(str, options), sources, html]
+        )
+        shutil.copytree(html, folder, dirs_exist_ok=True)
+    print("Building the interactive pages ...", flush=True)
+    exit_code = build_site.main(str(folder), *fault_ids, book=True)
+    if failed:
+        raise LabkitError("Sphinx reported the problems above. Fix them, then build again.")
+    return exit_code
+
+
+def _prepare(sources: Path, html: Path) -> None:
+    """Write Sphinx's input to `sources`, and the pages that are already HTML to `html`."""
+    from lockcourse.book import chapters  # needs the `book` extra
+
+    shutil.copytree(ROOT / "docs", sources / "docs")
+    files = contents.pages(ROOT)
+    for path in [*(ROOT / name for name in contents.APPENDIX), *ROOT.glob("docs/**/*.html")]:
+        files[path.relative_to(ROOT).as_posix()] = path.read_text("utf-8")
+    for path in sorted(ROOT.glob("notebooks/*.ipynb")):
+        files |= chapters.pages(path, build_site.repository())
+    for name, text in files.items():
+        target = (html if name.endswith(".html") else sources) / name
+        target.parent.mkdir(parents=True, exist_ok=True)
+        target.write_text(text, "utf-8")

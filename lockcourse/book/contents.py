@@ -1,0 +1,73 @@
+"""Generate the Markdown pages that have no source file.
+
+Sphinx lists and searches only its own documents. Each interactive page therefore gets a text
+version here, whose HTML `lockcourse.site.build_site` later overwrites.
+"""
+
+import re
+from collections.abc import Iterable
+from pathlib import Path
+
+from lockcourse import bugs as faults
+from lockcourse.bugs.snippets import OPENING
+from lockcourse.bugs.symptoms import SYMPTOMS
+from lockcourse.checklist.code.folders import pattern_ids
+from lockcourse.checklist.code.texts import load_text
+from lockcourse.checklist.model.loading import catalogue
+from lockcourse.checklist.web.data import DESCRIPTION
+
+APPENDIX = ("examples/README.md", "container/README.md", "CHANGELOG.md", "CONTRIBUTING.md")
+
+
+def pages(root: Path) -> dict[str, str]:
+    """Return each generated page by its file name."""
+    parts = {
+        "Course": ["notebooks/*"],
+        "Tools": ["decide", "patterns", "faults", "quiz"],
+        "Manual": [f"docs/{name}" for name in manual_order(root / "docs")],
+        "Appendix": list(APPENDIX),
+    }
+    return {
+        "index.md": _page("Lock Lab", (_toctree(*part) for part in parts.items())),
+        "decide.md": _page("Checklist", [DESCRIPTION]),
+        "patterns.md": _patterns(),
+        "faults.md": _page("Bug catalogue", ["Find a bug by its symptom."]),
+        "quiz.md": _page("Code review quiz", (snippet.title for snippet in OPENING)),
+        **{f"cases/{fault}.md": _bug_class(fault) for fault in faults.FAULTS},
+    }
+
+
+def manual_order(docs: Path) -> list[str]:
+    """List the manual: README.md, the pages that it links to in that order, then all others."""
+    names = sorted(path.relative_to(docs).as_posix() for path in docs.rglob("*.md"))
+    names = [name for name in names if "/." not in f"/{name}"]
+    linked = re.findall(r"\]\((?:\./)?([^)#]+)", (docs / "README.md").read_text("utf-8"))
+    return [name for name in dict.fromkeys(["README.md", *linked, *names]) if name in names]
+
+
+def _page(title: str, paragraphs: Iterable[str]) -> str:
+    return "\n\n".join([f"# {title}", *paragraphs])
+
+
+def _toctree(caption: str, entries: list[str]) -> str:
+    return "\n".join(["```{toctree}", f":caption: {caption}", ":glob:", *entries, "```"])
+
+
+def _bug_class(fault: str) -> str:
+    cases = (f"{case.text}: {', '.join(SYMPTOMS[case.name])}." for case in faults.of(fault))
+    return "---\norphan: true\n---\n" + _page(f"{fault}: {faults.FAULTS[fault][0]}", cases)
+
+
+def _patterns() -> str:
+    paragraphs = ["Each pattern has preconditions. The [checklist](decide.md) finds one that fits."]
+    patterns = catalogue().patterns
+    for key in sorted(pattern_ids(), key=lambda key: patterns[key].name.lower()):
+        pattern, text = patterns[key], load_text(key)
+        paragraphs += [
+            f"## {pattern.name}",
+            f"{text.summary} {text.why}",
+            f"Related terms: {', '.join(pattern.synonyms)}.",
+            f"[Code, limits and timeline](decide.md#view={key}) · "
+            f"[Chapter {text.chapter.split('-')[0]}](notebooks/{text.chapter}.ipynb)",
+        ]
+    return _page("Pattern catalogue", paragraphs)

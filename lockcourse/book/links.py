@@ -1,0 +1,43 @@
+"""A Sphinx extension that makes relative links and heading anchors work as they do on GitHub."""
+
+import posixpath
+from pathlib import Path
+from urllib.parse import unquote, urlsplit
+
+from docutils import nodes
+from sphinx.application import Sphinx
+from sphinx.util import logging
+
+from lockcourse.book.build import ROOT
+from lockcourse.site.frame import source
+
+
+def setup(app: Sphinx) -> None:
+    app.connect("doctree-read", _resolve_links)
+
+
+def _resolve_links(app: Sphinx, document: nodes.document) -> None:
+    for section in document.findall(nodes.section):
+        if section.get("slug") and section["slug"] not in document.ids:
+            section["ids"].append(section["slug"])
+    for link in list(document.findall(nodes.reference)):
+        url = urlsplit(link.get("refuri", ""))
+        if url.scheme or url.netloc or not url.path:
+            continue
+        if target := _target(app, url.path, link):
+            link["refuri"] = url._replace(path=target).geturl()
+        else:
+            link.replace_self(link.children)
+
+
+def _target(app: Sphinx, relative: str, link: nodes.reference) -> str:
+    """Return the URL of a linked file on the site or else on GitHub, or "" if there is neither."""
+    path = posixpath.normpath(f"{app.env.docname}/../{unquote(relative)}")
+    for page in (path, f"{path}/README.md"):
+        if Path(app.srcdir, page).is_file() and (name := app.env.path2doc(page)):
+            return "../" * app.env.docname.count("/") + f"{name}.html"
+    if Path(app.outdir, path).is_file():
+        return relative
+    if not (ROOT / path).exists():
+        logging.getLogger(__name__).warning("broken link: %s does not exist", path, location=link)
+    return source(app.config.html_context["repository"], path)

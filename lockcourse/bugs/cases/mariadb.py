@@ -1,0 +1,107 @@
+"""Lost updates at REPEATABLE READ, the default isolation level of MariaDB and MySQL.
+
+Covers releasing a lock before COMMIT (F27) and reading from a snapshot that predates the lock
+(F28). The cases need a real server; without one, the error explains how to install it.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from lockcourse.bugs.case import Case
+from lockcourse.bugs.cases.acquiring import balance_matches_withdrawals
+from lockcourse.bugs.cases.postgres import (
+    ACCOUNTS,
+    READ_BALANCE,
+    WRITE_BALANCE,
+    read_modify_write,
+    waited_for_lock,
+)
+from lockcourse.bugs.cases.transactions import locked_withdrawal, read_then_write_worker
+from lockcourse.bugs.rules import lock_contended
+from lockcourse.bugs.workers import Worker
+from locklab.engine.explore import explore
+from locklab.engine.runtime.handles import Lab
+from locklab.stores import mariadb, postgres, sqlite
+
+
+def setup_accounts(lab: Lab) -> None:
+    lab.shared.bank = mariadb(*ACCOUNTS)
+
+
+def read_before_lock_worker(lock: str = "") -> Worker:
+    """Build a withdrawal whose first SELECT runs before it acquires a row lock.
+
+    Row 2 stands for the customer, which is read and then locked; row 1 holds the balance. At
+    REPEATABLE READ, the first SELECT fixes the snapshot. `lock` is appended to the query for the
+    balance: " FOR UPDATE" makes it read the latest committed value.
+    """
+
+    def withdraw(me: Any) -> str:
+        me.shared.bank.execute("BEGIN")
+        me.shared.bank.execute("SELECT balance FROM account WHERE id = 2")
+        me.shared.bank.execute("SELECT balance FROM account WHERE id = 2 FOR UPDATE")
+        balance = me.shared.bank.execute(READ_BALANCE + lock).value
+        me.shared.bank.execute(WRITE_BALANCE, balance - 30)
+        me.shared.bank.execute("COMMIT")
+        return "done"
+
+    return withdraw
+
+
+def count_lost_updates(worker: Worker) -> dict[str, str]:
+    """Count the schedules with a lost update, as "N of M" for each database and isolation level.
+
+    SQLite has no row locks, so it runs a BEGIN IMMEDIATE withdrawal instead of `worker`.
+    """
+    engines = {
+        "MariaDB, REPEATABLE READ (its default)": (mariadb, worker),
+        "MariaDB, READ COMMITTED": (partial(mariadb, isolation="READ COMMITTED"), worker),
+        "PostgreSQL, READ COMMITTED (its default)": (postgres, worker),
+        "SQLite, BEGIN IMMEDIATE": (sqlite, read_then_write_worker("BEGIN IMMEDIATE")),
+    }
+    counts = {}
+    for name, (engine, engine_worker) in engines.items():
+
+        def setup(lab: Lab, engine: Any = engine) -> None:
+            lab.shared.bank = engine(*ACCOUNTS)
+
+        result = explore(engine_worker, check=balance_matches_withdrawals, setup=setup, pauses=0)
+        counts[name] = f"{result.violating} of {result.schedules}"
+    return counts
+
+
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
+CASES = (
+    Case(
+        "released-before-the-commit",
+        "F27",
+        "the Redis lock is released before MariaDB commits, so the next holder reads stale data",
+        buggy=locked_withdrawal(commits="after the release"),
+        fixed=locked_withdrawal(commits="before the release"),
+        setup=setup_accounts,
+        pauses=0,
+        check=balance_matches_withdrawals,
+        danger=lock_contended,
+        counterexample="A A A A A B B A B B B B",
+        violation_counts=(6, 18),
+        coverage_counts=(10, 12),
+        mutants={"without a lock": read_modify_write()},
+    ),
+    Case(
+        "locked-after-the-first-read",
+        "F28",
+        "REPEATABLE READ keeps the snapshot of the first SELECT, even after a row lock is acquired",
+        buggy=read_before_lock_worker(),
+        fixed=read_before_lock_worker(" FOR UPDATE"),
+        setup=setup_accounts,
+        pauses=0,
+        check=balance_matches_withdrawals,
+        danger=waited_for_lock,
+        counterexample="A A B B B B B B A A A A",
+        violation_counts=(134, 148),
+        coverage_counts=(92, 148),
+        mutants={"without FOR UPDATE": read_before_lock_worker()},
+    ),
+)

@@ -1,0 +1,89 @@
+"""Redlock loses mutual exclusion when one of its servers restarts without its data (F26).
+
+The worker follows the algorithm in the Redis documentation, on three independent servers. No
+process pauses are injected.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from lockcourse.bugs.case import Case
+from lockcourse.bugs.cases.lock_loss import flushed_while_held
+from lockcourse.bugs.workers import KEY, TTL_MS, Worker
+from locklab.engine.invariants.builtin import mutual_exclusion
+from locklab.engine.runtime.handles import Lab
+from locklab.locks import COMPARE_AND_DELETE
+from locklab.stores import redis_server
+
+SERVERS = ("one", "two", "three")
+DRIFT_MS = 2  # Allowance for clock drift between the servers during one lease.
+
+
+def three_servers(lab: Lab) -> None:
+    """Set up three independent Redis servers."""
+    for name in SERVERS:
+        setattr(lab.shared, name, redis_server())
+
+
+def redlock(me: Any, majority: int = 2) -> str:
+    """Do the work if `majority` servers grant the lock before the lease runs out."""
+    me.redis.get("job")  # Take one step first, so that the clock is not read at startup.
+    servers = [getattr(me.shared, name) for name in SERVERS]
+    token, sent_at = me.token(), me.now()
+    votes = sum(bool(server.set(KEY, token, nx=True, px=TTL_MS)) for server in servers)
+    remaining_ms = TTL_MS - (me.now() - sent_at) * 1000 - DRIFT_MS
+    granted = votes >= majority and remaining_ms > 0
+    if granted:
+        with me.critical_section():
+            me.redis.incr("work")
+    for server in servers:
+        server.eval(COMPARE_AND_DELETE, 1, KEY, token)
+    return "done" if granted else "busy"
+
+
+def redlock_without_majority(me: Any) -> str:
+    return redlock(me, majority=1)
+
+
+DELAYED_RESTART = """\
+-- restart without its keys, closed for a lease
+redis.call("FLUSHALL")
+redis.call("SET", KEYS[1], "closed", "PX", ARGV[1])
+"""
+
+
+def restart(me: Any) -> None:
+    """Simulate an immediate restart of the second server, which loses its keys."""
+    me.shared.two.flushall()
+
+
+def delayed_restart(me: Any) -> None:
+    """Restart the second server, but grant no locks until every lost lease has expired."""
+    me.shared.two.eval(DELAYED_RESTART, 1, KEY, TTL_MS)
+
+
+def with_a_restart(worker: Worker, restarts: Worker) -> dict[str, Worker]:
+    """Run `worker` as A and B, and the restart function `restarts` as R."""
+    return {"A": worker, "B": worker, "R": restarts}
+
+
+# `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
+CASES = (
+    Case(
+        "quorum-forgets",
+        "F26",
+        "one of the two servers that granted A the lock restarts empty, which gives B a majority",
+        buggy=with_a_restart(redlock, restart),
+        fixed=with_a_restart(redlock, delayed_restart),
+        setup=three_servers,
+        workers="ABR",
+        check=mutual_exclusion,
+        pauses=0,
+        danger=flushed_while_held,
+        counterexample="A A A R B B B B A",
+        violation_counts=(2940, 124064),
+        coverage_counts=(15194, 115616),
+        mutants={"without a majority": with_a_restart(redlock_without_majority, delayed_restart)},
+    ),
+)

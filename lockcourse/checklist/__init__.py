@@ -1,0 +1,42 @@
+"""The checklist: a few answers in, a named pattern with code and a decision record out.
+
+    from lockcourse.checklist import decide, record
+    decision = decide({"problem": "oversell", "writes": "database"})
+    print(decision)
+    print(record(decision, form="pr", name="The last item in stock"))
+
+Modules:
+
+    patterns          one folder for each pattern: preconditions, texts, code and scenario
+    model             chooses the pattern and the next question, from questions.toml
+    migration         translates the answers of checklist versions 2 and 3
+    code              renders a pattern's code and timeline
+    view              the result as data, text, Markdown and JSON
+    advice, decided   `decide` and its result
+    evidence          runs the bug and the fix through the model checker
+    records, saved    write and open decision records
+    search, review    the search box, and the review of an existing lock
+    page, terminal    a checklist being filled in, and its terminal interface
+    web, panel        the browser page, and its static form for stored notebooks
+    files             reads durations and other user input
+    lease_length      the TTL for measured durations; `sample_limits` gives its confidence limits
+"""
+
+from __future__ import annotations
+
+from locklab.engine.model.lazy import lazy
+
+_WHERE = {
+    "decide": ".decided",
+    "Decision": ".decided",
+    "AnswerError": ".model",
+    "record": ".records",
+    "Record": ".records",
+    "load": ".saved",
+    "check_file": ".saved",
+    "gather": ".evidence",
+    "Page": ".page",
+}
+
+__all__ = sorted(_WHERE)
+__getattr__ = lazy(__name__, _WHERE)

@@ -1,0 +1,78 @@
+"""A set of answers and the advice that follows from it."""
+
+from functools import cached_property
+
+from lockcourse.checklist.migration import migrate
+from lockcourse.checklist.model import UNKNOWN, Recommendation, catalogue, next_questions, recommend
+from lockcourse.checklist.model.schema import Answers, Fact
+from lockcourse.checklist.view.document import History, changed_advice
+from lockcourse.checklist.view.result import View, assemble, record_fields, title
+from lockcourse.checklist.view.strings import strings
+from lockcourse.checklist.view.text import printable, result_text, wrapped
+
+
+class Advice:
+    """The base of Decision. `answers` are as given, and `history` holds earlier records."""
+
+    answers: Answers
+    history: History
+
+    def __str__(self) -> str:
+        if not self.answers:
+            return f"No answers yet. The first question is: {self.questions[0].question}"
+        return f"{wrapped(printable(self.changed_advice))}\n\n{result_text(self.view)}".lstrip()
+
+    @cached_property
+    def migrated(self) -> Answers:
+        """The answers in the terms of the current model."""
+        return migrate(self.answers).answers
+
+    @cached_property
+    def recommendation(self) -> Recommendation:
+        """The pattern, its companions, its preconditions and the runner-up."""
+        return recommend(self.migrated)
+
+    @cached_property
+    def view(self) -> View:
+        """The result with its texts and code, as plain data."""
+        return assemble(self.recommendation, self.answers)
+
+    @property
+    def pattern(self) -> str | None:
+        """The pattern's ID, or None if there is no recommendation."""
+        return self.recommendation.pattern
+
+    @property
+    def title(self) -> str:
+        """The names of the pattern and its companions."""
+        return title(self.recommendation)
+
+    @property
+    def certain(self) -> bool:
+        """Whether no open question can change the result."""
+        return self.recommendation.certain
+
+    @property
+    def open_questions(self) -> tuple[str, ...]:
+        """The unanswered or unknown facts that could change the result."""
+        return self.recommendation.open_questions
+
+    @property
+    def questions(self) -> tuple[Fact, ...]:
+        """The questions to ask next. Empty when the interview is over."""
+        return next_questions(self.migrated)
+
+    @property
+    def answered(self) -> list[tuple[str, str]]:
+        """The answered questions and their answers, in words."""
+        unknown = strings()["labels"][UNKNOWN]
+        return [
+            (fact.question, unknown if value == UNKNOWN else fact.choices[value].label)
+            for key, fact in catalogue().facts.items()
+            if (value := self.migrated.get(key))
+        ]
+
+    @property
+    def changed_advice(self) -> str:
+        """The old and the new advice, if a saved record recommended something else."""
+        return changed_advice(record_fields(self.recommendation), self.history)

@@ -1,0 +1,10 @@
+"""The code and texts of the patterns. Tests run that code on real servers.
+
+folders            where a pattern's files are, and which languages and databases exist
+rendering          a pattern's code for one language, database and variant
+laravel_migration  a schema as a Laravel migration
+texts              the typed contents of a pattern's text.toml
+scenario           the types with which a pattern's scenario.py describes its tests
+timeline           the recorded runs without and with the pattern
+includes/          helper functions that several patterns include in their code
+"""

@@ -1,0 +1,185 @@
+"""Render a pattern's code for one language, database and variant.
+
+Directives are whole-line comments that start with `#`, `//` or `--`:
+
+    if TAG ... / elif TAG ... / else / endif   keep a block for these databases, variants or Laravel
+    begin excerpt / end excerpt                mark the lines that the result shows first
+
+A pattern without a laravel.php offers its code.php for Laravel, with the tag `laravel` active.
+An import from `includes/` is replaced with that file's code, so that the result stands alone.
+An included file's excerpt is shown only if the pattern marks none of its own.
+Python code uses `%s` placeholders, which become `?` for sqlite3 in string literals that start
+with an uppercase SQL keyword.
+"""
+
+import ast
+import math
+import re
+import sys
+import textwrap
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from lockcourse.checklist.code.folders import (
+    CODE_FILES,
+    DATABASES,
+    PatternFileError,
+    languages,
+    read,
+)
+from lockcourse.checklist.code.laravel_migration import laravel_migration
+from lockcourse.checklist.code.texts import load_text
+
+INCLUDES = Path(__file__).parent / "includes"
+_CONDITION = re.compile(r"\s*(?:#|//|--) (if|elif|else|endif)((?: \w+)*)\s*")
+_EXCERPT = re.compile(r"^ *(#|//|--) begin excerpt\n(.*?)^ *\1 end excerpt\n", re.M | re.S)
+_CONSTANT = re.compile(r"^((?:const )?([A-Z][A-Z0-9_]*) = )(\d[\d_.]*)(?=;|$|  #)", re.M)
+_INCLUDE = re.compile(
+    r"^(?:from locklab\.decision\.code\.includes\.|require_once .*/includes/)(\w+).*\n", re.M
+)
+_IMPORT = re.compile(r"^(?:import|from) (\w+).*\n", re.M)
+_USE = re.compile(r"^use .*;\n", re.M)
+_SQL_LITERAL = re.compile(r"""f?["']+\s*(?:SELECT|INSERT|UPDATE|DELETE|WITH|WHERE|AND)\b""")
+_PLACEHOLDER = re.compile(r"(?<!['%])%s\b")
+
+
+@dataclass(frozen=True)
+class Code:
+    source: str
+    excerpt: str
+    schema: str
+    constants: Mapping[str, float]
+    includes: tuple[str, ...]
+    #: For Laravel, the schema as a migration.
+    migration: str = ""
+
+
+def select_blocks(source: str, active: Collection[str], known: Collection[str], where: str) -> str:
+    """Resolve the conditional blocks, which may be nested."""
+    kept = []
+    blocks: list[list[bool]] = []  # for each open block, which of its branches were selected
+    for number, line in enumerate(source.splitlines(keepends=True), start=1):
+        if match := _CONDITION.fullmatch(line):
+            tags = set(match[2].split())
+            if tags - set(known) or bool(tags) != (match[1] in ("if", "elif")):
+                raise PatternFileError(f"{where}:{number}: `if` and `elif` take tags from {known}")
+            if match[1] != "if" and not blocks:
+                raise PatternFileError(f"{where}:{number}: `{match[1]}` has no matching `if`")
+            branches = [] if match[1] == "if" else blocks.pop()
+            if match[1] != "endif":
+                matches = not tags or not tags.isdisjoint(active)
+                blocks.append([*branches, matches and not any(branches)])
+        elif all(branches[-1] for branches in blocks):
+            kept.append(line)
+    if blocks:
+        raise PatternFileError(f"{where}: an `if` has no matching `endif`")
+    return "".join(kept)
+
+
+def fill_constants(source: str, values: Mapping[str, float]) -> str:
+    """Set top-level numeric constants, such as `TTL_SECONDS = 60`."""
+    names = [match[2] for match in _CONSTANT.finditer(source)]
+    for name, value in values.items():
+        if name not in names:
+            raise PatternFileError(f"The code has no constant {name}. It has: {names}.")
+        if type(value) not in (int, float) or not 0 <= value < math.inf:
+            raise PatternFileError(f"{name} must be a non-negative number, not {value!r}.")
+    return _CONSTANT.sub(
+        lambda match: match[1] + str(values.get(match[2], match[3])).removesuffix(".0"), source
+    )
+
+
+def sqlite_placeholders(source: str) -> str:
+    """Replace `%s` with `?` in the SQL of Python code, but not in log messages or comments."""
+    literals = []
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.Constant | ast.JoinedStr) and "%s" in ast.unparse(node):
+            literals.append(ast.get_source_segment(source, node) or "")
+    # Longest first, because one statement can be the first line of another.
+    for literal in sorted(filter(_SQL_LITERAL.match, literals), key=len, reverse=True):
+        source = source.replace(literal, _PLACEHOLDER.sub("?", literal))
+    return source
+
+
+def _with_includes(source: str, suffix: str, omitted: Collection[str]) -> str:
+    for name in sorted(set(_INCLUDE.findall(source)) - set(omitted)):
+        included = (INCLUDES / f"{name}{suffix}").read_text(encoding="utf-8")
+        source += "\n\n" + included.removeprefix("<?php\n")
+    return _INCLUDE.sub("", source)
+
+
+def _tidy_python(source: str) -> str:
+    """Gather the imports at the top, and restore the blank lines around definitions."""
+    imported: dict[tuple[str, str], set[str]] = {}
+    for match in _IMPORT.finditer(source):
+        head, separator, names = match[0].strip().partition(" import ")
+        imported.setdefault((head + separator, match[1]), set()).update(names.split(", "))
+    modules = {
+        head + ", ".join(sorted(members)) + "\n": module
+        for (head, module), members in imported.items()
+    }
+    lines = sorted(modules, key=lambda line: (line.startswith("from"), line))
+    standard = [line for line in lines if modules[line] in sys.stdlib_module_names]
+    others = [line for line in lines if line not in standard]
+    source = "\n".join(["".join(standard), "".join(others), _IMPORT.sub("", source)])
+    return re.sub(r"\n\n(?=def |class |@)", "\n\n\n", _tidy(source))
+
+
+def _tidy_php(source: str) -> str:
+    """Gather the imports at the top, because `use` applies only to the code below it."""
+    imports = "".join(sorted(set(_USE.findall(source))))
+    return _tidy(_USE.sub("", source).replace("<?php\n", f"<?php\n\n{imports}\n", 1))
+
+
+def _tidy(source: str) -> str:
+    source = re.sub(r"\n{3,}", "\n\n", _EXCERPT.sub(r"\2", source)).strip()
+    return source and source + "\n"
+
+
+def _excerpts(source: str) -> list[str]:
+    return [textwrap.dedent(match[2]).strip("\n") for match in _EXCERPT.finditer(source)]
+
+
+def render(
+    pattern: str,
+    language: str,
+    database: str = "",
+    variant: str = "",
+    constants: Mapping[str, float] | None = None,
+    after: Collection[Code] = (),
+) -> Code:
+    """Return code to paste. `database` is ignored if the pattern uses none.
+
+    `after` is code that precedes it in the same program, whose helpers are not repeated.
+    """
+    included = {name for code in after for name in code.includes}
+    text = load_text(pattern)
+    variant = variant or text.losers[-1].variant
+    database = database if text.databases else ""
+    choices = (language, CODE_FILES), (database, text.databases or [""]), (variant, text.variants)
+    for choice, offered in choices:
+        if choice not in offered:
+            raise PatternFileError(f"{pattern} has no code for {choice!r}. Use: {list(offered)}.")
+
+    def selected(source: str, file: str) -> str:
+        known = [*DATABASES, *text.variants, "laravel"]
+        return select_blocks(source, (database, variant, language), known, f"{pattern}/{file}")
+
+    file = CODE_FILES[language if language in languages(pattern) else "php"]
+    own_source = selected(read(pattern, file), file)
+    # The included files have conditional blocks too.
+    source = selected(_with_includes(own_source, Path(file).suffix, included), file)
+    source = fill_constants(source, constants or {})
+    own_regions = len(_EXCERPT.findall(own_source))
+    schema = _tidy(selected(read(pattern, "schema.sql"), "schema.sql")) if database else ""
+    if (language, database) == ("python", "sqlite"):
+        source = sqlite_placeholders(source)
+    return Code(
+        source=_tidy_python(source) if language == "python" else _tidy_php(source),
+        excerpt="\n\n".join(_excerpts(source)[: own_regions or None]),
+        schema=schema,
+        includes=tuple(_INCLUDE.findall(own_source)),
+        constants={match[2]: float(match[3]) for match in _CONSTANT.finditer(source)},
+        migration=laravel_migration(schema) if language == "laravel" else "",
+    )

@@ -1,0 +1,120 @@
+"""The typed contents of a pattern's text.toml."""
+
+import functools
+import shlex
+import tomllib
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from lockcourse.checklist.code.folders import DATABASES, PatternFileError, read
+
+MAX_NOTES = 3
+TRANSACTION_CONTRACTS = {
+    "joins": "Works on its own or inside your transaction.",
+    "requires": "Call it inside your transaction.",
+    "refuses": "The code manages its own commits, and raises an error if a transaction is open.",
+    "record_then_send": "Record inside your transaction, and send after the commit.",
+    "joins_except_cleanup": "Works inside your transaction, except for the clean-up job.",
+    "outside": "Do not call it inside a database transaction.",
+    "none": "",
+}
+Facts = Mapping[str, object]
+
+
+@dataclass(frozen=True)
+class Conditional:
+    """A text that applies if every fact in `when` has one of the listed values."""
+
+    text: str
+    when: Mapping[str, Sequence[str]] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        for fact, values in self.when.items():
+            if isinstance(values, str) or not values:
+                raise ValueError(f"when.{fact} must be a non-empty list")
+
+    def applies(self, facts: Facts) -> bool:
+        return all(facts.get(fact) in values for fact, values in self.when.items())
+
+
+@dataclass(frozen=True)
+class Loser(Conditional):
+    """What the losing worker does, and the variant of the code that does it."""
+
+    variant: str = ""
+
+
+@dataclass(frozen=True)
+class Verification:
+    """How to test an implementation. `options` is empty if `locklab explore` cannot check it."""
+
+    text: str
+    options: Sequence[str] = ()
+
+    def command(self, language: str, database: str = "") -> str | None:
+        """Return the shell command, or None if the checker does not support this stack."""
+        uses_sql = "--sql" in self.options
+        if not self.options or (uses_sql and database == "sqlite"):
+            return None
+        program = "python worker.py" if language == "python" else "php worker.php"
+        dialect = ["--dialect", database] if uses_sql and database else []
+        return shlex.join(["locklab", "explore", program, *self.options, *dialect])
+
+
+@dataclass(frozen=True)
+class PatternText:
+    summary: str
+    why: str
+    guarantees: Sequence[str]
+    limits: Sequence[str]
+    transaction: str
+    test: str
+    chapter: str
+    losers: Sequence[Loser]
+    verify: Verification
+    #: What the reader must do besides pasting the code. Every step that applies is shown.
+    steps: Sequence[Conditional] = ()
+    #: Need -> a limit that applies unless a companion meets that need.
+    limits_if_unmet: Mapping[str, str] = field(default_factory=dict)
+    #: The summary and the remaining risk when this pattern accompanies another.
+    companion: str = ""
+    companion_limit: str = ""
+    notes: Sequence[Conditional] = ()
+    databases: Sequence[str] = ()
+    metrics: Sequence[str] = ()
+    equivalents: Mapping[str, str] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        if self.transaction not in TRANSACTION_CONTRACTS:
+            raise ValueError(f"transaction must be one of {', '.join(TRANSACTION_CONTRACTS)}")
+        if set(self.databases) - set(DATABASES):
+            raise ValueError(f"databases may contain only {', '.join(DATABASES)}")
+        if not self.losers or self.losers[-1].when:
+            raise ValueError("the last [[losers]] entry is the default, so it must have no `when`")
+
+    @property
+    def variants(self) -> list[str]:
+        return list(dict.fromkeys(loser.variant for loser in self.losers))
+
+    def loser_for(self, facts: Facts) -> Loser:
+        return next(loser for loser in self.losers if loser.applies(facts))
+
+    def notes_for(self, facts: Facts) -> list[str]:
+        return [note.text for note in self.notes if note.applies(facts)][:MAX_NOTES]
+
+
+def parse_text(source: str, where: str) -> PatternText:
+    try:
+        data = tomllib.loads(source)
+        data["losers"] = [Loser(**entry) for entry in data.get("losers", [])]
+        for key in ("steps", "notes"):
+            data[key] = [Conditional(**entry) for entry in data.get(key, [])]
+        data["verify"] = Verification(**data.get("verify", {}))
+        return PatternText(**data)
+    except (TypeError, ValueError) as error:
+        raise PatternFileError(f"{where}: {error}") from error
+
+
+@functools.cache
+def load_text(pattern: str) -> PatternText:
+    return parse_text(read(pattern, "text.toml"), f"{pattern}/text.toml")

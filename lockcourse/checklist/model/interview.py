@@ -1,0 +1,29 @@
+"""Chooses the next screen of questions."""
+
+from dataclasses import replace
+
+from lockcourse.checklist.model.loading import catalogue
+from lockcourse.checklist.model.schema import Answers, Fact
+from lockcourse.checklist.model.selection import candidates, established, undecided
+from lockcourse.checklist.model.validation import validate
+
+
+def next_questions(answers: Answers) -> tuple[Fact, ...]:
+    """One question, or the fields of the stack screen, or nothing when the result is ready."""
+    validate(answers)
+    model = catalogue()
+    values = established(answers)
+    if "problem" not in values:
+        if "family" not in values:
+            return (model.facts["family"],)
+        problem = model.facts["problem"]
+        choices = {key: problem.choices[key] for key in model.families[values["family"]]}
+        return (replace(problem, choices=choices),)
+    if not any(candidates("main", values, answers)):
+        return ()
+    key = next(undecided(values, answers), None)
+    if key and model.facts[key].kind != "stack":
+        return (model.facts[key],)
+    return tuple(
+        fact for fact in model.facts.values() if fact.kind == "stack" and fact.id not in values
+    )

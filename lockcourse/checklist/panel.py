@@ -1,0 +1,34 @@
+"""The checklist as HTML without scripts, for a notebook that is viewed without a kernel."""
+
+from collections.abc import Iterable
+from html import escape
+
+from lockcourse.checklist.model import catalogue
+from lockcourse.checklist.page import Page
+from lockcourse.checklist.web.data import DESCRIPTION, TITLE
+
+_STYLE = "color:var(--jp-ui-font-color1,CanvasText);line-height:1.45"
+
+
+def static_html(page: Page) -> str:
+    """The answers and their result, or the problem families if there are no answers yet."""
+    if page.answers:
+        decision = page.decision
+        title = page.typed.get("name") or decision.title
+        result = f'<pre style="white-space:pre-wrap">{escape(str(decision))}</pre>'
+        body = _table(decision.answered) + result
+    else:
+        families = catalogue().facts["family"].choices.values()
+        title = TITLE
+        body = f"<p>{escape(DESCRIPTION)} Run this cell to start.</p>"
+        body += _table((family.label, family.example) for family in families)
+    return f'<div style="{_STYLE}"><h4>{escape(title)}</h4>{body}</div>'
+
+
+def _table(rows: Iterable[tuple[str, str]]) -> str:
+    cells = "".join(
+        f'<tr><th scope="row" style="text-align:left">{escape(name)}</th>'
+        f'<td style="text-align:left">{escape(text)}</td></tr>'
+        for name, text in rows
+    )
+    return f"<table>{cells}</table>"

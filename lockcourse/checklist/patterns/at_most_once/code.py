@@ -1,0 +1,61 @@
+import time
+from contextlib import closing
+
+from lockcourse.checklist.code.includes.transaction import in_transaction
+
+STALLED_AFTER_SECONDS = 600
+
+
+def record_delivery(db, delivery_id, payload):
+    """Call this in the same transaction as your change. A retry keeps the first payload."""
+    insert = (
+        "INSERT INTO deliveries (id, payload, changed_at) VALUES (%s, %s, %s)"
+        # if mysql mariadb
+        " ON DUPLICATE KEY UPDATE id = id"
+        # else
+        " ON CONFLICT (id) DO NOTHING"
+        # endif
+    )
+    with closing(db.cursor()) as cursor:
+        cursor.execute(insert, (delivery_id, payload, int(time.time())))
+
+
+def send_at_most_once(db, delivery_id, send):
+    """Return "sent" or "unconfirmed". `send` raises unless it succeeds, and must not retry."""
+    if in_transaction(db):
+        raise RuntimeError("Do not call this inside a transaction.")
+    with closing(db.cursor()) as cursor:
+        cursor.execute("SELECT payload, status FROM deliveries WHERE id = %s", (delivery_id,))
+        row = cursor.fetchone()
+        if row is None:
+            raise LookupError(f"Record delivery {delivery_id} before sending it.")
+        payload, status = row
+        # begin excerpt
+        cursor.execute(  # Commits before anything is sent.
+            "UPDATE deliveries SET status = 'sending', changed_at = %s"
+            " WHERE id = %s AND status = 'pending'",
+            (int(time.time()), delivery_id),
+        )
+        if cursor.rowcount == 0:
+            return "sent" if status == "sent" else "unconfirmed"
+        if in_transaction(db):
+            raise RuntimeError("Use a connection in autocommit mode.")
+        send(payload)  # A crash or error leaves 'sending' for a person to check.
+        cursor.execute("UPDATE deliveries SET status = 'sent' WHERE id = %s", (delivery_id,))
+        # end excerpt
+        return "sent"
+
+
+def stalled_deliveries(db):
+    """Return (ID, status) pairs. "pending" was never sent, and "sending" needs a person."""
+    with closing(db.cursor()) as cursor:
+        cursor.execute(
+            "SELECT id, status FROM deliveries WHERE status IN ('pending', 'sending')"
+            " AND changed_at <= %s",
+            (int(time.time()) - STALLED_AFTER_SECONDS,),
+        )
+        # if mysql mariadb
+        return [(key.decode(), status) for key, status in cursor.fetchall()]
+        # else
+        return cursor.fetchall()
+        # endif

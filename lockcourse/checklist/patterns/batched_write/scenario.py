@@ -1,0 +1,47 @@
+"""A clean-up deletes expired drafts while a user renews one of them."""
+
+from lockcourse.checklist.code.scenario import Case, Mutant
+
+BATCH_SIZE = 2
+
+
+def setup(lab):
+    lab.sql("INSERT INTO drafts VALUES (1, 10), (2, 10), (3, 10), (4, 10)")
+
+
+def renew(worker):
+    worker.sql("UPDATE drafts SET expires_at = 99 WHERE id = 1")
+    return "renewed" if worker.sql("SELECT id FROM drafts WHERE id = 1") else "too late"
+
+
+def purge(worker):
+    return worker.call("purge_drafts", worker.db, 50) if worker.name == "A" else renew(worker)
+
+
+def purge_at_once(worker):
+    if worker.name != "A":
+        return renew(worker)
+    expired = worker.sql("SELECT id FROM drafts WHERE expires_at < 50 ORDER BY id")
+    worker.sql("DELETE FROM drafts WHERE expires_at < 50")
+    return [len(expired)]
+
+
+def check(lab):
+    largest = max(lab.results["A"], default=0)
+    assert largest <= BATCH_SIZE, "One statement locked all the expired drafts at once."
+    expected = [(1,)] if lab.results["B"] == "renewed" else []
+    assert lab.sql("SELECT id FROM drafts") == expected, "The wrong drafts were deleted."
+    return "Only expired drafts are deleted, at most two at a time."
+
+
+CASES = [
+    Case("purge", purge, check, setup, naive=purge_at_once, constants={"BATCH_SIZE": BATCH_SIZE})
+]
+MUTANTS = [
+    Mutant(language, old, new)
+    for language in ("python", "php")
+    for old, new in [
+        ("DELETE FROM drafts WHERE expires_at <", "DELETE FROM drafts WHERE 0 <"),
+        ("AND id IN", "OR id IN"),
+    ]
+]

@@ -1,0 +1,84 @@
+from contextlib import closing
+
+# if mysql mariadb
+from pymysql import IntegrityError, MySQLError
+from pymysql.constants import ER
+
+# endif
+from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
+
+
+def find_duplicates(db):
+    """Return (duplicate ID, ID to keep) pairs for a person to review."""
+    with closing(db.cursor()) as cursor:
+        cursor.execute(
+            "SELECT d.id, MIN(k.id) FROM users d"
+            " JOIN users k ON k.email = d.email AND k.id < d.id GROUP BY d.id"
+        )
+        return cursor.fetchall()
+
+
+def deduplicate(db, reviewed_pairs):
+    """Raise a duplicate-key error if duplicates remain. Review them and run this again."""
+    if in_transaction(db):
+        raise RuntimeError("Do not call this inside a transaction.")
+    # begin excerpt
+    for duplicate_id, keep_id in reviewed_pairs:
+        with transaction(db) as cursor:
+            merge_user(cursor, duplicate_id, keep_id)  # Archive, move children, delete.
+    with closing(db.cursor()) as cursor:
+        # if mysql mariadb
+        try:
+            cursor.execute("CREATE UNIQUE INDEX users_one_per_email ON users (email)")
+        except MySQLError as error:
+            if error.args[0] != ER.DUP_KEYNAME:  # An earlier run created the index.
+                raise
+        # else
+        cursor.execute("CREATE UNIQUE INDEX IF NOT EXISTS users_one_per_email ON users (email)")
+        # endif
+    # end excerpt
+
+
+def merge_user(cursor, duplicate_id, keep_id):
+    pair = (keep_id, duplicate_id)
+    # if mysql mariadb postgresql
+    # With the foreign key, this lock also blocks new orders for the duplicate.
+    cursor.execute("SELECT id FROM users WHERE id IN (%s, %s) ORDER BY id FOR UPDATE", pair)
+    # endif
+    cursor.execute(
+        "INSERT INTO merged_users (id, email, merged_into) SELECT d.id, d.email, k.id FROM users d"
+        " JOIN users k ON k.email = d.email AND k.id <> d.id WHERE k.id = %s AND d.id = %s",
+        pair,
+    )
+    if cursor.rowcount == 0:
+        return  # Already merged, or no longer a duplicate.
+    cursor.execute("UPDATE orders SET user_id = %s WHERE user_id = %s", pair)
+    cursor.execute("DELETE FROM users WHERE id = %s", (duplicate_id,))
+
+
+# Deploy this only after the index exists.
+def get_or_create_user(db, email):
+    """`db` must be in autocommit mode, or in a transaction that you commit."""
+    with closing(db.cursor()) as cursor:
+        # if mysql mariadb
+        try:
+            cursor.execute("INSERT INTO users (email) VALUES (%s)", (email,))
+            created = True
+        except IntegrityError as error:
+            if error.args[0] != ER.DUP_ENTRY:
+                raise
+            created = False
+        # A locking read sees the winner's row even if your snapshot is older.
+        cursor.execute("SELECT id FROM users WHERE email = %s LOCK IN SHARE MODE", (email,))
+        # else
+        cursor.execute(
+            "INSERT INTO users (email) VALUES (%s) ON CONFLICT (email) DO NOTHING",
+            (email,),
+        )
+        created = cursor.rowcount == 1
+        cursor.execute("SELECT id FROM users WHERE email = %s", (email,))
+        # endif
+        row = cursor.fetchone()
+        if row is None:
+            raise LookupError("The row was just deleted, or another unique key conflicts.")
+        return {"id": row[0], "created": created}

@@ -1,0 +1,67 @@
+"""A migration merges two users while a request inserts a third copy."""
+
+from contextlib import suppress
+
+from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
+
+
+def setup(lab):
+    lab.sql("INSERT INTO users (email) VALUES ('ana@example.com'), ('ana@example.com')")
+    lab.sql("INSERT INTO orders VALUES (1, 1), (2, 2)")
+
+
+def insert_copy(worker):
+    try:
+        worker.sql("INSERT INTO users (email) VALUES ('ana@example.com')")
+    except CodeError:
+        assert worker.call("get_or_create_user", worker.db, "ana@example.com")["id"] == 1
+        return "found"
+    return "created"
+
+
+def migrate(worker):
+    worker.call("deduplicate", worker.db, worker.call("find_duplicates", worker.db))
+    return "migrated"
+
+
+def migrate_or_insert(worker):
+    if worker.name == "B":
+        return insert_copy(worker)
+    with suppress(CodeError):  # A new duplicate makes the first run fail.
+        return migrate(worker)
+    return migrate(worker)
+
+
+def merge_without_index(worker):
+    if worker.name == "B":
+        return insert_copy(worker)
+    worker.sql("UPDATE orders SET user_id = 1 WHERE user_id = 2")
+    worker.sql("DELETE FROM users WHERE id = 2")
+    return "migrated"
+
+
+def check(lab):
+    users = lab.value("SELECT COUNT(*) FROM users")
+    assert users == 1, f"After the clean-up, {users} users still share one email address."
+    assert lab.sql("SELECT user_id FROM orders") == [(1,), (1,)], "An order lost its user."
+    assert (2, 1) in lab.sql("SELECT id, merged_into FROM merged_users"), "A row was not archived."
+    return "One user remains with both orders, and the index rejects new duplicates."
+
+
+CASES = [
+    # B has only one write, so interrupting the migration covers its positions.
+    Case(
+        "migration",
+        migrate_or_insert,
+        check,
+        setup,
+        naive=merge_without_index,
+        changes_schema=True,
+        symmetric=True,
+        timeline_steps=8,
+    )
+]
+MUTANTS = [
+    Mutant("python", "WHERE user_id = ?", "WHERE user_id = ? AND FALSE"),
+    Mutant("php", "UNIQUE INDEX", "INDEX"),
+]

@@ -1,0 +1,61 @@
+"""A clean-up deletes an image while a post starts to use it."""
+
+from lockcourse.checklist.code.scenario import Case, Mutant
+
+
+def setup(lab):
+    lab.sql("INSERT INTO assets (id) VALUES (1)")
+
+
+def use_or_delete(worker):
+    if worker.name == "A":
+        return "in use" if worker.call("use_asset", worker.db, 1, "post:7") else "rejected"
+    worker.call("retire_asset", worker.db, 1)
+    worker.call("purge_assets", worker.db, lambda _: worker.effect("Delete the file"))
+    return "finished"
+
+
+def use_in_a_transaction_or_delete(worker):
+    if worker.name == "A":
+        return worker.transaction(lambda: use_or_delete(worker))
+    return use_or_delete(worker)
+
+
+def check_then_act(worker):
+    if worker.name == "A":
+        if not worker.step("Does the file exist?", lambda: not worker.lab.effects):
+            return "rejected"
+        worker.sql("INSERT INTO asset_uses VALUES (1, 'post:7')")
+        return "in use"
+    if not worker.sql("SELECT 1 FROM asset_uses WHERE asset_id = 1"):
+        worker.effect("Delete the file")
+    return "finished"
+
+
+def check(lab):
+    if lab.results["A"] == "in use":
+        assert not lab.effects, "The file was deleted although a post uses it."
+        return "The file is kept, because a post uses it."
+    assert lab.effects, "The unused file was never deleted."
+    return "The file is deleted, and the new use is rejected."
+
+
+CASES = [
+    Case(
+        "use_or_delete",
+        use_or_delete,
+        check,
+        setup,
+        naive=check_then_act,
+        timeline_steps=2,
+        constants={"GRACE_SECONDS": 0},
+    ),
+    Case(
+        "in_a_transaction",
+        use_in_a_transaction_or_delete,
+        check,
+        setup,
+        constants={"GRACE_SECONDS": 0},
+    ),
+]
+MUTANTS = [Mutant(language, " FOR UPDATE", "", "postgresql") for language in ("python", "php")]

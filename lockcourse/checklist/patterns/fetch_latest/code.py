@@ -1,0 +1,40 @@
+from contextlib import closing
+
+from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
+
+
+def fetch_latest(db, object_id, fetch):
+    """Return False if a later fetch was saved first. Acknowledge the event unless this raises.
+
+    `fetch(id)` returns the current state as a string, and raises if it fails.
+    """
+    with closing(db.cursor()) as cursor:
+        # begin excerpt
+        sequence = next_fetch_sequence(db, object_id)  # Number the fetch before it starts.
+        state = fetch(object_id)  # Ignore the state in the event.
+        if not isinstance(state, str):
+            raise TypeError("fetch() must return the state as a string.")
+        cursor.execute(
+            "UPDATE remote_objects SET state = %s, saved_fetch = %s"
+            " WHERE id = %s AND saved_fetch < %s",
+            (state, sequence, object_id, sequence),
+        )
+        # end excerpt
+        if in_transaction(db):
+            raise RuntimeError("Use a connection in autocommit mode.")
+        return cursor.rowcount == 1
+
+
+def next_fetch_sequence(db, object_id):
+    upsert = (
+        "INSERT INTO remote_objects (id) VALUES (%s)"
+        # if mysql mariadb
+        " ON DUPLICATE KEY UPDATE started_fetch = started_fetch + 1"
+        # else
+        " ON CONFLICT (id) DO UPDATE SET started_fetch = remote_objects.started_fetch + 1"
+        # endif
+    )
+    with transaction(db) as cursor:
+        cursor.execute(upsert, (object_id,))
+        cursor.execute("SELECT started_fetch FROM remote_objects WHERE id = %s", (object_id,))
+        return cursor.fetchone()[0]

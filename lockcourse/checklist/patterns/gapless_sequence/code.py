@@ -1,0 +1,69 @@
+from contextlib import closing
+
+# if mysql mariadb
+from pymysql import IntegrityError
+from pymysql.constants import ER
+
+# endif
+from lockcourse.checklist.code.includes.transaction import in_transaction
+
+
+def issue_invoice(db, series, order_id):
+    """Call this inside `with transaction(db):`. A retry must use the same series."""
+    number = next_number(db, series)
+    with closing(db.cursor()) as cursor:
+        # if mysql mariadb
+        try:
+            cursor.execute(
+                "INSERT INTO invoices (order_id, series, number) VALUES (%s, %s, %s)",
+                (order_id, series, number),
+            )
+            return number
+        except IntegrityError as error:
+            if error.args[0] != ER.DUP_ENTRY:
+                raise
+        # A locking read sees the first attempt's invoice even if your snapshot is older.
+        cursor.execute(
+            "SELECT number FROM invoices WHERE series = %s AND order_id = %s LOCK IN SHARE MODE",
+            (series, order_id),
+        )
+        # else
+        cursor.execute(
+            "INSERT INTO invoices (order_id, series, number) VALUES (%s, %s, %s)"
+            " ON CONFLICT DO NOTHING",
+            (order_id, series, number),
+        )
+        if cursor.rowcount == 1:
+            return number
+        cursor.execute(
+            "SELECT number FROM invoices WHERE series = %s AND order_id = %s", (series, order_id)
+        )
+        # endif
+        if not (existing := cursor.fetchone()):
+            raise RuntimeError(f"Number {number} is taken, or the order is in another series.")
+        # This is a retry. The counter is still locked, so undoing the increment is safe.
+        cursor.execute(
+            "UPDATE number_series SET last_number = last_number - 1 WHERE name = %s", (series,)
+        )
+        return existing[0]
+
+
+def next_number(db, series):
+    if not in_transaction(db):
+        raise RuntimeError("Start a transaction before taking a number.")
+    with closing(db.cursor()) as cursor:
+        # begin excerpt
+        # The row stays locked until you commit it together with the invoice.
+        cursor.execute(
+            "INSERT INTO number_series (name, last_number) VALUES (%s, 1)"
+            # if mysql mariadb
+            " ON DUPLICATE KEY UPDATE"
+            # else
+            " ON CONFLICT (name) DO UPDATE SET"
+            # endif
+            " last_number = number_series.last_number + 1",
+            (series,),
+        )
+        cursor.execute("SELECT last_number FROM number_series WHERE name = %s", (series,))
+        return cursor.fetchone()[0]
+        # end excerpt

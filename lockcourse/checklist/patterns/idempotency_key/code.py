@@ -1,0 +1,85 @@
+import time
+from contextlib import closing
+
+from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
+
+RETRY_WINDOW_SECONDS = 82800  # 23 hours. The provider must remember keys for longer.
+RESUME_AFTER_SECONDS = 300  # Longer than the timeout of `send`.
+
+
+def call_once(db, operation_id, request, send, on_result):
+    """Return the result, and whether this caller was the one that recorded it.
+
+    `send(key, request)` returns the final outcome as a string, even a decline, or else raises.
+    `on_result(result)` makes your own changes on `db`. They commit with the result.
+    """
+    if in_transaction(db):
+        raise RuntimeError("Do not call this inside a transaction.")
+    result, created_at = record_call(db, operation_id, request)
+    if in_transaction(db):
+        raise RuntimeError("Use a connection in autocommit mode.")
+    if result is not None:
+        return {"result": result, "first": False}
+    if time.time() - created_at > RETRY_WINDOW_SECONDS:
+        raise RuntimeError(f"The key {operation_id} may have expired. Check with the provider.")
+    # begin excerpt
+    result = send(operation_id, request)  # Every retry sends the same key.
+    if not isinstance(result, str):
+        raise TypeError("send() must return the outcome as a string.")
+    with transaction(db) as cursor:
+        cursor.execute(
+            "UPDATE api_calls SET result = %s WHERE operation_id = %s AND result IS NULL",
+            (result, operation_id),
+        )
+        first = cursor.rowcount == 1
+        if first:
+            on_result(result)  # Only one caller commits the local changes.
+    # end excerpt
+    return {"result": result, "first": first}
+
+
+def record_call(db, operation_id, request):
+    """Store the request before it is sent, so that it can be resumed after a crash."""
+    insert = (
+        "INSERT INTO api_calls (operation_id, request, created_at) VALUES (%s, %s, %s)"
+        # if mysql mariadb
+        " ON DUPLICATE KEY UPDATE operation_id = operation_id"
+        # else
+        " ON CONFLICT (operation_id) DO NOTHING"
+        # endif
+    )
+    with closing(db.cursor()) as cursor:
+        cursor.execute(insert, (operation_id, request, int(time.time())))
+        cursor.execute(
+            "SELECT request, result, created_at FROM api_calls WHERE operation_id = %s",
+            (operation_id,),
+        )
+        stored_request, result, created_at = cursor.fetchone()
+    if stored_request != request:
+        raise ValueError(f"The key {operation_id} was used for a different request.")
+    return result, created_at
+
+
+def unfinished_calls(db):
+    """Return (operation ID, request) pairs for a scheduled job to pass to `call_once`."""
+    now = int(time.time())
+    return calls_without_result(db, now - RETRY_WINDOW_SECONDS, now - RESUME_AFTER_SECONDS)
+
+
+def expired_calls(db):
+    """Return the calls whose keys may have expired, for a person to check with the provider."""
+    return calls_without_result(db, 0, int(time.time()) - RETRY_WINDOW_SECONDS)
+
+
+def calls_without_result(db, start, end):
+    with closing(db.cursor()) as cursor:
+        cursor.execute(
+            "SELECT operation_id, request FROM api_calls WHERE result IS NULL"
+            " AND created_at >= %s AND created_at < %s ORDER BY created_at LIMIT 1000",
+            (start, end),
+        )
+        # if mysql mariadb
+        return [(key.decode(), request) for key, request in cursor.fetchall()]
+        # else
+        return cursor.fetchall()
+        # endif

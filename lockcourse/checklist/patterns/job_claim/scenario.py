@@ -1,0 +1,59 @@
+"""Two workers receive the same slow job."""
+
+from lockcourse.checklist.code.scenario import Case, Mutant
+
+
+def setup(lab):
+    lab.sql("CREATE TABLE IF NOT EXISTS videos (file TEXT)")
+    lab.sql("DELETE FROM videos")
+
+
+def convert(worker):
+    worker.effect("Convert the video")
+    return worker.name
+
+
+def handle(worker):
+    def save(result):
+        worker.sql(f"INSERT INTO videos VALUES ('{result}.mp4')")
+
+    status = worker.call("run_claimed", worker.db, "video:7", lambda: convert(worker), save)
+    if status == "done" and not worker.sql("SELECT file FROM videos"):
+        worker.lab.state["acknowledged early"] = True
+    return status
+
+
+def without_claim(worker):
+    if not worker.step("Is the video converted?", lambda: bool(worker.lab.effects)):
+        convert(worker)
+    return "done"
+
+
+def expire(lab):
+    lab.sql("UPDATE job_claims SET expires_at = 0")
+
+
+def check(lab):
+    allowed = (1, 2) if lab.crashed or lab.paused else (1,)
+    assert len(lab.effects) in allowed, f"The video was converted {len(lab.effects)} times."
+    assert lab.value("SELECT COUNT(*) FROM videos") == 1, "The result was lost or saved twice."
+    assert "acknowledged early" not in lab.state, "An unfinished job was acknowledged."
+    return "One worker converts the video and saves the result."
+
+
+CASES = [
+    Case(
+        "same_job",
+        handle,
+        check,
+        setup,
+        naive=without_claim,
+        symmetric=True,
+        expire=expire,
+        timeline_steps=2,
+    )
+]
+MUTANTS = [
+    Mutant("python", "AND token = ?", "AND ? IS NOT NULL"),
+    Mutant("php", "? 'done' : 'busy'", "? 'done' : 'done'"),
+]

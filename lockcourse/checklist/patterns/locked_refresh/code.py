@@ -1,0 +1,52 @@
+import time
+from contextlib import closing
+
+from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
+
+EXPIRY_MARGIN_SECONDS = 60
+
+
+def get_access_token(db, account_id, refresh):
+    """`refresh(refresh_token)` returns the provider's token response, or raises."""
+    # A caller's rollback would discard the only valid refresh token.
+    if in_transaction(db):
+        raise RuntimeError("Do not call this inside a transaction.")
+    select = (
+        "SELECT access_token, refresh_token, expires_at FROM oauth_tokens WHERE account_id = %s"
+    )
+    with closing(db.cursor()) as cursor:
+        access_token, _, is_fresh = read_tokens(cursor, select, account_id)
+    if is_fresh:
+        return access_token
+    # begin excerpt
+    with transaction(db) as cursor:
+        # if mysql mariadb postgresql
+        select += " FOR UPDATE"
+        # endif
+        access_token, refresh_token, is_fresh = read_tokens(cursor, select, account_id)
+        if is_fresh:
+            return access_token  # Another worker refreshed it while we waited for the lock.
+        requested_at = int(time.time())
+        response = refresh(refresh_token)
+        save_tokens(cursor, account_id, response, requested_at)
+        return response["access_token"]
+    # end excerpt
+
+
+def read_tokens(cursor, select, account_id):
+    cursor.execute(select, (account_id,))
+    row = cursor.fetchone()
+    if row is None:
+        raise LookupError(f"Account {account_id} has no tokens. Connect it first.")
+    access_token, refresh_token, expires_at = row
+    return access_token, refresh_token, expires_at > time.time() + EXPIRY_MARGIN_SECONDS
+
+
+def save_tokens(cursor, account_id, response, requested_at):
+    # OAuth makes refresh_token and expires_in optional. Use your provider's default lifetime.
+    expires_at = requested_at + int(response.get("expires_in") or 300)
+    cursor.execute(
+        "UPDATE oauth_tokens SET access_token = %s,"
+        " refresh_token = COALESCE(%s, refresh_token), expires_at = %s WHERE account_id = %s",
+        (response["access_token"], response.get("refresh_token") or None, expires_at, account_id),
+    )

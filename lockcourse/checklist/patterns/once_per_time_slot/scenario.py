@@ -1,0 +1,37 @@
+"""Two servers start the same hourly job."""
+
+from lockcourse.checklist.code.scenario import Case, Mutant
+
+
+def setup(lab):
+    lab.sql("CREATE TABLE IF NOT EXISTS billing_runs (slot BIGINT)")
+    lab.sql("DELETE FROM billing_runs")
+    lab.sql(f"INSERT INTO job_schedules VALUES ('billing', {int(lab.now)})")
+
+
+def bill(worker, slot):
+    worker.sql(f"INSERT INTO billing_runs VALUES ({slot})")
+
+
+def run(worker):
+    worker.call("run_due_slots", worker.db, "billing", lambda slot: bill(worker, slot))
+    return "up to date"
+
+
+def on_every_server(worker):
+    bill(worker, int(worker.lab.now))
+    return "up to date"
+
+
+def check(lab):
+    runs = lab.value("SELECT COUNT(*) FROM billing_runs")
+    assert runs == 1, f"The same hour was billed {runs} times."
+    return "The hour is billed once."
+
+
+CASES = [
+    Case("two_servers", run, check, setup, naive=on_every_server, symmetric=True, timeline_steps=3)
+]
+MUTANTS = [
+    Mutant(language, "AND next_slot = ?", "AND next_slot >= ?") for language in ("python", "php")
+]

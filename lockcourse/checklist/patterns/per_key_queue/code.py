@@ -1,0 +1,98 @@
+from contextlib import closing
+
+from lockcourse.checklist.code.includes.transaction import transaction
+
+
+def enqueue_job(db, key, operation_id, payload, sequence=0):
+    """Safe to repeat, and to call in your transaction. `sequence` counts from 1 for each key."""
+    with closing(db.cursor()) as cursor:
+        # if mysql mariadb
+        cursor.execute(
+            "INSERT INTO queued_jobs (operation_id, queue_key, sequence_number, payload)"
+            " VALUES (%s, %s, %s, %s) ON DUPLICATE KEY UPDATE operation_id = operation_id",
+            (operation_id, key, sequence, payload),
+        )
+        # else
+        cursor.execute(
+            "INSERT INTO queued_jobs (operation_id, queue_key, sequence_number, payload)"
+            " VALUES (%s, %s, %s, %s) ON CONFLICT DO NOTHING",
+            (operation_id, key, sequence, payload),
+        )
+        # endif
+
+
+def pending_keys(db):
+    """Return the keys to pass to run_next_job(). Catch errors separately for each key."""
+    with closing(db.cursor()) as cursor:
+        cursor.execute("SELECT DISTINCT queue_key FROM queued_jobs WHERE done = 0")
+        # if mysql mariadb
+        return [row[0].decode() for row in cursor.fetchall()]
+        # else
+        return [row[0] for row in cursor.fetchall()]
+        # endif
+
+
+def run_next_job(db, key, process):
+    """Return False if no job of this key can run now. `process` runs in the transaction."""
+    create_queue(db, key)
+    with transaction(db) as cursor:
+        # begin excerpt
+        # if sqlite
+        cursor.execute(
+            "UPDATE job_queues SET last_sequence = last_sequence WHERE queue_key = %s"
+            " RETURNING last_sequence",
+            (key,),
+        )
+        # else
+        cursor.execute(
+            "SELECT last_sequence FROM job_queues WHERE queue_key = %s FOR UPDATE SKIP LOCKED",
+            (key,),
+        )
+        # endif
+        queue = cursor.fetchone()
+        if not queue:
+            return False  # Another worker has this key. The jobs stay queued.
+        cursor.execute(
+            "SELECT id, sequence_number, operation_id, payload FROM queued_jobs"
+            " WHERE done = 0 AND queue_key = %s ORDER BY sequence_number, id LIMIT 1",
+            (key,),
+        )
+        # end excerpt
+        job = cursor.fetchone()
+        if not job:
+            return False
+        job_id, sequence, operation_id, payload = job
+        # if mysql mariadb
+        operation_id = operation_id.decode()
+        # endif
+        if sequence > queue[0] + 1:
+            return False  # An earlier job has not arrived yet.
+        # begin excerpt
+        process(payload, operation_id)
+        cursor.execute("UPDATE queued_jobs SET done = 1 WHERE id = %s", (job_id,))
+        # end excerpt
+        if sequence > queue[0]:
+            cursor.execute(
+                "UPDATE job_queues SET last_sequence = %s WHERE queue_key = %s",
+                (sequence, key),
+            )
+        return True
+
+
+def create_queue(db, key):
+    """The read comes first because the insert could wait for a running job."""
+    with closing(db.cursor()) as cursor:
+        cursor.execute("SELECT 1 FROM job_queues WHERE queue_key = %s", (key,))
+        if not cursor.fetchall():
+            # if mysql mariadb
+            cursor.execute(
+                "INSERT INTO job_queues (queue_key) VALUES (%s)"
+                " ON DUPLICATE KEY UPDATE queue_key = queue_key",
+                (key,),
+            )
+            # else
+            cursor.execute(
+                "INSERT INTO job_queues (queue_key) VALUES (%s) ON CONFLICT DO NOTHING",
+                (key,),
+            )
+            # endif

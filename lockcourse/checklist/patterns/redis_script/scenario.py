@@ -1,0 +1,38 @@
+"""Two workers each withdraw 70 from a balance of 100."""
+
+from functools import partial
+
+from lockcourse.checklist.code.scenario import Case, Mutant
+
+KEY = "balance:{1}"
+
+
+def withdraw(worker, minimum=0):
+    balance = worker.call("change_balance", worker.redis, 1, f"op-{worker.name}", -70, minimum)
+    return "rejected" if balance is None else balance
+
+
+def check_then_withdraw(worker):
+    return worker.redis.decrby(KEY, 70) if int(worker.redis.get(KEY)) >= 70 else "rejected"
+
+
+def check(lab):
+    assert lab.redis.get(KEY) == "30", f"The balance is {lab.redis.get(KEY)}."
+    assert set(lab.results.values()) == {30, "rejected"}, "A worker got the wrong result."
+    return "One withdrawal succeeds, and the other is rejected."
+
+
+def check_unlimited(lab):
+    assert lab.redis.get(KEY) == "-40" and set(lab.results.values()) == {30, -40}
+    return "Each withdrawal is applied once."
+
+
+case = partial(Case, setup=lambda lab: lab.redis.set(KEY, 100), symmetric=True)
+CASES = [
+    case("limited", withdraw, check, naive=check_then_withdraw),
+    case("unlimited", partial(withdraw, minimum=None), check_unlimited),
+]
+MUTANTS = [
+    Mutant("python", "if previous then", "if false then"),
+    Mutant("php", "balance + amount < minimum", "false"),
+]

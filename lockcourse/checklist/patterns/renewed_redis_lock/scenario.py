@@ -1,0 +1,97 @@
+"""Two workers process one video, which takes longer than the lock's TTL."""
+
+from functools import partial
+
+from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
+
+PARTS = 3
+TTL = 600
+KEY = "lock:video"
+
+
+class Task:
+    def __init__(self, worker):
+        self.worker = worker
+        self.lab = worker.lab
+
+    def is_finished(self):
+        return len(set(self.lab.effects)) == PARTS
+
+    def run_next_step(self):
+        if not self.is_finished():
+            part = len(set(self.lab.effects)) + 1
+            self.worker.effect(f"Encode part {part} (6 minutes)")
+            self.lab.advance(360)
+
+
+class Job:
+    def __init__(self, worker):
+        self.worker = worker
+        self.delay = None
+
+    def requeue(self, seconds):
+        self.worker.step("Requeue the message", lambda: setattr(self, "delay", seconds))
+
+    def acknowledge(self):
+        self.worker.step("Acknowledge the message", lambda: None)
+
+    release, delete = requeue, acknowledge  # Laravel's names
+
+
+def outcome(worker):
+    return "done" if Task(worker).is_finished() else "finished early"
+
+
+def run(worker):
+    try:
+        is_finished = worker.call("run_task", worker.redis, "video", Task(worker))
+    except CodeError as error:
+        if "still locked" in error.message:
+            return "timed out"
+        if "was lost" in error.message:
+            return run(worker)
+        raise
+    return outcome(worker) if is_finished else "skipped"
+
+
+def consume(worker):
+    while True:
+        job = Job(worker)
+        worker.call("handle_job", worker.redis, "video", Task(worker), job)
+        if job.delay is None:
+            return outcome(worker)
+        worker.sleep(job.delay)
+
+
+def without_renewal(worker):
+    if worker.redis.set(KEY, worker.name, nx=True, ex=TTL):
+        while not Task(worker).is_finished():
+            Task(worker).run_next_step()
+
+
+def check(lab):
+    assert len(set(lab.effects)) == PARTS, "The video was never finished."
+    assert "finished early" not in lab.results.values(), "A job ended before the video was ready."
+    # Known limitation: a paused holder still finishes its current step.
+    assert len(lab.effects) <= PARTS + lab.paused, "The lock expired, and a part was encoded twice."
+    return "Renewal keeps the lock, so each part is encoded once."
+
+
+case = partial(
+    Case,
+    check=check,
+    naive=without_renewal,
+    symmetric=True,
+    timeline_steps=6,
+    constants={"TTL_SECONDS": TTL},
+    expire=lambda lab: lab.advance(TTL + 1),
+)
+CASES = [
+    case("skip", run, variant="skip"),
+    case("wait", run, variant="wait"),
+    case("requeue", consume, variant="requeue"),
+]
+MUTANTS = [
+    Mutant("python", "job.requeue(RETRY_SECONDS)", "job.acknowledge()"),
+    Mutant("php", "redis.call('EXPIRE', KEYS[1], ARGV[2])", "1"),
+]

@@ -1,0 +1,108 @@
+from contextlib import closing
+
+from lockcourse.checklist.code.includes.transaction import transaction
+
+HOLD_SECONDS = 900  # Longer than the payment page stays valid.
+# The database's clock, in seconds, so that all workers agree on the time.
+# if postgresql
+HOLD_NOW = "FLOOR(EXTRACT(EPOCH FROM clock_timestamp()))"
+# elif sqlite
+HOLD_NOW = "unixepoch()"  # Requires SQLite 3.38.
+# else
+HOLD_NOW = "UNIX_TIMESTAMP()"
+# endif
+
+
+def reserve(db, reservation_id, product_id, quantity):
+    """Return "held" or "sold_out". A retry returns the reservation's current status."""
+    if quantity <= 0:
+        raise ValueError("The quantity must be positive.")
+    with transaction(db) as cursor:
+        # begin excerpt
+        lock_and_expire(db, product_id)
+        # end excerpt
+        existing = find_reservation(db, reservation_id, product_id)
+        if existing:
+            status, reserved = existing
+            if reserved != quantity:
+                raise ValueError("A different quantity needs a new ID.")
+            return status
+        # begin excerpt
+        if not take_available(db, product_id, quantity):
+            return "sold_out"
+        cursor.execute(
+            "INSERT INTO reservations (id, product_id, quantity, status, expires_at)"
+            f" VALUES (%s, %s, %s, 'held', {HOLD_NOW} + %s)",
+            (reservation_id, product_id, quantity, HOLD_SECONDS),
+        )
+        return "held"
+        # end excerpt
+
+
+def confirm_reservation(db, reservation_id, product_id, save):
+    """Return "confirmed" or "refund". `save` receives that outcome once, in the transaction."""
+    with transaction(db) as cursor:
+        lock_and_expire(db, product_id)
+        existing = find_reservation(db, reservation_id, product_id)
+        if not existing:
+            raise LookupError(f"There is no reservation {reservation_id} for this product.")
+        status, quantity = existing
+        if status in ("confirmed", "refund"):
+            return status  # Final, so that a refunded order is never delivered as well.
+        in_stock = status == "held" or take_available(db, product_id, quantity)
+        status = "confirmed" if in_stock else "refund"
+        cursor.execute(
+            "UPDATE reservations SET status = %s WHERE id = %s",
+            (status, reservation_id),
+        )
+        save(status)
+        return status
+
+
+def lock_and_expire(db, product_id):
+    """Call this first in the transaction, so that later reads see current data."""
+    with closing(db.cursor()) as cursor:
+        # if sqlite
+        cursor.execute("SELECT available FROM inventory WHERE id = %s", (product_id,))
+        # else
+        cursor.execute("SELECT available FROM inventory WHERE id = %s FOR UPDATE", (product_id,))
+        # endif
+        if not cursor.fetchone():
+            raise LookupError(f"There is no product {product_id}.")
+        cursor.execute(
+            "SELECT id, quantity FROM reservations WHERE product_id = %s AND status = 'held'"
+            f" AND expires_at <= {HOLD_NOW}",
+            (product_id,),
+        )
+        for expired_id, quantity in cursor.fetchall():
+            cursor.execute(
+                "UPDATE reservations SET status = 'expired' WHERE id = %s",
+                (expired_id,),
+            )
+            cursor.execute(
+                "UPDATE inventory SET available = available + %s WHERE id = %s",
+                (quantity, product_id),
+            )
+
+
+def find_reservation(db, reservation_id, product_id):
+    """Return the status and quantity, if the reservation exists."""
+    with closing(db.cursor()) as cursor:
+        cursor.execute(
+            "SELECT status, quantity FROM reservations WHERE id = %s AND product_id = %s",
+            (reservation_id, product_id),
+        )
+        return cursor.fetchone()
+
+
+def take_available(db, product_id, quantity):
+    """Return False if too little is left."""
+    with closing(db.cursor()) as cursor:
+        # begin excerpt
+        # Taking the stock is a conditional update.
+        cursor.execute(
+            "UPDATE inventory SET available = available - %s WHERE id = %s AND available >= %s",
+            (quantity, product_id, quantity),
+        )
+        return cursor.rowcount == 1
+        # end excerpt

@@ -1,0 +1,74 @@
+"""Two workers compete for the last of two export slots."""
+
+from lockcourse.checklist.code.scenario import Case, Mutant
+
+KEY = "semaphore:exports"
+FAR_FUTURE = 10**11
+
+
+def setup_table(lab):
+    lab.sql(f"INSERT INTO semaphore_slots VALUES ('exports', 1, 'C', {FAR_FUTURE})")
+    lab.sql("INSERT INTO semaphore_slots (name, slot) VALUES ('exports', 2)")
+
+
+def setup_redis(lab):
+    lab.redis.zadd(KEY, {"C": FAR_FUTURE, "expired": 1})
+
+
+def acquire(worker):
+    return "admitted" if worker.call("acquire_slot", worker.db, "exports", worker.name) else "full"
+
+
+def acquire_in_redis(worker):
+    acquired = worker.call("acquire_redis_slot", worker.redis, "exports", worker.name)
+    return "admitted" if acquired else "full"
+
+
+def check_then_take(worker):
+    if not worker.sql("SELECT slot FROM semaphore_slots WHERE holder = ''"):
+        return "full"
+    worker.sql(f"UPDATE semaphore_slots SET holder = '{worker.name}' WHERE slot = 2")
+    return "admitted"
+
+
+def count_then_add(worker):
+    if worker.redis.zcount(KEY, int(worker.lab.now), "+inf") >= 2:
+        return "full"
+    worker.redis.zadd(KEY, {worker.name: FAR_FUTURE})
+    return "admitted"
+
+
+def check(lab):
+    admitted = list(lab.results.values()).count("admitted")
+    assert admitted == 1, f"{admitted} workers were admitted to the last free slot."
+    return "One worker gets the last slot, and the other has to retry later."
+
+
+CASES = [
+    Case(
+        "table",
+        acquire,
+        check,
+        setup_table,
+        naive=check_then_take,
+        variant="table",
+        symmetric=True,
+        timeline_steps=2,
+    ),
+    Case(
+        "redis",
+        acquire_in_redis,
+        check,
+        setup_redis,
+        naive=count_then_add,
+        variant="redis",
+        symmetric=True,
+        constants={"SLOTS": 2},
+        wrap_in_transaction=False,
+    ),
+]
+MUTANTS = [
+    Mutant("python", "FOR UPDATE", "", "postgresql"),
+    Mutant("php", "$isOurs || ", ""),
+    Mutant("php", ">= slots", "> slots"),
+]

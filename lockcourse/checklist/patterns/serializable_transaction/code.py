@@ -1,0 +1,69 @@
+import random
+import time
+from contextlib import closing
+
+# if sqlite
+from sqlite3 import SQLITE_BUSY
+
+# endif
+from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
+
+TRANSACTION_ATTEMPTS = 5
+
+
+def demote_admin(db, team_id, user_id):
+    """Return False if the team would have no administrator left."""
+
+    def work():
+        with closing(db.cursor()) as cursor:
+            cursor.execute(
+                "SELECT COUNT(*) FROM members WHERE team_id = %s AND user_id <> %s AND is_admin",
+                (team_id, user_id),
+            )
+            if cursor.fetchone()[0] == 0:
+                return False
+            cursor.execute(
+                "UPDATE members SET is_admin = FALSE WHERE team_id = %s AND user_id = %s",
+                (team_id, user_id),
+            )
+            return True
+
+    return run_serializable(db, work)
+
+
+def run_serializable(db, work):
+    """`work()` may run several times, so it must only change the database.
+
+    Record any operation ID or outbox message inside `work`.
+    """
+    if in_transaction(db):
+        raise RuntimeError("Do not call this inside a transaction.")
+    # begin excerpt
+    for attempt in range(1, TRANSACTION_ATTEMPTS + 1):
+        try:
+            # if mysql mariadb
+            with closing(db.cursor()) as cursor:  # This applies to the next transaction only.
+                cursor.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
+            # endif
+            with transaction(db):
+                # if postgresql
+                with closing(db.cursor()) as cursor:
+                    cursor.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
+                # endif
+                return work()  # Reads, checks the rule, and writes.
+        except Exception as error:
+            if attempt == TRANSACTION_ATTEMPTS or not is_conflict(error):
+                raise
+        time.sleep(random.uniform(0, 0.02 * 2**attempt))  # Backoff with jitter.
+    # end excerpt
+
+
+def is_conflict(error):
+    """A lost connection is not retried, because the commit may have succeeded."""
+    # if mysql mariadb
+    return error.args[:1] in ((1213,), (1020,))  # Deadlock, or row changed since the snapshot.
+    # elif postgresql
+    return getattr(error, "sqlstate", "") in ("40P01", "40001")  # Deadlock, serialization failure.
+    # else
+    return getattr(error, "sqlite_errorcode", 0) & 0xFF == SQLITE_BUSY
+    # endif

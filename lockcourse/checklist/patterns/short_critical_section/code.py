@@ -1,0 +1,46 @@
+from contextlib import closing
+
+from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
+
+CALCULATION_ATTEMPTS = 5
+
+
+def update_cart(db, cart_id, calculate, save):
+    """`calculate` may run several times. `save` runs once, and must write through `db`."""
+    if in_transaction(db):
+        raise RuntimeError("Do not call this inside a transaction.")
+    for _ in range(CALCULATION_ATTEMPTS):
+        # begin excerpt
+        contents = read_cart(db, cart_id)
+        result = calculate(contents)  # The slow part holds no lock.
+        if save_if_unchanged(db, cart_id, contents, result, save):
+            return
+        # end excerpt
+    raise RuntimeError(f"Cart {cart_id} keeps changing. Nothing was saved, so retry later.")
+
+
+def read_cart(db, cart_id):
+    """Return everything that the calculation depends on."""
+    with closing(db.cursor()) as cursor:
+        cursor.execute("SELECT contents FROM carts WHERE id = %s", (cart_id,))
+        row = cursor.fetchone()
+    if not row:
+        raise LookupError(f"There is no cart {cart_id}.")
+    return row[0]
+
+
+def save_if_unchanged(db, cart_id, contents, result, save):
+    """Return False if the cart changed during the calculation."""
+    # begin excerpt
+    with transaction(db) as cursor:
+        # if sqlite
+        cursor.execute("SELECT contents FROM carts WHERE id = %s", (cart_id,))
+        # else
+        cursor.execute("SELECT contents FROM carts WHERE id = %s FOR UPDATE", (cart_id,))
+        # endif
+        row = cursor.fetchone()
+        if not row or row[0] != contents:
+            return False
+        save(result)
+        return True
+    # end excerpt

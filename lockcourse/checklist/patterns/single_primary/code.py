@@ -1,0 +1,19 @@
+from lockcourse.checklist.code.includes.transaction import transaction
+
+
+def write_on_primary(db, write):
+    """Raise an error if the server is read-only. `write` must read and write through `db`."""
+    # begin excerpt
+    with transaction(db) as cursor:
+        # if postgresql
+        cursor.execute("SELECT current_setting('transaction_read_only')")
+        writable = cursor.fetchone()[0] == "off"
+        # else
+        # Check explicitly, because read_only does not stop an administrator's account.
+        cursor.execute("SELECT @@global.read_only")
+        writable = str(cursor.fetchone()[0]) in ("0", "OFF")
+        # endif
+        if not writable:
+            raise RuntimeError("This server is read-only. Reconnect to the primary.")
+        return write()
+    # end excerpt

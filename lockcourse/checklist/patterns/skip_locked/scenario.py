@@ -1,0 +1,45 @@
+"""Two workers take tasks from one table."""
+
+from lockcourse.checklist.code.scenario import Case, Mutant
+
+
+def setup(lab):
+    lab.sql("INSERT INTO tasks (id, payload) VALUES (1, 'a'), (2, 'b')")
+
+
+def process(worker, payload):
+    task_id = 1 if payload.startswith("a") else 2
+    worker.sql(f"UPDATE tasks SET payload = '{payload} processed' WHERE id = {task_id}")
+    return payload
+
+
+def take_task(worker):
+    taken = []
+    worker.call(
+        "process_next_task", worker.db, lambda payload: taken.append(process(worker, payload))
+    )
+    return f"task {taken[0]}" if taken else "no task"
+
+
+def without_lock(worker):
+    task_id, payload = worker.sql(
+        "SELECT id, payload FROM tasks WHERE done = 0 ORDER BY id LIMIT 1"
+    )[0]
+    process(worker, payload)
+    worker.sql(f"UPDATE tasks SET done = 1 WHERE id = {task_id}")
+    return f"task {payload}"
+
+
+def check(lab):
+    assert lab.results["A"] != lab.results["B"], "Both workers processed the same task."
+    tasks = lab.sql("SELECT payload, done FROM tasks ORDER BY id")
+    assert tasks == [("a processed", 1), ("b processed", 1)], "A task was lost or repeated."
+    return "Each task is processed once."
+
+
+CASES = [
+    Case("two_tasks", take_task, check, setup, naive=without_lock, symmetric=True, timeline_steps=3)
+]
+MUTANTS = [
+    Mutant(language, " FOR UPDATE SKIP LOCKED", "", "postgresql") for language in ("python", "php")
+]

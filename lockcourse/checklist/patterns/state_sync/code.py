@@ -1,0 +1,48 @@
+from contextlib import closing
+
+from lockcourse.checklist.code.includes.transaction import in_transaction
+
+MAX_PUSHES = 5
+
+
+def set_desired_state(db, item_id, state):
+    """Call this in your change's transaction. Store a deletion as a state too."""
+    upsert = (
+        "INSERT INTO desired_states (id, state, version) VALUES (%s, %s, 1)"
+        # if mysql mariadb
+        " ON DUPLICATE KEY UPDATE state = %s, version = version + 1"
+        # else
+        " ON CONFLICT (id) DO UPDATE SET state = %s, version = desired_states.version + 1"
+        # endif
+    )
+    with closing(db.cursor()) as cursor:
+        cursor.execute(upsert, (item_id, state, state))
+
+
+def push_state(db, item_id, send):
+    """Call this after each commit, and periodically for every row.
+
+    Return "done" or "requeue". `send(id, state, version)` must raise if it fails.
+    """
+    if in_transaction(db):
+        raise RuntimeError("Do not call this inside a transaction.")
+    # begin excerpt
+    state, version = read_desired_state(db, item_id)
+    for _ in range(MAX_PUSHES):
+        send(item_id, state, version)  # The whole state, never a difference.
+        sent_version = version
+        state, version = read_desired_state(db, item_id)
+        if version == sent_version:
+            return "done"
+        # We may have overwritten a newer state, so send again.
+    return "requeue"
+    # end excerpt
+
+
+def read_desired_state(db, item_id):
+    with closing(db.cursor()) as cursor:
+        cursor.execute("SELECT state, version FROM desired_states WHERE id = %s", (item_id,))
+        row = cursor.fetchone()
+    if row is None:
+        raise LookupError(f"Set the state of {item_id} before pushing it.")
+    return row

@@ -1,0 +1,55 @@
+"""A customer pays for one order in two browser tabs."""
+
+from lockcourse.checklist.code.scenario import Case, Mutant
+
+
+def setup(lab):
+    lab.sql("INSERT INTO orders VALUES (1, 'pending')")
+
+
+def pay(worker):
+    return worker.call("record_payment", worker.db, f"pay_{worker.name}", 1, 50)
+
+
+def redeliver(worker):
+    return worker.call("record_payment", worker.db, "pay_A", 1, 50)
+
+
+def ignore_if_paid(worker):
+    if worker.sql("SELECT status FROM orders WHERE id = 1") == [("pending",)]:
+        worker.sql("UPDATE orders SET status = 'paid' WHERE id = 1")
+        worker.sql(f"INSERT INTO payments VALUES ('pay_{worker.name}', 1, 50, 'applied')")
+
+
+def statuses(lab):
+    assert lab.value("SELECT status FROM orders") == "paid", "The order stays unpaid."
+    return sorted(status for (status,) in lab.sql("SELECT status FROM payments"))
+
+
+def check(lab):
+    assert statuses(lab) == ["applied", "to_refund"], "The customer pays twice and gets no refund."
+    return "One payment pays the order, and the other is marked for a refund."
+
+
+def check_redelivery(lab):
+    assert statuses(lab) == ["applied"], "The only payment is marked for a refund."
+    return "The repeated notification changes nothing."
+
+
+CASES = [
+    Case(
+        "two_payments",
+        pay,
+        check,
+        setup,
+        naive=ignore_if_paid,
+        timeline_steps=2,
+        symmetric=True,
+        model_check=True,
+    ),
+    Case("redelivery", redeliver, check_redelivery, setup, symmetric=True),
+]
+MUTANTS = [
+    Mutant("python", " AND status = 'pending'", ""),
+    Mutant("php", " AND status = 'pending'", ""),
+]

@@ -1,0 +1,119 @@
+"""The decision record: Markdown to read, and JSON to evaluate again."""
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from lockcourse.checklist.decided import Decision
+from lockcourse.checklist.evidence import EvidenceItem
+from lockcourse.checklist.view import document, markdown
+from lockcourse.checklist.view.strings import design_id
+from lockcourse.checklist.view.text import printable
+from lockcourse.ttl.files.text import reason, replace_surrogates
+from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.writing import write_new
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class Record:
+    """A decision record in both formats."""
+
+    markdown: str
+    json: str
+
+    def __repr__(self) -> str:
+        return self.markdown
+
+    def _repr_markdown_(self) -> str:
+        """Omit the YAML front matter, in which Markdown is not escaped."""
+        body = self.markdown.split("\n---\n", 1)[-1].lstrip()
+        # Markdown removes the backslash of "\$" before Jupyter looks for formulas.
+        return f'<div class="tex2jax_ignore mathjax_ignore">\n\n{body}\n</div>\n'
+
+    def save(self, path: str | Path, *, plan: str = "") -> tuple[Path, ...]:
+        """Write PATH.md, PATH.json and, if `plan` is given, PATH-plan.md: all of them or none.
+
+        Raises:
+            LabkitError: a file exists or cannot be written. Nothing is overwritten.
+        """
+        texts = {".md": self.markdown, ".json": self.json} | ({"-plan.md": plan} if plan else {})
+        try:
+            base = Path(path).expanduser()
+            base = base.with_suffix("") if base.suffix in (".md", ".json") else base
+            files = {base.with_name(base.name + suffix): text for suffix, text in texts.items()}
+            # The JSON goes first, because it can be reopened if the process is killed after it.
+            write_new(dict(sorted(files.items(), key=lambda file: file[0].suffix != ".json")))
+        except FileExistsError as error:
+            raise LabkitError(f"{error} already exists. Choose another name.") from None
+        except (OSError, RuntimeError, ValueError) as error:
+            raise LabkitError(f"{path} could not be written: {reason(error)}.") from error
+        return tuple(files)
+
+
+def record(
+    decision: Decision,
+    *,
+    form: str = "adr",
+    name: str = "",
+    chosen: str = "",
+    because: str = "",
+    decided_by: str = "",
+    date: str = "",
+    link: str = "",
+    evidence: Sequence[EvidenceItem] = (),
+    unused: Mapping[str, Any] | None = None,
+) -> Record:
+    """Write up a decision.
+
+    Args:
+        form: "pr" for about 200 words; "adr" adds the answers, the complete code and the evidence.
+        name: what is being protected.
+        chosen, because: the design ID that the team chose instead, and why.
+        evidence: the result of `gather`.
+        unused: invalid answers, which the JSON keeps.
+
+    Raises:
+        LabkitError: `form` or `chosen` is invalid.
+    """
+    if form not in ("adr", "pr"):
+        raise LabkitError(f"form must be 'adr' or 'pr', not {form!r}.")
+    values = (name, design_id(chosen) if chosen else "", because, decided_by, date, link)
+    typed = {
+        key: replace_surrogates(str(value))
+        for key, value in zip(document.FREE_TEXT_FIELDS, values, strict=True)
+    }
+    view, answers = decision.view, decision.answers
+    text = markdown.pull_request(view, typed, document.link(answers), decision.changed_advice)
+    if form == "adr":
+        answered = (f"{question} \u2014 {answer}" for question, answer in decision.answered)
+        appendix = markdown.appendix(view, answered, map(str, evidence))
+        text = "\n".join([_front_matter(typed), text, appendix + _override(decision, chosen)])
+    result = view["result"] | decision.record_fields | {"answers_used": dict(decision.used.values)}
+    data = document.document(result, answers, typed, unused or {}, decision.history)
+    source = json.dumps(data, indent=1, ensure_ascii=False, default=_plain)
+    return Record(replace_surrogates(text), replace_surrogates(source) + "\n")
+
+
+def _front_matter(typed: Mapping[str, str]) -> str:
+    fields = {"status": "proposed", "date": typed["date"], "decision-makers": typed["decided_by"]}
+    lines = [f"{key}: {json.dumps(printable(fields[key]), ensure_ascii=False)}" for key in fields]
+    return "\n".join(["---", *lines, "---\n"]).replace("<", r"\u003c").replace("[", r"\u005b")
+
+
+def _override(decision: Decision, chosen: str) -> str:
+    """What the team accepts by choosing another design."""
+    if not chosen or (other := decision.instead(chosen)) is decision:
+        return ""
+    return (
+        f"\n## Chosen instead\n\nRecommended: {decision.title}.\n\n"
+        f"Chosen: {other.title}. {decision.explanation.why_not[other.design]}\n\n"
+        f"With it, these risks remain: {other.explanation.not_ensured}\n"
+    )
+
+
+def _plain(value: Any) -> Any:
+    if isinstance(value, set | frozenset):
+        return sorted(value, key=str)
+    return dict(value) if isinstance(value, Mapping) else str(value)

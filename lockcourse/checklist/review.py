@@ -1,0 +1,82 @@
+"""Reviews an existing lock with the six questions of chapter 10. The form is in review.toml."""
+
+import tomllib
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from functools import cache
+from pathlib import Path
+
+from lockcourse.checklist.model.schema import UNKNOWN, Condition
+from lockcourse.checklist.model.selection import possible
+from lockcourse.checklist.model.validation import AnswerError, Problem
+
+PRIORITIES = ("high", "medium", "low")
+
+
+@dataclass(frozen=True)
+class Question:
+    """A review question. `choices` maps each value to its label."""
+
+    id: str
+    question: str
+    choices: dict[str, str]
+
+
+@dataclass(frozen=True)
+class Gap:
+    """A weakness of a lock. It is not `confirmed` if it depends on an unknown answer."""
+
+    id: str
+    priority: str
+    title: str
+    risk: str
+    fix: str
+    pattern: str
+    chapter: str
+    when: Condition
+    confirmed: bool = True
+
+
+@dataclass(frozen=True)
+class Form:
+    """The questions, every possible gap, and the text for a review that finds none."""
+
+    questions: list[Question]
+    gaps: list[Gap]
+    no_gaps: str
+
+
+@cache
+def form() -> Form:
+    """The review form, with its gaps in order of priority."""
+    data = tomllib.loads(Path(__file__).with_suffix(".toml").read_text("utf-8"))
+    gaps = [Gap(**entry) for entry in data["gaps"]]
+    gaps.sort(key=lambda gap: PRIORITIES.index(gap.priority))
+    return Form([Question(**entry) for entry in data["questions"]], gaps, data["no_gaps"])
+
+
+def review(answers: Mapping[str, str]) -> list[Gap]:
+    """The gaps that the answers do not rule out, most urgent first."""
+    _validate(answers)
+    known = {key: value for key, value in answers.items() if value != UNKNOWN}
+    gaps = [
+        replace(gap, confirmed=gap.when.keys() <= known.keys())
+        for gap in form().gaps
+        if possible(gap.when, known)
+    ]
+    return sorted(gaps, key=lambda gap: (PRIORITIES.index(gap.priority), not gap.confirmed))
+
+
+def _validate(answers: Mapping[str, str]) -> None:
+    choices = {question.id: [*question.choices, UNKNOWN] for question in form().questions}
+    problems = []
+    for key, value in answers.items():
+        if key not in choices:
+            sentence = f"{key!r} is not a review question. Choose from: {', '.join(choices)}."
+            problems.append(Problem(key, sentence))
+        elif value not in choices[key]:
+            allowed = ", ".join(choices[key])
+            sentence = f"{value!r} is not a valid answer to {key}. Choose from: {allowed}."
+            problems.append(Problem(key, sentence))
+    if problems:
+        raise AnswerError(problems, answers)

@@ -1,0 +1,192 @@
+"""Opens saved records of every model, and compares their advice with today's."""
+
+import contextlib
+import json
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from itertools import chain
+from pathlib import Path
+from typing import Any
+
+from lockcourse.checklist.decided import Decision, decide
+from lockcourse.checklist.migration.vocabulary import check
+from lockcourse.checklist.model import MODEL_VERSION, catalogue
+from lockcourse.checklist.view.document import (
+    FORMAT,
+    FREE_TEXT_FIELDS,
+    differs,
+    history_of,
+    stored_result,
+)
+from lockcourse.checklist.view.result import record_fields
+from lockcourse.checklist.view.strings import design_id, strings
+from lockcourse.checklist.view.text import printable
+from lockcourse.ttl.files.text import read_text
+from locklab.engine.model.errors import LabkitError
+
+#: A string (kept), or a non-breaking space or trailing comma outside one (dropped).
+_REPAIRS = re.compile(r'("(?:[^"\\]|\\.)*"?)|\u00a0|,(?=\s*[}\]])', re.S)
+#: The limits of a record: its size, its valid and invalid answers, and the nesting of its JSON.
+MAX_BYTES, MAX_ANSWERS, MAX_DEPTH = 5_000_000, 500, 100
+_MAX_PROBLEMS = 10  #: the number of invalid answers that are described individually
+UNCHANGED, CHANGED, UNREADABLE = 0, 1, 2
+
+
+@dataclass(slots=True)
+class Saved:
+    """A saved record, as far as it could be read.
+
+    Attributes:
+        answers, unused: the valid and the invalid answers.
+        typed: the free-text fields.
+        result: the result that the record stored.
+        decision: today's decision, or None if the record is unreadable.
+    """
+
+    source: str
+    answers: dict[str, Any] = field(default_factory=dict)
+    unused: dict[str, Any] = field(default_factory=dict)
+    typed: dict[str, str] = field(default_factory=dict)
+    problems: list[str] = field(default_factory=list)
+    result: Mapping[str, Any] = field(default_factory=dict)
+    decision: Decision | None = None
+
+
+def load(source: str, *, lang: str = "en") -> Saved:
+    """Read the JSON of a record. Errors in it are reported in `problems`, never raised."""
+    try:
+        data = _record(source)
+    except LabkitError as error:
+        return Saved(source, problems=[str(error)])
+    saved = Saved(source, result=stored_result(data))
+    answers = dict(_normalize(key, value, data["model"]) for key, value in data["answers"].items())
+    if isinstance(data.get("unused"), dict):
+        answers = data["unused"] | answers
+    saved.answers, problems = check(answers)
+    saved.unused = {key: value for key, value in answers.items() if key not in saved.answers}
+    saved.problems = [f"Kept but not used: {problem}" for problem in problems[:_MAX_PROBLEMS]]
+    if omitted := len(problems[_MAX_PROBLEMS:]):
+        saved.problems.append(f"Kept but not used: {omitted} more of the answers.")
+    for key in filter(data.get, FREE_TEXT_FIELDS):
+        try:
+            saved.typed[key] = _free_text(key, data[key])
+        except LabkitError as error:
+            saved.problems.append(f"Kept but not used: {error}")
+            saved.unused[key] = data[key]
+    history = history_of(data, record_fields(decide(saved.answers).recommendation))
+    malformed = any(not isinstance(data.get(key, {}), dict) for key in ("result", "unused"))
+    if malformed and history == data.get("history", []):
+        history = [*history, data]
+    saved.decision = Decision.of(saved.answers, lang=lang, history=history)
+    return saved
+
+
+def _free_text(key: str, value: object) -> str:
+    if not isinstance(value, str):
+        raise LabkitError(f"{key} must be text.")
+    return design_id(value) if key == "chosen" else value
+
+
+def _record(source: str) -> dict[str, Any]:
+    try:
+        data = _parse(source)
+    except (ValueError, RecursionError) as error:
+        advice = "Use the .json file that was saved with the record."
+        raise LabkitError(f"This is not valid JSON: {error}. {advice}") from None
+    if not isinstance(data, dict) or data.get("format") != FORMAT:
+        raise LabkitError(f'This is not a decision record: "format" must be "{FORMAT}".')
+    model: Any = data.get("model")
+    if type(model) is int and model > MODEL_VERSION:
+        raise LabkitError(f"This record uses model {model}. Update Lock Lab to open it.")
+    if model is True or model not in range(1, MODEL_VERSION + 1):
+        raise LabkitError(f'The record\'s "model" must be a number from 1 to {MODEL_VERSION}.')
+    if not isinstance(data.get("answers"), dict):
+        raise LabkitError('The record has no "answers" object. Restore it from version control.')
+    _check_limits(data)
+    return data
+
+
+def _check_limits(data: dict[str, Any]) -> None:
+    advice = "Restore it from version control."
+    count = sum(len(data[key]) for key in ("answers", "unused") if isinstance(data.get(key), dict))
+    if count > MAX_ANSWERS:
+        raise LabkitError(
+            f"The record has {count:,} answers, and the limit is {MAX_ANSWERS}. {advice}"
+        )
+    level: list[Any] = [data]
+    for _ in range(MAX_DEPTH):
+        children = (parent.values() if isinstance(parent, dict) else parent for parent in level)
+        level = [child for child in chain.from_iterable(children) if isinstance(child, dict | list)]
+    if level:
+        raise LabkitError(f"The record is nested more than {MAX_DEPTH} levels deep. {advice}")
+
+
+def _parse(source: str) -> Any:
+    """Parse JSON, even if it was quoted in an email or a Markdown code block."""
+    try:
+        return json.loads(source.lstrip("\ufeff"))
+    except ValueError:
+        text = re.sub(r"^> ?", "", source, flags=re.M)
+        text = text[text.find("{") : text.rfind("}") + 1]
+        for candidate in (text, re.sub("[\u201c-\u201f]", '"', text)):
+            with contextlib.suppress(ValueError):
+                return json.loads(_REPAIRS.sub(r"\1", candidate), strict=False)
+        raise
+
+
+def _normalize(key: str, value: Any, model: int) -> tuple[str, Any]:
+    """Convert model 1's seconds, and accept stray spaces or capitals in an edited answer."""
+    if model == 1 and key.endswith("_s") and key != "arrivals_per_s":
+        return f"{key[:-2]}_ms", value * 1000 if type(value) in (int, float) else value
+    if isinstance(value, str):
+        return key, check({key: value.strip().lower()})[0].get(key, value)
+    return key, value
+
+
+def changes(saved: Saved) -> tuple[int, list[str]]:
+    """An exit code (0 unchanged, 1 changed, 2 unreadable) and the explanation."""
+    now, old, lines = saved.decision, dict(saved.result), list(saved.problems)
+    if now is None:
+        return UNREADABLE, lines
+    code, needs = CHANGED, list(now.recommendation.unmet_needs)
+    if not isinstance(old.get("design"), str):
+        lines.append(f"The record has no result. The recommendation is {now.title}.")
+    elif differs(old, record_fields(now.recommendation)):
+        used = old["answers_used"] if isinstance(old.get("answers_used"), dict) else {}
+        lines.append(now.changed_advice)
+        lines += [
+            f"{key} was {used[key]!s:.60} and is now {value}."
+            for key, value in now.used.values.items()
+            if key not in now.used.unknown and used.get(key, value) != value
+        ]
+    elif controls := now.changed_controls(old):
+        lines.append(f"These controls have changed: {', '.join(controls)}.")
+    elif "pattern" in old and old.get("blockers") not in (needs, list(now.blockers)):
+        lines.append(f"The recommendation is still {now.title}, but its warnings have changed.")
+    else:
+        code = UNCHANGED
+        lines.append(f"The design is unchanged: {now.design}, rule {now.rule}. {now.title}.")
+    lines += [f"Warning: {strings()['unmet_needs'][need]}" for need in needs]
+    lines += [f"Open question: {catalogue().facts[key].question}" for key in now.open_questions]
+    return code, list(map(printable, lines))
+
+
+def load_file(path: str | Path) -> Saved:
+    """Open a record by its JSON file, or by a Markdown file that was saved beside it."""
+    file = Path(path)
+    if file.suffix.lower() == ".md":
+        stems = file.stem, file.stem.removesuffix("-plan")
+        with contextlib.suppress(OSError, RuntimeError):
+            siblings = (file.expanduser().with_name(f"{stem}.json") for stem in stems)
+            file = next(filter(Path.exists, siblings), file)
+    try:
+        source, _ = read_text(file, MAX_BYTES, "A decision record has only a few kilobytes.")
+    except LabkitError as error:
+        return Saved("", problems=[f"{error} Use the .json file that was saved with the record."])
+    return load(source)
+
+
+def check_file(path: str | Path) -> tuple[int, list[str]]:
+    """Evaluate a saved record again, as `locklab decide --check FILE` does."""
+    return changes(load_file(path))

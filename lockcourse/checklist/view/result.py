@@ -1,0 +1,171 @@
+"""Assembles the one-screen result as JSON-compatible data.
+
+The result has one part for the main pattern and one for each companion: an additional pattern that
+covers a remaining risk, such as an outbox for sending email. The `loser` field says what a worker
+does when it loses the race for a lock or row. Both terms are keys in saved decision records.
+"""
+
+import math
+import re
+from dataclasses import asdict
+from typing import Any
+
+from lockcourse.checklist.code.rendering import Code, render
+from lockcourse.checklist.code.texts import TRANSACTION_CONTRACTS, load_text
+from lockcourse.checklist.migration import migrate
+from lockcourse.checklist.migration.numbers import ttl_ms
+from lockcourse.checklist.model import UNKNOWN, Recommendation, catalogue, next_questions, recommend
+from lockcourse.checklist.model.schema import Answers
+from lockcourse.checklist.model.selection import possible
+from lockcourse.checklist.view.strings import strings
+
+View = dict[str, Any]
+#: The design ID of a Redis lock without renewal, whose TTL must cover the measured work time.
+REDIS_LOCK_DESIGN = "D09"
+
+
+def result_view(answers: Answers) -> View:
+    """The result for answers of any model."""
+    return assemble(recommend(migrate(answers).answers), answers)
+
+
+def record_fields(result: Recommendation) -> View:
+    """The fields that identify the advice, as a record stores them."""
+    design, _, mode = result.variant.partition(" ")
+    return {
+        "design": strings()["designs"][design]["id"],
+        "mode": mode,
+        "rule": result.refusal.id if result.refusal else result.pattern,
+        "pattern": result.pattern,
+        "companions": list(result.companions),
+        "loser": result.loser,
+        "blockers": list(result.unmet_needs),
+        "to_build": [],  # required by the record format; only older records have entries
+    }
+
+
+def title(result: Recommendation) -> str:
+    """The names of the pattern and its companions."""
+    names = [catalogue().patterns[key].name for key in (result.pattern, *result.companions) if key]
+    return " + ".join(names) or strings()["no_recommendation"]
+
+
+def assemble(result: Recommendation, answers: Answers) -> View:
+    """Add texts and code to a recommendation. `answers` supplies any measured durations."""
+    model, texts = catalogue(), strings()
+    ttl = ttl_ms(answers) if result.variant == REDIS_LOCK_DESIGN else None
+    parts: list[View] = []
+    for pattern in filter(None, (result.pattern, *result.companions)):
+        facts = result.facts | {"loser": result.loser}
+        parts.append(pattern_view(pattern, facts, parts, None if parts else ttl))
+    shared_steps = [one["text"] for one in texts["steps"] if possible(one["when"], result.facts)]
+    runner_up = None
+    if other := result.runner_up:
+        name = model.patterns[other.pattern].name
+        text = texts["runner_up"].format(name=name, sentence=other.sentence)
+        runner_up = asdict(other) | {"text": text}
+    return {
+        "result": record_fields(result),
+        "title": title(result),
+        "problem": model.facts["problem"].choices[result.facts["problem"]].label + ".",
+        "refusal": result.refusal.reason if result.refusal else "",
+        "parts": parts,
+        "warnings": [texts["unmet_needs"][need] for need in result.unmet_needs],
+        "steps": parts[0]["steps"] + shared_steps if parts else [],
+        "limits": _remaining_limits(result),
+        "notes": parts[0]["notes"] if parts else [],
+        "assumptions": [
+            {"fact": one.fact, "text": one.sentence}
+            for one in result.preconditions
+            if one.assumed and one.fact not in result.open_questions
+        ],
+        "runner_up": runner_up,
+        "open_questions": [
+            {"fact": key, "text": texts["stack_questions"].get(key, model.facts[key].question)}
+            for key in _questions_to_show(result, migrate(answers).answers)
+        ],
+    }
+
+
+def _questions_to_show(result: Recommendation, answers: Answers) -> list[str]:
+    """After the interview, omit the follow-ups of questions that the user could not answer."""
+    unknown = [key for key in result.open_questions if answers.get(key) == UNKNOWN]
+    return unknown if unknown and not next_questions(answers) else list(result.open_questions)
+
+
+def _remaining_limits(result: Recommendation) -> list[str]:
+    """The limits of the pattern and its companions when they are used together."""
+    if not result.pattern:
+        return []
+    text, needs = load_text(result.pattern), catalogue().patterns[result.pattern].needs
+    unresolved = [
+        limit
+        for need, limit in text.limits_if_unmet.items()
+        if need in result.unmet_needs or not possible(needs[need], result.facts)
+    ]
+    added = (load_text(companion).companion_limit for companion in result.companions)
+    return [*unresolved, *text.limits, *filter(None, added)]
+
+
+def _caveat(code: Code, database: str, contract: str, facts: Answers) -> str:
+    """How to use the code on the reader's stack."""
+    texts, sentences = strings(), []
+    if database and database != facts["stack_database"] and re.search(r"\b(db|DB)\b", code.source):
+        label = catalogue().facts["stack_database"].choices[database].label
+        sentences.append(texts["other_database"].format(database=label))
+    if facts["stack_framework"] == "laravel":
+        applies = {
+            "pdo_in_laravel": "PDO $db" in code.source,
+            "redis_in_laravel": "Redis $redis" in code.source,
+            "laravel_tests": contract != "joins" and texts["transaction_guard"] in code.source,
+        }
+        sentences += [texts[key] for key in applies if applies[key]]
+    return " ".join(sentences)
+
+
+def _equivalent(text: str, database: str) -> str:
+    """The framework's equivalent, or a warning if it needs row locks that the database lacks."""
+    ignored = database == "sqlite" and any(api in text for api in strings()["row_lock_apis"])
+    return strings()["no_row_locks"] if ignored else text
+
+
+def pattern_view(
+    pattern: str, facts: Answers, earlier_parts: list[View] | None = None, ttl: int | None = None
+) -> View:
+    """One pattern for the stack in `facts`. Omits helpers already in `earlier_parts`."""
+    text, framework = load_text(pattern), facts["stack_framework"]
+    language = strings()["languages"][framework]
+    database = facts["stack_database"] if text.databases else ""
+    if database and database not in text.databases:
+        database = text.databases[0]
+    facts = {**facts, "database": facts["stack_database"], "framework": framework}
+    loser = text.loser_for(facts)
+    earlier = [Code(**part["code"]) for part in earlier_parts or ()]
+    code = render(pattern, language, database, loser.variant, after=earlier)
+    if ttl and "TTL_SECONDS" in code.constants:
+        constants = {"TTL_SECONDS": math.ceil(ttl / 1000)}
+        code = render(pattern, language, database, loser.variant, constants, earlier)
+    command = text.verify.command(language, database)
+    return {
+        "pattern": pattern,
+        "name": catalogue().patterns[pattern].name,
+        "summary": text.companion if earlier_parts else text.summary,
+        "steps": [step.text for step in text.steps if step.applies(facts)],
+        "why": text.why,
+        "language": language,
+        "database": database,
+        "variant": loser.variant,
+        "code": asdict(code) | {"includes": list(code.includes)},
+        "caveat": _caveat(code, database, text.transaction, facts),
+        "transaction": TRANSACTION_CONTRACTS[text.transaction],
+        "loser": loser.text,
+        "guarantees": list(text.guarantees),
+        "limits": [*text.limits_if_unmet.values(), *text.limits],
+        "notes": text.notes_for(facts),
+        "equivalent": _equivalent(text.equivalents.get(framework, ""), database),
+        "test": text.test,
+        "command": command or "",
+        "verify": text.verify.text if command or not text.verify.options else text.test,
+        "metrics": list(text.metrics),
+        "chapter": text.chapter,
+    }

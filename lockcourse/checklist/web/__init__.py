@@ -1,0 +1,15 @@
+"""The checklist as a self-contained web page and as a notebook widget.
+
+data           everything that the JavaScript reads
+building       bundles the modules and assembles the page
+stories        the recorded timelines of all patterns
+serve_page     serves the page on a loopback address, for `locklab decide --page`
+
+logic/         ports of the Python model, which test_page_data.py compares with it
+screens/       one module per screen or component
+app.js         state and navigation
+standalone.js  the page's entry point
+widget.js      the widget's entry point
+
+A new question or pattern needs no change here.
+"""

@@ -1,0 +1,56 @@
+"""Assembles the page as one file that makes no network requests."""
+
+import re
+from html import escape
+from pathlib import Path
+from string import Template
+
+from lockcourse.checklist.web.data import TITLE, packed
+
+FOLDER = Path(__file__).parent
+_IMPORT = re.compile(r'^import .* from "(.+)";\n', re.M)
+_EXPORT = re.compile(r"^export (?!default)", re.M)
+
+
+def page() -> str:
+    """The complete HTML document."""
+    return Template(file("page.html")).substitute(title=TITLE, content=content(), scripts=scripts())
+
+
+def content(chapters: str = "") -> str:
+    """The styles and root element. `chapters` is a URL with a `{chapter}` field, if known."""
+    return (
+        f"<style>\n{file('page.css')}</style>\n"
+        f'<div id="page" data-chapters="{escape(chapters)}"><noscript><p>'
+        "This page needs JavaScript. You can also run <code>locklab decide</code> in a terminal."
+        "</p></noscript></div>"
+    )
+
+
+def scripts() -> str:
+    """The script elements with the data and the code."""
+    return (
+        f'<script type="text/plain" id="data">{packed()}</script>\n'
+        f'<script type="module">\n{bundle("standalone.js")}</script>'
+    )
+
+
+def bundle(*entries: str) -> str:
+    """Join modules and their imports into one. Their top-level names must be distinct."""
+    sources: dict[Path, str] = {}
+
+    def add(path: Path) -> None:
+        if path not in sources:
+            source = path.read_text("utf-8")
+            for imported in _IMPORT.findall(source):
+                add((path.parent / imported).resolve())
+            sources[path] = _EXPORT.sub("", _IMPORT.sub("", source))
+
+    for entry in entries:
+        add((FOLDER / entry).resolve())
+    return "\n".join(sources.values())
+
+
+def file(name: str) -> str:
+    """Read a file of this package."""
+    return (FOLDER / name).read_text("utf-8")

@@ -1,0 +1,118 @@
+"""Grader for chapter 01: spend store credit safely in SQL."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from lockcourse.exercises.marking import Criterion, Mark, ends_its_transaction, mark_fix
+from locklab.engine.invariants.builtin import Invariant
+from locklab.engine.model.commands import CRASHED
+from locklab.engine.model.transitions import Transition
+from locklab.engine.runtime.handles import Lab, Me
+from locklab.stores import postgres
+
+Spend = Callable[[Me, int, int], object]
+
+#: Initial credit by customer ID.
+CREDITS = {1: 100, 2: 45}
+
+
+def _customers(lab: Lab) -> None:
+    lab.shared.db = postgres(
+        "CREATE TABLE customers (id INT PRIMARY KEY, credit INT NOT NULL)",
+        *(f"INSERT INTO customers VALUES {row}" for row in CREDITS.items()),
+    )
+
+
+def _uses_redis(
+    invariant: Invariant, memory: object, transition: Transition
+) -> tuple[object, str | None]:
+    if transition.command is not None and transition.command.store == "redis":
+        return memory, "your function uses Redis. Let the database protect the credit instead"
+    return memory, None
+
+
+_SQL_ONLY = Invariant("The checkout does not use Redis", _uses_redis)
+
+
+@dataclass(frozen=True)
+class _Scenario:
+    description: str
+    customer_id: int
+    price: int
+    workers: str = "A"
+    faults: str = ""
+
+    def credit_is_correct(self, lab: Lab) -> str | None:
+        """A purchase succeeds, and is deducted, exactly when there is enough credit."""
+        for result in lab.returned.values():
+            if result not in (True, False):
+                return f"your function returned {result!r} instead of True or False"
+        credits = dict(lab.shared.db.execute("SELECT id, credit FROM customers").rows)
+        if credits.keys() != CREDITS.keys():
+            return "your function added or deleted a customer"
+        left = credits[self.customer_id]
+        if credits != CREDITS | {self.customer_id: left}:
+            return "another customer's credit changed. Use customer_id in the WHERE clause"
+        if left < 0:
+            return f"the credit fell to {left}. Check it in the statement that changes it"
+        return self._wrong_total(lab, left)
+
+    def _wrong_total(self, lab: Lab, left: int) -> str | None:
+        start = CREDITS[self.customer_id]
+        expected = start - sum(lab.returned.values()) * self.price
+        if CRASHED in lab.outcome.values() and left == expected - self.price:
+            return None  # The crashed worker paid but could not report it.
+        # An earlier scenario rules out a lost update as the cause of an unaffordable purchase.
+        if expected < 0 or expected < left == start:
+            return (
+                "your function returned True although it changed 0 rows. "
+                "Return True only if the UPDATE's rowcount is 1"
+            )
+        if left != expected:
+            return (
+                f"your function confirmed purchases worth {start - expected}, "
+                f"but deducted {start - left}. Let the UPDATE subtract the price, "
+                "and return whether it changed a row"
+            )
+        if not all(lab.returned.values()) and left >= self.price:
+            return f"your function returned False although a credit of {left} is enough"
+        return None
+
+    def grade(self, spend: Spend) -> Mark:
+        def checkout(me: Me) -> object:
+            return spend(me, self.customer_id, self.price)
+
+        criterion = Criterion(
+            f"Your function fails {self.description} "
+            f"(credit {CREDITS[self.customer_id]}, price {self.price}).",
+            {
+                "setup": _customers,
+                "check": [_SQL_ONLY, ends_its_transaction, self.credit_is_correct],
+                "workers": self.workers,
+                "faults": self.faults,
+                "pauses": 1 if self.faults else 0,
+            },
+        )
+        praise = "Every purchase is deducted, and the customer cannot overspend."
+        return mark_fix(checkout, [criterion], praise)
+
+
+_SCENARIOS = (
+    _Scenario("for a single purchase", 1, 30),
+    _Scenario("when the credit is exactly enough", 2, 45),
+    _Scenario("for two concurrent purchases", 1, 30, "AB"),
+    _Scenario("when only one of two purchases is affordable", 2, 23, "AB"),
+    _Scenario("when a worker stalls or crashes", 2, 30, "AB", faults="!"),
+    _Scenario("when a worker stalls or crashes", 1, 30, "AB", faults="!"),
+)
+
+
+def spend_credit(spend: Spend) -> Mark:
+    """Grade `spend(me, customer_id, price)` on PostgreSQL, from the simplest scenario up."""
+    for scenario in _SCENARIOS:
+        mark = scenario.grade(spend)
+        if not mark.solved:
+            break
+    return mark

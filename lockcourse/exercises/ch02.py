@@ -1,0 +1,228 @@
+"""Grader for chapter 02: acquire and release, written in Python or PHP.
+
+A driver in the learner's language calls both functions and reports their results as notes. One
+invariant compares those notes with what really happened to the lock key.
+"""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from collections.abc import Callable
+from importlib import resources
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from lockcourse.bugs.rules import no_worker_raises, reported_events
+from lockcourse.exercises.marking import Criterion, Mark, mark_fix
+from lockcourse.exercises.owner_tokens import review_tokens
+from locklab.command.php import has_php
+from locklab.engine.invariants.builtin import Invariant
+from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.transitions import Transition
+from locklab.engine.replay import simulate
+from locklab.engine.runtime.handles import Lab, Me
+
+Acquire = Callable[[Me, str, int], object]
+Release = Callable[[Me, str, Any], object]
+
+# Both differ from the chapter's values, so that an answer has to use its arguments.
+KEY = "lock:order:42"
+TTL_MS = 2500
+
+PHP_DRIVER = """<?php
+require __DIR__ . '/answer.php';
+if (!function_exists('callRedis')) {
+    require __DIR__ . '/call_redis.php';
+}
+$redis = new Redis();
+$redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));
+[, $key, $ttlMs, $rounds] = $argv;
+for ($round = 0; $round < $rounds; $round++) {
+    $token = acquireLock($redis, $key, (int) $ttlMs);
+    echo "\\nlabkit: note ", $token === null ? 'busy' : 'acquired', "\\n";
+    if ($token !== null) {
+        $released = releaseLock($redis, $key, $token);
+        echo "\\nlabkit: note ", $released ? 'released' : 'lost', "\\n";
+    }
+}
+"""
+
+
+class _History(NamedTuple):
+    """The lock so far, and the workers that created or deleted it in their current round."""
+
+    owner: str = ""
+    tokens: frozenset[object] = frozenset()
+    created: frozenset[str] = frozenset()
+    deleted: frozenset[str] = frozenset()
+
+
+def _wrong_change(history: _History, transition: Transition) -> str | None:
+    worker = transition.move.worker
+    before, after = transition.before.get(KEY), transition.after.get(KEY)
+    if not worker or before == after:
+        return None
+    if before is not None and worker != history.owner:
+        if after is None:
+            return (
+                f"{worker} deleted {history.owner}'s lock. "
+                "Compare the token and delete the key in one atomic operation"
+            )
+        return (
+            f"{worker} changed {history.owner}'s lock. "
+            "Set the key and its TTL in one command, and only if it does not exist"
+        )
+    if after is None:
+        return None
+    if after.expires_at_ms is None:
+        return (
+            "the lock has no TTL, so a crash at this point would leave it in Redis forever. "
+            "Set the TTL in the command that creates the key"
+        )
+    if (ttl_ms := after.expires_at_ms - transition.at_ms) != TTL_MS:
+        return f"the caller asked for a TTL of {TTL_MS:,} ms, but the lock has {ttl_ms:,} ms"
+    if before is None and after.value in history.tokens:
+        return "two acquisitions stored the same token. Generate a random one in every call"
+    return None
+
+
+def _wrong_result(history: _History, worker: str, result: str) -> str | None:
+    if result == "acquired" and worker not in history.created:
+        return (
+            f"{worker}'s acquire did not create {KEY}, the key that it was given, "
+            "so it must return None (null in PHP)"
+        )
+    if result == "busy" and (worker in history.created or not history.tokens):
+        return f"the lock was free, but {worker}'s acquire returned no token"
+    if result in ("released", "lost") and worker == history.owner:
+        return (
+            f"{worker}'s release left its own lock in Redis. "
+            "Check that acquire returns the stored token and that release deletes the key"
+        )
+    if result == "released" and worker not in history.deleted:
+        return f"{worker}'s release returned True, although its lock had already expired"
+    if result == "lost" and worker in history.deleted:
+        return f"{worker}'s release deleted the lock but did not return True"
+    return None
+
+
+def _observe(
+    invariant: Invariant, history: _History, transition: Transition
+) -> tuple[_History, str | None]:
+    if problem := _wrong_change(history, transition):
+        return history, problem
+    worker = transition.move.worker or ""
+    before, after = transition.before.get(KEY), transition.after.get(KEY)
+    if before is None and after is not None:
+        history = history._replace(
+            owner=worker, tokens=history.tokens | {after.value}, created=history.created | {worker}
+        )
+    elif before is not None and after is None:
+        history = history._replace(owner="", deleted=history.deleted | {worker})
+    for worker, event in reported_events(transition):
+        result = event["text"] if event.name == "note" else ""
+        if problem := _wrong_result(history, worker, result):
+            return history, problem
+        if result in ("released", "lost"):
+            history = history._replace(
+                created=history.created - {worker}, deleted=history.deleted - {worker}
+            )
+    return history, None
+
+
+_SPECIFICATION = Invariant("The lock meets its specification", _observe, start=_History())
+_SPECIFICATION_WHEN_HELD = Invariant(
+    "The lock meets its specification", _observe, start=_History("B", frozenset({"B-1"}))
+)
+
+
+def _held_by_b(lab: Lab) -> None:
+    """Start with part of B's TTL used up, so that resetting the TTL is a visible change."""
+    lab.redis.set(KEY, "B-1", px=TTL_MS // 2)
+
+
+def _stored_tokens(worker: Any) -> list[bytes]:
+    """Run one worker alone, and return the distinct values that it stores in the lock."""
+    tokens: list[Any] = []
+
+    def collect(invariant: Invariant, state: Any, transition: Transition) -> tuple[Any, None]:
+        if (entry := transition.after.get(KEY)) is not None and entry.value not in tokens:
+            tokens.append(entry.value)
+        return state, None
+
+    simulate(worker, workers="A", check=Invariant("The tokens are recorded", collect))
+    return [token if isinstance(token, bytes) else str(token).encode() for token in tokens]
+
+
+def _grade(driver: Callable[[int], Any]) -> Mark:
+    """Grade the workers that `driver` builds from a number of acquire-and-release rounds."""
+    bounds = {"check": [_SPECIFICATION, no_worker_raises], "pauses": 0}
+    alone = Criterion("Your lock fails with a single worker.", {**bounds, "workers": "A"})
+    mark = mark_fix(driver(2), [alone], "")
+    if not mark.solved:
+        return mark
+    criteria = [
+        Criterion("Your lock fails when two workers compete for it.", bounds),
+        Criterion("Your lock fails when it expires before the release.", {**bounds, "pauses": 1}),
+    ]
+    praise = "Your lock is acquired atomically, expires on time, and is released only by its owner."
+    mark = mark_fix(driver(1), criteria, praise)
+    if not mark.solved:
+        return mark
+    held = Criterion(
+        "Your lock fails when B already holds it.",
+        {
+            "setup": _held_by_b,
+            "check": [_SPECIFICATION_WHEN_HELD, no_worker_raises],
+            "workers": "A",
+            "pauses": 1,  # B's lock may expire, so that A also gets to acquire it.
+        },
+    )
+    late_arrival = mark_fix(driver(1), [held], praise)
+    return review_tokens(mark, _stored_tokens(driver(3))) if late_arrival.solved else late_arrival
+
+
+def _python_driver(acquire: Acquire, release: Release, rounds: int) -> Callable[[Me], None]:
+    def use_lock(me: Me) -> None:
+        for _ in range(rounds):
+            token = acquire(me, KEY, TTL_MS)
+            me.note("busy" if token is None else "acquired")
+            if token is not None:
+                me.note("released" if release(me, KEY, token) else "lost")
+
+    return use_lock
+
+
+def _grade_php(source: str) -> Mark:
+    if os.name != "posix":
+        return Mark(False, "On Windows, PHP answers need WSL. Answer in Python instead.")
+    if not has_php():
+        return Mark(
+            False,
+            "Your code was not run, because PHP with phpredis is not installed. Answer in Python, "
+            "or install it (on Debian or Ubuntu: sudo apt-get install php-cli php-redis).",
+        )
+    from locklab import process
+
+    with tempfile.TemporaryDirectory() as folder:
+        answer = "<?php " + source.lstrip().removeprefix("<?php")
+        Path(folder, "answer.php").write_text(answer, "utf-8")
+        call_redis = resources.files("lockcourse.checklist") / "code/includes/call_redis.php"
+        Path(folder, "call_redis.php").write_bytes(call_redis.read_bytes())
+        driver = Path(folder, "driver.php")
+        driver.write_text(PHP_DRIVER, "utf-8")
+        command = ["php", str(driver), KEY, str(TTL_MS)]
+        try:
+            return _grade(lambda rounds: process([*command, str(rounds)]))
+        except LabkitError as error:
+            return Mark(False, str(error))
+
+
+def lock(acquire: Acquire | str, release: Release | None = None) -> Mark:
+    """Grade two Python functions, or PHP source that defines `acquireLock` and `releaseLock`."""
+    if isinstance(acquire, str) and release is None:
+        return _grade_php(acquire)
+    if not callable(acquire) or not callable(release):
+        return Mark(False, "Pass two functions, as in lock(acquire, release), or one PHP string.")
+    return _grade(lambda rounds: _python_driver(acquire, release, rounds))

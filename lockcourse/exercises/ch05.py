@@ -1,0 +1,174 @@
+"""Graders for chapter 05: one exercise for each database pattern."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+from lockcourse.exercises.marking import Mark
+from lockcourse.exercises.transactions import Scenario, State, Task
+
+_PLACEHOLDER = re.compile(r"(?<!:):([a-z_]+)")
+_COMMENT = re.compile(r"--.*")
+
+
+def once_per_customer(create_table: str) -> Mark:
+    """Check that the table lets each customer redeem each code exactly once."""
+
+    def redeem(db: Any, code: str, customer: int, order: int) -> bool:
+        insert = "INSERT INTO redemptions (code, customer_id, order_id) VALUES (?, ?, ?)"
+        try:
+            db.execute(insert, code, customer, order)
+        except db.IntegrityError as error:
+            if error.sqlstate != "23505":
+                raise
+            return False
+        return True
+
+    def model(state: State, code: str, customer: int, order: int) -> bool:
+        label = f"uses of {code} by customer {customer}"
+        is_first = label not in state
+        state[label] = 1
+        return is_first
+
+    task = Task(
+        [create_table],
+        "SELECT CONCAT('uses of ', code, ' by customer ', customer_id), COUNT(*) "
+        "FROM redemptions GROUP BY code, customer_id",
+        model,
+        [
+            Scenario(
+                "When a customer uses the same code for two orders, one INSERT must fail.",
+                [("SPRING", 1, 42), ("SPRING", 1, 43)],
+            ),
+            Scenario(
+                "Two different customers must both be able to use the same code.",
+                [("SPRING", 1, 42), ("SPRING", 2, 43)],
+            ),
+            Scenario(
+                "One customer must be able to use two different codes.",
+                [("SPRING", 1, 42), ("SUMMER", 1, 43)],
+            ),
+        ],
+    )
+    return task.grade(redeem, "Each customer can use each code once, and only once.")
+
+
+def reserve_stock(update: str) -> Mark:
+    """Check an UPDATE that reserves `:quantity` items of product `:id` if they are available."""
+
+    def model(state: State, product: int, quantity: int) -> int:
+        reserved = f"reserved count of product {product}"
+        if state[reserved] + quantity > state[f"stock of product {product}"]:
+            return 0
+        state[reserved] += quantity
+        return 1
+
+    task = Task(
+        [
+            "CREATE TABLE products (id INT PRIMARY KEY, stock INT, reserved INT)",
+            "INSERT INTO products VALUES (1, 5, 2), (2, 9, 0)",
+        ],
+        "SELECT CONCAT('stock of product ', id), stock FROM products UNION ALL "
+        "SELECT CONCAT('reserved count of product ', id), reserved FROM products",
+        model,
+        [
+            Scenario(
+                "Product 1 has 5 in stock, of which 2 are reserved. When two workers each ask "
+                "for 2 more, exactly one must succeed, and only that product may change.",
+                [(1, 2), (1, 2)],
+            ),
+            Scenario(
+                "Product 2 has 9 available, so requests for 4 and 5 must both succeed.",
+                [(2, 4), (2, 5)],
+            ),
+            Scenario(
+                "Product 2 has 9 available, so a request for 10 must fail and one for 1 succeed.",
+                [(2, 10), (2, 1)],
+            ),
+        ],
+    )
+    praise = "Every available item can be reserved, and none is reserved twice."
+    return _grade_update(task, update, ("id", "quantity"), praise)
+
+
+def save_price(update: str) -> Mark:
+    """Check an UPDATE that saves `:price` only if product `:id` is still at `:revision`."""
+
+    def model(state: State, product: int, price: int, revision: int) -> int:
+        if state[f"revision of product {product}"] != revision:
+            return 0
+        state[f"price of product {product}"] = price
+        state[f"revision of product {product}"] += 1
+        return 1
+
+    task = Task(
+        [
+            "CREATE TABLE products (id INT PRIMARY KEY, price INT, revision INT)",
+            "INSERT INTO products VALUES (1, 30, 7), (2, 50, 7), (3, 20, 2)",
+        ],
+        "SELECT CONCAT('price of product ', id), price FROM products UNION ALL "
+        "SELECT CONCAT('revision of product ', id), revision FROM products",
+        model,
+        [
+            Scenario(
+                "Two employees save product 1 from forms at revision 7. Exactly one must "
+                "succeed and move that product, and no other, to revision 8.",
+                [(1, 25, 7), (1, 35, 7)],
+            ),
+            Scenario(
+                "Product 3 is at revision 2. A form at revision 2 must be saved, and forms at "
+                "revisions 1 and 9 must be rejected.",
+                [(3, 20, 2), (3, 15, 1), (3, 10, 9)],
+            ),
+        ],
+    )
+    praise = "The first save succeeds, and an outdated form cannot overwrite it."
+    return _grade_update(task, update, ("id", "price", "revision"), praise)
+
+
+def cash_in_gift_card(cash_in: Callable[[Any, int, int], int]) -> Mark:
+    """Check that `cash_in(db, card, customer)` moves a card's balance once, atomically."""
+
+    def model(state: State, card: int, customer: int) -> int:
+        balance: int = state[f"balance of card {card}"]
+        state[f"balance of card {card}"] = 0
+        state[f"credit of customer {customer}"] += balance
+        return balance
+
+    task = Task(
+        [
+            "CREATE TABLE customers (id INT PRIMARY KEY, credit INT)",
+            "INSERT INTO customers VALUES (1, 100), (2, 100)",
+            "CREATE TABLE gift_cards (id INT PRIMARY KEY, balance INT)",
+            "INSERT INTO gift_cards VALUES (7, 50), (8, 15)",
+        ],
+        "SELECT CONCAT('credit of customer ', id), credit FROM customers UNION ALL "
+        "SELECT CONCAT('balance of card ', id), balance FROM gift_cards",
+        model,
+        [
+            Scenario(
+                "Two customers cash in the same card, worth 50. One must get 50 and the other "
+                "0, and neither may leave a transaction open.",
+                [(7, 1), (7, 2)],
+            ),
+            Scenario("A customer who cashes in two cards must get both.", [(7, 1), (8, 1)]),
+            Scenario("A crash must not leave the money half moved.", [(8, 2)], faults="!"),
+        ],
+    )
+    return task.grade(cash_in, "Each card is cashed in once, and a crash loses no money.")
+
+
+def _grade_update(task: Task, update: str, names: tuple[str, ...], praise: str) -> Mark:
+    """Grade a statement with PDO-style placeholders; its result is the affected-row count."""
+    sql = _COMMENT.sub("", update).strip()
+    used = _PLACEHOLDER.findall(sql)
+    if "?" in sql or not set(used) <= set(names):
+        return Mark(False, f"Use only these placeholders: :{', :'.join(names)}.")
+
+    def execute(db: Any, *arguments: int) -> int:
+        values = [arguments[names.index(name)] for name in used]
+        return int(db.execute(_PLACEHOLDER.sub("?", sql), *values).rowcount)
+
+    return task.grade(execute, praise)

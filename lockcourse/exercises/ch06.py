@@ -1,0 +1,138 @@
+"""The grader for chapter 06, Contention."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from lockcourse.exercises.marking import Criterion, Mark, mark_fix
+from locklab.engine.invariants.builtin import Invariant
+from locklab.engine.model.transitions import Transition
+from locklab.engine.runtime.handles import Lab, Me
+from locklab.locks import COMPARE_AND_DELETE
+from locklab.stores import sqlite
+
+STOCK = 5
+MIN_TTL_S, MAX_TTL_S = 1, 60
+CHECKOUT, CHECKOUT_KEY = "S", "lock:stock:1"
+CHECKOUT_HOLD_S = 120
+
+
+def _products(lab: Lab) -> None:
+    lab.shared.db = sqlite(
+        "CREATE TABLE products (id INT PRIMARY KEY, stock INT)",
+        f"INSERT INTO products VALUES (1, {STOCK}), (2, {STOCK})",
+    )
+
+
+def _product_of(worker: str) -> int:
+    """Workers A and B compete for product 1, and C has product 2 to itself."""
+    return 2 if worker == "C" else 1
+
+
+def _slow_checkout(me: Me) -> bool:
+    """Sell product 1, holding a valid lease for longer than any reasonable retry budget."""
+    db, token = me.shared.db, me.token()
+    if not me.redis.set(CHECKOUT_KEY, token, nx=True, ex=2 * CHECKOUT_HOLD_S):
+        return False
+    stock = db.execute("SELECT stock FROM products WHERE id = 1").rows[0][0]
+    me.sleep(CHECKOUT_HOLD_S)
+    db.execute("UPDATE products SET stock = ? WHERE id = 1", stock - 1)
+    me.redis.eval(COMPARE_AND_DELETE, 1, CHECKOUT_KEY, token)
+    return True
+
+
+def _stock_adds_up(lab: Lab) -> str | None:
+    """Each acknowledged job adds one item, and no other job does."""
+    for worker, result in lab.returned.items():
+        if worker != CHECKOUT and result not in ("ack", "requeue"):
+            return f'worker {worker} returned {result!r} instead of "ack" or "requeue"'
+    acknowledged = [_product_of(name) for name, result in lab.returned.items() if result == "ack"]
+    stock = dict(lab.shared.db.execute("SELECT id, stock FROM products").rows)
+    for product in (1, 2):
+        expected = STOCK + acknowledged.count(product)
+        if product == 1 and lab.returned.get(CHECKOUT):
+            expected -= 1
+        if stock.get(product) != expected:
+            return (
+                f"product {product} should have a stock of {expected}, "
+                f"but it has {stock.get(product)}"
+            )
+    return None
+
+
+def _finishes_at_once(lab: Lab) -> str | None:
+    """Every job completes without waiting and releases its lock."""
+    for worker in lab.outcome:
+        if lab.returned.get(worker) != "ack":
+            return f"worker {worker} did not acknowledge its job"
+    if lab.now_ms:
+        return "a worker had to wait"
+    return "a lock was not released" if lab.redis.keys() else None
+
+
+def _track_locks(rule: Invariant, owners: Any, step: Transition) -> tuple[Any, str | None]:
+    worker = step.move.worker
+    for name, owner in owners:
+        if name not in step.after and worker not in (None, owner):
+            return owners, f"worker {worker} deleted a lock held by worker {owner}"
+    locks = {name: key for name, key in step.after.items() if not key.row}
+    for name, key in locks.items():
+        ttl_s = ((key.expires_at_ms or 0) - step.at_ms) / 1_000
+        if name not in step.before and not MIN_TTL_S <= ttl_s <= MAX_TTL_S:
+            return owners, f"{name} needs a TTL of {MIN_TTL_S} to {MAX_TTL_S} seconds"
+    return frozenset((name, dict(owners).get(name, worker)) for name in locks), None
+
+
+_valid_locks = Invariant("A lock has a TTL, and only its owner releases it", _track_locks)
+
+
+def restock(job: Callable[[Me, int], str]) -> Mark:
+    """Grade a queue job that adds one item to a product's stock. An exception requeues the job."""
+
+    def worker(me: Me) -> str | bool:
+        if me.name == CHECKOUT:
+            return _slow_checkout(me)
+        return job(me, _product_of(me.name))
+
+    bounds = partial(dict[str, object], setup=_products, pauses=0, check=_stock_adds_up)
+    uncontended = [_stock_adds_up, _finishes_at_once]
+    criteria = [
+        Criterion(
+            "A job that runs alone must add one item and finish.",
+            bounds(workers="A", check=uncontended),
+        ),
+        Criterion(
+            "Two jobs for the same product leave the wrong stock. "
+            "What does your job do when the lock is busy?",
+            bounds(),
+        ),
+        Criterion(
+            "Jobs for different products must not block each other.",
+            bounds(workers="AC", check=uncontended),
+        ),
+        Criterion(
+            "The lock is unsafe. Use this chapter's acquire() and release().",
+            bounds(check=_valid_locks, pauses=1),
+        ),
+        Criterion("The stock is wrong when Redis is unavailable.", bounds(faults="d")),
+        Criterion(
+            f"A slow checkout (worker {CHECKOUT}) holds {CHECKOUT_KEY}. Your job must acquire "
+            'the same key before it changes the stock, and return "requeue" if it stays busy.',
+            bounds(workers="A" + CHECKOUT),
+            unbounded_retry_feedback=(
+                'Your job waits too long for a busy lock. Return "requeue" instead.'
+            ),
+        ),
+        Criterion(
+            "A job must not be acknowledged if its update did not reach the database.",
+            bounds(workers="A", faults="~"),
+        ),
+    ]
+    return mark_fix(
+        worker,
+        criteria,
+        "Products do not block each other, and a busy or unavailable lock loses no job, "
+        "as long as each job finishes within its lease.",
+    )

@@ -1,0 +1,109 @@
+"""The grader for chapter 07, Timeouts and idempotency."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from lockcourse.exercises.marking import Criterion, Mark, mark_fix
+from locklab.engine.runtime.handles import Lab, Me
+from locklab.stores import service, sqlite
+
+#: A and B are concurrent deliveries of one job. R is its redelivery, and L is a rerun after the
+#: provider has forgotten the key. C is another refund for the same order.
+REFUND_IDS = {"A": 1, "B": 1, "R": 1, "L": 1, "C": 2}
+DAY_S = 86_400
+START_DELAY_S = {"C": 1, "R": 3_600, "L": 3 * DAY_S}
+ORDER_ID = 42
+
+
+def _refunds(lab: Lab, retention_ms: int | None = None) -> None:
+    lab.shared.provider = service(keys=True, lookup=True, keeps_ms=retention_ms)
+    lab.shared.db = sqlite(
+        "CREATE TABLE refunds (id INT PRIMARY KEY, order_id INT, state TEXT)",
+        f"INSERT INTO refunds VALUES (1, {ORDER_ID}, 'pending'), (2, {ORDER_ID}, 'pending')",
+    )
+
+
+def _refunds_with_expiring_keys(lab: Lab) -> None:
+    _refunds(lab, retention_ms=1_000 * DAY_S)
+
+
+def _refunded_once(lab: Lab) -> str | None:
+    """No refund is paid twice, or reported as done without being paid."""
+    requests = [request for request, _ in lab.shared.provider.done()]
+    for request in requests:
+        if request != "refund 10":
+            return f'the provider received "{request}" instead of "refund 10"'
+    paid, owed = len(requests), len({REFUND_IDS[worker] for worker in lab.outcome})
+    if paid > owed:
+        return f"the customer was owed {10 * owed} but received {10 * paid}"
+    done = lab.shared.db.execute("SELECT id FROM refunds WHERE state = 'done'").rows
+    if len(done) > paid:
+        return f"the table shows {10 * len(done)} as refunded, but the customer got {10 * paid}"
+    for worker, result in lab.returned.items():
+        if result not in ("ack", "requeue"):
+            return f'worker {worker} returned {result!r} instead of "ack" or "requeue"'
+        if result == "ack" and (REFUND_IDS[worker],) not in done:
+            return f"worker {worker} acknowledged a refund whose state is not 'done'"
+    return None
+
+
+def _acknowledged_by(workers: str) -> Callable[[Lab], str | None]:
+    def acknowledged(lab: Lab) -> str | None:
+        """A delivery that meets no failure completes the job."""
+        for worker in workers:
+            if lab.returned.get(worker) != "ack":
+                return f"worker {worker} did not acknowledge its job"
+        return None
+
+    return acknowledged
+
+
+def refund(job: Callable[[Me, int, int], str]) -> Mark:
+    """Grade a queue job that pays a refund. An exception or a crash requeues the job."""
+
+    def worker(me: Me) -> str:
+        if me.name in START_DELAY_S:
+            me.sleep(START_DELAY_S[me.name])
+        return job(me, ORDER_ID, REFUND_IDS[me.name])
+
+    bounds = partial(dict[str, object], setup=_refunds, pauses=0, check=_refunded_once)
+    criteria = [
+        Criterion(
+            "A job that runs alone must pay the refund and record it.",
+            bounds(workers="A", check=[_refunded_once, _acknowledged_by("A")]),
+        ),
+        Criterion(
+            "Two different refunds for the same order must both be paid.",
+            bounds(workers="AC", check=[_refunded_once, _acknowledged_by("AC")]),
+        ),
+        Criterion(
+            "If the worker crashes, the redelivered job (worker R) must leave "
+            "the refund paid exactly once.",
+            bounds(workers="AR", faults="A!", check=[_refunded_once, _acknowledged_by("R")]),
+        ),
+        Criterion(
+            "After a crash or a timeout, the redelivered job (worker R) must leave "
+            "the refund paid exactly once.",
+            bounds(
+                workers="AR", faults="A! A? A~ A^", check=[_refunded_once, _acknowledged_by("R")]
+            ),
+        ),
+        Criterion(
+            "A completed job is rerun three days later (worker L), when the provider has "
+            "forgotten its key. Check the refund's state before sending.",
+            bounds(workers="AL", setup=_refunds_with_expiring_keys),
+        ),
+        Criterion(
+            "If the provider keeps timing out, the job must be requeued.",
+            bounds(workers="A", faults={"~": 10}),
+        ),
+        Criterion(
+            "Concurrent deliveries of the same job must pay only once.",
+            bounds(faults="?", pauses=1),
+        ),
+    ]
+    return mark_fix(
+        worker, criteria, "Each refund is paid once, despite duplicate jobs, timeouts and crashes."
+    )

@@ -1,0 +1,107 @@
+"""The grader for chapter 09, Testing and monitoring: run the learner's test on mutants."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from lockcourse import shop
+from lockcourse.exercises.marking import Mark
+from locklab.engine.runtime.handles import Lab
+from locklab.locks import COMPARE_AND_DELETE
+from locklab.stores import sqlite
+
+LOCK = "lock:credit"
+
+
+def customer(lab: Lab) -> None:
+    lab.shared.db = sqlite(
+        "CREATE TABLE customers (id INT PRIMARY KEY, credit INT, version INT)",
+        f"INSERT INTO customers VALUES (1, {shop.CREDIT}, 0)",
+    )
+
+
+def credit_adds_up(lab: Lab) -> str | None:
+    """Every purchase is deducted from the store credit."""
+    spent = shop.PRICE * shop.purchases(lab)
+    credit = lab.shared.db.execute("SELECT credit FROM customers").value
+    if credit == shop.CREDIT - spent:
+        return None
+    return f"the customer spent {spent} of {shop.CREDIT}, but {credit} is left"
+
+
+def checkout(
+    *,
+    check_version: bool = True,
+    check_owner: bool = True,
+    ttl: int | None = 10,
+    minimum_credit: int = shop.PRICE,
+) -> Callable[[Any], bool]:
+    """Build the chapter's fixed worker. Changing any argument introduces one bug."""
+
+    def buy(me: Any) -> bool:
+        token, db = me.token(), me.shared.db
+        if not me.redis.set(LOCK, token, nx=True, ex=ttl):
+            return False
+        try:
+            credit, version = db.execute("SELECT credit, version FROM customers").rows[0]
+            if credit < minimum_credit:
+                return False
+            sql = "UPDATE customers SET credit = ?, version = version + 1 WHERE id = 1"
+            if check_version:
+                result = db.execute(f"{sql} AND version = ?", credit - shop.PRICE, version)
+            else:
+                result = db.execute(sql, credit - shop.PRICE)
+            return bool(result.rowcount == 1)
+        finally:
+            if check_owner:
+                me.redis.eval(COMPARE_AND_DELETE, 1, LOCK, token)
+            else:
+                me.redis.delete(LOCK)
+
+    return buy
+
+
+#: Each mutant, with the feedback for a test that misses it.
+MUTANTS = [
+    (
+        checkout(check_version=False),
+        "Your test still passes without the version check. What has to happen to the lease "
+        "before that check matters?",
+    ),
+    (
+        checkout(check_owner=False),
+        "Your test still passes when the lock is released with a plain DEL. The credit stays "
+        "correct, so check only_the_owner_releases, in a search where the lease can expire.",
+    ),
+    (
+        checkout(ttl=None),
+        "Your test still passes when the lock has no TTL. Which failure makes a TTL necessary?",
+    ),
+    (
+        checkout(minimum_credit=300),
+        "Your test still passes when every purchase is rejected. Check that one succeeds.",
+    ),
+]
+
+
+def catch_the_mutants(test: Callable[[Any], Any]) -> Mark:
+    """Check that `test(worker)` passes for the correct worker and fails for every mutant."""
+    try:
+        if (failure := _failure(test, checkout())) is not None:
+            return Mark(False, f"Your test fails for the correct worker.\n{failure}")
+        for mutant, feedback in MUTANTS:
+            if _failure(test, mutant) is None:
+                return Mark(False, feedback)
+    except Exception as error:
+        return Mark(False, f"Your test raised {type(error).__name__}: {error}")
+    return Mark(True, f"Your test accepts the correct worker and catches all {len(MUTANTS)} bugs.")
+
+
+def _failure(test: Callable[[Any], Any], worker: Any) -> str | None:
+    """Return the first line of the failed assertion, or None if the test passes."""
+    try:
+        test(worker)
+    except AssertionError as error:
+        return str(error).strip().partition("\n")[0]
+    return None

@@ -1,0 +1,234 @@
+"""Grade an answer by running it, and explain the result to the learner."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, replace
+from typing import Any
+
+from lockcourse.bugs.scorecard import LIMITS
+from locklab.engine.explore import explore
+from locklab.engine.invariants.builtin import Invariant
+from locklab.engine.invariants.vacuity import REMOVED
+from locklab.engine.model.commands import RETURNED
+from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.formatting import fill
+from locklab.engine.model.trace import Trace
+from locklab.engine.model.transitions import Transition
+from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.replay import replay, simulate
+from locklab.engine.report import HOLDS, Exploration
+from locklab.engine.result_html import FAILED, PASSED, result_html
+from locklab.engine.runtime.handles import Lab
+from locklab.stores.sql_commands import verb_of
+
+#: SQLite's error while another connection is writing. It does not indicate a bug in the answer.
+BUSY = "database is locked"
+#: Hints for syntax from other databases, by the error that SQLite reports.
+_SQLITE_HINTS = {
+    'near "FOR": syntax error': (
+        "This table is in SQLite, which has no FOR UPDATE. Use BEGIN IMMEDIATE, which blocks other "
+        "writers until you COMMIT."
+    ),
+    'near "START": syntax error': "This table is in SQLite, where a transaction starts with BEGIN.",
+}
+#: Hints for an undecided search, by reason.
+_UNDECIDED_HINTS = {
+    Reason.NO_DATA_CHANGED: "Your function does not change any data.",
+    Reason.SECTION_NOT_ENTERED: (
+        'Your function never reaches the block "with me.critical_section():". Do the work inside '
+        "that block."
+    ),
+}
+_SOLVED = PASSED._replace(word="Solved")
+_NOT_SOLVED = FAILED._replace(word="Not solved yet")
+
+
+@dataclass(frozen=True)
+class Mark:
+    """The result of grading one answer.
+
+    Attributes:
+        sentence: the feedback, which may have several lines.
+        trace: the learner's own schedule, or a counterexample to the learner's code.
+    """
+
+    solved: bool
+    sentence: str
+    trace: Trace | None = None
+
+    def __repr__(self) -> str:
+        status = _SOLVED if self.solved else _NOT_SOLVED
+        lines = [fill(line) for line in f"{status.word}. {self.sentence}".split("\n")]
+        if self.trace is not None:
+            lines.append(self._trace_text())
+        return "\n".join(lines)
+
+    def _repr_html_(self) -> str:
+        status = _SOLVED if self.solved else _NOT_SOLVED
+        return result_html(status, self.sentence, trace=self._trace_text(), folded=not self.solved)
+
+    def _trace_text(self) -> str:
+        """The trace, without the violation if the feedback already states it."""
+        trace = self.trace
+        if trace is None:
+            return ""
+        if trace.broken is None or trace.broken not in self.sentence:
+            return str(trace)
+        if trace.broken_at == len(trace.steps):
+            return trace.steps_text
+        return f"{trace.steps_text}\nInvariant violated at step {trace.broken_at}."
+
+
+@dataclass(frozen=True)
+class Criterion:
+    """One requirement that a fix must meet.
+
+    Attributes:
+        feedback: the feedback if it is not met, shown before the failing schedule.
+        bounds: the arguments for `explore`: check, setup, pauses, faults, workers.
+        requires_progress: whether a worker must complete the critical section in every schedule.
+        unbounded_retry_feedback: replaces the default advice to limit the retries.
+    """
+
+    feedback: str
+    bounds: dict[str, Any]
+    requires_progress: bool = False
+    unbounded_retry_feedback: str = ""
+
+    def explore(self, worker: Any) -> Exploration:
+        """Check every schedule of the worker within the bounds."""
+        return explore(worker, **{**LIMITS, **self.bounds})
+
+    def failure(self, exploration: Exploration) -> Mark | None:
+        """Return a failing mark, or None if the exploration meets the criterion."""
+        normal_run = not exploration.bounds.pauses and not any(exploration.bounds.faults.values())
+        errors = [reason for reason in exploration.raised if BUSY not in reason]
+        if normal_run and errors:
+            error = errors[0].rstrip(".")
+            hints = "".join(f" {hint}" for text, hint in _SQLITE_HINTS.items() if text in error)
+            return Mark(
+                False,
+                f"In a normal run, with no failures injected, your function raised {error}.{hints}",
+            )
+        if (failure := exploration.counterexample) is not None:
+            if not failure.schedule:
+                return Mark(False, f"{self.feedback}\nBefore any command runs, {failure.reason}.")
+            legend = f" ({failure.schedule.legend})" if failure.schedule.legend else ""
+            evidence = f'Failing schedule "{failure.schedule}"{legend}: {failure.reason}.'
+            return Mark(False, f"{self.feedback}\n{evidence}", failure.trace)
+        if exploration.verdict != HOLDS:
+            endless = self.unbounded_retry_feedback if exploration.cut else ""
+            doubt = exploration.cause
+            hint = _hint_for(doubt) if doubt else None
+            explanation = exploration.why_inconclusive(advice=False)
+            if doubt and doubt.schedule is not None:
+                explanation = f"{self.feedback}\n{explanation}"
+            return Mark(False, endless or hint or explanation)
+        worked = exploration.worked if exploration.sections else 0
+        if self.requires_progress and worked < exploration.schedules:
+            idle = exploration.schedules - worked
+            return Mark(
+                False,
+                f"{self.feedback}\nIn {idle:,} of {exploration.schedules:,} schedules "
+                "no worker completes the critical section.",
+            )
+        return None
+
+
+def _hint_for(doubt: Doubt) -> str | None:
+    """Explain an undecided search in terms of the learner's function, if possible."""
+    if doubt.reason is Reason.KEY_OPERATION_MISSING and doubt.details["operation"] == REMOVED:
+        return "Your function never releases its lock."
+    return _UNDECIDED_HINTS.get(doubt.reason)
+
+
+def mark_fix(worker: Any, criteria: Iterable[Criterion], praise: str) -> Mark:
+    """Grade a fixed worker, reporting the first criterion that it does not meet.
+
+    Args:
+        praise: the feedback on success. It should describe what the criteria have shown rather
+            than one implementation, because there are many correct answers.
+    """
+    count = 0
+    for criterion in criteria:
+        try:
+            exploration = criterion.explore(worker)
+        except LabkitError as error:
+            return Mark(False, str(error))
+        missed = criterion.failure(exploration)
+        if missed is not None:
+            return missed
+        count += exploration.schedules
+    schedules = "the only possible schedule" if count == 1 else f"all {count:,} schedules"
+    return Mark(True, f"{praise} The invariant holds in {schedules}.")
+
+
+def with_command_count(mark: Mark, worker: Any, setup: Any, cheapest: str, others: str) -> Mark:
+    """Add to a solved mark how many commands the worker sends.
+
+    Args:
+        cheapest: the sentence for a single command.
+        others: the sentence for several, with `{price}` for their number.
+    """
+    if not mark.solved:
+        return mark
+    price = len(simulate(worker, workers="A", setup=setup).steps)
+    remark = cheapest if price == 1 else others.format(price=price)
+    return replace(mark, sentence=f"{mark.sentence} {remark}")
+
+
+def without_faults(error: LabkitError) -> str:
+    """Return a schedule error without its list of failures that could be injected."""
+    return re.sub(r" \(or inject a failure: [^)]*\)", "", str(error))
+
+
+def mark_schedule(
+    schedule: str, *, worker: Callable[[Any], Any], shortest: str, **bounds: Any
+) -> Mark:
+    """Grade a schedule that should violate an invariant, and compare it with the shortest one."""
+    try:
+        trace = replay(worker, schedule, partial=True, **bounds)
+    except LabkitError as error:
+        return Mark(False, without_faults(error))
+    if trace.broken is None:
+        finished = "" if trace.about_to else " All workers have finished."
+        name = f" ({trace.rule})" if trace.rule else ""
+        return Mark(False, f'After "{schedule}" the invariant still holds{name}.{finished}', trace)
+    length, best = len(trace.schedule), len(shortest.split())
+    compared = "none is shorter" if length == best else f"the shortest has {best}"
+    return Mark(
+        True,
+        f"You found a violation: {trace.broken}. Your schedule has {length} steps, and {compared}.",
+        trace,
+    )
+
+
+def some_worker_finishes(lab: Lab) -> str | None:
+    """At least one worker completes its work."""
+    return None if "done" in lab.returned.values() else 'no worker returned "done"'
+
+
+def _track_open_transactions(
+    invariant: Invariant, begun: frozenset[str], transition: Transition
+) -> Any:
+    worker, command = transition.move.worker or "", transition.command
+    if command is not None and not (transition.reply or b"-").startswith(b"-"):
+        verb = verb_of(str(command))
+        begun = begun | {worker} if verb in ("BEGIN", "START") else begun
+        begun = begun - {worker} if verb in ("COMMIT", "END", "ROLLBACK") else begun
+    for turn in transition.turns:
+        if turn.ended and turn.ended.how == RETURNED and turn.worker in begun:
+            return begun, f"{turn.worker} returned with its transaction still open"
+    return begun, None
+
+
+ends_its_transaction = Invariant(
+    "Every transaction is committed or rolled back", _track_open_transactions
+)
+#: The simulator rolls back when a worker ends, but a persistent connection would not.
+LEFT_OPEN = (
+    "A worker leaves its transaction open. On a persistent connection, it would keep its locks "
+    "and block other writers."
+)

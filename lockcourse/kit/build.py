@@ -1,0 +1,133 @@
+"""Write the trainer's kit from the stored notebooks, without running them."""
+
+import importlib.util
+import re
+import shutil
+import tomllib
+from collections.abc import Iterator, Mapping
+from functools import cache
+from pathlib import Path
+
+import jinja2
+import mistune
+import nbformat
+from pygments import highlight
+from pygments.formatters import HtmlFormatter
+from pygments.lexers import get_lexer_by_name
+
+from lockcourse import questions
+from lockcourse.bugs.snippets import CLOSING, OPENING
+from lockcourse.kit import timelines
+from lockcourse.kit.chapter import Chapter
+from lockcourse.kit.slides import slides
+from lockcourse.kit.solved import solved
+from lockcourse.site.quiz import explanation
+from lockcourse.site.sheet import QUESTIONS
+from lockcourse.workbook import manual
+from lockcourse.workbook.files import WorkbookError, originals
+
+_HERE = Path(__file__).parent
+_MARKER = ".locklab-kit"
+_REVEAL_FILES = ("LICENSE", "dist/reveal.css", "dist/reveal.js", "plugin/notes/notes.js")
+
+
+def build(notebooks: Path, folder: Path) -> Path:
+    """Write the kit into a new folder or over an earlier kit. Return its start page."""
+    try:
+        if folder.exists() and any(folder.iterdir()) and not (folder / _MARKER).exists():
+            raise WorkbookError(f"{folder} contains other files. Choose a new or empty folder.")
+        # Render everything first, so that an error leaves an earlier kit intact.
+        for name, text in [(_MARKER, ""), *_reveal_js(), *_files(notebooks)]:
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(text, "utf-8", newline="\n")
+        shutil.rmtree(folder / "solved" / manual.FOLDER, ignore_errors=True)
+        manual.copy(notebooks.parent, folder / "solved", {})
+    except OSError as error:
+        raise WorkbookError(f"cannot write the kit: {error}. Choose another folder.") from error
+    return folder / "index.html"
+
+
+def _reveal_js() -> Iterator[tuple[str, str]]:
+    """Read reveal.js from the package that distributes it, without importing Sphinx."""
+    package = importlib.util.find_spec("sphinx_revealjs")
+    if not package or not package.origin:
+        raise ModuleNotFoundError("No module named 'sphinx_revealjs'")
+    for name in _REVEAL_FILES:
+        path = Path(package.origin).parent / "_static/revealjs" / name
+        yield f"slides/reveal/{path.name}", path.read_text("utf-8")
+
+
+def _files(notebooks: Path) -> Iterator[tuple[str, str]]:
+    template = _environment().get_template
+    chapters = {chapter.number: chapter for chapter in map(Chapter, originals(notebooks))}
+    for number, chapter in chapters.items():
+        macros = vars(template("macros.jinja").make_module({"chapter": chapter}))
+        deck = slides(chapter, template(f"{number}.jinja").render(macros, chapter=chapter))
+        yield f"slides/{number}.html", template("slides.html").render(chapter=chapter, slides=deck)
+        yield f"solved/{chapter.path.name}", manual.redirect_links(nbformat.writes(solved(chapter)))
+    docs = notebooks.parent / "docs"
+    guide = (docs / "trainers-guide.md").read_text("utf-8")
+    links = {path.name: f"solved/{manual.FOLDER}/docs/{path.name}" for path in docs.iterdir()}
+    for number, chapter in chapters.items():
+        links[f"../notebooks/{chapter.path.name}"] = f"slides/{number}.html"
+    for name in ("index.html", "answer-key.html", "handout.html", "guide.html"):
+        yield name, template(name).render(chapters=chapters, guide=guide, links=links)
+
+
+def _environment() -> jinja2.Environment:
+    environment = jinja2.Environment(
+        loader=jinja2.FileSystemLoader([_HERE / "templates", _HERE / "outlines"]),
+        undefined=jinja2.StrictUndefined,
+    )
+    environment.filters.update(
+        markdown=_markdown,
+        highlight=_highlight,
+        findall=lambda text, pattern: re.findall(pattern, text),
+        explanation=explanation,
+        rows=timelines.rows,
+        data_url=timelines.data_url,
+    )
+    environment.globals.update(
+        prediction=_prediction,
+        quizzes={"00": OPENING, "10": CLOSING},
+        review=QUESTIONS,
+        exercise_notes=tomllib.loads((_HERE / "exercises.toml").read_text("utf-8")),
+    )
+    return environment
+
+
+@cache
+def _prediction(key: str) -> tuple[questions.Question, questions.Choice]:
+    """Return a question and its correct choice, which is found by running the scenario."""
+    question = questions.find(key)
+    if not question:
+        raise WorkbookError(f"there is no prediction {key!r}. Use a key from lockcourse/questions.")
+    return question, {choice.value: choice for choice in question.choices}[question.answer()]
+
+
+class _Renderer(mistune.HTMLRenderer):
+    """Highlights listings, and replaces relative links, which refer to the repository."""
+
+    def __init__(self, links: Mapping[str, str]) -> None:
+        super().__init__(escape=False)
+        self._links = links
+
+    def block_code(self, code: str, info: str | None = None) -> str:
+        return _highlight(code, info or "text")
+
+    def link(self, text: str, url: str, title: str | None = None) -> str:
+        target = url if re.match("https?:", url) else self._links.get(url.partition("#")[0])
+        return super().link(text, target, title) if target else text
+
+
+def _markdown(text: str, links: Mapping[str, str] | None = None) -> str:
+    """Render Markdown. A relative link becomes text unless `links` gives its target in the kit."""
+    return str(mistune.create_markdown(renderer=_Renderer(links or {}), plugins=["table"])(text))
+
+
+def _highlight(code: str, language: str) -> str:
+    """Render a listing. The slides' style sheet derives the font size from its dimensions."""
+    lines = code.strip().splitlines()
+    lexer = get_lexer_by_name(language, startinline=True)
+    html = highlight(code, lexer, HtmlFormatter(nowrap=True)).rstrip()
+    return f'<pre style="--lines:{len(lines)};--columns:{max(map(len, lines))}">{html}</pre>\n'

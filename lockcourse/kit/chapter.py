@@ -1,0 +1,110 @@
+"""Find prose, code, outputs, questions and exercises in a stored notebook.
+
+Parts are selected by quoting them, so adding or moving a cell cannot silently change a slide.
+"""
+
+import ast
+import re
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any, NamedTuple, TypeVar
+
+import nbformat
+
+from lockcourse.workbook.files import WorkbookError, chapter_number
+
+T = TypeVar("T")
+FENCE = re.compile(r"(?ms)^```(\w+)\n(.*?)\n```$")
+_PARAGRAPH = re.compile(r"(?ms)^```\w+\n.*?\n```$|[^\n].*?(?=\n\n|\n```|\n?\Z)")
+_FOLD = re.compile(r"(?s)<details><summary>(Hint|Solution)</summary>(.*?)</details>")
+_PHP_FUNCTION = re.compile(r"(?ms)^(?:/[*/][^\n]*\n)?function (\w+)\(.*?^\}")
+
+
+class Exercise(NamedTuple):
+    """An exercise. `position` is the index of its code cell, and the texts are Markdown."""
+
+    position: int
+    task: str
+    starter: str
+    hint: str
+    solution: str
+
+    @property
+    def code(self) -> str:
+        return FENCE.findall(self.solution)[0][1]
+
+
+class Chapter:
+    """One notebook. `paragraphs` is its prose and listings, without hints and solutions."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        self.number = chapter_number(path)
+        self.notebook = nbformat.read(path, as_version=4)
+        cells = self.notebook.cells
+        self._code = [cell for cell in cells if cell.cell_type == "code"]
+        prose = "\n\n".join(cell.source for cell in cells if cell.cell_type == "markdown")
+        self._prose = _FOLD.sub("", prose)
+        heading, *self.paragraphs = _PARAGRAPH.findall(self._prose)
+        self.title = heading.removeprefix("# ")
+        self.exercises = [
+            self._exercise(index - 1)
+            for index, cell in enumerate(cells)
+            if _FOLD.search(cell.source)
+        ]
+        self.question_keys = [
+            key for cell in self._code for key in re.findall(r'predict\("(.+?)"\)', cell.source)
+        ]
+
+    def position(self, start: str) -> int:
+        """Return the index of the paragraph that begins with `start`, ignoring heading marks."""
+        texts = enumerate(text.lstrip("#* ") for text in self.paragraphs)
+        return self._one(start, (index for index, text in texts if text.startswith(start)))
+
+    def paragraph(self, start: str, offset: int = 0) -> str:
+        return self.paragraphs[self.position(start) + offset]
+
+    def python(self, name: str) -> str:
+        """Return the definition of a top-level function or variable."""
+        sources = (
+            "\n".join(cell.source.splitlines()[node.lineno - 1 : node.end_lineno])
+            for cell in self._code
+            for node in ast.parse(cell.source).body
+        )
+        starts = (f"def {name}(", f"{name} = ")
+        return self._one(name, (source for source in sources if source.startswith(starts)))
+
+    def php(self, name: str) -> str:
+        """Return a top-level PHP function, with its comment if that is a single line."""
+        functions = _PHP_FUNCTION.finditer(self._prose)
+        return self._one(name, (match[0] for match in functions if match[1] == name))
+
+    def listing(self, quote: str) -> str:
+        """Return the fenced code block that contains `quote`."""
+        listings = (code for _, code in FENCE.findall(self._prose) if quote in code)
+        return self._one(quote, listings).removeprefix("<?php\n")
+
+    def output(self, quote: str) -> dict[str, Any]:
+        """Return, by MIME type, the last output of the cell whose code contains `quote`."""
+        cells = (cell for cell in self._code if cell.outputs and quote in cell.source)
+        output = self._one(quote, cells).outputs[-1]
+        return output.get("data") or {"text/plain": output.text}
+
+    def _exercise(self, position: int) -> Exercise:
+        cells = self.notebook.cells
+        before = "\n\n".join(
+            cell.source for cell in cells[:position] if cell.cell_type == "markdown"
+        )
+        task = re.split(r"(?m)^#+ Exercise.*|</details>", before)[-1]
+        folds = dict(_FOLD.findall(cells[position + 1].source))
+        return Exercise(position, task, cells[position].source, folds["Hint"], folds["Solution"])
+
+    def _one(self, quote: str, candidates: Iterable[T]) -> T:
+        matches = list(candidates)
+        if len(matches) != 1:
+            raise WorkbookError(
+                f"the kit expects one match for {quote!r} in {self.path.name}, but found "
+                f"{len(matches)}. Restore the notebook with its outputs, or update the quotation "
+                f"in lockcourse/kit/outlines/{self.number}.jinja or lockcourse/kit/templates."
+            )
+        return matches[0]

@@ -1,0 +1,60 @@
+"""Predictions for chapter 04, Fencing tokens."""
+
+from __future__ import annotations
+
+from lockcourse.questions import Choice, Question
+from locklab.engine.replay import replay
+from locklab.engine.runtime.handles import Lab, Me
+from locklab.stores import sqlite
+
+
+def _customer(lab: Lab) -> None:
+    lab.shared.db = sqlite(
+        "CREATE TABLE customers (id INT PRIMARY KEY, credit INT, fence BIGINT)",
+        "INSERT INTO customers VALUES (1, 100, 0)",
+    )
+
+
+def _deduct(me: Me) -> bool:
+    db, fence = me.shared.db, me.redis.incr("fence:credit")
+    credit = db.execute("SELECT credit FROM customers WHERE id = 1").value
+    write = "UPDATE customers SET credit = ?, fence = ? WHERE id = 1 AND fence < ?"
+    return bool(db.execute(write, credit - 30, fence, fence).rowcount)
+
+
+def _accepted_writers() -> str:
+    accepted: set[str] = set()
+
+    def record(lab: Lab) -> None:
+        accepted.update(worker for worker, wrote in lab.returned.items() if wrote)
+
+    replay(_deduct, "A A B B A B", setup=_customer, check=record)
+    return "".join(sorted(accepted))
+
+
+QUESTIONS = {
+    "04-checkout": Question(
+        "A gets token 1, reads 100 and loses its lease. B gets token 2 and also reads 100. "
+        "Now A writes, and then B writes. Which writes does the database accept?",
+        [
+            Choice(
+                "AB",
+                "Both writes",
+                "The tokens arrive in increasing order, so each is higher than the one in the "
+                "row. Both workers write 70.",
+            ),
+            Choice(
+                "A",
+                "Only A's write",
+                "A's write sets fence to 1. B's condition is fence < 2, which is still true.",
+            ),
+            Choice(
+                "B",
+                "Only B's write",
+                "The database has not seen token 2 yet, because B has only read the row. "
+                "It has no reason to reject token 1.",
+            ),
+        ],
+        _accepted_writers,
+    ),
+}

@@ -1,0 +1,264 @@
+"""Export a case's state space as JSON data, so that stepper.js can run without the checker.
+
+To keep pages small, strings in `steps`, `stores`, `pending` and `nodes` are indexes into `strings`,
+and the tables refer to each other by index. Node 0 is the initial state.
+
+The graph has these fields:
+    workers    the workers' names
+    bounds     a description of the search bounds
+    complete   false if the graph contains only the shortest counterexample
+    undecided  why finding no violation is inconclusive, or ""
+    hint       optional text that replaces the computed hint
+    strings    the string table
+    moves      [notation, worker, is_fault, description], in the checker's tie-breaking order
+    steps      [at_ms, command, reply, notes, long description, short description, effects], where
+               effects are the step's `StepEffects` and writes
+    stores     store states, each a list of [key, value, expiry]
+    pending    the workers' next actions, each a list of [worker, COMMAND or WAITING, text, keys]
+    nodes      [store, verdict, options, path, pending]
+
+A node's verdict is NO_VIOLATION, ALREADY_VIOLATED or the message of a failed final-state check. Its
+path is the shortest list of moves to a violation, or null. An option is [move, reason] if it is
+disabled, and otherwise [move, label, next node, step, violation message or NO_VIOLATION].
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+
+from lockcourse.bugs.case import Case, Workers
+from locklab.drawing.stepper.bounded_space import BoundedSpace, Edges, Node
+from locklab.drawing.stepper.options import Option, options
+from locklab.drawing.stepper.page import describe_step, store_rows
+from locklab.drawing.story import command_keys, step_effects, write_to
+from locklab.engine.model import schedule as moves
+from locklab.engine.model.commands import Command, Ended
+from locklab.engine.model.lazy import InternTable
+from locklab.engine.model.schedule import Move, Schedule
+from locklab.engine.model.store import Contents
+from locklab.engine.model.trace import Step, step_of
+from locklab.engine.program import Program, fault_budget
+from locklab.engine.report import Bounds
+from locklab.engine.search.breadth_first import Search
+from locklab.engine.search.state_space import MONITOR_STATE, STORE_STATE, VIOLATED
+
+#: Limits the size of a page. For a larger case, only the shortest counterexample is exported.
+STATES_MAX = 2_000
+NO_VIOLATION, ALREADY_VIOLATED = -1, -2
+COMMAND, WAITING = "command", "waiting"
+
+Graph = dict[str, Any]
+
+
+def build_graph(case: Case, worker: Workers | None = None, states_max: int = STATES_MAX) -> Graph:
+    """Export the states that are reachable within a case's bounds.
+
+    Args:
+        worker: the worker to run instead of `case.buggy`.
+        states_max: if there are more states, export only those along `case.counterexample`.
+    """
+    program = Program(worker or case.buggy, case.workers, case.setup, case.check)
+    graph = program_graph(program, case.pauses, case.faults, case.counterexample, states_max)
+    holds = graph["complete"] and all(node[1] == NO_VIOLATION for node in graph["nodes"])
+    return graph | {"undecided": case.explore(worker or case.buggy).undecided if holds else ""}
+
+
+def program_graph(
+    program: Program,
+    pauses: int,
+    faults: str | Mapping[str, int],
+    fallback: str = "",
+    states_max: int = STATES_MAX,
+) -> Graph:
+    """Export every field but `undecided`. Above `states_max`, keep only the `fallback` schedule."""
+    budget = fault_budget(faults)
+    bounds = Bounds(tuple(program.workers), pauses, budget, 0, 0, None)
+    with program.virtual():
+        space = program.space(faults=list(budget))
+        try:
+            bounded_space = BoundedSpace(program, space, {moves.TIME: pauses, **budget})
+            search = _run_search(bounded_space, bounded_space.edges, states_max)
+            complete = not search.stopped
+            if not complete:
+                path_edges = _edges_along(bounded_space, Schedule.parse(fallback))
+                search = _run_search(bounded_space, path_edges.__getitem__, len(path_edges))
+            return _GraphEncoder(bounded_space, search, str(bounds), complete).graph()
+        finally:
+            space.close()
+
+
+def _run_search(
+    bounded_space: BoundedSpace, successors: Callable[[Node], Edges], states_max: int
+) -> Search[Node]:
+    """Search from the initial state, stopping early if there are more than `states_max` states."""
+    search = Search(
+        bounded_space.start,
+        successors,
+        bounded_space.is_violated,
+        states_max=states_max + 1,
+        moves_max=states_max,
+    )
+    for _ in search.steps:
+        if search.stopped:
+            break
+    return search
+
+
+def _edges_along(bounded_space: BoundedSpace, schedule: Schedule) -> dict[Node, Edges]:
+    """Return a linear graph that contains only the steps of one schedule."""
+    edges: dict[Node, Edges] = {}
+    node = bounded_space.start
+    for move in schedule:
+        after = bounded_space.follow(node, move)
+        edges[node] = [(move, after)]
+        node = after
+    edges[node] = []
+    return edges
+
+
+class _GraphEncoder:
+    """Encodes a finished search in the format that the module docstring describes."""
+
+    def __init__(
+        self, bounded_space: BoundedSpace, search: Search[Node], bounds: str, complete: bool
+    ) -> None:
+        self._bounded_space, self._space = bounded_space, bounded_space.space
+        self._search, self._edges = search, search.edges
+        self._bounds, self._complete = bounds, complete
+        self._node_index = {node: number for number, node in enumerate(self._edges)}
+        self._strings, self._steps, self._stores = (
+            InternTable[str](),
+            InternTable[Any](),
+            InternTable[Any](),
+        )
+        self._pending_table = InternTable[Any]()
+        self._keys = sorted({key for node in self._edges for key in self._contents(node)})
+        self._moves: dict[Move, int] = {}
+
+    def graph(self) -> Graph:
+        possible = {node: options(self._space, node[0]) for node in self._edges}
+        all_moves = {option.move for node_options in possible.values() for option in node_options}
+        in_order = sorted(all_moves, key=lambda move: move.rank)
+        self._moves = {move: number for number, move in enumerate(in_order)}
+        nodes = [
+            [
+                self._store(node),
+                self._verdict(node),
+                list(self._options(node, possible[node])),
+                self._path_to_violation(node),
+                self._pending_table[self._pending(node)],
+            ]
+            for node in self._edges
+        ]
+        return {
+            "workers": list(self._space.worker_names),
+            "bounds": self._bounds,
+            "complete": self._complete,
+            "moves": [
+                [str(move), move.worker or "", int(move.is_fault), moves.MEANING[move.kind]]
+                for move in in_order
+            ],
+            "strings": self._strings.value_of,
+            "steps": self._steps.value_of,
+            "stores": self._stores.value_of,
+            "pending": self._pending_table.value_of,
+            "nodes": nodes,
+        }
+
+    def _contents(self, node: Node) -> Contents:
+        return self._space.store_states.contents(node[0][STORE_STATE])
+
+    def _store(self, node: Node) -> int:
+        return self._stores[self._intern(store_rows(self._contents(node)))]
+
+    def _intern(self, value: Any) -> Any:
+        """Replace the strings in a nested sequence with their indexes in the string table."""
+        return self._strings[value] if isinstance(value, str) else tuple(map(self._intern, value))
+
+    def _pending(self, node: Node) -> Any:
+        """What each worker and thread will do next, if it has not ended."""
+        return self._intern(
+            [
+                (
+                    worker,
+                    COMMAND if isinstance(pending, Command) else WAITING,
+                    str(pending),
+                    sorted(command_keys(pending)) if isinstance(pending, Command) else (),
+                )
+                for worker, pending in self._space.pending(node[0]).items()
+                if not isinstance(pending, Ended)
+            ]
+        )
+
+    def _verdict(self, node: Node) -> int:
+        """Return the node's verdict. Final-state checks run only if no step is enabled."""
+        if node[0][MONITOR_STATE] == VIOLATED:
+            return ALREADY_VIOLATED
+        if self._space.successors(node[0]):
+            return NO_VIOLATION
+        message = self._bounded_space.program.checks.final_violation(self._space, node[0])
+        return NO_VIOLATION if message is None else self._strings[message]
+
+    def _path_to_violation(self, node: Node) -> list[int] | None:
+        path = self._search.path(node)
+        return None if path is None else [self._moves[move] for move in path]
+
+    def _options(self, node: Node, possible: list[Option]) -> Iterator[list[int]]:
+        edges = dict(self._edges[node])
+        for option in possible:
+            move = self._moves[option.move]
+            if option.move in edges:
+                after = edges[option.move]
+                transition = self._space.transition(node[0], option.move)
+                step = self._step(step_of(0, transition))
+                violation = NO_VIOLATION
+                if after[0][MONITOR_STATE] == VIOLATED != node[0][MONITOR_STATE]:
+                    message = self._space.observe(node[0][MONITOR_STATE], transition)[1]
+                    violation = self._strings[message or ""]
+                yield [move, self._strings[option.text], self._node_index[after], step, violation]
+            else:
+                text = self._out_of_bounds_reason() if option.enabled else option.text
+                yield [move, self._strings[text]]
+
+    def _out_of_bounds_reason(self) -> str:
+        if self._complete:
+            return f"this page is limited to {self._bounds}; use a notebook to go further"
+        return "this case has too many states for a page, so only its shortest schedule is included"
+
+    def _step(self, step: Step) -> int:
+        texts = (step.command, step.reply, "; ".join(step.notes), describe_step(step), step.spoken)
+        return self._steps[(step.at_ms, *self._intern(texts), self._effects(step))]
+
+    def _effects(self, step: Step) -> Any:
+        effects = step_effects(step)
+        marks = [
+            (
+                worker,
+                mark.kind,
+                mark.fault,
+                mark.command,
+                mark.reply,
+                mark.notes,
+                mark.fencing_token,
+            )
+            for worker, mark in effects.marks
+        ]
+        writes = [
+            (key, "yes" * change.accepted, change.before, change.after, change.fencing_token)
+            for key in sorted({*self._keys, *effects.keys})
+            if (change := write_to(step, key)) is not None
+        ]
+        return self._intern(
+            (
+                marks,
+                effects.ended,
+                effects.sections,
+                tuple(effects.wait_states.items()),
+                effects.keys,
+                effects.sets,
+                writes,
+                effects.connection,
+                effects.sql,
+            )
+        )

@@ -1,0 +1,177 @@
+"""Maintain the reader's working copies of the notebooks, in a folder that Git ignores.
+
+The copies have no outputs, which would reveal the answers, and editing them cannot cause a merge
+conflict. Unedited copies are updated automatically. A copy with edits or outputs is never
+lost: it is either left in place or saved as a backup. Nothing is written if nothing has changed, so
+an up-to-date folder may be read-only.
+"""
+
+import contextlib
+import hashlib
+import json
+from collections.abc import Iterator
+from pathlib import Path
+
+from lockcourse.workbook import manual
+from lockcourse.workbook.files import (
+    WorkbookError,
+    chapter_number,
+    command,
+    find_by_number,
+    originals,
+)
+from locklab.engine.model.writing import make_folder, write_atomically, write_with_backup
+
+RECORD = ".handed-out.json"  # maps each file to the fingerprint of the version last copied
+OLD_FOLDER = "more/"  # earlier releases put chapters 05b to 09 here
+
+
+def update(source: Path, copies: Path) -> list[str]:
+    """Create or update the working copies, and return messages for the reader."""
+    notebooks, folder = originals(source), _WorkingCopies(source, copies)
+    with folder.changing():
+        for original in notebooks:
+            folder.update(original)
+        folder.retire_old_folder()
+    return folder.messages
+
+
+def reset(number: str, source: Path, copies: Path) -> list[str]:
+    """Replace one working copy with the original, backing up the reader's work."""
+    original, folder = find_by_number(number, originals(source)), _WorkingCopies(source, copies)
+    with folder.changing():
+        folder.install(original, f"{copies.name}/{original.name} was reset.")
+    return folder.messages
+
+
+def most_recently_used(copies: Path) -> Path | None:
+    """Return the notebook that the reader most recently edited or ran, if any."""
+    record = {copies / name: recorded for name, recorded in _read_record(copies).items()}
+    notebooks = [path for path in copies.glob("*.ipynb") if path in record]
+    changed = [path for path in notebooks if _has_reader_changes(_read(path), record[path])]
+    return max(changed, key=lambda path: path.stat().st_mtime, default=None)
+
+
+def strip_outputs(notebook: str) -> str:
+    """Return a notebook's JSON without outputs or execution counts."""
+    content = json.loads(notebook)
+    for cell in content["cells"]:
+        if cell["cell_type"] == "code":
+            cell["outputs"], cell["execution_count"] = [], None
+    return json.dumps(content, indent=1, ensure_ascii=False, sort_keys=True) + "\n"
+
+
+def fingerprint(notebook: str) -> str:
+    """Hash a notebook's cells, ignoring their outputs."""
+    try:
+        cells = json.loads(notebook)["cells"]
+        parts = [[c["cell_type"], "".join(c["source"]), c.get("attachments")] for c in cells]
+    except (ValueError, KeyError, TypeError):
+        parts = [["not a notebook", notebook, None]]
+    return hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()
+
+
+class _WorkingCopies:
+    """The reader's folder and the record of which versions were copied into it."""
+
+    def __init__(self, source: Path, folder: Path) -> None:
+        self._project, self._folder, self._record = source.parent, folder, _read_record(folder)
+        self._in_clone = source.parent.resolve() == folder.parent.resolve()
+        self.messages: list[str] = []
+
+    @contextlib.contextmanager
+    def changing(self) -> Iterator[None]:
+        """Prepare the folder for changes, and afterward record those that succeeded.
+
+        Raises:
+            WorkbookError: a file cannot be written. The message names any backups made before.
+        """
+        try:
+            make_folder(self._folder)
+            try:
+                if not self._in_clone:
+                    manual.copy(self._project, self._folder, self._record)
+                yield
+            finally:
+                self._save_record()
+        except OSError as error:
+            problem = (
+                f"cannot update {error.filename or self._folder}: {error.strerror}. None of your "
+                f"work was lost. Make sure that {self._folder.absolute()} can be written to and "
+                "that the disk has free space, then try again."
+            )
+            raise WorkbookError(" ".join([problem, *self.messages])) from error
+
+    def retire_old_folder(self) -> None:
+        """Stop tracking the notebooks in the old subfolder. The files stay as they are."""
+        retired = [name for name in self._record if name.startswith(OLD_FOLDER)]
+        for name in retired:
+            del self._record[name]
+        if retired:
+            self.messages.append(
+                f"All chapters are now in {self._folder.name}/. Your earlier copies in "
+                f"{OLD_FOLDER} are unchanged; delete that folder when you no longer need them."
+            )
+
+    def update(self, original: Path) -> None:
+        """Copy the latest version of a notebook, unless the reader has edited their copy."""
+        name = original.name
+        target, recorded = self._folder / name, self._record.get(name)
+        latest = fingerprint(self._text(original))
+        current = fingerprint(_read(target)) if target.exists() else None
+        if current == latest:
+            self._record[name] = latest
+        elif current is None:
+            self.install(original)
+        elif current == recorded:
+            self.install(original, f"{name} was updated to the latest version.")
+        elif recorded != latest:
+            self.messages.append(
+                f"{name} has a new version; yours is kept, because you edited it. To get the new"
+                f" one (yours stays beside it): {command('reset ' + chapter_number(target))}"
+            )
+
+    def install(self, original: Path, *notices: str) -> None:
+        """Write a clean copy, first backing up the existing one if it has edits or outputs."""
+        name, text = original.name, self._text(original)
+        clean = strip_outputs(text)
+
+        def needs_backup(content: bytes) -> bool:
+            old = content.decode("utf-8", "replace")
+            # A concurrent process may have written the clean copy already.
+            return old != clean and _has_reader_changes(old, self._record.get(name))
+
+        backup = write_with_backup(self._folder / name, clean, needs_backup)
+        self._record[name] = fingerprint(text)
+        self.messages += notices
+        if backup:
+            self.messages.append(f"Your previous copy is saved as {backup.name}.")
+
+    def _save_record(self) -> None:
+        if self._record != _read_record(self._folder):
+            text = json.dumps(self._record, indent=1, sort_keys=True)
+            write_atomically(self._folder / RECORD, text + "\n")
+
+    def _text(self, original: Path) -> str:
+        """The notebook, with links that work from the reader's folder."""
+        text = _read(original)
+        return text if self._in_clone else manual.redirect_links(text)
+
+
+def _has_reader_changes(notebook: str, recorded: str | None) -> bool:
+    """Whether the notebook has outputs, or differs from the version that was copied."""
+    return fingerprint(notebook) != recorded or any(
+        cell.get("outputs") for cell in json.loads(notebook)["cells"]
+    )
+
+
+def _read_record(copies: Path) -> dict[str, str]:
+    """Load the fingerprints. If they are unreadable, any copy that differs counts as edited."""
+    try:
+        return dict(json.loads(_read(copies / RECORD)))
+    except (OSError, ValueError, TypeError):
+        return {}
+
+
+def _read(path: Path) -> str:
+    return path.read_text(encoding="utf-8", errors="replace")

@@ -1,0 +1,55 @@
+"""Run Jupyter in the current process, listening on the loopback interface only."""
+
+from __future__ import annotations
+
+import os
+import runpy
+import sys
+import warnings
+from pathlib import Path
+
+from lockcourse.workbook.copies import most_recently_used
+from locklab.command.screen import is_headless
+
+HERE = Path(__file__).resolve().parent
+SETTINGS = HERE / "jupyter"  # disables the news prompt and the update check
+#: The upload limit for widgets. Jupyter's default is 10 MB.
+UPLOAD_BYTES = 60_000_000
+
+
+def notebooks(folder: Path, program: str = "jupyterlab") -> None:
+    """Run "jupyterlab" or "notebook" until the user stops it.
+
+    It opens the most recently used notebook in `folder`, or else the first one. The folder must be
+    relative to the current directory.
+    """
+    print(f"Opening {folder.resolve()} at the address below. Press Ctrl-C to stop.", flush=True)
+    _run_module(program, jupyter_options(folder, program))
+
+
+def jupyter_options(folder: Path, program: str = "jupyterlab") -> list[str]:
+    app, view = {
+        "jupyterlab": ("LabApp", "/lab/tree"),
+        "notebook": ("JupyterNotebookApp", "/notebooks"),
+    }[program]
+    first = most_recently_used(folder) or min(folder.glob("*.ipynb"), default=folder)
+    upload = {"websocket_max_message_size": UPLOAD_BYTES}
+    options = [
+        "--ServerApp.ip=127.0.0.1",
+        f"--ServerApp.root_dir={Path.cwd()}",
+        f"--{app}.default_url={view}/{first.as_posix()}",
+        f"--{app}.app_settings_dir={SETTINGS}",
+        "--Application.log_level=ERROR",
+        f"--ServerApp.tornado_settings={upload}",
+    ]
+    if hasattr(os, "geteuid") and os.geteuid() == 0:
+        options.append("--allow-root")
+    return options + ["--no-browser"] * is_headless()
+
+
+def _run_module(program: str, options: list[str]) -> None:
+    """Run the equivalent of `python -m PROGRAM OPTIONS` in this process."""
+    # These warnings come from Jupyter's own settings, so the reader cannot fix them.
+    warnings.filterwarnings("ignore", category=DeprecationWarning, module="traitlets")
+    sys.argv[1:] = options
+    runpy.run_module(program, run_name="__main__", alter_sys=True)

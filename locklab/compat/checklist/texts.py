@@ -1,5 +1,0 @@
-"""The released line-wrapping helper."""
-
-from locklab.decision.view.text import wrapped
-
-__all__ = ["wrapped"]

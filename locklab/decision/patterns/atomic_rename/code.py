@@ -1,1 +1,0 @@
-from locklab.decision.code.includes.replace_file import replace_file as replace_file

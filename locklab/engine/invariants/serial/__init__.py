@@ -1,0 +1,10 @@
+"""The serializability checks: could running the workers one at a time give this result?
+
+serializability  compares a final state with the results of serial executions
+job_claims       lets serial executions process queued jobs in another order
+comparison       finds the differences between the data in two store states
+outcome          also compares how the workers ended, and their side effects
+exclusions       applies ignore patterns to that comparison, and suggests further ones
+net_changes      tracks what each worker has changed, for the serializability check
+generated_ids    distinguishes generated IDs from numbers that the program chose
+"""

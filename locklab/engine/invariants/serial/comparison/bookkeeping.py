@@ -1,0 +1,149 @@
+"""Recognize differences that probably affect only logs, queues and caches.
+
+This is a guess, so it can turn "violated" into "undecided", but never into "holds". The name of a
+table or key is not enough, because frameworks also keep counters and sessions in their caches. The
+kind of difference must be harmless too:
+
+* A log may have more, fewer or other entries, but an entry with a fixed key may not differ.
+* A history may be a log or a ledger. Its entries may be reordered or reworded, and it may have one
+  that no serial run has. It may not lose or duplicate an entry, or differ only in a number.
+* A queue may have a job that no serial run has, such as a retry. It may not lose or duplicate one.
+* A cache may lack an entry, or have an extra one on whose value the serial runs agree, unless a
+  worker invalidates that entry.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Callable, Container, Iterable, Sequence
+
+from locklab.engine.invariants.ownership import Location
+from locklab.engine.invariants.serial.comparison.atoms import split
+from locklab.engine.invariants.serial.comparison.differences import Difference
+from locklab.engine.invariants.serial.comparison.ignored import pattern_for
+from locklab.engine.invariants.serial.comparison.matching import Item
+from locklab.engine.invariants.serial.comparison.records import Kind, Record
+
+_LOGS = {"log", "logs", "audit", "audits", "telescope", "watchdog"}
+_HISTORIES = {"history", "histories", "activity", "activities"}
+_QUEUES = {"queue", "queues", "jobs", "messenger", "delayed"}
+_CACHES = {"cache", "caches"}
+_LOCKS = {"lock", "locks", "mutex", "semaphore"}
+#: Names of locks that are known to expire. Otherwise, a lease may be a rental contract.
+LEASE_NAMES = _LOCKS | {"lease", "leases"}
+_FAILURES = {"failed", "failure", "failures", "error", "errors", "exceptions"}
+
+
+def is_bookkeeping(record: Record) -> bool:
+    """Whether the name suggests that a job can write this record without doing its work."""
+    collections = set() if record.kind is Kind.VALUE else _LOGS | _QUEUES
+    return not (_LOCKS | _FAILURES | collections).isdisjoint(record.words)
+
+
+def is_queue(record: Record) -> bool:
+    """Whether this is a row or a collection that is named like a queue."""
+    return record.kind is not Kind.VALUE and is_queue_name(" ".join(record.words))
+
+
+def is_queue_name(name: str) -> bool:
+    """Whether a table or key is named like a queue."""
+    return not _QUEUES.isdisjoint(re.findall("[a-z]+", name.lower()))
+
+
+def is_cache(record: Record) -> bool:
+    """Whether the name is that of a cache."""
+    return not _CACHES.isdisjoint(record.words)
+
+
+def is_log(record: Record) -> bool:
+    """Whether the name is that of a log or a history."""
+    return record.kind is not Kind.VALUE and not (_LOGS | _HISTORIES).isdisjoint(record.words)
+
+
+def is_failed_job(record: Record) -> bool:
+    """Whether the name is that of a framework's list of failed jobs."""
+    return "failed" in record.words and not {"job", *_QUEUES}.isdisjoint(record.words)
+
+
+class Bookkeeping:
+    """Classifies differences.
+
+    Args:
+        serial: the records that the serial runs of all workers leave behind.
+        item: converts a record to the form in which it is compared.
+        freed: the locations that a worker deletes in some serial run.
+    """
+
+    def __init__(
+        self, serial: Sequence[Record], item: Callable[[Record], Item], freed: Container[Location]
+    ) -> None:
+        self._item, self._freed = item, freed
+        self._serial = [item(record) for record in serial]
+
+    def patterns(self, differences: Iterable[Difference]) -> dict[str, Difference]:
+        """Return a pattern and an example for each table or key with only harmless differences."""
+        harmless: dict[str, Difference] = {}
+        harmful: dict[str, Difference] = {}
+        for difference in differences:
+            group = harmless if self._is_harmless(difference) else harmful
+            group.setdefault(pattern_for(difference.record), difference)
+        return {pattern: harmless[pattern] for pattern in harmless.keys() - harmful}
+
+    def _is_harmless(self, difference: Difference) -> bool:
+        if difference.actual and difference.expected and not difference.cells:
+            return False  # a lost TTL
+        words = set(difference.record.words)
+        if difference.record.kind is not Kind.VALUE:
+            if words & _LOGS:
+                return self._is_log_entry(difference)
+            if words & _HISTORIES:
+                return self._is_log_entry(difference) and (
+                    self._only_adds_unusual_entries(difference) or self._is_reworded(difference)
+                )
+            if words & _QUEUES:
+                return self._only_adds_unusual_entries(difference)
+        return is_cache(difference.record) and self._is_cache_fill(difference)
+
+    def _is_log_entry(self, difference: Difference) -> bool:
+        record = difference.record
+        has_fixed_key = record.name and not self._item(record).name.symbols
+        is_update = difference.actual and difference.expected and record.kind is not Kind.LIST
+        return not (is_update and has_fixed_key)
+
+    def _is_reworded(self, difference: Difference) -> bool:
+        actual, expected = difference.actual, difference.expected
+        if not (actual and expected) or len(actual.cells) != len(expected.cells):
+            return False
+        ours, theirs = (
+            Counter(split(record.cells[index].text or "").template for index in difference.cells)
+            for record in (actual, expected)
+        )
+        return ours != theirs
+
+    def _only_adds_unusual_entries(self, difference: Difference) -> bool:
+        if difference.actual is None:
+            return False
+        actual = self._entries(self._item(difference.actual))
+        other = difference.expected
+        expected = self._entries(self._item(other)) if other else Counter()
+        usual = {entry for item in self._serial for entry in self._entries(item)}
+        return expected <= actual and usual.isdisjoint(actual - expected)
+
+    @staticmethod
+    def _entries(item: Item) -> Counter[object]:
+        if item.record.kind is Kind.LIST:
+            return Counter((item.name.shape, term.shape) for term in item.cells.values())
+        return Counter([item.whole.shape])
+
+    def _is_cache_fill(self, difference: Difference) -> bool:
+        if difference.actual is None:
+            return difference.record.kind is not Kind.MEMBER
+        if difference.actual.location in self._freed:
+            return False
+        values = {
+            item.whole.shape
+            for item in self._serial
+            if item.record.location == difference.actual.location
+        }
+        return difference.expected is None and values == {self._item(difference.actual).whole.shape}

@@ -1,0 +1,105 @@
+"""Find out which numbers refer to generated IDs, by experiment.
+
+In a nearly empty database, an order ID, an invoice ID and a quantity are all 1. So the workers run
+serially once more, after every ID generator has skipped ahead by a different amount. The IDs of
+these runs are *markers*: a number refers to an ID only where a marker shows up. This needs neither
+foreign keys nor a naming convention. A number that the experiment does not explain is not renamed.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Hashable, Iterable, Iterator
+
+from locklab.engine.invariants.serial.comparison.atoms import NUMBER, Atom, split
+from locklab.engine.invariants.serial.comparison.records import Record
+from locklab.engine.invariants.serial.generated_ids import GeneratedIds, Position, numbers_in
+from locklab.engine.model.store import Contents
+
+#: The index of a cell (0 for the record's name), and of an atom in it.
+Place = tuple[int, int]
+
+
+class References:
+    """The places that hold generated IDs, and the domain (such as the table) of each.
+
+    Args:
+        marked: the records and outputs that the workers produced after `skip_ids`.
+    """
+
+    def __init__(self, ids: GeneratedIds, initial: Contents, marked: Iterable[Record]) -> None:
+        self._ids, self._initial = ids, initial
+        counters = {*ids.counters, *((row, "") for row, _ in ids.counter_cells)}
+        records = [record for record in marked if record.location not in counters]
+        keys = sorted(pair for record in records for pair in numbers_in(record) if pair[0] in ids)
+        self._markers = {
+            number: position.domain
+            for position, number in keys
+            if number not in ids.issued[position.domain]
+        }
+        self._confirmed = {position for position, number in keys if number in self._markers}
+        self._refuted: set[Position] = set()
+        # Other counters cannot always be advanced, so their IDs may look like chosen numbers.
+        if all(command.store == "redis" for command in ids.counters.values()):
+            self._refuted = {position for position, number in keys if number not in self._markers}
+        self._seen: defaultdict[Hashable, set[str]] = defaultdict(set)
+        for record in records:
+            for _, atom, contexts in self._numbers(record):
+                for context in contexts:
+                    self._seen[context].add(atom.digits)
+
+    @property
+    def unconfirmed(self) -> set[Position]:
+        """The positions that seemed to hold IDs from a counter row, but got no marker."""
+        return self._ids.tentative - self._confirmed
+
+    def ids_in(self, record: Record) -> dict[Place, tuple[str, str]]:
+        """Return the domain and value of each number that is in a place for IDs."""
+        found = {
+            (0, position.atom): (position.domain, number)
+            for position, number in numbers_in(record)
+            if self._is_generated(position)
+        }
+        if self._markers:
+            for place, atom, contexts in self._numbers(record):
+                seen = next((self._seen[key] for key in contexts if key in self._seen), set())
+                if domain := self._domain_of(seen):
+                    found[place] = domain, atom.digits
+        return found
+
+    def defined_by(self, record: Record) -> set[tuple[str, str]]:
+        """Return the generated IDs that identify a new record."""
+        found = self.ids_in(record)
+        return {
+            found[0, position.atom]
+            for position, _ in numbers_in(record)
+            if self._is_generated(position)
+        }
+
+    def _is_generated(self, position: Position) -> bool:
+        return position in self._ids and position not in self._refuted | self.unconfirmed
+
+    def _domain_of(self, numbers: set[str]) -> str | None:
+        """Return the only domain of these markers, unless another number could pass for an ID."""
+        domains = {self._markers[number] for number in numbers & self._markers.keys()}
+        if len(domains) != 1:
+            return None
+        (domain,) = domains
+        return None if numbers & self._ids.issued[domain] else domain
+
+    def _numbers(self, record: Record) -> Iterator[tuple[Place, Atom, tuple[Hashable, Hashable]]]:
+        """Yield each number with a specific and a general description of its context.
+
+        The specific one includes the other columns, which may determine the number's meaning, as
+        `subject_type` does for `subject_id`.
+        """
+        cells = [(None, record.name), *record.cells]
+        parts = [split(text or "") for _, text in cells]
+        name = record.name if record.location[0] in self._initial and record.table else ""
+        family = record.table, name or parts[0].template
+        templates = "\0".join(part.template for part in parts)
+        for cell, ((column, _), part) in enumerate(zip(cells, parts, strict=True)):
+            for index, atom in enumerate(part.atoms):
+                if atom.kind == NUMBER:
+                    place = cell, index
+                    yield place, atom, ((family, templates, place), (family, column, atom.prefix))

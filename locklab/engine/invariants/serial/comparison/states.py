@@ -1,0 +1,359 @@
+"""Find the differences between a final state and the result of a serial execution.
+
+Rows and keys are compared cell by cell, including whether a key expires. These may differ:
+
+* new IDs, random tokens, and hashes of those or of the time, if one renaming fits them all;
+* timestamps, by at most the time that passed in either run, except for numbers that only look like
+  a Unix time and stay the same when the workers start later;
+* unreleased locks that will expire, and keys of the serial result that would have expired by now;
+* an absent key and one of `FREE_VALUES`, unless the state has that value as data, as a cache does.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Collection, Container, Hashable, Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING
+
+from locklab.engine.invariants.ownership import Location
+from locklab.engine.invariants.serial.comparison.atoms import DAY, NUMBER, TOKEN, Atom, split
+from locklab.engine.invariants.serial.comparison.bookkeeping import LEASE_NAMES, Bookkeeping, is_log
+from locklab.engine.invariants.serial.comparison.differences import Difference, explain
+from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.serial.comparison.matching import (
+    Item,
+    Renaming,
+    Symbol,
+    Term,
+    unmatched,
+)
+from locklab.engine.invariants.serial.comparison.records import (
+    Kind,
+    Record,
+    delta,
+    output,
+    records_of,
+)
+from locklab.engine.invariants.serial.comparison.references import Place, References
+from locklab.engine.invariants.serial.net_changes import Change
+from locklab.engine.model.commands import Command
+from locklab.engine.model.contents import scan
+from locklab.engine.model.formatting import OPAQUE_SUFFIX
+
+if TYPE_CHECKING:
+    from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
+
+#: Return values and effects as text, by a label that is compared too.
+Outputs = Mapping[str, str]
+#: Where similar records keep a number: (table or key template, column, index of the atom).
+_Field = tuple[str, str | None, int]
+
+#: A program's clock also advances slightly with each reading, so time varies even without a pause.
+_MIN_DELAY_MS = 1
+
+
+class Comparison:
+    """Compares the store states of one state space.
+
+    Attributes:
+        ignored: the data that is currently excluded.
+        opaque: the tables and keys in which a value could not be compared.
+    """
+
+    def __init__(self, serial: SerialExecutions) -> None:
+        self._serial = serial
+        self._initial = serial.contents(serial.start)
+        tree = serial.space.reply_tree
+        self._python_workers = {name for name in tree.workers if not tree.is_external(name)}
+        self.ignored = Ignored((), set())
+        self.opaque: set[str] = set()
+        self._delta = functools.cache(lambda state: delta(self._initial, serial.contents(state)))
+        self._is_initial_token = functools.cache(self._find_initial_token)
+        self._new_ids = functools.cache(self._find_new_ids)
+        self._stable_tokens = functools.cache(self._find_stable_tokens)
+        self._stable_fields = functools.cache(self._find_stable_fields)
+
+    def differences(
+        self,
+        actual: int,
+        expected: int,
+        skipped: Collection[Location] = (),
+        outputs: tuple[Outputs, Outputs] = ({}, {}),
+    ) -> list[Difference]:
+        """Return how the store state `actual` differs from the serial result `expected`.
+
+        Args:
+            skipped: locations to leave out.
+            outputs: the actual and the expected outputs, which share the renaming of the data.
+        """
+        ours, theirs = self._changed(actual, expected), self._changed(expected, actual)
+        ours += self._free_values(actual)
+        present = {record.location for record in ours}
+        theirs += (record for record in self._free_values(expected) if record.location in present)
+        excluded = {*skipped, *self._transient(ours, theirs, self._serial.now_ms(actual))}
+        left, right = (
+            [record for record in records if record.location not in excluded]
+            + [output(*pair) for pair in texts.items()]
+            for records, texts in zip((ours, theirs), outputs, strict=True)
+        )
+        elapsed_ms = max(map(self._serial.now_ms, (actual, expected)))
+        renaming = Renaming(elapsed_ms)
+        exact = self._exact_fields(left, right, elapsed_ms)
+        extra, missing = unmatched(
+            self._items(left, actual, elapsed_ms, exact),
+            self._items(right, expected, elapsed_ms, exact),
+            renaming,
+        )
+        found = explain(extra, missing, renaming)
+        # A report quotes the first difference, and a log entry is only a symptom of the damage.
+        return sorted(found, key=lambda each: (is_log(each.record), each.sort_key))
+
+    def bookkeeping(
+        self, actual: int, results: Collection[int]
+    ) -> dict[tuple[str, ...], Difference]:
+        """Map the patterns for what differs harmlessly from each serial result to an example."""
+        ids = set[Symbol]().union(*map(self._new_ids, [actual, *results]))
+        records = [record for state in results for record in self._changed(state, actual)]
+        records += (record for state in results for record in self._free_values(state))
+        elapsed_ms = self._serial.now_ms(actual)
+        bookkeeping = Bookkeeping(
+            records, lambda record: self._item(record, ids, elapsed_ms), self._serial.freed
+        )
+        found, logs = [], self._logs_without_a_worker(actual)
+        for state in results:
+            differences = self.differences(actual, state)
+            harmless = bookkeeping.patterns(differences)
+            equal = logs.keys() - {pattern_for(each.record) for each in differences}
+            found += [harmless, harmless | {pattern: logs[pattern] for pattern in equal}]
+        return {tuple(sorted(each)): each[min(each)] for each in found if each}
+
+    def _logs_without_a_worker(self, actual: int) -> dict[str, Difference]:
+        """Return, by pattern, how logs differ from the closest serial result that omits a worker.
+
+        An entry such as "job started" is in every complete run too, but it keeps a worker that was
+        then refused from being omitted.
+        """
+        serial, workers = self._serial, self._serial.worker_names
+        if not any(map(is_log, self._delta(actual).added)):
+            return {}
+        partial = [
+            self.differences(actual, state)
+            for worker in sorted(workers)
+            for state in sorted(serial.final_states(workers - {worker}, serial.now_ms(actual)))
+        ]
+        closest = min(partial, key=len, default=[])
+        return {pattern_for(each.record): each for each in closest if is_log(each.record)}
+
+    def ignores(self, store_state: int, change: Change) -> bool:
+        """Whether the patterns exclude all of the row, key, member or tables that were written."""
+        location, name = change.location, change.location[0]
+        if change.tables:
+            rows = (Record(Kind.ROW, f"{name}.{table}", "", ()) for table in change.tables)
+            return all(map(self.ignored.covers, rows))
+        key = self._serial.contents(store_state).get(name) or self._initial.get(name)
+        records = records_of(name, key) if key and self.ignored.patterns else ()
+        return any(self.ignored.covers(record) for record in records if record.location == location)
+
+    def ignores_all_changes(self, store_states: Iterable[int]) -> bool:
+        """Whether these states have changes, but only in data that is excluded."""
+        changed = False
+        for state in store_states:
+            added, removed = (
+                [record for record in side.elements() if not self._is_lock(record)]
+                for side in self._delta(state)
+            )
+            changed = changed or bool(added or removed)
+            if any(unmatched(self._items(added, state), self._items(removed, state), Renaming(0))):
+                return False
+        return changed
+
+    def _changed(self, store_state: int, other: int) -> list[Record]:
+        """Return the records of a state, except the initial ones that both states still have."""
+        added, removed = self._delta(store_state)
+        return list((added + (self._delta(other).removed - removed)).elements())
+
+    def _free_values(self, store_state: int) -> Iterator[Record]:
+        """Yield the data that `_changed` omits because it looks like a free lock."""
+        serial, contents = self._serial, self._serial.contents(store_state)
+        for location in serial.free_valued_data:
+            name = location[0]
+            if name in contents and serial.value(store_state, location) is None:
+                records = records_of(name, contents[name], omit=())
+                yield from (record for record in records if record.location == location)
+
+    def _transient(
+        self, ours: list[Record], theirs: list[Record], now_ms: int
+    ) -> Iterator[Location]:
+        """Yield the locations that exist on one side only, and only until they expire."""
+        common = {record.location for record in ours} & {record.location for record in theirs}
+        for record in ours:
+            if record.location not in common and self._is_lock(record) and _will_expire(record):
+                yield record.location
+        for record in theirs:
+            expired = record.expires_at_ms is not None and record.expires_at_ms < now_ms
+            if record.location not in common and expired:
+                yield record.location
+
+    def _is_lock(self, record: Record) -> bool:
+        return record.location in self._serial.locks
+
+    def _items(
+        self,
+        records: list[Record],
+        store_state: int,
+        elapsed_ms: int = 0,
+        exact: Container[_Field] = (),
+    ) -> list[Item]:
+        return [
+            self._item(record, self._new_ids(store_state), elapsed_ms, exact)
+            for record in sorted(records, key=lambda record: record.location)
+            if not self.ignored.covers(record)
+        ]
+
+    def _item(
+        self, record: Record, new_ids: set[Symbol], elapsed_ms: int, exact: Container[_Field] = ()
+    ) -> Item:
+        candidates = self._references.ids_in(record) if new_ids else {}
+        ids = {place: symbol for place, symbol in candidates.items() if symbol in new_ids}
+        data = {place for place, field, _ in _unix_times(record) if field in exact} if exact else ()
+        cells = {
+            index: self._term(text, index + 1, ids, elapsed_ms, data)
+            for index, (column, text) in enumerate(record.cells)
+            if not self.ignored.covers_column(record, column)
+        }
+        if any(OPAQUE_SUFFIX in (record.cells[index].text or "") for index in cells):
+            self.opaque.add(pattern_for(record))
+        is_seed_row = record.kind is Kind.ROW and record.location[0] in self._initial
+        if is_seed_row and record.name:
+            return Item.of(record, Term(record.name), cells)
+        return Item.of(record, self._term(record.name, 0, ids, elapsed_ms, data), cells)
+
+    def _term(
+        self,
+        text: str | None,
+        cell: int,
+        ids: Mapping[Place, Symbol],
+        elapsed_ms: int,
+        data: Container[Place],
+    ) -> Term:
+        if text is None:
+            return Term(None)
+        atoms, suffix = split(text)
+        shape: list[Hashable] = []
+        symbols, times = [], []
+        for index, atom in enumerate(atoms):
+            is_new_token = self._is_renamable(atom, elapsed_ms)
+            is_data = (cell, index) in data or (not cell and atom.kind == DAY)  # or a daily key
+            if symbol := (TOKEN, atom.text) if is_new_token else ids.get((cell, index)):
+                symbols.append(symbol)
+                shape.append((atom.prefix, symbol[0]))
+            elif not is_data and (timestamp := atom.timestamp):
+                times.append(timestamp)
+                shape.append((atom.prefix, None))
+            else:
+                shape.append(atom.prefix + atom.text)
+        return Term((*shape, suffix), tuple(symbols), tuple(times))
+
+    def _find_new_ids(self, store_state: int) -> set[Symbol]:
+        """Return the IDs of the new rows and keys. A dangling reference is not renamed."""
+        return {
+            symbol
+            for record in self._delta(store_state).added
+            if self._serial.value(self._serial.start, record.location) is None
+            for symbol in self._references.defined_by(record)
+        }
+
+    def _records_after(self, runs: Iterable[SoloRun]) -> Iterator[Record]:
+        for run in runs:
+            yield from self._delta(run.store_state).added
+            yield from (output(*pair) for pair in self._serial.outputs_of(run).items())
+
+    @functools.cached_property
+    def _references(self) -> References:
+        serial, ids = self._serial, self._serial.ids
+        if not serial.results(serial.worker_names) or not ids:
+            return References(ids, self._initial, ())
+        while True:
+            runs = serial.varied_runs(ids.counters | ids.counter_cells)
+            references = References(ids, self._initial, self._records_after(runs))
+            if not (references.unconfirmed and ids.counter_cells):
+                return references
+            ids.counter_cells.clear()  # advancing a quantity may have stopped the workers
+
+    def _is_renamable(self, atom: Atom, elapsed_ms: int) -> bool:
+        if atom.kind != TOKEN or self._is_initial_token(atom.text):
+            return False
+        is_label = atom.is_label(self._python_workers)
+        return is_label or atom.text not in self._stable_tokens(elapsed_ms)
+
+    def _find_stable_tokens(self, elapsed_ms: int) -> set[str]:
+        """Return the tokens that depend on neither IDs, randomness nor time, such as checksums."""
+        ids = self._serial.ids
+        usual, later = self._usual_and_later(ids.counters | ids.counter_cells, elapsed_ms)
+        return _tokens(usual) & _tokens(later)
+
+    def _exact_fields(
+        self, left: list[Record], right: list[Record], elapsed_ms: int
+    ) -> set[_Field]:
+        """Return the fields whose numbers differ, and resemble a Unix time without being one."""
+        ours, theirs = _unix_times_by_field(left), _unix_times_by_field(right)
+        differing = {field for field in ours if ours[field] != theirs.get(field, ours[field])}
+        return {field for field in differing if field in self._stable_fields(elapsed_ms)}
+
+    def _find_stable_fields(self, elapsed_ms: int) -> set[_Field]:
+        """Return the fields that do not depend on the clock, such as a balance of 1.5 billion."""
+        usual, later = map(_unix_times_by_field, self._usual_and_later({}, elapsed_ms))
+        return {field for field in later if set(later[field]) == set(usual.get(field, ()))}
+
+    def _usual_and_later(
+        self, counters: Mapping[Location, Command], elapsed_ms: int
+    ) -> tuple[Iterator[Record], Iterator[Record]]:
+        """Return what the serial runs write, and what they write after a delayed start."""
+        serial = self._serial
+        usual = {run for result in serial.results(serial.worker_names, 0) for run in result.runs}
+        later = serial.varied_runs(counters, elapsed_ms + _MIN_DELAY_MS)
+        return self._records_after(usual), self._records_after(later)
+
+    def _find_initial_token(self, token: str) -> bool:
+        candidates = scan(self._initial, lambda page: token in page.text)
+        return any(token in _tokens(records_of(name, key)) for name, key in candidates)
+
+
+def _tokens(records: Iterable[Record]) -> set[str]:
+    return {
+        atom.text
+        for record in records
+        for text in (record.name, *(cell.text or "" for cell in record.cells))
+        for atom in split(text).atoms
+        if atom.kind == TOKEN
+    }
+
+
+def _unix_times(record: Record) -> Iterator[tuple[Place, _Field, str]]:
+    """Yield the numbers in a record that could be Unix times."""
+    group = record.table if record.kind is Kind.ROW else record.table + split(record.name).template
+    texts: list[tuple[str | None, str | None]] = [(None, record.name), *record.cells]
+    for cell, (column, text) in enumerate(texts):
+        for index, atom in enumerate(split(text or "").atoms):
+            if atom.kind == NUMBER and atom.timestamp:
+                yield (cell, index), (group, column, index), atom.text
+
+
+def _unix_times_by_field(records: Iterable[Record]) -> dict[_Field, list[str]]:
+    numbers: dict[_Field, list[str]] = {}
+    for record in sorted(records, key=lambda record: record.location):
+        for _, field, text in _unix_times(record):
+            numbers.setdefault(field, []).append(text)
+    return numbers
+
+
+def _will_expire(lock: Record) -> bool:
+    """Whether a lock has a TTL, or is a row of a lock table with an expiry column."""
+    if lock.kind is not Kind.ROW:
+        return lock.expires_at_ms is not None
+    return not LEASE_NAMES.isdisjoint(lock.words) and any(
+        atom.timestamp
+        for column, text in lock.cells
+        if "expir" in column.lower() or "until" in column.lower()
+        for atom in split(text or "").atoms
+    )

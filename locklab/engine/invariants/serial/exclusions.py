@@ -1,0 +1,101 @@
+"""Apply the user's ignore patterns to a serializability check, and suggest further ones."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.serial.serializability import SerialExecutions
+from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.search.state_space import STORE_STATE, State, StateSpace
+
+FinalCheck = Callable[[Any, State], str | Doubt | None]
+
+
+@dataclass(frozen=True)
+class SerialCheck:
+    """The `make_final_check` of an invariant that compares with serial executions."""
+
+    make_check: Callable[[SerialExecutions], FinalCheck]
+    ignored: tuple[str, ...] = ()
+
+    def __call__(self, space: StateSpace) -> FinalCheck:
+        return CheckWithExclusions(self, space)
+
+
+class CheckWithExclusions:
+    """A final-state check. `matched` holds the patterns that have excluded something.
+
+    Serial executions with idle time cost many runs of an external program, so they are used only
+    for schedules in which time has passed.
+    """
+
+    def __init__(self, definition: SerialCheck, space: StateSpace) -> None:
+        self._definition, self._space = definition, space
+        self.matched: set[str] = set()
+        self._prepared = functools.cache(self._prepare)
+        self._always_idle = space.allows_pauses and not space.has_external_worker
+        self._vacuity = None
+        patterns = definition.ignored
+        if patterns and all(map(self._ignores_everything, (self._always_idle, True))):
+            self._vacuity = Doubt(Reason.EVERYTHING_IGNORED, {"patterns": ", ".join(patterns)})
+
+    def __call__(self, memory: Any, state: State) -> str | Doubt | None:
+        may_idle = self._always_idle or self._space.store_states.now_ms(state[STORE_STATE]) > 0
+        check, serial = self._prepared(may_idle)
+        finding = _check(check, serial, memory, state) or self._vacuity
+        if finding is None and serial.comparison.opaque:
+            return Doubt(Reason.OPAQUE_VALUE, {"data": min(serial.comparison.opaque)})
+        return finding
+
+    def _prepare(self, may_idle: bool) -> tuple[FinalCheck, SerialExecutions]:
+        serial = SerialExecutions(self._space, may_idle=may_idle)
+        check = self._definition.make_check(serial)
+        serial.comparison.ignored = Ignored(self._definition.ignored, self.matched)
+        return check, serial
+
+    def _ignores_everything(self, may_idle: bool) -> bool:
+        _, serial = self._prepared(may_idle)
+        return serial.comparison.ignores_all_changes(serial.final_states(serial.worker_names))
+
+
+def _with_queue(patterns: tuple[str, ...], serial: SerialExecutions) -> tuple[str, ...]:
+    """Add the queue's patterns. Keys such as "q" and "q:reserved" are combined into "q*"."""
+    first, *others = sorted(set(map(pattern_for, serial.queue)))
+    unrelated = {each for each in (*patterns, *others) if not f"{each}:".startswith(f"{first}:")}
+    return tuple(sorted({*unrelated, first if unrelated >= set(others) else f"{first}*"}))
+
+
+def _check(
+    check: FinalCheck, serial: SerialExecutions, memory: Any, state: State
+) -> str | Doubt | None:
+    """Run the check. A violation that is due to bookkeeping or job order is only a doubt."""
+    finding = check(memory, state)
+    if not isinstance(finding, str):
+        return finding
+    comparison, store_state = serial.comparison, state[STORE_STATE]
+    results = serial.final_states(serial.worker_names, serial.now_ms(store_state))
+    candidates = comparison.bookkeeping(store_state, sorted(results))
+    ignored = comparison.ignored
+
+    def passes(patterns: tuple[str, ...], any_job_order: bool) -> bool:
+        comparison.ignored = Ignored(ignored.patterns + patterns, ignored.matched)
+        serial.any_job_order = any_job_order
+        try:
+            return not isinstance(check(memory, state), str)
+        finally:
+            comparison.ignored, serial.any_job_order = ignored, False
+
+    fewest_first = sorted(candidates, key=lambda each: (len(each), each))
+    for patterns in fewest_first:
+        if passes(patterns, any_job_order=False):
+            details = {"data": ", ".join(patterns), "difference": str(candidates[patterns])}
+            return Doubt(Reason.BOOKKEEPING_DIFFERS, details, retry_with={"ignore": patterns})
+    for patterns in [(), *fewest_first] if serial.queue else []:
+        if passes(patterns, any_job_order=True):
+            retry = {"ignore": _with_queue(patterns, serial)}
+            return Doubt(Reason.JOB_ORDER_DIFFERS, {"difference": finding}, retry_with=retry)
+    return finding

@@ -1,0 +1,212 @@
+"""Check that a schedule's outcome matches that of some serial execution.
+
+Among the serial executions that end with the same data, one must also have the same side effects,
+and each of its workers must end in the same way. A worker that it omits needs an excuse. It does
+not matter which worker performed an effect, or how a worker ended after an injected fault, unless
+it wrongly reported success.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Mapping
+
+from locklab.engine.invariants.effects import SideEffect, add_effects
+from locklab.engine.invariants.serial.outcome.excuses import StopClassifier
+from locklab.engine.invariants.serial.outcome.history import Conflicts, History
+from locklab.engine.invariants.serial.serializability import (
+    SerialExecutions,
+    SerialResult,
+    SoloRun,
+    find_violation,
+    matching_results,
+)
+from locklab.engine.model.commands import RAISED, RETURNED, Ended, final_outcome
+from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.search.state_space import STORE_STATE, WORKERS, State
+
+_SERIALLY = "if the workers ran one at a time"
+#: An exception's class and, for a program, its exit code. Messages vary too much to be compared.
+_ERROR_KIND = re.compile(r"ExitCode: -?[0-9]+|[\w.]*")
+_ADDRESS = re.compile(r" at 0x[0-9A-Fa-f]+")
+
+
+class OutcomeCheck:
+    """The final-state check of `serializable_outcome` for one state space."""
+
+    def __init__(self, serial: SerialExecutions) -> None:
+        self._space = serial.space
+        self._serial = serial
+        serial.outputs_of = _outputs_of
+        self._stops = StopClassifier(self._serial)
+
+    def __call__(self, history: History, state: State) -> str | Doubt | None:
+        nodes = [self._space.reply_tree.nodes[local] for local in state[WORKERS:]]
+        endings = {node.worker: final_outcome(*node.pending_actions) for node in nodes}
+        for worker, ended in endings.items():
+            if failure := self._stops.fatal_failure(worker, ended, history.conflicts_of(worker)):
+                return failure
+        return self._excess_effects(history, state[STORE_STATE]) or self._match(
+            history, endings, state
+        )
+
+    def _match(
+        self, history: History, endings: Mapping[str, Ended], state: State
+    ) -> str | Doubt | None:
+        """Return None if a serial execution matches, or else the mildest objection to one."""
+        store_state = state[STORE_STATE]
+        doubts: list[Doubt] = []
+        violations: list[tuple[int, int, str]] = []
+        for omitted, result in matching_results(history.changes, self._serial, store_state):
+            findings = list(self._compare(history, endings, store_state, result))
+            if not findings:
+                self._record_excused(omitted, history)
+                return None
+            if texts := [finding for finding in findings if isinstance(finding, str)]:
+                violations.append((len(omitted), len(texts), texts[0]))
+            else:
+                doubts += (finding for finding in findings if isinstance(finding, Doubt))
+        if doubts:
+            swallowed = all(doubt.reason is Reason.SWALLOWED_FAILURE for doubt in doubts)
+            return (swallowed and self._lost_effects(history, store_state)) or min(doubts, key=str)
+        if violations:
+            return min(violations)[-1]
+        return find_violation(history.changes, self._serial, state)
+
+    def _excess_effects(self, history: History, store_state: int) -> str | None:
+        """Describe the violation if there are more effects than in any serial execution."""
+        if not history.effects:
+            return None
+        results = self._serial.results(self._serial.worker_names, self._serial.now_ms(store_state))
+        most = max(sorted(map(_effects_of, results), key=repr), key=len, default=history.effects)
+        return (
+            _describe_effects(history.effects, most) if len(history.effects) > len(most) else None
+        )
+
+    def _lost_effects(self, history: History, store_state: int) -> str | None:
+        """Describe the violation if the data shows all work as done, but effects are missing."""
+        results = matching_results(history.changes, self._serial, store_state)
+        complete = (_effects_of(result) for omitted, result in results if not omitted)
+        least = min(sorted(complete, key=repr), key=len, default=())
+        actual = history.effects
+        return _describe_effects(actual, least) if len(actual) < len(least) else None
+
+    def _compare(
+        self, history: History, endings: Mapping[str, Ended], store_state: int, result: SerialResult
+    ) -> Iterator[str | Doubt]:
+        """Yield the objections to a serial execution whose data matches."""
+        actual: dict[str, str] = {}
+        expected: dict[str, str] = {}
+
+        def agrees(ours: dict[str, str], theirs: dict[str, str]) -> bool:
+            """Values accumulate, so that one renaming of IDs has to fit them all."""
+            if not self._serial.outputs_match(
+                store_state, result.store_state, actual | ours, expected | theirs
+            ):
+                return False
+            actual.update(ours)
+            expected.update(theirs)
+            return True
+
+        effects = _effects_of(result)
+        if not agrees(_as_outputs(history.effects), _as_outputs(effects)):
+            difference = _describe_effects(history.effects, effects)
+            yield _doubt(difference) if _awaits_retry(history, effects) else difference
+        serial_runs = {run.worker: run for run in result.runs}
+        # Workers that skip what another has claimed divide the work as no serial run does.
+        shared_work = any(
+            self._stops.contended_refusals(worker, history.conflicts_of(worker))
+            for worker in serial_runs
+        )
+        for worker, ended in endings.items():
+            conflicts, run = history.conflicts_of(worker), serial_runs.get(worker)
+            is_compared = not conflicts.faulted or self._stops.reports_success(worker, ended)
+            if run is None:
+                excuse = self._stops.may_omit(worker, ended, conflicts)
+                if excuse is not True:
+                    yield (
+                        excuse
+                        or f"worker {worker} {_phrase(ended)}, which would not happen {_SERIALLY}"
+                    )
+            elif is_compared and not agrees(
+                {worker: _summary(ended)}, {worker: _summary(run.ended)}
+            ):
+                yield self._object_to_ending(run, ended, conflicts, shared_work)
+
+    def _object_to_ending(
+        self, run: SoloRun, ended: Ended, conflicts: Conflicts, shared_work: bool
+    ) -> str | Doubt:
+        """Judge a worker whose data matches its serial `run`, but whose ending does not."""
+        difference = (
+            f"worker {run.worker} {_phrase(ended)}, but would have {_phrase(run.ended)} {_SERIALLY}"
+        )
+        if conflicts.faulted or (shared_work and ended.how == run.ended.how == RETURNED):
+            return _doubt(difference)
+        if self._stops.gave_up_needless_work(run, ended, conflicts):
+            return _doubt(f"{difference}. It was refused a lock or a guarded write")
+        return difference
+
+    def _record_excused(self, omitted: frozenset[str], history: History) -> None:
+        self._serial.refused |= omitted
+        self._space.excused_workers |= {
+            worker for worker in omitted if not history.conflicts_of(worker).faulted
+        }
+
+
+def _doubt(difference: str) -> Doubt:
+    return Doubt(Reason.OUTCOME_DIFFERS, {"difference": difference})
+
+
+def _awaits_retry(history: History, expected: tuple[SideEffect, ...]) -> bool:
+    """Whether a fault only left effects unrecorded that a later attempt can safely repeat."""
+    extra = Counter(history.effects) - Counter(expected)
+    return (
+        any(conflicts.faulted for _, conflicts in history.conflicts)
+        and bool(extra)
+        and all(effect.idempotency_key for effect in extra)
+    )
+
+
+def _effects_of(result: SerialResult) -> tuple[SideEffect, ...]:
+    return add_effects((), (event for run in result.runs for event in run.events))
+
+
+def _outputs_of(run: SoloRun) -> dict[str, str]:
+    return _as_outputs(add_effects((), run.events)) | {run.worker: _summary(run.ended)}
+
+
+def _as_outputs(effects: tuple[SideEffect, ...]) -> dict[str, str]:
+    counts = Counter(str(effect.operation) for effect in effects)
+    return {f"effect {operation}": _times(count) for operation, count in counts.items()}
+
+
+def _describe_effects(actual: tuple[SideEffect, ...], expected: tuple[SideEffect, ...]) -> str:
+    ours, theirs = (Counter(str(each.operation) for each in side) for side in (actual, expected))
+    if len(actual) > len(expected) > 0 and ours.keys() - theirs.keys():
+        names = ", ".join(f'"{name}"' for name in sorted(ours))
+        return (
+            f"{len(actual)} effects happened ({names}), but only {len(expected)} would {_SERIALLY}"
+        )
+    operation = min(ours - theirs or theirs - ours or ours)
+    return (
+        f'the effect "{operation}" happened {_times(ours[operation])}, but would happen '
+        f"{_times(theirs[operation])} {_SERIALLY}"
+    )
+
+
+def _times(count: int) -> str:
+    return {1: "once", 2: "twice"}.get(count, f"{count} times")
+
+
+def _phrase(ended: Ended) -> str:
+    if ended.how == RETURNED and ended.value is None:
+        return "finished normally"
+    text = _ADDRESS.sub("", str(ended)).rstrip(".")
+    return text if ended.how in (RETURNED, RAISED) else ended.reason
+
+
+def _summary(ended: Ended) -> str:
+    """The part of an ending that is compared."""
+    kind = _ERROR_KIND.match(ended.reason)
+    return f"raised {kind[0]}" if kind and ended.how == RAISED else _phrase(ended)

@@ -1,0 +1,72 @@
+"""Classify the replies with which a store reports a conflict between workers."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from locklab.engine.invariants.serial.net_changes import has_written
+from locklab.engine.model import resp
+from locklab.engine.model.commands import Command
+from locklab.engine.model.transitions import found_lock_held, key_of
+
+DUPLICATE_KEY, DEADLOCK = "a duplicate key", "a deadlock"
+#: MySQL error numbers, PostgreSQL SQLSTATEs and SQLite result codes.
+_FAILURES = {
+    "1062": DUPLICATE_KEY,
+    "23505": DUPLICATE_KEY,
+    "SQLITE_CONSTRAINT_UNIQUE": DUPLICATE_KEY,
+    "SQLITE_CONSTRAINT_PRIMARYKEY": DUPLICATE_KEY,
+    "1213": DEADLOCK,
+    "40P01": DEADLOCK,
+    "1020": "a serialization failure",
+    "40001": "a serialization failure",
+    "SQLITE_BUSY_SNAPSHOT": "a serialization failure",
+}
+_LOCK_UNAVAILABLE = {"1205", "3572", "55P03", "SQLITE_BUSY"}
+_TRY_LOCK_FUNCTIONS = ("get_lock", "pg_try_advisory_")
+_CONDITIONAL_COMMANDS = {"EXEC", "EVAL", "MSETNX", "BLPOP", "BRPOP", "BLMOVE"}
+
+
+class Request(NamedTuple):
+    """A command without its values: the verb, and the first key or table, if any."""
+
+    verb: str
+    target: str
+
+    @classmethod
+    def of(cls, command: Command) -> Request:
+        if command.statement:
+            table = command.statement.access.target
+            return cls(command.name, f"{command.store}.{table}".lower() if table else "")
+        argv = command.argvs[len(command.argvs) > 1]  # skip MULTI
+        return cls(command.name, key_of(command, argv[2:] if command.name == "EVAL" else argv))
+
+    def __str__(self) -> str:
+        return f"{self.verb} on {self.target}" if self.target else self.verb
+
+
+def failure_in(reply: bytes) -> str | None:
+    """Name the conflict that aborted a statement, such as "a deadlock"."""
+    return _FAILURES.get(_error_code(reply))
+
+
+def is_refusal(command: Command, reply: bytes) -> bool:
+    """Whether a lock was unavailable, or the condition of a guarded write was not met."""
+    if reply.startswith(b"-"):
+        return _error_code(reply) in _LOCK_UNAVAILABLE
+    statement, result = command.statement, resp.decode(reply)
+    if statement is None:
+        if command.name in _CONDITIONAL_COMMANDS:
+            return not result
+        return found_lock_held(command.argvs[0], result)
+    if any(name.startswith(_TRY_LOCK_FUNCTIONS) for name in statement.functions):
+        return result in ([[0]], [[b"0"]], [[b"f"]])
+    if statement.access.tables_written:
+        return not has_written(reply)
+    return bool(statement.access.nonblocking_locks) and not result
+
+
+def _error_code(reply: bytes) -> str:
+    """Extract the code from an SQL error such as "-IntegrityError 1062/23000 Duplicate entry"."""
+    words = reply.split(None, 2) if reply.startswith(b"-") else []
+    return words[1].partition(b"/")[0].decode(errors="replace") if len(words) > 1 else ""

@@ -1,0 +1,99 @@
+"""Record what the final state does not show: each worker's conflicts, and the side effects.
+
+This is a monitor because workers that end in the same way share a node of the reply tree, whatever
+replies they received.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from locklab.engine.invariants.effects import SideEffect, add_effects
+from locklab.engine.invariants.ownership import Location, delivered_replies
+from locklab.engine.invariants.serial.net_changes import Change, track_changes
+from locklab.engine.invariants.serial.outcome.conflicts import Request, failure_in, is_refusal
+from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command
+from locklab.engine.model.schedule import LATE_REPLY
+from locklab.engine.model.transitions import Transition
+
+
+class Conflicts(NamedTuple):
+    """What has got in the way of one worker.
+
+    Attributes:
+        refusals: each refused request that no retry has made up for, and the worker's next
+            request for another key or table, if any.
+        failure: the cause and the request of its latest aborted statement, unless it has retried.
+        contended: the locations that it accessed after another worker had written to them.
+        faulted: whether an injected fault, other than a mere delay, affected it.
+        statement: the statement that it is in the middle of, if that takes two steps.
+    """
+
+    refusals: frozenset[tuple[Request, Request | None]] = frozenset()
+    failure: tuple[str, Request] | None = None
+    contended: frozenset[Location] = frozenset()
+    faulted: bool = False
+    statement: Command | None = None
+
+
+class History(NamedTuple):
+    """The monitor's memory."""
+
+    changes: frozenset[Change] = frozenset()
+    effects: tuple[SideEffect, ...] = ()
+    conflicts: frozenset[tuple[str, Conflicts]] = frozenset()
+
+    def conflicts_of(self, worker: str) -> Conflicts:
+        return dict(self.conflicts).get(worker, Conflicts())
+
+
+def track_history(history: History, transition: Transition) -> History:
+    """Return the history after a transition."""
+    conflicts, move = dict(history.conflicts), transition.move
+    changes = track_changes(history.changes, transition)
+    if move.worker and ((move.is_fault and move.kind != LATE_REPLY) or transition.refused):
+        conflicts[move.worker] = history.conflicts_of(move.worker)._replace(faulted=True)
+    for worker, command, reply in delivered_replies(transition):
+        own = conflicts.get(worker, Conflicts())
+        if command.argvs == (WRITE_STEP,) and own.statement:
+            command, own = own.statement, own._replace(statement=None)
+        target = Request.of(command).target
+        contended = {
+            change.location
+            for change in changes
+            if change.worker != worker
+            and change.location[0] in transition.after
+            and is_within(change.location, target)
+        }
+        own = own._replace(contended=own.contended | contended)
+        conflicts[worker] = _after_reply(own, command, reply)
+    events = (event for turn in transition.turns for event in turn.events)
+    return History(
+        changes,
+        add_effects(history.effects, events),
+        frozenset(item for item in conflicts.items() if item[1] != Conflicts()),
+    )
+
+
+def is_within(location: Location, target: str) -> bool:
+    """Whether a location belongs to the key or table that a request names."""
+    return location[0] == target or location[0].lower().startswith(f"{target} ")
+
+
+def _after_reply(own: Conflicts, command: Command, reply: bytes) -> Conflicts:
+    if reply == READ_STEP_DONE:
+        return own._replace(statement=command)
+    request = Request.of(command)
+    if cause := failure_in(reply):
+        return own._replace(failure=(cause, request))
+    if own.failure and own.failure[1] == request:
+        own = own._replace(failure=None)
+    refusals = dict(own.refusals)
+    if request.target:
+        refusals.pop(request, None)
+        for refused, following in refusals.items():
+            if following is None and refused.target != request.target:
+                refusals[refused] = request
+    if is_refusal(command, reply):
+        refusals[request] = None
+    return own._replace(refusals=frozenset(refusals.items()))

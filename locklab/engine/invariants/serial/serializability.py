@@ -1,0 +1,394 @@
+"""Check final-state serializability: could running the workers one at a time give this result?
+
+The reference results come from running the workers serially in every order, without faults. Time
+may pass between two workers, but no more than passed in the schedule being checked.
+
+A worker that changed nothing, for example because the lock was busy, may be omitted from the
+serial order. So may one that only incremented counters, such as a count of attempts, but those
+counters must match a serial run of all workers. The `comparison` package defines when the data of
+two states is equivalent.
+"""
+
+from __future__ import annotations
+
+import functools
+import math
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from itertools import combinations, permutations, product
+from typing import Any, NamedTuple
+
+from locklab.engine.invariants.ownership import Location
+from locklab.engine.invariants.serial.comparison.differences import Difference
+from locklab.engine.invariants.serial.comparison.records import Record
+from locklab.engine.invariants.serial.comparison.states import Comparison, Outputs
+from locklab.engine.invariants.serial.comparison.variation import reseeded, skip_ids
+from locklab.engine.invariants.serial.generated_ids import (
+    GeneratedIds,
+    IdTracker,
+)
+from locklab.engine.invariants.serial.job_claims import Claim, Claims, claim_jobs
+from locklab.engine.invariants.serial.net_changes import (
+    NON_COUNTER_WRITE,
+    Change,
+    changed_values,
+    free_values_created,
+    values_by_location,
+)
+from locklab.engine.model import schedule as moves
+from locklab.engine.model.commands import Command, Ended
+from locklab.engine.model.errors import LabkitError, NotModelled
+from locklab.engine.model.events import Event
+from locklab.engine.model.store import Contents
+from locklab.engine.model.transitions import Transition
+from locklab.engine.search.reply_dependence import ignores_reply
+from locklab.engine.search.state_space import (
+    BUDGET,
+    PASS_TIME,
+    STORE_STATE,
+    VIOLATED,
+    WORKERS,
+    State,
+    StateSpace,
+)
+
+_MAX_WORKERS, _MAX_STEPS, _MAX_EXPIRIES = 5, 1_000, 10
+_NO_PAUSES = {moves.TIME: 0}
+
+
+@dataclass(frozen=True, eq=False)
+class SoloRun:
+    """One worker's part of a serial execution. `steps` omits the time steps."""
+
+    worker: str
+    store_state: int
+    ended: Ended
+    events: tuple[Event, ...]
+    steps: tuple[Transition, ...]
+
+
+class SerialResult(NamedTuple):
+    """The store state after a serial execution, and the total time that passed between workers."""
+
+    store_state: int
+    idle_ms: int
+    runs: tuple[SoloRun, ...] = ()
+
+
+class SerialExecutions:
+    """Runs subsets of the workers serially in every order, and memoizes the results.
+
+    Args:
+        may_idle: whether time may pass between workers, which requires deadline discovery.
+
+    Attributes:
+        freed: the locations that a worker freed in some serial execution.
+        refused: collects the workers that had to be omitted to explain some final state.
+            `soundness.ignored_failures` checks that they noticed having had no effect.
+        ids: the positions of generated IDs in new keys and rows.
+        any_job_order: whether queued jobs may run in any order, even if the queue is not ignored.
+    """
+
+    def __init__(self, space: StateSpace, *, may_idle: bool = True) -> None:
+        self.space = space
+        self._may_idle = may_idle
+        self._serial_space = StateSpace(
+            space.reply_tree.workers, budget=_NO_PAUSES, stores_of=space
+        )
+        self.worker_names = frozenset(space.worker_names)
+        self.refused = space.rejected_workers
+        self.start: int = space.start[STORE_STATE]
+        self.freed: set[Location] = set()
+        self.ids = GeneratedIds()
+        self._results: Callable[[frozenset[str]], frozenset[SerialResult]] = functools.cache(
+            self._run_all_orders
+        )
+        self.run_alone: Callable[[str, int], SoloRun | None] = functools.cache(
+            functools.partial(self._run_alone, self._serial_space, self.ids)
+        )
+        self.any_job_order = False
+        self._reordered = functools.cache(self._run_job_orders)
+        #: The data in a store state.
+        self.contents: Callable[[int], Contents] = functools.cache(space.store_states.contents)
+        #: The return value and effects of a run, for an invariant that compares them.
+        self.outputs_of: Callable[[SoloRun], Outputs] = lambda run: {}
+        self.comparison = Comparison(self)
+
+    def value(self, store_state: int, location: Location) -> Any:
+        """Return the value at a location, or None if it is absent or free."""
+        key = self.contents(store_state).get(location[0])
+        return values_by_location({location[0]: key}).get(location) if key else None
+
+    def final_states(self, worker_names: frozenset[str], max_idle_ms: float = math.inf) -> set[int]:
+        """Return the final store states of all serial orders of these workers.
+
+        Args:
+            max_idle_ms: the total time that may pass between workers.
+        """
+        return {result.store_state for result in self.results(worker_names, max_idle_ms)}
+
+    def results(self, workers: frozenset[str], max_idle_ms: float = math.inf) -> list[SerialResult]:
+        """Return the serial executions behind `final_states`."""
+        in_order = [result for result in self._results(workers) if result.idle_ms <= max_idle_ms]
+        ignored = self.comparison.ignored
+        if self.any_job_order or (ignored.patterns and all(map(ignored.covers, self.queue))):
+            return in_order + self._reordered(workers)
+        return in_order
+
+    @functools.cached_property
+    def _claims(self) -> list[Claims]:
+        """The ways in which the workers can each take a job before any of them runs it."""
+        found = []
+        for order in permutations(sorted(self.worker_names)):
+            store_state, steps = self.start, {}
+            for worker in order:
+                if run := self.run_alone(worker, store_state):
+                    steps[worker], store_state = run.steps, run.store_state
+            found.append(claim_jobs(self._serial_space, steps))
+        return [claims for claims in found if claims]
+
+    @property
+    def queue(self) -> list[Record]:
+        """The rows and keys that the workers change in order to take their jobs."""
+        return [record for claims in self._claims for record in claims.queue]
+
+    def _run_job_orders(self, workers: frozenset[str]) -> list[SerialResult]:
+        """Let all workers take their jobs, and then let these finish in every order."""
+        results = []
+        run_alone = functools.partial(self._run_alone, self._serial_space, self.ids)
+        for claims, order in product(self._claims, permutations(sorted(workers))):
+            store_state, runs = claims.store_state, []
+            for worker in order:
+                if run := run_alone(worker, store_state, claims.by_worker.get(worker)):
+                    store_state = run.store_state
+                    runs.append(run)
+            steps = (step for run in runs for step in run.steps)
+            if len(runs) == len(order) and not claims.conflict_with(steps):
+                results.append(SerialResult(store_state, 0, tuple(runs)))
+        return results
+
+    def _run_all_orders(self, workers: frozenset[str]) -> frozenset[SerialResult]:
+        if len(workers) > _MAX_WORKERS:
+            raise LabkitError(
+                "The serializability check runs the workers one at a time in every sequence, so "
+                f"it supports at most {_MAX_WORKERS} workers, not {len(workers)}."
+            )
+        if not workers:
+            return frozenset({SerialResult(self.start, 0)})
+        return frozenset(
+            SerialResult(run.store_state, later.idle_ms, (*before.runs, run))
+            for last in workers
+            for before in self._results(workers - {last})
+            for later in self._after_each_expiry(before)
+            if (run := self.run_alone(last, later.store_state)) is not None
+        )
+
+    def _after_each_expiry(self, result: SerialResult) -> Iterator[SerialResult]:
+        """Yield the result as it is, and again after each upcoming expiry."""
+        for _ in range(_MAX_EXPIRIES):
+            yield result
+            if not self._may_idle:
+                return
+            at_ms = self.space.store_states.deadlines[result.store_state]
+            if at_ms is None:
+                return
+            idle_ms = result.idle_ms + at_ms - self.now_ms(result.store_state)
+            result = SerialResult(
+                self.space.store_states.advance_time(result.store_state, at_ms).store_state,
+                idle_ms,
+            )
+
+    def _run_alone(
+        self,
+        space: StateSpace,
+        ids: GeneratedIds,
+        worker: str,
+        store_state: int,
+        claim: Claim | None = None,
+    ) -> SoloRun | None:
+        """Run one worker alone, from its start or its claim. Return None if it does not finish."""
+        root = space.reply_tree.begin(worker, space.store_states.now_ms(store_state))
+        claim = claim or Claim((), root)
+        # The other workers count as crashed, and `VIOLATED` disables the monitors.
+        node_ids = (
+            claim.local if other == worker else space.reply_tree.crashed[other]
+            for other in space.worker_names
+        )
+        state: State = (store_state, space.start[BUDGET], VIOLATED, *node_ids)
+        tracker = IdTracker(ids)
+        steps = list(claim.steps)
+        events = list(space.reply_tree.nodes[root].events)
+        events += (event for step in steps for turn in step.turns for event in turn.events)
+        for _ in range(_MAX_STEPS):
+            run = next(iter(space.runnable(state)), None)
+            move = run or PASS_TIME
+            if (next_state := space.after(state, move)) is None:
+                local = state[WORKERS + space.worker_names.index(worker)]
+                if (ended := space.reply_tree.nodes[local].ended) is None:
+                    return None
+                return SoloRun(worker, state[STORE_STATE], ended, tuple(events), tuple(steps))
+            step = space.transition(state, move)
+            events += (event for turn in step.turns for event in turn.events)
+            if run is None:
+                state = next_state
+                continue
+            steps.append(step)
+            before, after = changed_values(step)
+            self.freed |= before.keys() - after
+            is_ignored = functools.partial(ignores_reply, space, state, move)
+            tracker.observe(step, before, after, is_ignored)
+            state = next_state
+        return None
+
+    @functools.cached_property
+    def locks(self) -> set[Location]:
+        """Locations that behave like locks: used in between, but free at the start and the end."""
+        store_states = {self.start, *self.final_states(self.worker_names)}
+        return {
+            location
+            for location in self.freed - self.free_valued_data
+            if all(self.value(store_state, location) is None for store_state in store_states)
+        }
+
+    @functools.cached_property
+    def free_valued_data(self) -> set[Location]:
+        """Locations in which one of `FREE_VALUES` is data, such as a cached count of 0.
+
+        A worker stores the value there without having acquired or released anything. Locations
+        that depend on a generated ID are left out, because they differ between equivalent runs.
+        """
+
+        def created_in(runs: Iterable[SoloRun]) -> set[Location]:
+            return {location for run in runs for location in free_values_created(run.steps)}
+
+        found = created_in({run for each in self._results(self.worker_names) for run in each.runs})
+        if found and self.ids:
+            found &= created_in(self.varied_runs(self.ids.counters))
+        return found
+
+    def varied_runs(self, counters: Mapping[Location, Command], delay_ms: int = 0) -> list[SoloRun]:
+        """Run the workers in every order with other IDs.
+
+        Args:
+            counters: the counters to advance, besides the databases' own ID generators.
+            delay_ms: if not 0, also start this much later, and reseed the Python workers.
+        """
+        stores, space = self.space.store_states, self._serial_space
+        start = skip_ids(stores, self.start, counters) if self.ids else self.start
+        if delay_ms:
+            start, space = stores.advance_time(start, delay_ms).store_state, self._reseeded_space
+        run_alone = functools.cache(functools.partial(self._run_alone, space, GeneratedIds()))
+        runs: dict[SoloRun, None] = {}
+        for order in permutations(sorted(self.worker_names)):
+            store_state = start
+            for worker in order:
+                if run := run_alone(worker, store_state):
+                    runs[run], store_state = None, run.store_state
+        return list(runs)
+
+    @functools.cached_property
+    def _reseeded_space(self) -> StateSpace:
+        tree = self.space.reply_tree
+        workers = {
+            name: worker if tree.is_external(name) else reseeded(worker)
+            for name, worker in tree.workers.items()
+        }
+        return StateSpace(workers, budget=_NO_PAUSES, stores_of=self.space)
+
+    def outputs_match(
+        self, store_state: int, serial_state: int, actual: dict[str, str], expected: dict[str, str]
+    ) -> bool:
+        """Whether named return values and effects are equal up to renaming."""
+        differences = functools.partial(self.comparison.differences, store_state, serial_state)
+        # The data already matches, except for the counters of omitted workers.
+        counters = {difference.record.location for difference in differences()}
+        return not differences(counters, (actual, expected))
+
+    def now_ms(self, store_state: int) -> int:
+        return self.space.store_states.now_ms(store_state)
+
+
+def serializability_check(
+    serial: SerialExecutions,
+) -> Callable[[frozenset[Change], State], str | None]:
+    """Build the final-state check of the `serializable` invariant."""
+    return lambda memory, state: find_violation(memory, serial, state)
+
+
+def find_violation(memory: frozenset[Change], serial: SerialExecutions, state: State) -> str | None:
+    """Return None if a serial result matches, or else a difference from the closest one."""
+    store_state: int = state[STORE_STATE]
+    now_ms = serial.now_ms(store_state)
+    complete_runs = serial.final_states(serial.worker_names, now_ms)
+    if not complete_runs:
+        raise NotModelled(
+            "The workers never finish when they run one at a time, because one waits for another. "
+            "There is no serial result to compare with."
+        )
+    for omitted, _ in matching_results(memory, serial, store_state):
+        serial.refused |= omitted
+        return None
+    mismatches = [serial.comparison.differences(store_state, run) for run in complete_runs]
+    return str(min(mismatches, key=_distance)[0])
+
+
+def _distance(differences: list[Difference]) -> tuple[int, int, tuple[bool, str]]:
+    """Rank serial results. One with the same IDs shows best which row is wrong."""
+    renamed = sum(difference.is_renamed for difference in differences)
+    return len(differences), renamed, differences[0].sort_key
+
+
+def matching_results(
+    memory: frozenset[Change], serial: SerialExecutions, store_state: int
+) -> Iterator[tuple[frozenset[str], SerialResult]]:
+    """Yield (omitted workers, serial result) wherever the data matches, fewest omissions first."""
+    now_ms = serial.now_ms(store_state)
+    complete_runs = serial.final_states(serial.worker_names, now_ms)
+    compared = frozenset(
+        change for change in memory if not serial.comparison.ignores(store_state, change)
+    )
+    for omitted, counters in _omissible_workers(compared, serial):
+        if not any(_values_match(serial, store_state, run, counters) for run in complete_runs):
+            continue
+        results = serial.results(serial.worker_names - omitted, now_ms)
+        for serial_state in {result.store_state for result in results}:
+            if not serial.comparison.differences(store_state, serial_state, counters):
+                yield from ((omitted, each) for each in results if each.store_state == serial_state)
+
+
+def _values_match(
+    serial: SerialExecutions, store_state: int, serial_state: int, locations: frozenset[Location]
+) -> bool:
+    """Whether these counters are equal in both states, and expire in both or in neither."""
+    actual, expected = (
+        {
+            location: (
+                value,
+                serial.contents(side)[location[0]].expires_at_ms is None,
+            )
+            for location in locations
+            if (value := serial.value(side, location)) is not None
+        }
+        for side in (store_state, serial_state)
+    )
+    return actual == expected
+
+
+def _omissible_workers(
+    memory: frozenset[Change], serial: SerialExecutions
+) -> Iterator[tuple[frozenset[str], frozenset[Location]]]:
+    """Yield each set of workers that may be omitted, with the counters that they incremented."""
+    omissible: dict[str, frozenset[Location]] = {}
+    for worker in sorted(serial.worker_names):
+        changed = [
+            change
+            for change in memory
+            if change.worker == worker and change.location not in serial.locks
+        ]
+        if all(change.location == NON_COUNTER_WRITE for change in changed):
+            omissible[worker] = frozenset()
+        elif all(change.delta == 1 for change in changed):
+            omissible[worker] = frozenset(change.location for change in changed)
+    for size in range(len(omissible) + 1):
+        for workers in combinations(omissible, size):
+            yield frozenset(workers), frozenset().union(*map(omissible.__getitem__, workers))

@@ -1,0 +1,8 @@
+"""Make repeated runs of a program comparable, despite clocks and random values.
+
+random_values   maps tokens, timestamps and process IDs between runs
+encoded_values  reads the data inside base64 strings and pickles
+seeding         reproducible random bytes for each worker
+clock           virtual time, using libfaketime and strace
+clock_use       evidence that a program without virtual time uses its clock
+"""

@@ -1,0 +1,471 @@
+"""Make repeated runs of a program comparable, although their tokens and timestamps differ.
+
+Given the same replies, a program is assumed to send the same commands except for random tokens,
+timestamps, measured durations and its process ID. The value from the first run is *canonical*: it
+is the one that the stores, the other workers and the invariants see. In a later run, the *actual*
+value is replaced by the canonical one in commands, and restored in replies.
+
+Labels such as `token-A-1` are used only for display; see `locklab.engine.model.formatting`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
+from itertools import chain, takewhile, zip_longest
+from typing import Any, NamedTuple
+
+from locklab.engine.model.commands import Argv, Command, ServerReply, SqlText, describe
+from locklab.engine.model.formatting import OPAQUE_SUFFIX, register_display_name
+from locklab.engine.model.timestamps import DAY_S, start_s
+from locklab.programs.capture import time_limited
+from locklab.programs.determinism.clock import offset_us
+from locklab.programs.determinism.encoded_values import decode, is_text
+from locklab.sql import parse
+from locklab.stores.http_stub import HttpRequest
+
+#: A time of day, with an optional date and fractional seconds.
+_TIME = re.compile(rb"((?:\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(?:[.,]\d+)?)")
+#: A salted password hash: bcrypt, Argon2 or phpass. Its dots and dollar signs separate nothing.
+_PASSWORD_HASH = (
+    rb"\$2[abxy]\$\d\d\$(?:\\*/|[.0-9A-Za-z]){53}|\$[PH]\$(?:\\*/|[.0-9A-Za-z]){31}"
+    rb"|\$argon2(?:id|i|d)\$[$,=0-9a-z]+(?:\$(?:\\*/|[+0-9A-Za-z])+){2}"
+)
+_INDIVISIBLE = re.compile(rb"(%s)|%s" % (_PASSWORD_HASH, _TIME.pattern))
+#: Separates the parts of a value. Decimal points and the characters of base64 and UUIDs do not.
+_SEPARATOR = re.compile(rb"((?:[^0-9A-Za-z+/=_.-]|(?<![0-9])\.|\.(?![0-9]))+)")
+_CHARACTER_CLASSES = [
+    re.compile(pattern) for pattern in (rb"[0-9]", rb"[a-z]", rb"[A-Z]", rb"[^0-9A-Za-z]")
+]
+_NUMBER = re.compile(rb"[0-9]+(\.[0-9]+)?")
+_NAME = re.compile(rb"[\w.=+/-]*")  # the left side of an assignment or comparison; empty after "<"
+_MIN_TOKEN_LENGTH, _MIN_DIGITS = 8, 6
+#: A Unix timestamp between 2001 and 2096, in seconds, ms, µs or ns.
+_UNIX_TIMESTAMP = re.compile(rb"([1-3][0-9]{9})([0-9]{9}|[0-9]{6}|[0-9]{3}|\.[0-9]+)?")
+_EMBEDDED_TIMESTAMP = re.compile(rb"(?<![0-9])%s(?![0-9])" % _UNIX_TIMESTAMP.pattern)
+_TIMESTAMP_TOLERANCE_S = 60.0
+#: A Unix timestamp or a time of day with digits below a millisecond.
+_FINE_TIMESTAMP = re.compile(rb"\b[1-3][0-9]{9}(?:[0-9]{6}|\.[0-9]{4})|:[0-9]{2}\.[0-9]{4}")
+#: Replaces a random field in the label of an encoded value.
+_MASK = b"?"
+#: How many equal bytes at either end show that two binary values are not entirely random.
+_MIN_FIXED_BYTES = 4
+_UUID_BYTES = 16
+#: A Unix timestamp with at most millisecond precision.
+_COARSE_TIMESTAMP = re.compile(rb"([0-9]{10})(?:\.[0-9]{1,3}|[0-9]{3})?")
+#: A duration measured by the program, which varies slightly with real time.
+_DURATION, _DURATION_TOLERANCE = re.compile(rb"[0-9]+\.[0-9]+(e-?[0-9]+)?"), 0.05
+#: The output of PHP's uniqid(): seconds and microseconds in hexadecimal. Matches may overlap.
+_UNIQID, _UNIQID_RANGE_S = re.compile(rb"(?=([0-9a-f]{8})[0-9a-f]{5})"), 256
+
+#: Why two runs differ: a random token, a timestamp, a process ID, a measured duration, or unknown.
+RANDOM, CLOCK, PROCESS, MEASURED, UNEXPLAINED = "random", "clock", "process", "measured", ""
+
+
+class Difference(NamedTuple):
+    """Two corresponding values from different runs, and the likely cause of the difference."""
+
+    kind: str
+    canonical: bytes
+    actual: bytes
+
+
+def split_parts(word: bytes) -> list[bytes]:
+    """Split a command argument at possible token boundaries. Binary data is not split."""
+    if not is_text(word):
+        return [word]
+    pieces = enumerate(piece for piece in _INDIVISIBLE.split(word) if piece is not None)
+    return [
+        part
+        for index, piece in pieces
+        for part in ([piece] if index % 2 else _SEPARATOR.split(piece))
+    ]
+
+
+def looks_random(part: bytes) -> bool:
+    """Guess whether a value is generated: a long number, binary data or mixed characters."""
+    if part.isdigit():
+        return len(part) >= _MIN_DIGITS
+    class_count = sum(bool(pattern.search(part)) for pattern in _CHARACTER_CLASSES)
+    return len(part) >= _MIN_TOKEN_LENGTH and (class_count > 1 or not is_text(part))
+
+
+def _is_virtual_timestamp(part: bytes) -> bool:
+    """Whether this is a reading of the virtual clock that is the same in every run."""
+    match = _COARSE_TIMESTAMP.fullmatch(part)
+    return match is not None and abs(int(match[1]) - start_s()) < DAY_S
+
+
+def _has_uniqid(part: bytes) -> bool:
+    return any(
+        0 <= int(seconds, 16) - start_s() < _UNIQID_RANGE_S for seconds in _UNIQID.findall(part)
+    )
+
+
+def differences(
+    canonical: tuple[Argv, ...], actual: tuple[Argv, ...], pids: tuple[bytes, bytes] = (b"", b"")
+) -> Iterator[Difference]:
+    """Compare two runs part by part, or by whole arguments if their parts do not line up.
+
+    Args:
+        pids: the process IDs of the two runs.
+    """
+    if list(map(len, canonical)) != list(map(len, actual)):
+        yield Difference(UNEXPLAINED, *(b" ".join(chain(*run[-1:])) for run in (canonical, actual)))
+        return
+    for line, other in time_limited(zip(canonical, actual, strict=True)):
+        for word, other_word in zip(line, other, strict=True):
+            yield from _word_differences(word, other_word, pids)
+
+
+def _word_differences(
+    canonical: bytes, actual: bytes, pids: tuple[bytes, bytes]
+) -> list[Difference]:
+    canonical_parts, actual_parts = split_parts(canonical), split_parts(actual)
+    if len(canonical_parts) != len(actual_parts):
+        middle = _classify(*_without_common_ends(canonical_parts, actual_parts), pids)
+        is_token = min(len(middle.canonical), len(middle.actual)) >= _MIN_TOKEN_LENGTH
+        return [middle if is_token and middle.kind else _classify(canonical, actual, pids)]
+    diffs = [
+        _classify_part(*pair, pids)
+        for pair in zip(canonical_parts, actual_parts, strict=True)
+        if pair[0] != pair[1] or _has_uniqid(pair[0])
+    ]
+    kinds = {diff.kind for diff in diffs}
+    # A short PID could match an unrelated number, so map the whole argument instead.
+    if PROCESS in kinds and len(pids[0]) < _MIN_DIGITS:
+        return [
+            *(diff for diff in diffs if diff.kind != PROCESS),
+            Difference(PROCESS, canonical, actual),
+        ]
+    unexplained = [diff for diff in diffs if diff.kind == UNEXPLAINED]
+    if RANDOM in kinds and all(
+        diff.canonical.isdigit() and diff.actual.isdigit() for diff in unexplained
+    ):
+        # A differing number may be the token's length, as in the output of PHP's serialize().
+        whole = [Difference(RANDOM, canonical, actual)] if unexplained else []
+        return [*whole, *(diff for diff in diffs if diff.kind != UNEXPLAINED)]
+    return diffs
+
+
+def _without_common_ends(first: list[bytes], second: list[bytes]) -> tuple[bytes, bytes]:
+    for end in 0, -1:
+        while first and second and first[end] == second[end]:
+            del first[end], second[end]
+    return b"".join(first), b"".join(second)
+
+
+def _classify_part(canonical: bytes, actual: bytes, pids: tuple[bytes, bytes]) -> Difference:
+    """Classify only the value in `name=value`, because "=" does not separate parts."""
+    name, _, value = canonical.rpartition(b"=")
+    other_name, equals, other_value = actual.rpartition(b"=")
+    if equals and name == other_name and _NAME.fullmatch(name):
+        difference = _classify(value, other_value, pids)
+        if difference.kind in (CLOCK, RANDOM):
+            return difference
+    return _classify(canonical, actual, pids)
+
+
+def _classify(canonical: bytes, actual: bytes, pids: tuple[bytes, bytes]) -> Difference:
+    kind = UNEXPLAINED
+    if (canonical, actual) == pids:
+        kind = PROCESS
+    elif _are_close_timestamps(canonical, actual):
+        kind = CLOCK
+    elif (
+        _DURATION.fullmatch(canonical)
+        and _DURATION.fullmatch(actual)
+        and _are_close_durations(canonical, actual)
+    ):
+        kind = MEASURED
+    elif looks_random(canonical) or looks_random(actual):
+        kind = RANDOM
+    # The PID is embedded in a name, such as Celery's "gen57".
+    elif pids[0] and _number_pattern(pids[0]).sub(pids[1], canonical) == actual:
+        kind = PROCESS
+    return Difference(kind, canonical, actual)
+
+
+def _are_close_timestamps(canonical: bytes, actual: bytes) -> bool:
+    """Return whether both values are times of day, or Unix timestamps that are close together."""
+    if _TIME.fullmatch(canonical) and _TIME.fullmatch(actual):
+        return True
+    matches = _UNIX_TIMESTAMP.fullmatch(canonical), _UNIX_TIMESTAMP.fullmatch(actual)
+    seconds = [int(match[1]) for match in matches if match]
+    return len(seconds) == 2 and abs(seconds[0] - seconds[1]) <= _TIMESTAMP_TOLERANCE_S
+
+
+def _are_close_durations(canonical: bytes, actual: bytes) -> bool:
+    return abs(float(canonical) - float(actual)) < _DURATION_TOLERANCE
+
+
+def _to_milliseconds(timestamp: bytes) -> bytes:
+    """Drop the digits below a millisecond, which vary between runs."""
+    point = max(timestamp.find(b"."), timestamp.find(b","))
+    if point >= 0:
+        return timestamp[: point + 4].ljust(point + 4, b"0")
+    return timestamp[:13] if timestamp.isdigit() else timestamp  # a Unix time in ms has 13 digits
+
+
+def _encoded_data(difference: Difference) -> bytes:
+    """Return the data that is encoded together with a token or timestamp, or b"" if there is none.
+
+    The fields that differ between the two runs are masked, except for the time that they state.
+    """
+    decoded, other_decoded = decode(difference.canonical), decode(difference.actual)
+    parts = split_parts(decoded or difference.canonical)
+    other_parts = split_parts(other_decoded or difference.actual)
+    if len(parts) == len(other_parts):
+        data = b"".join(map(_masked, parts, other_parts))
+    elif decoded and other_decoded:  # a token contains separators, so only the ends line up
+        head, tail = (
+            _common_start(parts, other_parts),
+            _common_start(parts[::-1], other_parts[::-1]),
+        )
+        data = b"".join([*head, _MASK, *reversed(tail)])
+    else:
+        return b""
+    return data if re.search(rb"\w", data) else b""
+
+
+def _common_start(parts: list[bytes], other_parts: list[bytes]) -> list[bytes]:
+    pairs = zip(parts, other_parts, strict=False)
+    matching = takewhile(lambda pair: pair[0] == pair[1] or _are_close_timestamps(*pair), pairs)
+    return [_masked(*pair) for pair in matching]
+
+
+def _masked(part: bytes, other: bytes) -> bytes:
+    if _are_close_timestamps(part, other):
+        return _to_milliseconds(part)
+    varies = part != other and _classify(part, other, (b"", b"")).kind != UNEXPLAINED
+    return _MASK if varies or _has_uniqid(part) else part
+
+
+def encodes_fine_timestamp(part: bytes) -> bool:
+    """Return whether this is an encoded value that two runs may share only by chance."""
+    return _FINE_TIMESTAMP.search(decode(part) or b"") is not None
+
+
+def _is_partly_fixed_binary(difference: Difference) -> bool:
+    (_, value, other), size = difference, _MIN_FIXED_BYTES
+    return not is_text(value) and (value[:size] == other[:size] or value[-size:] == other[-size:])
+
+
+def _label_suffix(difference: Difference) -> bytes:
+    """Show the data inside a token, or mark a token that may contain unreadable data."""
+    if data := _encoded_data(difference):
+        return b"(%s)" % data.replace(b"\0", b" ")
+    is_opaque = len(difference.canonical) > _UUID_BYTES and _is_partly_fixed_binary(difference)
+    return OPAQUE_SUFFIX.encode() if is_opaque else b""
+
+
+def _fixed_content(difference: Difference) -> tuple[bytes, ...]:
+    """Return what a value means apart from its randomness, which any substitute must preserve."""
+    kind, value, other = difference
+    if kind == CLOCK:
+        return (_to_milliseconds(value),)
+    if data := _encoded_data(difference):
+        return (data,)
+    if _is_partly_fixed_binary(difference):  # no other value is a safe substitute
+        return (value,)
+    times = zip(*map(_EMBEDDED_TIMESTAMP.finditer, (value, other)), strict=False)
+    return tuple(_to_milliseconds(a[0]) for a, b in times if _are_close_timestamps(a[0], b[0]))
+
+
+class ValueMap:
+    """Translates between the actual values of one run and their canonical values.
+
+    Args:
+        canonical_values: the values chosen so far, shared by all runs. They are keyed by worker,
+            kind, sequence number, shape, fixed content and, if there is any, virtual time.
+        worker: the worker's name, such as "A".
+        pid: this run's process ID.
+    """
+
+    def __init__(
+        self, canonical_values: dict[tuple[Any, ...], bytes], worker: str, pid: int
+    ) -> None:
+        self.pid = b"%d" % pid
+        self.canonical_pid = canonical_values.setdefault((worker, PROCESS), self.pid)
+        self._canonical_values = canonical_values
+        self._worker = worker
+        self._actual_values: dict[bytes, bytes] = {}  # keyed by canonical value
+
+    def possibly_random(self, lines: tuple[Argv, ...]) -> set[bytes]:
+        """Return the unmapped parts that might vary. Only a second run can show whether they do."""
+        all_parts = {
+            part for line in time_limited(lines) for word in line for part in split_parts(word)
+        }
+        return {
+            part
+            for part in time_limited(all_parts - self._actual_values.keys())
+            if _number_pattern(self.pid).search(part)
+            or (looks_random(part) and not _is_virtual_timestamp(part))
+        }
+
+    def choose_canonical(self, difference: Difference, number: int, now_ms: int) -> bytes:
+        """Choose the canonical value and label for the worker's `number`-th varying value.
+
+        A matching value from another branch of the reply tree is reused, so that equivalent
+        schedules reach equal states.
+        """
+        if difference.kind == PROCESS:
+            return self._with_canonical_pid(difference)
+        content = _fixed_content(difference)
+        when = now_ms if content else None
+        shape = len(difference.canonical), difference.canonical.isdigit()
+        value = self._canonical_values.setdefault(
+            (self._worker, difference.kind, number, shape, content, when), difference.canonical
+        )
+        if difference.kind == RANDOM:
+            self.label_token(value, number, difference)
+        elif difference.kind == CLOCK:
+            register_display_name(value, self._display_timestamp(value))
+        return value
+
+    def label_token(self, value: bytes, number: int, difference: Difference) -> None:
+        """Label a token, with the first number from `number` on that no other token has.
+
+        Comparisons with serial runs allow tokens to be renamed, so the label also shows any data
+        that `difference` reveals inside the token.
+        """
+        known, key = self._canonical_values, (self._worker, "label", value)
+        while key not in known:
+            if known.setdefault((self._worker, "token", number), value) == value:
+                known[key] = f"token-{self._worker}-{number}".encode()
+            number += 1
+        # A run with another seed masks more fields, which makes the suffix shorter.
+        suffix, suffix_key = _label_suffix(difference), (self._worker, "suffix", value)
+        known[suffix_key] = min(known.get(suffix_key, suffix), suffix, key=len)
+        register_display_name(value, (known[key] + known[suffix_key]).decode())
+
+    def _with_canonical_pid(self, difference: Difference) -> bytes:
+        """Replace this run's process ID, except where the other run has the same number."""
+        pairs = zip_longest(
+            split_parts(difference.canonical), split_parts(difference.actual), fillvalue=b""
+        )
+        value = b"".join(
+            part if part == other else _number_pattern(self.pid).sub(self.canonical_pid, part)
+            for part, other in pairs
+        )
+        self._label_pid(value)
+        return value
+
+    def _label_pid(self, value: bytes) -> None:
+        if len(value) >= _MIN_DIGITS:
+            label = _number_pattern(self.canonical_pid).sub(b"pid-" + self._worker.encode(), value)
+            register_display_name(value, label.decode("utf-8", "backslashreplace"))
+
+    def bind_process_id(self, found: Iterable[Difference], values: tuple[Argv, ...]) -> None:
+        """Map the SQL literals that contain the process ID, since a query may return them."""
+        pattern = _number_pattern(self.pid)
+        if any(difference.kind == PROCESS for difference in found):
+            for value in filter(pattern.search, (word.strip(b"'") for word in chain(*values))):
+                canonical = pattern.sub(self.canonical_pid, value)
+                self._actual_values.setdefault(canonical, value)
+                self._label_pid(canonical)
+
+    def _display_timestamp(self, timestamp: bytes) -> str:
+        """Replace the digits below a millisecond, which vary, by the worker's fixed clock skew."""
+        text, offset = timestamp.decode(), f"{offset_us(self._worker):03}"
+        ms_end = max(text.find("."), text.find(","))
+        ms_end = ms_end + 4 if ms_end >= 0 else 13  # a Unix time in milliseconds has 13 digits
+        return (text[:ms_end] + offset[: max(len(text) - ms_end, 0)]).ljust(len(text), "0")
+
+    def bind(self, canonical: bytes, actual: bytes) -> None:
+        self._actual_values[canonical] = actual
+
+    def canonicalize(self, lines: tuple[Argv, ...]) -> tuple[Argv, ...]:
+        """Replace this run's actual values by their canonical values."""
+        substitute = _replacer(
+            {actual: canonical for canonical, actual in self._actual_values.items()}
+        )
+        return tuple(tuple(map(substitute, line)) for line in lines)
+
+    def canonical_command(self, command: Command) -> Command:
+        """Return a command with canonical values in its arguments and its display text."""
+        argvs, actual_pid = (
+            self.canonicalize(command.argvs),
+            self._actual_values.get(self.canonical_pid),
+        )
+        if request := HttpRequest.of(replace(command, argvs=argvs)):
+            rebuilt = request.command(command.store, command.session)
+            return replace(command, argvs=argvs, text=rebuilt.text, effect=rebuilt.effect)
+        if command.statement:
+            verb, sql, *_ = argvs[0]
+            typed = command.argvs[0][2:]  # the first byte of a parameter is its type
+            (values,) = self.canonicalize((tuple(word[1:] for word in typed),))
+            parameters = [word[:1] + value for word, value in zip(typed, values, strict=True)]
+            statement = parse(sql.decode(), command.statement.dialect)
+            argvs = ((verb, SqlText.of(statement), *parameters),)
+        if command.store != "redis":
+            text = self.canonicalize(((command.text.encode(),),))[0][0].decode()
+            return replace(command, argvs=argvs, text=text)
+        # A short PID is labelled only in this command. Elsewhere, the same number may be a price.
+        has_short_pid = actual_pid == self.pid and len(actual_pid) < _MIN_DIGITS
+        if has_short_pid and any(self.canonical_pid in line for line in argvs):
+            name = b"pid-" + self._worker.encode()
+            displayed = (
+                tuple(name if word == self.canonical_pid else word for word in line)
+                for line in argvs
+            )
+            return replace(command, argvs=argvs, text=describe(tuple(displayed)))
+        return replace(command, argvs=argvs)
+
+    def translate_reply(self, reply: bytes) -> bytes:
+        """Replace the canonical values in a reply by this run's, preserving the reply's types."""
+        replacements = {
+            canonical: actual
+            for canonical, actual in self._actual_values.items()
+            if canonical != actual
+        }
+        if isinstance(reply, ServerReply):
+            return reply.map_text(_replacer(replacements)) if replacements else reply
+        if not any(canonical in reply for canonical in replacements):
+            return reply
+        return _rewrite_resp(reply, _replacer(replacements))
+
+
+def _number_pattern(number: bytes) -> re.Pattern[bytes]:
+    """Return a pattern that matches `number` unless it is part of a longer number."""
+    return re.compile(rb"(?<![0-9.])%s(?!\.?[0-9])" % re.escape(number))
+
+
+def _replacer(values: dict[bytes, bytes]) -> Callable[[bytes], bytes]:
+    """Return a function that applies these replacements. Short values must match the whole text.
+
+    Longer values take precedence, because one of them may contain the process ID.
+    """
+    long_values = sorted(
+        (value for value in values if len(value) >= _MIN_DIGITS), key=len, reverse=True
+    )
+    patterns = [
+        _number_pattern(value).pattern if _NUMBER.fullmatch(value) else re.escape(value)
+        for value in long_values
+    ]
+    pattern = re.compile(b"|".join(patterns) or rb"(?!)", re.S)
+
+    def substitute(text: bytes) -> bytes:
+        if text in values:
+            return values[text]
+        return pattern.sub(lambda match: values[match[0]], text)
+
+    return substitute
+
+
+def _rewrite_resp(reply: bytes, substitute: Callable[[bytes], bytes]) -> bytes:
+    """Apply `substitute` to each value in a RESP reply, and correct the length prefixes."""
+    pieces, offset = [], 0
+    while offset < len(reply):
+        start = reply.index(b"\r\n", offset) + 2
+        head = reply[offset:start]
+        size = int(head[1:-2]) if head[:1] in b"$=" else -1
+        if size >= 0:
+            text = substitute(reply[start : start + size])
+            head = b"%c%d\r\n%s\r\n" % (head[0], len(text), text)
+        elif head[:1] in b":+-(,":
+            head = head[:1] + substitute(head[1:-2]) + b"\r\n"
+        pieces.append(head)
+        offset = start + size + 2 if size >= 0 else start
+    return b"".join(pieces)

@@ -1,0 +1,12 @@
+"""Keep a program away from real servers, and notice state that it shares through files.
+
+setup_policy  keeps setup commands away from local servers and SQLite databases
+reaper        kills the processes if the checker dies
+sandbox       handles the intercepted system calls of one run
+policy        decides which real servers a program may reach
+endpoints     parses HOST:PORT
+shared_files  decides which changed files carry state between workers
+file_calls    decodes the system calls that change files
+read_watch    detects reads of append-only files
+seccomp       intercepts system calls
+"""

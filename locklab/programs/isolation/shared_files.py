@@ -1,0 +1,195 @@
+"""Decide which of the files that a program changes may carry state between workers or runs.
+
+Reads and existence checks are too frequent to intercept. So every changed file counts, except:
+
+- a log, which is only appended to and never read;
+- a compiled cache, which holds generated code that does not keep changing;
+- a private file, which has a generated name and is changed by only one worker.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import threading
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+from locklab.engine.model.formatting import apply_display_names
+from locklab.programs.isolation.file_calls import Change, Operation
+from locklab.programs.isolation.read_watch import ReadWatch
+from locklab.programs.php.loaded_files import LIST_NAME
+from locklab.programs.php.php_sessions import SessionFiles
+
+_APPENDS = {Operation.APPEND, Operation.APPEND_AND_READ}
+#: The bookkeeping of the checker, of libfaketime and of language runtimes.
+_RUNTIME_FILE = re.compile(
+    r"^/dev/shm/(sem\.)?faketime_|^/dev/shm/sem\.\w{6}$|/\.ZendSem\.|/hsperfdata_|\.php\.bin$"
+    r"|/(__pycache__|go-build\d*|go/telemetry|node-compile-cache|bootsnap)(/|$)"
+    rf"|/{LIST_NAME}$"
+)
+#: Generated code, and Symfony's build directory without the application's cache pools.
+_COMPILED = re.compile(r"\.(pyc|php|php\.meta|php\.lock)$|./var/cache/(dev|test|prod)/(?!pools)")
+_MAX_COMPILED_VERSIONS = 2  # a stale one and the current one
+_GENERATED_NAME = re.compile(r"\d{6}|(?=[A-Za-z]*\d)[A-Za-z\d]{8}|[A-Za-z]{16}")
+
+
+@dataclass(eq=False)
+class Run:
+    """One run's use of files.
+
+    Attributes:
+        holds: the paths that it has written and not removed.
+        disturbed: those that another run has changed since.
+        attempted: those that it failed to create because they existed.
+        collided: whether one of those has a generated name.
+    """
+
+    worker: str
+    pid: int = 0
+    collided: bool = False
+    attempted: set[str] = field(default_factory=set)
+    holds: set[str] = field(default_factory=set)
+    disturbed: set[str] = field(default_factory=set)
+
+
+@dataclass
+class _History:
+    """What all runs have done to one path. `persistent` means that it is not temporary."""
+
+    operations: set[Operation] = field(default_factory=set)
+    workers: set[str] = field(default_factory=set)
+    versions: set[int] = field(default_factory=set)
+    last_run: Run | None = None
+    unique_name: bool = False
+    persistent: bool = False
+    renamed_to: str = ""
+
+
+class FileLedger:
+    """The file changes of all runs of a program. `ignored` lists shell patterns to exclude."""
+
+    def __init__(self, ignored: Sequence[str] = ()) -> None:
+        self._ignored = [*ignored, *map(os.path.realpath, ignored)]
+        self._files: dict[str, _History] = {}
+        self.sessions = SessionFiles()
+        self._reads = ReadWatch()
+        self._lock = threading.Lock()  # each run reports from its own thread
+
+    def record(self, run: Run, change: Change) -> None:
+        path = change.path
+        if self._is_ignored(path):
+            return
+        with self._lock:
+            if change.operation is Operation.COLLIDE:
+                self._record_collision(run, path)
+                return
+            history = self._files.setdefault(path, _History())
+            if change.operation is Operation.REMOVE:
+                history.persistent |= not history.operations
+                history.renamed_to = change.renamed_to
+                run.holds.discard(path)
+            else:
+                run.holds.add(path)
+            history.operations.add(change.operation)
+            history.workers.add(run.worker)
+            numbers = re.findall(r"\d+", os.path.basename(path))
+            history.unique_name |= change.like_mkstemp or str(run.pid) in numbers
+            previous, history.last_run = history.last_run, run
+            if previous is not None and previous is not run and path in previous.holds:
+                previous.disturbed.add(path)
+            self._observe(path)
+
+    def finish(self, run: Run, *, exited: bool) -> None:
+        """Record the end of a run. One that was killed had no chance to remove its files."""
+        with self._lock:
+            for path in run.holds:
+                self._files[path].persistent |= exited and path not in run.attempted
+                self._observe(path)
+
+    def close(self) -> None:
+        with self._lock:
+            self._reads.close()
+
+    def is_harmless_lock(self, path: str) -> bool:
+        return self._is_ignored(path) or path.endswith(".php.lock")  # held during compilation
+
+    def lost_private_file(self, run: Run) -> bool:
+        """Whether a run with the same seed has generated and used one of this run's file names."""
+        with self._lock:
+            return any(self._is_private(path) and not self._is_log(path) for path in run.disturbed)
+
+    def stateful(self) -> dict[str, bool]:
+        """Map each changed path, other than logs and caches, to whether it is private."""
+        with self._lock:
+            parents = {str(parent) for path in self._files for parent in Path(path).parents}
+            return {
+                path: self._is_private(path)
+                for path, history in self._files.items()
+                if not (self._is_log(path) or self._is_compiled(path) or self._is_staging(path))
+                and not (history.operations == {Operation.MAKE_DIRECTORY} and _used(path, parents))
+            }
+
+    def shared(self) -> set[str]:
+        return {path for path, private in self.stateful().items() if not private}
+
+    def _record_collision(self, run: Run, path: str) -> None:
+        folder, name = os.path.split(path)
+        is_expected = folder in run.attempted  # `mkdir -p` tries every level of a path
+        run.attempted.add(path)
+        run.collided |= not is_expected and bool(_GENERATED_NAME.search(name))
+        if path in self._files:
+            self._files[path].workers.add(run.worker)
+
+    def _observe(self, path: str) -> None:
+        history = self._files[path]
+        if history.operations <= _APPENDS:
+            self._reads.add(path, writer_can_read=Operation.APPEND_AND_READ in history.operations)
+        elif _COMPILED.search(path):
+            with contextlib.suppress(OSError):
+                if content := Path(path).read_bytes():
+                    history.versions.add(hash(content))
+
+    def _is_ignored(self, path: str) -> bool:
+        return bool(_RUNTIME_FILE.search(path)) or any(
+            fnmatchcase(path, pattern) or fnmatchcase(path, f"{pattern}/*")
+            for pattern in self._ignored
+        )
+
+    def _is_log(self, path: str) -> bool:
+        if not self._files[path].operations <= _APPENDS or self._reads.was_read(path):
+            return False
+        with contextlib.suppress(OSError):  # appending nothing is a way to create a marker file
+            return path.endswith(".log") or os.path.getsize(path) > 0
+        return True
+
+    def _is_compiled(self, path: str) -> bool:
+        is_stable = len(self._files[path].versions) <= _MAX_COMPILED_VERSIONS
+        return is_stable and bool(_COMPILED.search(path))
+
+    def _is_staging(self, path: str) -> bool:
+        """Whether the file is written only to replace another, which is judged instead."""
+        return bool(self._files[path].renamed_to) and not self._files[path].persistent
+
+    def _is_private(self, path: str) -> bool:
+        history = self._files.get(path)
+        if history is None or len(history.workers) > 1:
+            return False
+        folder, name = os.path.split(path)
+        return (
+            history.unique_name
+            or path in self.sessions.owners
+            or apply_display_names(name) != name  # it contains one of the worker's tokens
+            or (not history.persistent and bool(_GENERATED_NAME.search(name)))
+            or self._is_private(folder)
+        )
+
+
+def _used(directory: str, parents: set[str]) -> bool:
+    """Whether a directory was created to hold files, and not as a marker."""
+    with contextlib.suppress(OSError):
+        return directory in parents or bool(os.listdir(directory))
+    return False

@@ -1,0 +1,6 @@
+"""What only PHP programs need.
+
+php_sessions  recognizes and removes the file sessions that PHP creates
+php_settings  additional ini files, and the cache of compiled PHP code
+loaded_files  records the files that a PHP program loads
+"""

@@ -1,0 +1,82 @@
+"""Scripts, CI jobs, workers and links written against an earlier commit still work."""
+
+import importlib.util
+import runpy
+import sys
+from pathlib import Path
+
+import pytest
+
+import locklab
+from locklab.command.invariants import parse_invariant
+from locklab.programs.markers import EVENTS
+from tests.lockcompat import interfaces
+from tests.lockcompat.python_api import PACKAGES
+from tests.lockcompat.recordings import recorded
+
+ROOT = Path(__file__).parents[2]
+RECORDED = recorded("interfaces")
+
+
+def names(section):
+    """Return the union of a recorded list over all commits."""
+    union = {name for recording in RECORDED.values() for name in recording.get(section, ())}
+    assert union, f"no commit has recorded {section!r}"
+    return union
+
+
+def entries(section):
+    """Return one test parameter for each key of a recorded mapping in each commit."""
+    return [
+        pytest.param(key, value, id=f"{commit}-{key}")
+        for commit, recording in RECORDED.items()
+        for key, value in recording.get(section, {}).items()
+    ]
+
+
+@pytest.mark.parametrize(("command", "flags"), entries("flags"))
+def test_a_command_keeps_its_flags(command, flags):
+    assert set(flags) <= set(interfaces.flags(command))
+
+
+def test_entry_points_exist():
+    for module in names("python -m"):
+        assert importlib.util.find_spec(f"{module}.__main__"), module
+    assert names("lab.py") <= runpy.run_path(str(ROOT / "lab.py"))["COMMANDS"].keys()
+
+
+def test_invariants_and_worker_events_keep_their_names():
+    for name in names("invariants"):
+        assert parse_invariant(name) == getattr(locklab, name.replace("-", "_"))
+    assert names("worker events") <= EVENTS.keys()
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="external workers need Linux or macOS")
+@pytest.mark.parametrize(("run", "expected"), entries("explore"))
+def test_explore_keeps_its_exit_code_and_json_fields(run, expected):
+    mode, *options = interfaces.RUNS[run]
+    actual = interfaces.explore([mode], *options)
+    assert (actual["exit code"], actual["verdict"]) == (expected["exit code"], expected["verdict"])
+    assert set(expected["fields"]) <= set(actual["fields"])
+
+
+def test_the_source_still_names_each_environment_variable():
+    paths = [path for package in PACKAGES for path in (ROOT / package).rglob("*.py")]
+    source = "\n".join(path.read_text("utf-8") for path in paths)
+    assert {name for name in names("environment") if f'"{name}"' not in source} == set()
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="external workers need Linux or macOS")
+def test_a_worker_receives_its_environment(tmp_path):
+    assert names("worker environment") <= set(interfaces.worker_environment(tmp_path))
+
+
+@pytest.mark.parametrize(("protocol", "variables"), entries("database environment"))
+def test_a_worker_receives_its_database_address(protocol, variables):
+    assert set(variables) <= set(interfaces.database_environment()[protocol])
+
+
+@pytest.mark.slow
+def test_the_site_keeps_its_addresses(tmp_path):
+    assert names("site") <= set(interfaces.site_addresses(tmp_path))

@@ -1,0 +1,330 @@
+"""The contention model, checked against the simulator and queueing theory, and its report."""
+
+import math
+import random
+from heapq import heappop, heappush
+
+import pytest
+
+from labkit.contention import contend, mean_wait_ms, refused_share
+from lockcourse.bugs.contention import Job, Pool, Setting
+from lockcourse.checklist import decide
+from locklab import LabkitError, simulate
+from locklab.locks import Acquired, CompareAndDelete
+from locklab.locks.retries import tries
+
+# -- the simulator ---------------------------------------------------------------------------------
+
+#: Each job's arrival time and duration, in ms. No two events coincide, because the simulator
+#: would break the tie by worker name.
+JOBS = {
+    "far apart": [(0, 50), (70, 50), (200, 10)],
+    "a rush": [(0, 130), (11, 20), (23, 45), (37, 60), (59, 8), (401, 30)],
+    "longer than the lease": [(0, 350), (10, 90), (150, 40), (333, 250)],
+}
+
+
+def modelled(jobs, *, ttl_ms, **policy):
+    """When each job gets the lock, in the model; None if it goes away."""
+    all_jobs = [Job(comes, work) for comes, work in jobs]
+    own = {id(job): random.Random(letter) for letter, job in zip("ABCDEF", all_jobs, strict=False)}
+    pool = Pool(
+        slots=99,
+        ttl_ms=ttl_ms,
+        jitter=lambda job: own[id(job)].random(),
+        **{"budget_ms": 0, "queue": False} | policy,
+    )
+    pool.run(all_jobs)
+    return [job.started_ms for job in all_jobs]
+
+
+def asks(comes, work, *, ttl_ms, budget_ms):
+    def worker(me):
+        me.redis.ping()  # a new connection draws random numbers, too
+        me.sleep(comes / 1000)
+        random.seed(me.name)  # the worker's own generator, as the model's for this job
+        lock = CompareAndDelete(me.redis, "lock", ttl_ms=ttl_ms, token=me.token)
+        for _ in tries(budget_ms=budget_ms) if budget_ms else (1,):
+            got = lock.acquire()
+            if isinstance(got, Acquired):
+                me.event("began")
+                me.work(work / 1000)
+                lock.release(got.grant)
+                return
+
+    return worker
+
+
+def began(trace, letters):
+    at = {
+        turn.worker: step.at_ms
+        for step in trace.steps
+        for turn in step.transition.turns
+        if any(event.name == "began" for event in turn.events)
+    }
+    return [at.get(letter) for letter in letters]
+
+
+@pytest.mark.parametrize("jobs", JOBS.values(), ids=JOBS)
+@pytest.mark.parametrize(("budget_ms", "ttl_ms"), [(0, 100), (150, 1_000), (1_000, 100)])
+def test_start_times_match_the_simulator(jobs, budget_ms, ttl_ms):
+    workers = {
+        letter: asks(*job, ttl_ms=ttl_ms, budget_ms=budget_ms)
+        for letter, job in zip("ABCDEF", jobs, strict=False)
+    }
+    on_the_machine = began(simulate(workers), workers)
+    assert modelled(jobs, ttl_ms=ttl_ms, budget_ms=budget_ms) == on_the_machine
+
+
+@pytest.mark.parametrize("jobs", JOBS.values(), ids=JOBS)
+def test_a_queue_matches_a_single_simulated_consumer(jobs):
+    def comes(at, work):
+        def request(me):
+            me.sleep(at / 1000)
+            me.redis.rpush("jobs", work)
+
+        return request
+
+    def one_after_the_other(me):
+        for number in range(len(jobs)):
+            _, work = me.redis.blpop("jobs", timeout=10)
+            me.note(f"begins {number}")
+            me.work(int(work) / 1000)
+
+    workers = {letter: comes(*job) for letter, job in zip("ABCDEF", jobs, strict=False)}
+    trace = simulate(workers | {"Q": one_after_the_other})
+    starts = [step.at_ms for step in trace.steps for note in step.notes if "begins" in note]
+    assert modelled(jobs, ttl_ms=10_000, queue=True) == starts
+
+
+# -- queueing theory -------------------------------------------------------------------------------
+
+LONG = {"seconds": 2_000, "workers": 1_000, "others_per_s": 0, "ttl_ms": 1_000_000}
+
+
+@pytest.mark.parametrize(("hold_ms", "spread"), [(50, 1), (75, 0)])
+def test_mean_queue_wait_matches_the_formula(hold_ms, spread):
+    found = contend(hold_ms=hold_ms, spread=spread, queue=True, **LONG)
+    assert found.waits.mean == pytest.approx(mean_wait_ms(8, hold_ms, spread), rel=0.05)
+    assert found.gave_up == 0
+
+
+def test_fail_fast_rejection_rate_matches_the_formula():
+    found = contend(hold_ms=100, budget_ms=0, **LONG)
+    assert found.gave_up / found.arrivals == pytest.approx(refused_share(8, 100), rel=0.02)
+
+
+def decided(id, design="D05", busy="wait", **numbers):
+    """What the decision makes of a reader's numbers."""
+    answers = {"goal": "correct", "scope": "one_db", "shape": "think", "busy": busy}
+    found = decide(answers | {"work_max_ms": 900} | numbers).instead(design).parameters
+    return next(parameter.value for parameter in found if parameter.id == id)
+
+
+def waits(durations, per_s):
+    """Work that comes at random and stands in line; the mean wait."""
+    chance, at, jobs = random.Random(5), 0.0, []
+    for duration in durations:
+        at += chance.expovariate(per_s) * 1_000
+        jobs.append(Job(int(at), max(1, round(duration))))
+    Pool(slots=len(jobs), ttl_ms=10**9, budget_ms=0, queue=True, jitter=lambda _: 0).run(jobs)
+    return sum(job.started_ms - job.arrival_ms for job in jobs) / len(jobs)
+
+
+@pytest.mark.parametrize("ratio", [1, 4, 8], ids=["always the same", "varies", "a long tail"])
+def test_queue_wait_estimate_accounts_for_a_long_tail(ratio):
+    """The estimate uses only p50 and p99. Taking the median as the mean would be far too low."""
+    chance, sigma = random.Random(7), math.log(ratio) / 2.326
+    durations = [chance.lognormvariate(math.log(60), sigma) for _ in range(60_000)]
+    numbers = {"arrivals_per_s": 6, "work_p50_ms": 60, "work_p99_ms": 60 * ratio}
+    assert decided("mean_ms", **numbers) == pytest.approx(sum(durations) / 60_000, rel=0.03)
+    assert decided("load", **numbers) == pytest.approx(6 * sum(durations) / 6e7, rel=0.03)
+    assert decided("queue_wait_ms", **numbers) == pytest.approx(waits(durations, 6), rel=0.1)
+
+
+def test_estimates_from_only_the_mean_or_the_median():
+    chance = random.Random(7)
+    durations = [chance.expovariate(1 / 75) for _ in range(60_000)]
+    for known in ({"work_mean_ms": 75}, {"work_p50_ms": 52}):
+        found = decided("queue_wait_ms", arrivals_per_s=8, **known)
+        assert found == pytest.approx(waits(durations, 8), rel=0.05)
+        assert found == pytest.approx(mean_wait_ms(8, 75), rel=0.01)
+    refused = decided("busy_share", busy="skip", arrivals_per_s=8, work_mean_ms=75)
+    assert refused == refused_share(8, 75)
+
+
+def rush(workers, p50, p99, *, queue):
+    """All come at once, a thousand times: how long the last one of each time waits."""
+    chance, sigma = random.Random(11), math.log(p99 / p50) / 2.326
+    for _ in range(1_000):
+        jobs = [
+            Job(0, max(1, round(chance.lognormvariate(math.log(p50), sigma))))
+            for _ in range(workers)
+        ]
+        Pool(
+            slots=workers,
+            ttl_ms=10**9,
+            budget_ms=10**9,
+            queue=queue,
+            jitter=lambda _: chance.random(),
+        ).run(jobs)
+        yield max(job.started_ms for job in jobs)
+
+
+@pytest.mark.parametrize(("workers", "p50", "p99"), [(2, 60, 300), (5, 45, 50), (10, 5, 20)])
+def test_worst_wait_estimate_covers_a_burst_of_arrivals(workers, p50, p99):
+    numbers = {"workers": workers, "work_p50_ms": p50, "work_p99_ms": p99}
+    in_line, asking = (decided("worst_wait_ms", design, **numbers) for design in ("D05", "D09"))
+    assert sum(wait > in_line for wait in rush(workers, p50, p99, queue=True)) <= 20
+    waits = list(rush(workers, p50, p99, queue=False))
+    assert sum(wait > asking for wait in waits) <= 20
+    assert sum(wait > in_line for wait in waits) > 50, "who asks again waits longer"
+
+
+@pytest.mark.parametrize("hold_ms", [40, 75])
+def test_busy_share_matches_a_queue_that_drops_no_jobs(hold_ms):
+    found = decided("busy_share", arrivals_per_s=8, work_mean_ms=hold_ms)
+    jobs = list(Setting(hold_ms=hold_ms, **LONG).jobs())
+    Pool(slots=1_000, ttl_ms=10**9, budget_ms=0, queue=True, jitter=lambda _: 0).run(jobs)
+    waited = sum(job.started_ms > job.arrival_ms for job in jobs)
+    assert waited / len(jobs) == pytest.approx(found, rel=0.05)
+
+
+@pytest.mark.parametrize("hold_ms", [130, 170])
+def test_the_wait_limit_prevents_pool_exhaustion(hold_ms):
+    """Under overload, at most a tenth of the workers wait. A longer limit ties up more."""
+    numbers = {"arrivals_per_s": 8, "work_mean_ms": hold_ms, "work_p99_ms": 5 * hold_ms}
+    limit = decided("wait_limit_ms", pool=40, caller_deadline_ms=60_000, **numbers)
+    assert limit < 60_000 - 5 * hold_ms
+    setting = LONG | {"workers": 40, "hold_ms": hold_ms}
+    assert contend(budget_ms=limit, **setting).waiting <= 4
+    assert contend(budget_ms=3 * limit, **setting).waiting > 4
+
+
+def test_waiting_up_to_the_limit_still_meets_the_callers_deadline():
+    chance, sigma = random.Random(2), math.log(4) / 2.326
+    numbers = {"work_p50_ms": 75, "work_p99_ms": 300, "final_write_p99_ms": 50}
+    limit = decided("wait_limit_ms", caller_deadline_ms=1_000, **numbers)
+    jobs = [
+        Job(100 * number, round(chance.lognormvariate(math.log(75), sigma)))
+        for number in range(20_000)
+    ]
+    Pool(
+        slots=99, ttl_ms=10**9, budget_ms=limit, queue=False, jitter=lambda _: chance.random()
+    ).run(jobs)
+    done = [job for job in jobs if job.started_ms is not None]
+    assert max(job.started_ms - job.arrival_ms for job in done) > limit - 20, (
+        "some had to wait that long"
+    )
+    assert sum(job.finished_ms + 50 - job.arrival_ms > 1_000 for job in done) < len(done) / 100
+
+
+@pytest.mark.parametrize("limit_ms", [100, 500, 1_650, 10_000])
+def test_retry_count_within_the_wait_limit_matches_the_formula(limit_ms):
+    """The lock is always busy. The count is a whole number, so it may be off by one."""
+    chance = random.Random(4)
+    found = decided("retry_attempts", caller_deadline_ms=limit_ms + 10, work_p99_ms=10)
+    jobs = [Job(0, 10**9), *(Job(1, 1) for _ in range(3_000))]
+    Pool(
+        slots=9_999, ttl_ms=10**9, budget_ms=limit_ms, queue=False, jitter=lambda _: chance.random()
+    ).run(jobs)
+    pauses = sum(job.attempts - 1 for job in jobs[1:]) / 3_000
+    assert pauses == pytest.approx(found, abs=1)
+
+
+def tries_until_one_wins(load, duration):
+    """Everybody reads a version, works, and writes if it is the same still; else again."""
+    chance, version, done, tried = random.Random(3), 0, 0, 0
+    coming = [(chance.expovariate(load), None)]
+    while done < 40_000:
+        now, read = heappop(coming)
+        if read is None:
+            heappush(coming, (now + chance.expovariate(load), None))
+        else:
+            tried += 1
+            if read == version:
+                version, done = version + 1, done + 1
+                continue
+        heappush(coming, (now + duration(chance), version))
+    return tried / done
+
+
+@pytest.mark.parametrize("load", [0.1, 0.3, 0.6])
+def test_optimistic_locking_attempts_match_the_formula(load):
+    found = decided("optimistic_attempts", "D04", arrivals_per_s=load * 10, work_mean_ms=100)
+    assert tries_until_one_wins(load, lambda _: 1) == pytest.approx(found, rel=0.05)
+    assert 1 < tries_until_one_wins(load, lambda chance: chance.expovariate(1)) < found
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("spread", [0, 1])
+@pytest.mark.parametrize("load", [0.1, 0.5, 0.9])
+@pytest.mark.parametrize(("hold_ms", "least", "most"), [(50, 2, 14), (1_000, 1, 2)])
+def test_retrying_waits_longer_than_queueing(hold_ms, least, most, load, spread):
+    """Backoff leaves the lock idle, which matters most when hold times are short."""
+    setting = LONG | {
+        "hold_ms": hold_ms,
+        "arrivals_per_s": load * 1_000 / hold_ms,
+        "seconds": 8 * hold_ms / load,
+        "spread": spread,
+    }
+    asking = contend(budget_ms=600_000, **setting).waits.mean
+    assert least < asking / contend(queue=True, **setting).waits.mean < most
+
+
+def test_the_queue_formula_does_not_cover_saturation_or_retries():
+    assert mean_wait_ms(8, 125) is None, "at a load of 1 the line only grows"
+    line, retries = (
+        contend(hold_ms=75, **LONG, **policy)
+        for policy in ({"queue": True}, {"budget_ms": 600_000})
+    )
+    assert retries.waits.mean > 1.5 * line.waits.mean, "the lock is free, and they are all asleep"
+
+
+# -- the report ------------------------------------------------------------------------------------
+
+
+def test_a_longer_retry_budget_starves_unrelated_requests():
+    runs = [contend(hold_ms=110, budget_ms=budget) for budget in (0, 500, 2_000, 10_000)]
+    assert [run.gave_up for run in runs] == sorted((run.gave_up for run in runs), reverse=True)
+    assert [run.waiting for run in runs] == sorted(run.waiting for run in runs)
+    assert runs[0].other_waits.p95 == 0 and runs[-1].other_waits.p95 > 1_000
+    assert contend(hold_ms=110, queue=True).other_waits.p95 == 0
+
+
+def test_the_result_is_deterministic_and_summarized():
+    found = contend(hold_ms=110, budget_ms=10_000)
+    contend.__globals__["_run"].cache_clear()
+    again = contend(hold_ms=110, budget_ms=10_000)
+    assert found == again and found is not again
+    assert str(found).startswith("Utilization: 88%. Of 480 requests for the lock, 478 completed")
+    assert "6.0 of 8 workers were waiting" in str(found)
+    assert "The lock is overloaded." in str(contend(hold_ms=150))
+    assert "The lease expired during" in str(contend(hold_ms=300))
+    assert "lock never waited" in str(contend(budget_ms=0))
+
+
+def test_every_request_is_accounted_for_and_the_pool_size_is_respected():
+    for policy in ({"budget_ms": 0}, {"budget_ms": 3_000}, {"queue": True}):
+        found = contend(hold_ms=140, workers=4, **policy)
+        assert found.arrivals == found.done + found.gave_up == 480
+        assert max(map(sum, found.busy)) <= 4
+        assert all(min(both) >= 0 for both in found.busy)
+
+
+@pytest.mark.parametrize(
+    ("setting", "part"),
+    [
+        ({"budget_ms": None}, "budget_ms=None: the retry budget must be a number"),
+        ({"budget_ms": float("inf")}, "the retry budget must be a number from 0 to 600,000"),
+        ({"budget_ms": -1}, "0 means fail fast"),
+        ({"arrivals_per_s": 0}, "the arrival rate must be a number from 0.01 to 100 per second."),
+        ({"hold_ms": "100"}, "hold_ms='100': the mean hold time must be a number"),
+        ({"workers": True}, "the pool size must be a number from 1"),
+        ({"retries": 5}, "no setting 'retries'. Use: arrivals_per_s, hold_ms, budget_ms, "),
+    ],
+)
+def test_an_invalid_setting_gives_a_clear_error(setting, part):
+    with pytest.raises(LabkitError) as error:
+        contend(**setting)
+    assert part in str(error.value)

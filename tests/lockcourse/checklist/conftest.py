@@ -1,0 +1,66 @@
+"""Shared fixtures for the checklist's tests."""
+
+from contextlib import suppress
+
+import pytest
+
+from locklab.servers import running
+from tests.lockcourse.checklist.brokers import aws
+from tests.lockcourse.checklist.running import (
+    Database,
+    mariadb_database,
+    postgresql_database,
+    sqlite_database,
+)
+
+
+@pytest.fixture(scope="session")
+def amazon():
+    """The URL of the S3 and SQS emulator."""
+    with aws() as address:
+        yield address
+
+
+@pytest.fixture(scope="module")
+def one_redis():
+    with running() as server:
+        yield server
+
+
+@pytest.fixture
+def redis_server(one_redis):
+    """An empty, real Redis server."""
+    one_redis.client().flushdb()
+    return one_redis
+
+
+@pytest.fixture
+def real(tmp_path):
+    """Create a real database from SQL statements: `real("MariaDB", "CREATE TABLE ...")`."""
+    made = []
+
+    def make(name, *statements):
+        dsn, connect = {
+            "SQLite": lambda: sqlite_database(tmp_path / f"{len(made)}.sqlite"),
+            "PostgreSQL": postgresql_database,
+            "MariaDB": mariadb_database,
+        }[name]()
+
+        def connected(**more):
+            made.append(connect(**more))
+            return made[-1]
+
+        def execute(sql):
+            cursor = asked.cursor()
+            cursor.execute(sql)
+            return cursor
+
+        asked = connected()
+        for statement in statements:
+            execute(statement)
+        return Database(dsn, execute, connected)
+
+    yield make
+    for connection in made:
+        with suppress(Exception):  # a test may have closed it
+            connection.close()

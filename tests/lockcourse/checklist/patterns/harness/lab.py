@@ -1,0 +1,142 @@
+"""A pattern's code in one language, with the database, Redis and folder that it runs against."""
+
+import atexit
+import functools
+import shutil
+import tempfile
+from contextlib import ExitStack, closing
+from pathlib import Path
+
+import fakeredis
+import redis
+
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.texts import load_text
+from locklab.servers import running
+from tests.lockcourse.checklist.patterns.harness.databases import open_database
+from tests.lockcourse.checklist.patterns.harness.php_runtime import PhpRuntime
+from tests.lockcourse.checklist.patterns.harness.python_runtime import PythonRuntime
+from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule, Scheduler, sweep
+
+START_TIME = 1_800_000_000.0
+
+
+class Violation(AssertionError):
+    """A case's check failed, as opposed to an error in the code or the harness."""
+
+
+@functools.cache
+def redis_url():
+    stack = ExitStack()
+    atexit.register(stack.close)
+    return stack.enter_context(running("started")).url
+
+
+class Lab(ExitStack):
+    """Implements `scenario.Lab`. `edit` is an (old, new) replacement in the code and schema."""
+
+    #: The PHP to run, instead of the current one.
+    php = None
+
+    def __init__(self, pattern, case, language="python", database="", edit=("", "")):
+        super().__init__()
+        self.case = case
+        self.language = language
+        self.database = database
+        self.contract = load_text(pattern).transaction if case.wrap_in_transaction else "none"
+        codes = [render(pattern, language, database, case.variant, case.constants)]
+        for companion in case.companions:
+            codes.append(render(companion, language, database, after=codes))
+        self.sources = [code.source.replace(*edit) for code in codes]
+        self.schema = "".join(code.schema for code in codes).replace(*edit)
+        root = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="locklab-pattern-")))
+        self.folder = root.resolve() / "files"
+        self.db = self.enter_context(closing(open_database(database, root))) if database else None
+        if self.db:
+            self.db.load(self.schema)
+        if language == "python":
+            self.redis = fakeredis.FakeRedis(server=fakeredis.FakeServer(), decode_responses=True)
+        else:
+            self.redis = redis.Redis.from_url(redis_url(), decode_responses=True)
+        self.callback(self.redis.close)
+        self.runtimes = {}
+
+    @property
+    def redis_settings(self):
+        """How a PHP worker connects to Redis."""
+        settings = self.redis.connection_pool.connection_kwargs
+        return {key: settings.get(key) for key in ("path", "host", "port", "password", "db")}
+
+    def redis_client(self):
+        """A Python worker's client."""
+        return redis.Redis(connection_pool=self.redis.connection_pool)
+
+    def runtime(self, name):
+        if name not in self.runtimes:
+            runtime = PythonRuntime(self) if self.language == "python" else PhpRuntime(self)
+            self.runtimes[name] = self.enter_context(closing(runtime))
+        self.runtimes[name].connect()
+        return self.runtimes[name]
+
+    def sql(self, statement):
+        return self.db.sql(statement)
+
+    def value(self, query):
+        return self.sql(query)[0][0]
+
+    def advance(self, seconds):
+        self.now += seconds
+        for key in self.redis.keys("*"):
+            if (remaining := self.redis.pttl(key)) >= 0:
+                self.redis.pexpire(key, remaining - round(seconds * 1000))
+
+    def _reset(self):
+        self.state, self.results = {}, {}
+        self.effects, self.trace = [], []
+        self.crashed = self.paused = False
+        self.now = START_TIME
+        self.progress = 0
+        self.redis.flushdb()
+        shutil.rmtree(self.folder, ignore_errors=True)
+        self.folder.mkdir()
+        if self.case.changes_schema:
+            self.db.load(self.schema)
+        elif self.db:
+            self.db.empty()
+        if self.case.setup:
+            self.case.setup(self)
+
+    def run(self, function=None, schedule=None):
+        """Run and check one schedule from a fresh state. By default, the workers run serially."""
+        self._reset()
+        self.schedule = schedule or Schedule(self.case.workers)
+        scheduler = Scheduler(self)
+        try:
+            scheduler.run(self.case, function or self.worker, self.schedule)
+            if any(runtime.in_transaction() for runtime in self.runtimes.values()):
+                raise RuntimeError("A worker left its transaction open")
+            try:
+                self.outcome = self.case.check(self)
+            except AssertionError as error:
+                raise Violation(str(error)) from error
+        except BaseException as error:
+            error.add_note("\n".join(map(str, [self.schedule, *self.trace[:60]])))
+            scheduler.abort()
+            raise
+        return scheduler
+
+    def in_callers_transaction(self, worker):
+        return worker.transaction(lambda: self.case.worker(worker))
+
+    @property
+    def worker(self):
+        return self.in_callers_transaction if self.contract == "requires" else self.case.worker
+
+    def check_schedules(self, function=None, thorough=False):
+        """Check concurrent and serial runs, crashes with a retry, and pauses past a lease."""
+        kinds = ["switch", "alternate", "late crash"]
+        kinds += ["crash"] if thorough else []
+        kinds += ["pause"] if self.case.expire else []
+        sweep(self, function or self.worker, kinds, thorough)
+        if self.contract == "joins" and not function:
+            sweep(self, self.in_callers_transaction, kinds if thorough else ["switch"], thorough)

@@ -1,0 +1,110 @@
+"""Run a pattern's PHP code in a real process, by exchanging JSON lines with driver.php."""
+
+import json
+import re
+import subprocess
+from pathlib import Path
+
+from lockcourse.checklist.code.scenario import CodeError
+from tests.php_stacks import current_php
+
+ARGUMENTS = [
+    "-ddisplay_errors=stderr",
+    "-dzend.exception_ignore_args=1",  # or an exception keeps gates.php's statements open
+    "-ddisable_functions=sleep,usleep,time,microtime,hrtime",  # gates.php redefines them
+    str(Path(__file__).with_name("driver.php")),
+]
+
+
+class Misuse(AssertionError):
+    """The code used Laravel in a way that loses data after a lost connection. See laravel.php."""
+
+
+class PhpRuntime:
+    db = object()
+    redis = object()
+
+    def __init__(self, lab):
+        self.lab = lab
+        self.worker = None
+        self.connected = False
+        self.objects = []
+        command = [lab.php or current_php(), *ARGUMENTS, lab.language]
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        self.process = subprocess.Popen(command, text=True, **pipes)
+
+    def _encode(self, value):
+        if value is self.db or value is self.redis:
+            return {"@": "db" if value is self.db else "redis"}
+        if isinstance(value, Path):
+            return str(value)
+        self.objects.append(value)
+        return {"@": "closure" if callable(value) else "object", "id": len(self.objects) - 1}
+
+    def _send(self, *message):
+        self.process.stdin.write(json.dumps([self.lab.now, *message], default=self._encode) + "\n")
+        self.process.stdin.flush()
+
+    def _request(self, *message):
+        """Send a request, and serve PHP's own requests until its result arrives."""
+        self._send(*message)
+        while True:
+            line = self.process.stdout.readline()
+            if not line.startswith("["):
+                self.connected = False
+                raise RuntimeError(f"PHP ended or printed {line!r}. See its error output.")
+            kind, *arguments = json.loads(line)
+            if kind == "return":
+                return arguments[0]
+            if kind == "throw":
+                raise CodeError(*arguments)
+            if kind == "misuse":
+                raise Misuse(*arguments)
+            handler = self._invoke if kind == "invoke" else getattr(self.worker, kind)
+            try:
+                self._send("return", handler(*arguments))
+            except CodeError as error:
+                self._send("throw", error.name, error.message)
+
+    def _invoke(self, index, method, arguments):
+        name = re.sub("[A-Z]", lambda match: "_" + match[0].lower(), method)
+        return getattr(self.objects[index], name)(*arguments)
+
+    def connect(self):
+        if not self.connected:
+            redis = self.lab.redis_settings
+            db = self.lab.db
+            self.session = self._request(
+                "connect", self.lab.sources, redis, db and db.pdo, db and db.session_query
+            )
+            self.connected = True
+
+    def call(self, function, *arguments):
+        name = re.sub("_(.)", lambda match: match[1].upper(), function)
+        takes_connection = rf"function {name}\(\s*\\(PDO|Redis) "
+        if not re.search(takes_connection, "".join(self.lab.sources)):  # it uses Laravel's facades
+            arguments = [item for item in arguments if item not in (self.db, self.redis)]
+        return self._request("call", name, arguments)
+
+    def exception(self, name, message):
+        return CodeError(name, message)
+
+    def sql(self, statement):
+        return [tuple(row) for row in self._request("sql", statement)]
+
+    def control(self, verb):
+        self._request("control", "beginTransaction" if verb == "begin" else verb)
+
+    def in_transaction(self):
+        return self.connected and self.lab.db and self._request("inTransaction")
+
+    def echo(self, text):
+        return self._request("echo", text)
+
+    def disconnect(self):
+        if self.connected:
+            self.connected = False
+            self._request("crash")
+
+    def close(self):
+        self.process.communicate(timeout=30)

@@ -1,0 +1,103 @@
+"""Patterns that are recommended together work in one program and one transaction."""
+
+import re
+
+import pytest
+
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.scenario import Case, CodeError
+from lockcourse.checklist.code.texts import load_text
+from lockcourse.checklist.model import catalogue
+from tests.lockcourse.checklist.patterns.harness.catalogue import stack_parameters
+from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
+
+DEFINITION = re.compile(r"^(?:(?:function|def|class|const|CREATE TABLE) |(?=\w+ = ))(\w+)", re.M)
+#: The function that opens the transaction, and its arguments before the callback.
+ENTRY_POINTS = {
+    "transaction": ("retry_transaction", ""),
+    "serializable_transaction": ("run_serializable", ""),
+    "pessimistic_locking": ("with_locked_teams", "[1], "),
+    "request_token": ("submit_once", "1, '5f2c9a41d07be386', 'buy', "),
+    "no_overlap": ("book_room", "'booking_1', 1, 10, 12, "),
+}
+#: A scenario's callback would wrap database errors, which a retry loop must see unchanged.
+HANDLERS = {
+    "python": """
+def handle_order(db):
+    %s(db, %slambda: process_once(db, 'order_1', lambda: add_to_outbox(db, 'receipt')))
+""",
+    "php": """
+function handleOrder(\\PDO $db) {
+    %s($db, %sfn () => processOnce($db, 'order_1', fn () => addToOutbox($db, 'receipt')));
+}""",
+    "laravel": """
+function handleOrder() {
+    %s(%sfn () => processOnce('order_1', fn () => addToOutbox('receipt')));
+}""",
+}
+PARENT_ROWS = {"pessimistic_locking": "teams VALUES (1, 1)", "no_overlap": "rooms VALUES (1)"}
+each_stack = pytest.mark.parametrize("language, database", stack_parameters("idempotent_consumer"))
+
+
+@pytest.mark.parametrize("language", ["python", "php", "laravel"])
+def test_companions_define_different_names(language):
+    model = catalogue()
+    for main, pattern in model.patterns.items():
+        companions = {use.pattern for need in pattern.needs for use in model.uses[need]}
+        codes, defined = [], set()
+        for key in [main, *sorted(companions - {main})]:
+            code = render(key, language, next(iter(load_text(key).databases), ""), after=codes)
+            names = set(DEFINITION.findall(code.source + code.schema))
+            assert not names & defined, f"{key} as a companion of {main}"
+            codes.append(code)
+            defined |= names
+
+
+@each_stack
+@pytest.mark.parametrize("pattern", ENTRY_POINTS)
+def test_operation_id_and_outbox_join_the_callback(pattern, language, database):
+    function, arguments = ENTRY_POINTS[pattern]
+    if language != "python":
+        function = re.sub(r"_(.)", lambda match: match[1].upper(), function)
+
+    def setup(lab):
+        if pattern in PARENT_ROWS:
+            lab.sql(f"INSERT INTO {PARENT_ROWS[pattern]}")
+
+    def check(lab):
+        assert lab.sql("SELECT payload FROM outbox") == [("receipt",)]
+
+    waits = "WAIT_SECONDS" in render(pattern, language, database).constants
+    case = Case(
+        "combined",
+        lambda worker: worker.call("handle_order", worker.db),
+        check,
+        setup,
+        constants={"WAIT_SECONDS": 60} if waits else {},
+        companions=["idempotent_consumer", "transactional_outbox"],
+    )
+    with Lab(pattern, case, language, database) as lab:
+        lab.sources[-1] += HANDLERS[language] % (function, arguments)
+        lab.run()
+        before_commit = sum(step[0] == "A" and step[1] == "sql" for step in lab.trace) - 1
+        lab.run(schedule=Schedule("AB", before_commit))
+        lab.run(schedule=Schedule("AB", before_commit - 1, "late crash"))
+        assert lab.crashed
+
+
+@each_stack
+def test_retry_of_a_rejected_order_is_not_reported_as_a_duplicate(language, database):
+    def buy(worker):
+        def take_stock():
+            return worker.call("take_stock", worker.db, 1, 1)
+
+        with pytest.raises(CodeError, match="OperationRejected"):
+            worker.call("process_once", worker.db, "order_1", take_stock)
+
+    def check(lab):
+        assert not lab.sql("SELECT * FROM processed_events")
+
+    case = Case("sold_out", buy, check, companions=["idempotent_consumer"])
+    with Lab("conditional_update", case, language, database) as lab:
+        lab.run()

@@ -1,0 +1,70 @@
+"""Every pattern's folder is complete, and its code is valid both as stored and as rendered."""
+
+import itertools
+import subprocess
+import sys
+
+import pytest
+
+from lockcourse.checklist.code.folders import PATTERNS, languages
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.texts import load_text
+from lockcourse.checklist.model import catalogue
+from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    scenario,
+    selected_patterns,
+    stacks,
+)
+from tests.requirements import ROOT
+
+MAX_EXCERPT_LINES = 18
+each_pattern = pytest.mark.parametrize("pattern", selected_patterns())
+
+
+def renderings(pattern):
+    for stack, variant in itertools.product(stacks(pattern), load_text(pattern).variants):
+        yield (*stack, variant), render(pattern, *stack, variant)
+
+
+@each_pattern
+def test_folder_is_complete(pattern):
+    assert {"python", "php"} <= set(languages(pattern))
+    assert {mutant.language for mutant in scenario(pattern)["MUTANTS"]} == set(languages(pattern))
+    assert (ROOT / "notebooks" / f"{load_text(pattern).chapter}.ipynb").exists()
+    for key, code in renderings(pattern):
+        assert 0 < len(code.excerpt.splitlines()) <= MAX_EXCERPT_LINES, key
+        assert "excerpt" not in code.source + code.schema, key
+        assert max(map(len, code.source.splitlines())) <= 100, key
+
+
+@each_pattern
+def test_conditions_use_known_facts_and_values(pattern):
+    model = catalogue()
+    known = {name: set(fact.choices) for name, fact in model.facts.items()}
+    known["framework"] = known["stack_framework"]
+    known["database"] = known["stack_database"]
+    known["loser"] = {use.loser for uses in model.uses.values() for use in uses} - {"configurable"}
+    known["loser"] |= {loser.action for loser in model.losers}
+    text = load_text(pattern)
+    assert set(text.limits_if_unmet) <= set(model.patterns[pattern].needs)
+    assert set(text.equivalents) <= known["framework"]
+    for entry in [*text.losers, *text.steps, *text.notes]:
+        for fact, values in entry.when.items():
+            assert fact in known, f"questions.toml has no fact {fact!r}: {entry.text}"
+            assert set(values) <= known[fact], f"Unknown value of {fact}: {entry.text}"
+
+
+def test_rendered_python_has_no_undefined_or_unused_names(tmp_path):
+    for pattern in selected_patterns():
+        for key, code in renderings(pattern):
+            if key[0] == "python":
+                (tmp_path / f"{pattern}_{'_'.join(key)}.py").write_text(code.source, "utf-8")
+    command = [sys.executable, "-m", "ruff", "check", "--isolated", "--select=F,E4", "."]
+    subprocess.run(command, cwd=tmp_path, check=True)
+
+
+@each_pattern
+@pytest.mark.needs("php")
+def test_stored_php_is_valid(pattern):
+    for file in (PATTERNS / pattern).glob("*.php"):
+        subprocess.run(["php", "-n", "-l", file], check=True)

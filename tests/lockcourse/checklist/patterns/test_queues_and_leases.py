@@ -1,0 +1,219 @@
+"""Sequential behaviour of the queue, lock and lease patterns that their scenarios do not reach."""
+
+import pytest
+
+from lockcourse.checklist.code.scenario import Case, CodeError
+from tests.lockcourse.checklist.patterns.harness.catalogue import marks, stack_parameters
+from tests.lockcourse.checklist.patterns.harness.lab import Lab
+
+
+def each_stack(pattern):
+    return pytest.mark.parametrize("language, database", stack_parameters(pattern))
+
+
+def run(pattern, steps, language, database, **options):
+    """Run `steps(call, worker)` as one worker. `call` supplies the connection."""
+
+    def work(worker):
+        client = worker.redis if options.get("variant") == "redis" else worker.db
+        steps(lambda name, *arguments: worker.call(name, client, *arguments), worker)
+
+    case = Case("steps", work, lambda lab: "", workers="A", **options)
+    with Lab(pattern, case, language, database) as lab:
+        lab.run()
+
+
+def fail(*arguments):
+    raise CodeError("RuntimeException", "The work failed.")
+
+
+@each_stack("skip_locked")
+def test_failing_task_is_kept_and_does_not_block_the_queue(language, database):
+    def steps(call, worker):
+        worker.sql("INSERT INTO tasks (payload) VALUES ('a'), ('b')")
+        with pytest.raises(CodeError, match="work failed"):
+            call("process_next_task", fail)
+        processed = []
+        while call("process_next_task", processed.append):
+            pass
+        assert processed == ["b", "a"]
+
+    run("skip_locked", steps, language, database)
+
+
+@each_stack("job_claim")
+def test_failing_job_is_retried_five_times_and_then_listed(language, database):
+    def steps(call, worker):
+        with pytest.raises(CodeError, match="work failed"):
+            call("run_claimed", "a", lambda: 1, fail)
+        assert call("run_claimed", "A", lambda: 1, lambda result: None) == "done"
+        assert call("abandoned_claims") == []
+        worker.sql("UPDATE job_claims SET expires_at = 0")
+        for _ in range(4):
+            assert (call("abandoned_claims"), call("failed_claims")) == (["a"], [])
+            with pytest.raises(CodeError, match="work failed"):
+                call("run_claimed", "a", fail, fail)
+            worker.sql("UPDATE job_claims SET expires_at = 0")
+        assert (call("abandoned_claims"), call("failed_claims")) == ([], ["a"])
+
+    run("job_claim", steps, language, database)
+
+
+@each_stack("per_key_queue")
+def test_queue_keeps_order_despite_gaps_duplicates_and_failures(language, database):
+    def steps(call, worker):
+        call("enqueue_job", "numbered", "n2", "", 2)
+        assert not call("run_next_job", "numbered", fail)
+        worker.transaction(lambda: call("enqueue_job", "numbered", "n1", "", 1))
+        for operation_id in ("x", "X", "x"):
+            call("enqueue_job", "plain", operation_id, "")
+        with pytest.raises(CodeError, match="work failed"):
+            call("run_next_job", "numbered", fail)
+        processed = []
+        for key in sorted(call("pending_keys")):
+            while call("run_next_job", key, lambda _, name: processed.append(name)):
+                pass
+        assert processed == ["n1", "n2", "x", "X"]
+
+    run("per_key_queue", steps, language, database)
+
+
+@each_stack("once_per_time_slot")
+def test_missed_and_failed_slots_are_caught_up(language, database):
+    def steps(call, worker):
+        now, slots = int(worker.lab.now), []
+        worker.sql(f"INSERT INTO job_schedules VALUES ('billing', {now - 7200})")
+        with pytest.raises(CodeError, match="work failed"):
+            call("run_due_slots", "billing", fail)
+        call("run_due_slots", "billing", slots.append)
+        assert slots == [now - 7200, now - 3600, now]
+
+    run("once_per_time_slot", steps, language, database)
+
+
+@each_stack("fenced_lease")
+def test_slot_runs_once_under_a_lease_and_released_token_is_rejected(language, database):
+    def steps(call, worker):
+        worker.sql(f"INSERT INTO job_schedules VALUES ('job', {int(worker.lab.now)})")
+        tokens = []
+
+        def work(token):
+            if slot := call("due_slot", "job"):
+                tokens.append(token)
+                call("fenced_write", "job", token, lambda: call("record_slot", "job", slot))
+
+        for _ in range(2):
+            assert call("run_with_lease", "job", work)
+        assert tokens == [1]
+        with pytest.raises(CodeError, match="was lost"):
+            call("fenced_write", "job", 2, fail)
+
+    run("fenced_lease", steps, language, database, companions=["once_per_time_slot"])
+
+
+@each_stack("locked_migration")
+def test_schema_changes_apply_once_and_in_order(language, database):
+    def steps(call, worker):
+        first = {"create": "CREATE TABLE things (id INT)"}
+        call("migrate", first)
+        call("migrate", first | {"alter": "ALTER TABLE things ADD size INT"})
+        assert worker.sql("SELECT size FROM things") == []
+
+    run("locked_migration", steps, language, database)
+
+
+@each_stack("advisory_lock")
+def test_uncommitted_work_does_not_outlive_the_lock(language, database):
+    def steps(call, worker):
+        def work():
+            worker.runtime.control("begin")
+            worker.sql("INSERT INTO reports VALUES ('daily')")
+
+        with pytest.raises(CodeError, match="did not commit"):
+            call("run_locked", "long name " * 30, work)
+        assert worker.sql("SELECT name FROM reports") == []
+
+    run("advisory_lock", steps, language, database)
+
+
+@each_stack("semaphore")
+@pytest.mark.parametrize("variant, slot", [("table", "slot"), ("redis", "redis_slot")])
+def test_only_its_holder_releases_a_slot(language, database, variant, slot):
+    def steps(call, worker):
+        if variant == "table":
+            worker.sql("INSERT INTO semaphore_slots (name, slot) VALUES ('s', 1)")
+        assert call(f"acquire_{slot}", "s", "a")
+        call(f"release_{slot}", "s", "b")
+        assert not call(f"acquire_{slot}", "s", "b")
+        call(f"release_{slot}", "s", "a")
+        assert call(f"acquire_{slot}", "s", "b")
+        assert not call(f"acquire_{slot}", "s", "a")
+
+    constants = {"SLOTS": 1} if variant == "redis" else {}
+    run("semaphore", steps, language, database, variant=variant, constants=constants)
+
+
+@each_stack("reservation")
+def test_refund_stays_final_after_restocking(language, database):
+    def steps(call, worker):
+        worker.sql("INSERT INTO inventory VALUES (1, 1)")
+        call("reserve", "a", 1, 1)
+        worker.sql("UPDATE reservations SET expires_at = 0")
+        assert call("reserve", "b", 1, 1) == "held"
+        outcomes = []
+        for _ in range(2):
+            assert call("confirm_reservation", "a", 1, outcomes.append) == "refund"
+            assert call("confirm_reservation", "b", 1, outcomes.append) == "confirmed"
+            worker.sql("UPDATE inventory SET available = 5")
+        assert outcomes == ["refund", "confirmed"]
+
+    run("reservation", steps, language, database)
+
+
+@each_stack("deferred_deletion")
+def test_released_asset_is_deleted_only_after_the_grace_period(language, database):
+    def steps(call, worker):
+        worker.sql("INSERT INTO assets (id) VALUES (1)")
+        call("use_asset", 1, "post")
+        call("retire_asset", 1)
+        call("release_asset", 1, "post")
+        call("purge_assets", fail)
+        worker.sql("UPDATE assets SET delete_after = 0")
+        deleted = []
+        call("purge_assets", deleted.append)
+        assert deleted == [1]
+
+    run("deferred_deletion", steps, language, database)
+
+
+@pytest.mark.parametrize(
+    "language", [pytest.param(name, marks=marks(name, "mysql")) for name in ("python", "php")]
+)
+@pytest.mark.parametrize("setting", ["read_only", "super_read_only"])
+def test_read_only_server_rejects_an_administrator(language, setting):
+    """This changes a global setting, so it uses MySQL, which is always private to the process."""
+
+    def steps(call, worker):
+        worker.sql(f"SET GLOBAL {setting} = ON")
+        try:
+            with pytest.raises(CodeError, match="Reconnect to the primary"):
+                call("write_on_primary", fail)
+        finally:
+            worker.sql("SET GLOBAL read_only = OFF")
+
+    run("single_primary", steps, language, "mysql")
+
+
+@each_stack("fenced_lease")
+def test_stale_holder_can_neither_write_nor_release_after_a_takeover(language, database):
+    def steps(call, worker):
+        def work(token):
+            worker.sql("UPDATE leases SET expires_at = 1")
+            assert call("acquire_lease", "job") == token + 1
+            call("fenced_write", "job", token, fail)
+
+        with pytest.raises(CodeError, match="was lost"):
+            call("run_with_lease", "job", work)
+        assert call("fenced_write", "job", 2, lambda: "written") == "written"
+
+    run("fenced_lease", steps, language, database)

@@ -1,0 +1,79 @@
+"""The `locklab explore` commands that the checklist prints pass on the patterns' own PHP code."""
+
+import argparse
+import shlex
+import tomllib
+from pathlib import Path
+
+import pytest
+
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.texts import load_text
+from locklab.__main__ import main
+from locklab.command import explore_options
+from locklab.command.invariants import parse_invariant
+from tests.lockcourse.checklist.patterns.harness.catalogue import databases, selected_patterns
+
+WORKERS = tomllib.loads(Path(__file__).with_name("verify_workers.toml").read_text("utf-8"))
+PATTERNS = [pattern for pattern in selected_patterns() if load_text(pattern).verify.options]
+#: These run in the full tier, without PostgreSQL. All other combinations run weekly.
+REPRESENTATIVE = {"conditional_update", "idempotency_key", "redis_lock"}
+PRELUDE = """
+$n = getenv('LABKIT_WORKER') === 'A' ? 1 : 2;
+$redis = new Redis();
+$redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));
+if ($driver = getenv('DB_CONNECTION')) {
+    $db = new PDO("$driver:host=" . getenv('DB_HOST') . ';port=' . getenv('DB_PORT') . ';dbname='
+        . getenv('DB_DATABASE'), getenv('DB_USERNAME'), getenv('DB_PASSWORD'));
+}
+function post($body, ...$headers) {
+    $headers[] = 'Content-Type: text/plain';
+    $request = ['http' => ['method' => 'POST', 'content' => $body, 'header' => $headers]];
+    return @file_get_contents(getenv('API_URL'), false, stream_context_create($request))
+        ?: throw new RuntimeException('No reply.');
+}
+"""
+
+
+def arguments(pattern, database):
+    return shlex.split(load_text(pattern).verify.command("php", database))[2:]
+
+
+def runs():
+    for pattern in PATTERNS:
+        for database in sorted(set(databases(pattern)) - {"sqlite", "mariadb"}):
+            is_primary = database != "postgresql"
+            marks = [
+                pytest.mark.needs("php", "virtual-time", *filter(None, [database])),
+                pytest.mark.slow
+                if is_primary and pattern in REPRESENTATIVE
+                else pytest.mark.weekly,
+            ]
+            yield pytest.param(pattern, database, "call", 0, marks=marks)
+            if is_primary and "bug" in WORKERS.get(pattern, {}):
+                yield pytest.param(pattern, database, "bug", 1, marks=marks)
+
+
+@pytest.mark.parametrize("pattern", PATTERNS)
+def test_command_parses_and_selects_the_readers_database(pattern):
+    assert pattern in WORKERS, "Add a worker to verify_workers.toml."
+    parser = argparse.ArgumentParser()
+    explore_options.add_to(parser)
+    for database in set(databases(pattern)) - {"sqlite"}:
+        options = parser.parse_args(arguments(pattern, database))
+        assert options.dialect == (database or None)
+        assert [parse_invariant(check) for check in options.check]
+
+
+@pytest.mark.parametrize("pattern, database, worker, exit_code", list(runs()))
+def test_command_gives_the_right_verdict(
+    pattern, database, worker, exit_code, tmp_path, monkeypatch
+):
+    text = load_text(pattern)
+    constants = {"WAIT_SECONDS": 0} if "wait limit to 0" in text.verify.text else {}
+    code = render(pattern, "php", database, constants=constants)
+    monkeypatch.chdir(tmp_path)
+    Path("worker.php").write_text(code.source + PRELUDE + WORKERS[pattern][worker])
+    Path("schema.sql").write_text(code.schema + WORKERS[pattern].get("seed", ""))
+    Path("reply.json").write_text('{"status": "ok"}')
+    assert main(["explore", *arguments(pattern, database)]) == exit_code

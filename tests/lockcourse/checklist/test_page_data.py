@@ -1,0 +1,157 @@
+"""The page's JavaScript gives the same results as Python."""
+
+import json
+import random
+import re
+import subprocess
+from dataclasses import asdict
+from itertools import product
+from pathlib import Path
+
+import pytest
+from prometheus_client import CollectorRegistry
+
+from lockcourse.checklist import Page
+from lockcourse.checklist.migration import migrate
+from lockcourse.checklist.migration.vocabulary import check, vocabulary
+from lockcourse.checklist.model import UNKNOWN, catalogue, deny, next_questions
+from lockcourse.checklist.review import form, review
+from lockcourse.checklist.search import search
+from lockcourse.checklist.view.document import link
+from lockcourse.checklist.view.markdown import pull_request
+from lockcourse.checklist.view.result import pattern_view, result_view
+from lockcourse.checklist.web.building import FOLDER, bundle, file, page
+from lockcourse.checklist.web.data import packed
+from locklab.locks.metrics import LockMetrics
+from tests.lockcourse.checklist.test_search import QUERIES, UNRELATED
+
+pytestmark = [pytest.mark.needs("node"), pytest.mark.slow]
+SAVED = Path(__file__).with_name("saved")
+
+
+def assert_same(javascript, python, inputs):
+    """Apply a JavaScript function and a Python function to each input, and compare."""
+    script = f"""{bundle(*map(str, sorted(FOLDER.glob("logic/*.js"))))}
+        await loadData("{packed()}");
+        console.log(JSON.stringify({json.dumps(inputs)}.map({javascript})));"""
+    command = ["node", "--input-type=module"]
+    process = subprocess.run(
+        command, input=script, capture_output=True, encoding="utf-8", check=False
+    )
+    assert process.returncode == 0, process.stderr[-2000:]
+    for given, result in zip(inputs, json.loads(process.stdout), strict=True):
+        assert result == json.loads(json.dumps(python(given), default=asdict)), given
+
+
+def current_answers(seed):
+    rng, answers = random.Random(seed), {}
+    while (screen := next_questions(answers)) and rng.random() < 0.95:
+        answers |= {fact.id: rng.choice([*fact.choices, UNKNOWN]) for fact in screen}
+    return answers
+
+
+def old_answers(seed):
+    rng, known = random.Random(seed), vocabulary()
+    answers = {key: rng.choice(values) for key, values in known["choices"].items()}
+    answers |= {key: rng.sample(values, 3) for key, values in known["lists"].items()}
+    answers |= {key: rng.choice([0, 0.5, 40, 900, 60_000, -1]) for key in known["numbers"]}
+    answers["confidence"] = {"goal": rng.choice(["measured", "invalid"])}
+    return {key: value for key, value in answers.items() if rng.random() < 0.7}
+
+
+def test_questions_results_denials_and_records():
+    typed = {"name": " <b>*Zoë*</b> & [x]\n#1", "because": "$5 | `a`"}
+    javascript = f"""(given) => {{
+        const answers = migrate(given), view = resultView(given);
+        return [
+            answers,
+            nextQuestions(answers),
+            view,
+            view.assumptions.map((one) => ({{...answers, ...denial(answers, one.fact)}})),
+            pullRequest(view, {json.dumps(typed)}, "decide.html#" + toFragment({{answers: given}})),
+        ];
+    }}"""
+
+    def python(given):
+        answers, view = migrate(given).answers, result_view(given)
+        denials = [deny(answers, one["fact"]) for one in view["assumptions"]]
+        record = pull_request(view, typed, link(given))
+        return [answers, next_questions(answers), view, denials, record]
+
+    inputs = [current_answers(seed) for seed in range(400)]
+    inputs += [check(old_answers(seed))[0] for seed in range(200)]
+    inputs.append({"problem": "stuck_lock", "double_run": "wasteful", "work_max_ms": 95_000})
+    assert_same(javascript, python, inputs)
+
+
+def test_invalid_answers_are_ignored_but_survive_in_the_link():
+    assert_same(
+        "(answers) => [checkAnswers(answers).valid, fromFragment(toFragment({answers})).answers]",
+        lambda answers: [check(answers)[0], answers],
+        [*map(old_answers, range(100)), {"constructor": "x", "goal": ["correct"], "name": 7}],
+    )
+
+
+def test_code_of_every_pattern():
+    stacks = [("laravel", "mysql"), ("django", "sqlite"), ("symfony", "postgresql")]
+    inputs = [
+        (pattern, {"stack_framework": framework, "stack_database": database})
+        for pattern, (framework, database) in product(catalogue().patterns, stacks)
+    ]
+    assert_same("(given) => patternView(...given)", lambda given: pattern_view(*given), inputs)
+
+
+def test_old_records_are_opened_and_saved_alike():
+    javascript = """(source) => {
+        const saved = writeRecord(fromFragment(toFragment(readRecord(source))));
+        return [saved, changedAdvice(saved.result, saved.history ?? [])];
+    }"""
+
+    def python(source):
+        opened = Page()
+        opened.load(source)
+        saved = json.loads(opened.record("pr").json)
+        del saved["result"]["answers_used"]
+        for key in opened.decision.record_fields:  # The page does not track controls.
+            saved["result"][key] = opened.decision.view["result"][key]
+        return [saved, opened.decision.changed_advice]
+
+    sources = [path.read_text("utf-8") for path in sorted(SAVED.glob("*.json"))]
+    for path in sorted(SAVED.glob("*.jsonl")):
+        sources += path.read_text("utf-8").splitlines()[:40]
+    assert_same(javascript, python, sources)
+
+
+def test_search():
+    synonyms = [text for pattern in catalogue().patterns.values() for text in pattern.synonyms]
+    assert_same("search", search, [*QUERIES, *UNRELATED, *synonyms, "constructor"])
+
+
+def test_review():
+    rng = random.Random(0)
+    inputs = [
+        {one.id: rng.choice([*one.choices, UNKNOWN]) for one in form().questions}
+        for _ in range(100)
+    ]
+    assert_same("reviewGaps", review, inputs)
+
+
+def test_page_stays_small():
+    assert len(page()) < 500_000
+
+
+@pytest.mark.needs("prometheus")
+def test_prometheus_accepts_the_alert_rules():
+    subprocess.run(["promtool", "check", "rules", FOLDER / "alerts.yml"], check=True)
+
+
+def test_alert_rules_use_existing_metrics():
+    registry = CollectorRegistry()
+    metrics = LockMetrics(registry)
+    metrics.answers.labels("x", "acquire", "busy").inc()
+    metrics.expired.labels("x").inc()
+    for histogram in (metrics.tries, metrics.held):
+        histogram.labels("x").observe(1)
+    exported = {sample.name for metric in registry.collect() for sample in metric.samples}
+    used = set(re.findall(r"\block_\w+", file("alerts.yml")))
+    assert used and used <= exported

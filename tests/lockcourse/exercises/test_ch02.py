@@ -1,0 +1,142 @@
+"""The acquire-and-release exercise in chapter 02, in Python and PHP."""
+
+import os
+import random
+import time
+import uuid
+
+import pytest
+from redis import WatchError
+
+from lockcourse.exercises import ch02
+from tests.notebooks.contents import block
+
+RELEASE = "return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('DEL', KEYS[1]) or 0"
+
+
+def acquire_with(new_token=lambda me: me.token(), *, ignore_reply=False, **options):
+    def acquire(me, key, ttl_ms):
+        token = new_token(me)
+        reply = me.redis.set(key, token, **{"nx": True, "px": ttl_ms, **options})
+        return token if reply or ignore_reply else None
+
+    return acquire
+
+
+def acquire_then_reset_ttl(me, key, ttl_ms):
+    token = acquire_with()(me, key, ttl_ms)
+    me.redis.pexpire(key, ttl_ms)
+    return token
+
+
+def release(me, key, token):
+    return me.redis.eval(RELEASE, 1, key, token)
+
+
+def release_with_watch(me, key, token):
+    with me.redis.pipeline() as pipe:
+        pipe.watch(key)
+        if pipe.get(key) != token:
+            return False
+        pipe.multi()
+        pipe.delete(key)
+        try:
+            return pipe.execute() == [1]
+        except WatchError:
+            return False
+
+
+@pytest.mark.parametrize("answer", [release, release_with_watch])
+def test_safe_answer_passes(answer):
+    mark = ch02.lock(acquire_with(lambda me: uuid.uuid4().hex), answer)
+    assert mark.solved, mark
+
+
+@pytest.mark.parametrize(
+    ("answer", "feedback"),
+    [
+        (lambda *_: None, "returned no token"),
+        (lambda *_: "token", "did not create"),
+        (acquire_with(px=None), "no TTL"),
+        (acquire_with(px=None, ex=ch02.TTL_MS), "2,500,000 ms"),
+        (acquire_with(nx=False), "only if it does not exist"),
+        (acquire_then_reset_ttl, "changed B's lock"),
+        (acquire_with(ignore_reply=True), "must return None"),
+        (acquire_with(lambda me: me.name), "same token"),
+        (acquire_with(lambda me: str(me.now())), "same token"),
+        (acquire_with(lambda me: str(time.time_ns())), "same token"),
+        (acquire_with(lambda me: random.randint(1, 100)), "too short"),
+        (acquire_with(lambda me: random.getrandbits(32)), "too short"),
+    ],
+)
+def test_wrong_acquire_is_explained(answer, feedback):
+    mark = ch02.lock(answer, release)
+    assert not mark.solved
+    assert feedback in mark.sentence
+
+
+@pytest.mark.parametrize(
+    ("answer", "feedback"),
+    [
+        (None, "Pass two functions"),
+        (lambda *_: True, "left its own lock"),
+        (lambda me, key, token: me.redis.delete(key), "deleted B's lock"),
+        (lambda me, key, token: me.redis.get(key) == token and me.redis.delete(key), "atomic"),
+        (lambda *args: release(*args) or True, "already expired"),
+        (lambda *args: release(*args) and None, "did not return True"),
+        (lambda *args: 1 / release(*args), "ZeroDivisionError"),
+    ],
+)
+def test_wrong_release_is_explained(answer, feedback):
+    mark = ch02.lock(acquire_with(), answer)
+    assert not mark.solved
+    assert feedback in mark.sentence
+
+
+@pytest.mark.slow
+@pytest.mark.needs("php")
+@pytest.mark.parametrize("functions", [["acquireLock"], ["acquireLock", "callRedis"]])
+def test_the_chapters_php_lock_passes(functions):
+    mark = ch02.lock("\n<?php\n" + "".join(block("02", f"function {name}") for name in functions))
+    assert mark.solved, mark
+
+
+@pytest.mark.slow
+@pytest.mark.needs("php")
+@pytest.mark.parametrize(
+    ("old", "new", "feedback"),
+    [
+        (", 'px' => $ttlMs", "", "no TTL"),
+        ("bin2hex(random_bytes(16))", "(string) getmypid()", "same token"),
+        ("bin2hex(random_bytes(16))", "(string) rand()", "too short"),
+        (" == ARGV[1]", "", "deleted B's lock"),
+        ("=== 1;", "===", "syntax error"),
+        ("function releaseLock", "function unlock", "releaseLock"),
+    ],
+)
+def test_wrong_php_is_explained(old, new, feedback):
+    mark = ch02.lock(block("02", "function acquireLock").replace(old, new))
+    assert not mark.solved
+    assert feedback in mark.sentence
+
+
+def test_missing_php_suggests_python(monkeypatch):
+    monkeypatch.setattr(ch02, "has_php", lambda: False)
+    mark = ch02.lock("<?php")
+    assert not mark.solved
+    assert "Answer in Python" in mark.sentence
+
+
+@pytest.mark.parametrize(
+    ("new_token", "warned"),
+    [
+        (lambda me: me.token(), False),
+        (lambda me: os.urandom(8).hex(), False),
+        (lambda me: str(uuid.uuid4()), False),
+        (lambda me: f"checkout-{random.randint(1, 9999)}-on-web-server", True),
+    ],
+)
+def test_only_tokens_that_barely_differ_get_a_warning(new_token, warned):
+    mark = ch02.lock(acquire_with(new_token), release)
+    assert mark.solved, mark
+    assert ("Warning" in mark.sentence) == warned

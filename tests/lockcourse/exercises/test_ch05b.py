@@ -1,0 +1,102 @@
+"""The graders of chapter 05b accept alternative solutions and reject unsafe ones."""
+
+import pytest
+
+from lockcourse.exercises import ch05b
+from lockcourse.questions.ch05b import QUESTIONS
+
+COUNT = "SELECT COUNT(*) FROM cards WHERE customer_id = {}"
+LOCK = "SELECT credit FROM customers WHERE id = {} FOR UPDATE"
+
+
+def test_predictions_agree_with_the_text():
+    assert [question.answer() for question in QUESTIONS.values()] == [2, 1]
+
+
+@pytest.mark.parametrize(
+    ("opening", "solved"),
+    [
+        (["BEGIN", "UPDATE customers SET credit = credit WHERE id = {}"], True),
+        (["BEGIN", "SELECT id FROM cards WHERE customer_id = {} ORDER BY id FOR UPDATE"], True),
+        (["BEGIN", "SELECT id FROM cards WHERE id = {} FOR UPDATE"], False),
+        (["BEGIN", "SELECT pg_advisory_lock({})"], False),
+        ([LOCK, "BEGIN"], False),
+        (["BEGIN", LOCK.format(1)], False),
+        (["BEGIN", LOCK.format("(SELECT MIN(id) FROM customers WHERE id = {})")], False),
+        (["BEGIN", LOCK.format("(SELECT id FROM customers WHERE id = {} FOR UPDATE)")], True),
+        (["BEGIN", COUNT, LOCK], False),
+        (["BEGIN ISOLATION LEVEL SERIALIZABLE"], False),
+    ],
+)
+def test_keep_one_card(opening, solved):
+    mark = ch05b.keep_one_card(remove_card_after(opening))
+    assert mark.solved is solved, mark
+
+
+def test_parent_lock_does_not_prevent_write_skew_at_postgresql_repeatable_read():
+    mark = ch05b.keep_one_card(remove_card_after(["BEGIN ISOLATION LEVEL REPEATABLE READ", LOCK]))
+    assert "A returned True; B returned True" in mark.sentence
+
+
+def remove_card_after(opening):
+    def remove_card(db, customer, card):
+        for sql in opening:
+            db.execute(sql.format(customer))
+        allowed = db.execute(COUNT.format(customer)).value > 1
+        if allowed:
+            db.execute("DELETE FROM cards WHERE id = ?", card)
+        db.execute("COMMIT")
+        return allowed
+
+    return remove_card
+
+
+@pytest.mark.parametrize(
+    ("rows_to_lock", "solved"),
+    [
+        pytest.param(lambda ids: sorted(ids, reverse=True), True, id="descending"),
+        pytest.param(lambda ids: ids, False, id="swallowed deadlock"),
+        pytest.param(lambda ids: [min(ids)], False, id="lower ID only"),
+        pytest.param(lambda ids: [max(ids)], False, id="higher ID only"),
+    ],
+)
+def test_transfer_credit(rows_to_lock, solved):
+    def transfer(db, sender, recipient, amount):
+        add = "UPDATE customers SET credit = credit + ? WHERE id = ?"
+        db.execute("BEGIN")
+        try:
+            for customer in rows_to_lock([sender, recipient]):
+                db.execute(LOCK.format(customer))
+        except db.OperationalError:
+            db.execute("ROLLBACK")
+            return False
+        allowed = db.execute("SELECT credit FROM customers WHERE id = ?", sender).value >= amount
+        if allowed:
+            db.execute(add, -amount, sender)
+            db.execute(add, amount, recipient)
+        db.execute("COMMIT")
+        return allowed
+
+    mark = ch05b.transfer_credit(transfer)
+    assert mark.solved is solved, mark
+
+
+@pytest.mark.parametrize(
+    ("lock_order", "feedback"), [(list, "leads to a deadlock"), (sorted, "to yourself")]
+)
+def test_transfer_that_writes_calculated_balances_is_shown_its_failure(lock_order, feedback):
+    def transfer(db, sender, recipient, amount):
+        save = "UPDATE customers SET credit = ? WHERE id = ?"
+        db.execute("BEGIN")
+        credit = {i: db.execute(LOCK.format(i)).value for i in lock_order([sender, recipient])}
+        allowed = credit[sender] >= amount
+        if allowed:
+            db.execute(save, credit[sender] - amount, sender)
+            db.execute(save, credit[recipient] + amount, recipient)
+        db.execute("COMMIT")
+        return allowed
+
+    mark = ch05b.transfer_credit(transfer)
+    assert not mark.solved
+    assert feedback in mark.sentence
+    assert mark.trace is not None

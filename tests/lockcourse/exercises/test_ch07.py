@@ -1,0 +1,65 @@
+"""The chapter 07 grader accepts different fixes and explains each typical mistake."""
+
+import uuid
+
+import pytest
+
+from lockcourse.exercises import ch07
+from locklab.stores import ServiceTimeout
+
+
+def answer(key="refund-{refund}", timeout="requeue", guard="state"):
+    def job(me, order, refund):
+        db, provider = me.shared.db, me.shared.provider
+        name = key.format(order=order, refund=refund, uuid=uuid.uuid4()) or None
+        done = "SELECT id FROM refunds WHERE id = ? AND state = 'done'"
+        claim = "UPDATE refunds SET state = 'sending' WHERE id = ? AND state = 'pending'"
+        if guard in ("state", "claim") and db.execute(done, refund).rows:
+            return "ack"
+        if guard == "claim" and not db.execute(claim, refund).rowcount:
+            return "requeue"
+        try:
+            if guard != "lookup" or not provider.find(name):
+                provider.send("refund 10", key=name)
+        except ServiceTimeout:
+            if timeout == "raise":
+                raise
+            if timeout != "ignore":
+                return timeout
+        db.execute("UPDATE refunds SET state = 'done' WHERE id = ?", refund)
+        return "ack"
+
+    return job
+
+
+def retry_then_assume_success(me, order, refund):
+    if answer()(me, order, refund) == "ack":
+        return "ack"
+    return answer(timeout="ignore")(me, order, refund)
+
+
+@pytest.mark.parametrize("job", [answer(), answer(timeout="raise", guard="lookup")])
+def test_correct_answers_pass(job):
+    mark = ch07.refund(job)
+    assert mark.solved, mark
+
+
+@pytest.mark.parametrize(
+    ("job", "feedback"),
+    [
+        (lambda me, order, refund: "ack", "runs alone"),
+        (lambda me, order, refund: "requeue", "runs alone"),
+        (answer(key=""), "received 20"),
+        (answer(key="{uuid}"), "received 20"),
+        (answer(key="{order}"), "different refunds"),
+        (answer(timeout="ack"), "is not 'done'"),
+        (answer(timeout="ignore"), "got 0"),
+        (answer(guard="claim"), "did not acknowledge"),
+        (answer(guard=None), "three days later"),
+        (retry_then_assume_success, "keeps timing out"),
+    ],
+)
+def test_mistakes_are_explained(job, feedback):
+    mark = ch07.refund(job)
+    assert not mark.solved
+    assert feedback in mark.sentence

@@ -1,0 +1,125 @@
+"""The final exercise accepts atomic sales and rejects designs that rely on a lock alone."""
+
+import contextlib
+
+import pytest
+import redis
+
+from lockcourse.exercises import ch10
+
+SELL = """if tonumber(redis.call('GET', 'stock')) > 0 then
+redis.call('DECR', 'stock') redis.call('RPUSH', 'orders', 'customer') end"""
+CONNECT = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));"
+
+
+def lua(me):
+    me.redis.eval(SELL, 0)
+
+
+def watch(me):
+    with me.redis.pipeline() as pipe, contextlib.suppress(redis.WatchError):
+        pipe.watch("stock")
+        if int(pipe.get("stock")) > 0:
+            pipe.multi()
+            pipe.decr("stock").rpush("orders", me.name).execute()
+
+
+def watch_with_retry(me):
+    def sell(pipe):
+        stock = int(pipe.get("stock"))
+        pipe.multi()
+        if stock > 0:
+            pipe.set("stock", stock - 1).rpush("orders", me.name)
+
+    me.redis.transaction(sell, "stock")
+
+
+def unconditional(me):
+    me.redis.pipeline().decr("stock").rpush("orders", me.name).execute()
+
+
+def multi_without_watch(me):
+    if int(me.redis.get("stock")) > 0:
+        unconditional(me)
+
+
+def decrement_first(me):
+    if me.redis.decr("stock") >= 0:
+        me.redis.rpush("orders", me.name)
+    else:
+        me.redis.incr("stock")
+
+
+def never_releases(me):
+    if me.redis.setnx("lock", me.name):
+        lua(me)
+
+
+def waits_for_expiry(me):
+    if me.redis.set("lock", me.name, nx=True, ex=10):
+        lua(me)
+
+
+def protects_only_the_last_item(me):
+    if int(me.redis.get("stock")) > 1:
+        unconditional(me)
+    else:
+        lua(me)
+
+
+def locked(sell, ttl):
+    def buy(me):
+        if me.redis.set("lock", me.token(), nx=True, ex=ttl):
+            try:
+                sell(me)
+            finally:
+                me.redis.delete("lock")
+
+    return buy
+
+
+@pytest.mark.parametrize("answer", [lua, watch, watch_with_retry, locked(lua, 10)])
+def test_correct_answers_pass(answer):
+    mark = ch10.flash_sale(answer)
+    assert mark.solved, mark
+
+
+@pytest.mark.parametrize(
+    ("answer", "feedback"),
+    [
+        (None, "Pass a Python function"),
+        (lambda me: None, "turned away"),
+        (lambda me: me.redis.incr("orders"), "must be a Redis list"),
+        (never_releases, "turned away"),
+        (waits_for_expiry, "release your lock"),
+        (protects_only_the_last_item, "not for three"),
+        (unconditional, "sold out"),
+        (multi_without_watch, "race condition"),
+        (decrement_first, "half done"),
+        (locked(multi_without_watch, 10), "pauses"),
+        (locked(multi_without_watch, 10**8), "pauses"),
+        (locked(multi_without_watch, None), "still blocked"),
+        (locked(lua, 10**8), "still blocked"),
+    ],
+)
+def test_wrong_answers_get_specific_feedback(answer, feedback):
+    mark = ch10.flash_sale(answer)
+    assert not mark.solved
+    assert feedback in mark.sentence
+
+
+@pytest.mark.slow
+@pytest.mark.needs("php")
+@pytest.mark.parametrize(
+    ("guard", "feedback"),
+    [
+        ("$r->watch('stock')", "no item is oversold"),
+        ("$r->setnx('lock', 'x')", "still blocked"),
+        ("$r->set('lock', bin2hex(random_bytes(16)), ['nx', 'ex' => 10])", "pauses"),
+    ],
+)
+def test_php_is_graded_the_same_way(guard, feedback):
+    sell = "if ($r->get('stock') > 0) $r->multi()->decr('stock')->rPush('orders', 'x')->exec();"
+    mark = ch10.flash_sale(f"{CONNECT} if ({guard}) {{ {sell} $r->del('lock'); }}")
+    assert feedback in mark.sentence
+    assert mark.solved == ("watch" in guard)

@@ -1,0 +1,70 @@
+"""The kit selects the right parts of a notebook and leaves the user's files alone."""
+
+import json
+import re
+import sys
+
+import pytest
+
+from lockcourse.kit.chapter import Chapter
+from lockcourse.kit.slides import slides
+from lockcourse.kit.timelines import rows
+from lockcourse.workbook.__main__ import main
+from lockcourse.workbook.files import WorkbookError
+from tests.notebooks.contents import NOTEBOOKS
+from tests.notebooks.listings import LISTINGS, called_functions, defined_functions
+from tests.project.source import ROOT
+
+
+def test_notes_run_from_one_quotation_to_the_next():
+    outline = "## One <!-- Two checkouts -->\nBody\nNote: Advice\n## Two <!-- A first fix -->\n"
+    first, second = slides(Chapter(NOTEBOOKS[0]), outline)
+    assert first.body.strip() == "Body"
+    assert "Advice" in first.notes and "Starbucks" in first.notes
+    assert "DECRBY" not in first.notes and "DECRBY" in second.notes
+
+
+def test_notes_keep_the_listing_that_their_prose_introduces():
+    (slide,) = slides(Chapter(NOTEBOOKS[1]), "## Laravel <!-- In Laravel -->\n")
+    prose, _, rest = slide.notes.partition("<details>")
+    assert prose.strip().endswith("affected rows:")
+    assert "->decrement(" in rest.partition("</details>")[0]
+
+
+@pytest.mark.parametrize("quote", ["no such code", "explore("])
+def test_a_missing_or_ambiguous_quotation_names_the_outline(quote):
+    with pytest.raises(WorkbookError, match=r"outlines/00\.jinja"):
+        Chapter(NOTEBOOKS[0]).output(quote)
+
+
+def test_the_handout_prints_every_function_that_its_code_calls():
+    template = (ROOT / "lockcourse/kit/templates/handout.html").read_text("utf-8")
+    chapters = {chapter.number: chapter for chapter in map(Chapter, NOTEBOOKS)}
+    code = "\n".join(
+        chapters[number].php(name)
+        for number, names in re.findall(r'call pattern\(".*?", "(\w+)", (\[.*?\])', template)
+        for name in json.loads(names)
+    )
+    ours = {name for listing in LISTINGS for name in defined_functions(listing)}
+    assert "callRedis" in called_functions(code) & ours <= set(defined_functions(code))
+
+
+def test_a_long_timeline_is_split_into_rows():
+    first, second = rows(Chapter(NOTEBOOKS[2]).output("replay(buy,")["image/svg+xml"])
+    assert first.top + first.height < second.top
+    assert first.steps[-1].text == "A runs DEL lock:credit"
+    assert (second.steps[0].number, second.steps[0].x) == (8, first.steps[0].x)
+
+
+@pytest.mark.parametrize("target", [".", "index.html"])
+def test_other_files_are_not_overwritten(target, tmp_path, capsys):
+    (tmp_path / "index.html").write_text("mine")
+    assert main(["kit", str(tmp_path / target)]) == 1
+    assert "Choose a" in capsys.readouterr().err
+    assert [path.read_text() for path in tmp_path.iterdir()] == ["mine"]
+
+
+def test_a_missing_package_gives_the_install_command(tmp_path, capsys, monkeypatch):
+    monkeypatch.setitem(sys.modules, "sphinx_revealjs", None)
+    assert main(["kit", str(tmp_path)]) == 1
+    assert "locklab[workbook,servers,kit]" in capsys.readouterr().err

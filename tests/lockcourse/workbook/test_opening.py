@@ -1,0 +1,90 @@
+"""Which program `python -m lockcourse.workbook` starts, and with which options."""
+
+import os
+import runpy
+import sys
+from pathlib import Path
+
+import pytest
+
+from lockcourse.workbook import opening
+from lockcourse.workbook.__main__ import main
+from locklab.command import screen
+
+
+@pytest.fixture
+def became(tmp_path, monkeypatch) -> list[str]:
+    """Create a project folder, and record the program that is started and its options."""
+    for folder in ("notebooks", "my-notebooks"):
+        (tmp_path / folder).mkdir()
+    for name in ("02-second.ipynb", "01-first.ipynb"):
+        (tmp_path / "notebooks" / name).write_text('{"cells": []}')
+    (tmp_path / "lab.py").touch()
+    (tmp_path / "lockcourse" / "workbook").mkdir(parents=True)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(sys, "argv", ["lockcourse.workbook"])
+    monkeypatch.setenv("JUPYTER_PATH", "")
+    program: list[str] = []
+
+    def run_module(name: str, **_: object) -> None:
+        program.extend([name, *sys.argv[1:]])
+
+    monkeypatch.setattr(runpy, "run_module", run_module)
+    return program
+
+
+def test_readers_get_their_copy_before_jupyter_opens_it(became, tmp_path):
+    assert main(["open"]) == 0
+    assert became[0] == "jupyterlab"
+    assert f"--ServerApp.root_dir={tmp_path}" in became
+    assert "--LabApp.default_url=/lab/tree/my-notebooks/01-first.ipynb" in became
+    assert (tmp_path / "my-notebooks" / "01-first.ipynb").exists()
+
+
+def test_jupyter_notebook_opens_the_same_copy(became):
+    assert main(["open", "--notebook"]) == 0
+    assert became[0] == "notebook"
+    assert "--JupyterNotebookApp.default_url=/notebooks/my-notebooks/01-first.ipynb" in became
+
+
+def test_the_originals_are_opened_with_a_warning_and_nothing_is_copied(became, tmp_path, capsys):
+    assert main(["open", "--originals"]) == 0
+    assert "may conflict with updates" in capsys.readouterr().out
+    assert "--LabApp.default_url=/lab/tree/notebooks/01-first.ipynb" in became
+    assert list((tmp_path / "my-notebooks").iterdir()) == []
+
+
+def test_opening_the_originals_outside_the_project_is_an_error(
+    became, tmp_path, monkeypatch, capsys
+):
+    monkeypatch.chdir(tmp_path / "my-notebooks")
+    assert main(["open", "--originals"]) == 1
+    assert "Run this in the project folder" in capsys.readouterr().err
+    assert became == []
+
+
+@pytest.mark.parametrize(
+    ("display", "wayland", "linux", "opens"),
+    [
+        ("", "", True, False),
+        (":0", "", True, True),
+        ("", "wayland-0", True, True),
+        ("", "", False, True),
+    ],
+)
+def test_a_browser_is_opened_only_where_there_is_a_desktop(
+    monkeypatch, display, wayland, linux, opens
+):
+    monkeypatch.setenv("DISPLAY", display)
+    monkeypatch.setenv("WAYLAND_DISPLAY", wayland)
+    monkeypatch.setattr(screen, "ON_LINUX", linux)
+    assert ("--no-browser" not in opening.jupyter_options(Path("notebooks"))) == opens
+
+
+@pytest.mark.skipif(os.name == "nt", reason="Windows has no root user")
+@pytest.mark.parametrize("user", [0, 1000])
+def test_jupyter_may_run_as_root_and_listens_only_on_localhost(monkeypatch, user):
+    monkeypatch.setattr(os, "geteuid", lambda: user)
+    options = opening.jupyter_options(Path("notebooks"))
+    assert ("--allow-root" in options) == (user == 0)
+    assert "--ServerApp.ip=127.0.0.1" in options

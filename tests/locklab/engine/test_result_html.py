@@ -1,0 +1,87 @@
+"""How verdicts and marks are displayed in a notebook."""
+
+import html
+import re
+
+import pytest
+
+from labkit import explore, mutual_exclusion, only_the_owner_releases
+from lockcourse.exercises.marking import Criterion, Mark, mark_fix
+
+
+def unchecked_release(me):
+    if me.redis.set("<i>lock", me.name, nx=True, px=100):
+        me.redis.delete("<i>lock")
+
+
+def visible_text(result):
+    """The text that remains when all markup and styles are stripped."""
+    markup = re.sub(r"<br>|<summary.*?</summary>", "\n", result._repr_html_())
+    return html.unescape(re.sub(r"<[^>]*>", "", markup))
+
+
+@pytest.mark.parametrize(
+    ("arguments", "label"),
+    [
+        ({"check": only_the_owner_releases, "pauses": 0}, "✓ PASSED:"),
+        ({"check": only_the_owner_releases}, "✗ FAILED:"),
+        ({"check": only_the_owner_releases, "states_max": 2}, "? UNDECIDED:"),
+        ({"check": mutual_exclusion}, "? UNDECIDED:"),
+    ],
+)
+def test_html_has_a_status_symbol_and_the_whole_escaped_report(arguments, label):
+    result = explore(unchecked_release, **arguments)
+    assert visible_text(result).startswith(label)
+    assert visible_text(result) == f"{label[0]} {result}"
+
+
+def test_a_failing_mark_carries_the_folded_counterexample():
+    criterion = Criterion("The release is unsafe.", {"check": only_the_owner_releases})
+    mark = mark_fix(unchecked_release, [criterion], "Correct.")
+    assert str(mark.trace.schedule) == "A t B A"
+    assert '"A t B A" (t = time passes)' in mark.sentence
+    assert visible_text(mark) == f"✗ Not solved yet: {mark.sentence}\n{mark.trace.steps_text}"
+    assert " ".join(repr(mark).split()).count(mark.trace.broken) == 1
+    assert "<details>" in mark._repr_html_()
+
+
+def test_a_solved_mark_without_a_trace_has_nothing_to_unfold():
+    mark = Mark(True, "<b> is escaped.")
+    assert visible_text(mark) == "✓ Solved: <b> is escaped."
+    assert "<details" not in mark._repr_html_()
+
+
+@pytest.mark.parametrize(
+    ("worker", "check", "hint"),
+    [
+        (lambda me: me.redis.get("lock"), lambda lab: None, "does not change any data"),
+        (lambda me: me.redis.set("lock", 1), only_the_owner_releases, "never releases its lock"),
+        (unchecked_release, mutual_exclusion, "never reaches the block"),
+    ],
+)
+def test_an_undecided_search_becomes_a_hint(worker, check, hint):
+    mark = mark_fix(worker, [Criterion("Wrong.", {"check": check})], "Correct.")
+    assert not mark.solved
+    assert hint in mark.sentence
+
+
+def test_a_solved_mark_counts_the_schedules_of_every_criterion():
+    criteria = [
+        Criterion("Wrong.", {"check": lambda lab: None, "workers": workers})
+        for workers in ("AB", "ABC")
+    ]
+    mark = mark_fix(lambda me: me.redis.incr("n"), criteria, "Correct.")
+    assert mark.sentence == "Correct. The invariant holds in all 8 schedules."
+
+
+def test_a_mark_does_not_ask_the_learner_to_change_the_bounds():
+    def worker(me):
+        me.redis.set("seen", 1, px=50)
+        if me.redis.set("lock", me.name, nx=True, px=100):
+            with me.critical_section():
+                me.sleep(0.06)
+
+    criterion = Criterion("Wrong.", {"check": mutual_exclusion, "faults": "-"})
+    assert mark_fix(worker, [criterion], "Correct.").sentence == (
+        "Wrong.\nWith a longer pause, the invariant is violated by A A- t A t B B."
+    )

@@ -1,0 +1,75 @@
+"""State that workers keep in files rules out "holds"; logs, caches and private files do not."""
+
+import pytest
+
+from locklab import explore, process
+from locklab.programs.isolation import seccomp
+from tests.locklab.programs.python_program import command, search
+
+pytestmark = pytest.mark.skipif(bool(seccomp.unavailable()), reason="needs seccomp")
+
+COUNTER = """
+n = int(open({0!r}).read()) if os.path.exists({0!r}) else 0
+open("next", "w").write(str(n + 1))
+os.rename("next", {0!r})
+"""
+HARMLESS = """
+os.makedirs("storage/views", exist_ok=True)
+open("storage/journal", "a").write("started")
+if not os.path.exists("storage/views/home.php"):
+    open("storage/views/next", "w").write("<?php")
+    os.rename("storage/views/next", "storage/views/home.php")
+open(os.devnull, "w")
+name = os.urandom(16).hex()
+open(name, "w").write("private")
+incr()
+os.remove(name)
+"""
+
+
+@pytest.fixture(autouse=True)
+def in_empty_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def two_workers(code):
+    return explore(process(command(code), real_time=True), check=lambda lab: None, pauses=0)
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        COUNTER.format("state"),
+        "if not os.path.exists('state'): incr(); open('state', 'a')",
+        "os.makedirs('state'); os.rmdir('state')",
+        "open('state', 'a').write('sent'); open('state').read()",
+    ],
+    ids=["counter", "marker", "lock directory", "log that is read"],
+)
+def test_a_shared_file_is_named(code):
+    result = search(code)
+    assert result.verdict == "undecided"
+    assert result.cause.details == {"files": "state"}
+
+
+def test_generated_code_that_keeps_changing_is_state():
+    assert two_workers(COUNTER.format("n.php")).cause.details == {"files": "n.php"}
+
+
+def test_logs_compiled_caches_and_private_files_are_harmless():
+    result = two_workers(HARMLESS)
+    assert result.verdict == "holds within bounds" and not result.raised
+
+
+def test_seeding_does_not_make_random_directory_names_collide():
+    result = two_workers("name = os.urandom(16).hex(); os.mkdir(name); incr(); os.rmdir(name)")
+    assert result.verdict == "holds within bounds" and not result.raised
+
+
+def test_a_file_can_be_ignored():
+    assert search("open('a.pdf', 'w')", ignore_files=["*.pdf"]).verdict == "holds within bounds"
+
+
+def test_the_report_says_when_files_cannot_be_observed(monkeypatch):
+    monkeypatch.setattr(seccomp, "unavailable", lambda: "no seccomp")
+    assert "cannot be detected here (no seccomp)" in str(search(""))

@@ -1,0 +1,62 @@
+"""What a program learns about its server and connection, and idle subscriptions."""
+
+import pytest
+
+from locklab import explore, replay
+from tests.locklab.engine.programs import anything
+
+pytestmark = pytest.mark.needs("php")
+LISTEN = r"""
+$listener = fsockopen(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));
+fwrite($listener, "*2\r\n\$10\r\nPSUBSCRIBE\r\n\$2\r\ns*\r\n");
+fread($listener, 100);
+"""
+
+
+@pytest.mark.parametrize(
+    ("code", "is_idle"),
+    [
+        (LISTEN + "$redis->publish('other', 'x');", True),
+        (LISTEN + """$redis->eval("redis.pcall('PUBLISH', 'stop', 1)");""", False),
+        ("$redis->publish('stop', 'x');" + LISTEN, False),
+    ],
+    ids=["another channel", "from a script", "published first"],
+)
+def test_a_subscription_must_stay_idle(php, code, is_idle):
+    result = explore(php("$redis->incr('n');" + code), check=anything)
+    assert result.verdict == ("holds within bounds" if is_idle else "undecided")
+    assert is_idle or '"PUBLISH stop" could reach' in result.undecided
+
+
+def test_client_list_rules_out_holds(php):
+    worker = php("if (count($redis->client('list')) > 1) $redis->set('n', 9); $redis->incr('n');")
+    assert explore(worker, check=lambda lab: None, pauses=0).cause.reason == "client_list"
+
+
+@pytest.mark.needs("virtual-time")
+@pytest.mark.parametrize(
+    ("other", "reason"),
+    [(["GET", "k"], None), (["EXISTS", "n"], "parallel_reads"), (["DEL", "k"], "simulation_error")],
+)
+def test_commands_on_two_connections_at_once(php, other, reason):
+    worker = php(rf"""
+        $open = fn() => fsockopen(getenv('REDIS_HOST'), getenv('REDIS_PORT'));
+        [$one, $two] = [$open(), $open()];
+        fwrite($two, "*2\r\n\${len(other[0])}\r\n{other[0]}\r\n$1\r\n{other[1]}\r\n");
+        fwrite($one, "*2\r\n$3\r\nGET\r\n$1\r\nn\r\n");
+        fgets($one); fgets($two); $redis->incr('n');
+    """)
+    cause = explore(worker, check=lambda lab: None, pauses=0).cause
+    assert (cause and cause.reason) == reason
+
+
+def test_info_and_client_list_describe_the_server_and_the_connection(php):
+    def setup(lab):
+        lab.server = "redis 8.4"
+
+    worker = php(
+        "$redis->client('setname', 'me');"
+        "$redis->set($redis->client('list')[0]['name'], $redis->info()['redis_version']);"
+    )
+    assert "SET me 7.0.0" in str(replay({"A": worker}, "A"))
+    assert "SET me 8.4.0" in str(replay({"A": worker}, "A", setup=setup))

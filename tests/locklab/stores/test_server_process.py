@@ -1,0 +1,87 @@
+"""A private database server exits with Python, even if Python is killed."""
+
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.locklab.servers.test_launcher import KILL, ROOT, alive, wait_until
+
+START = """
+import signal
+signal.signal(signal.SIGINT, signal.default_int_handler)  # Background jobs ignore it.
+from locklab.stores.{}.server import {} as started
+server = started()
+print(server.process.pid, server.log, flush=True)
+import time
+time.sleep(60)
+"""
+
+
+@pytest.mark.server
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="signals as on Unix")
+@pytest.mark.parametrize(
+    "number",
+    [signal.SIGINT, KILL],  # Ctrl-C, and a signal that Python cannot handle
+)
+@pytest.mark.parametrize(
+    "which",
+    [
+        pytest.param(("mysql", "mariadb_server"), marks=pytest.mark.needs("mariadb")),
+        pytest.param(("postgresql", "database_server"), marks=pytest.mark.needs("postgresql")),
+    ],
+)
+def test_the_server_exits_with_python(which, number):
+    process = subprocess.Popen(
+        [sys.executable, "-c", START.format(*which)],
+        cwd=ROOT,
+        text=True,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+    )
+    pid, log = process.stdout.readline().split()
+    assert alive(int(pid)) and Path(log).exists()
+    process.send_signal(number)
+    process.wait(timeout=20)
+    wait_until(lambda: not alive(int(pid)) and not Path(log).parent.exists())
+
+
+KILLED_EARLY = """
+import os, signal
+from locklab.stores.{} import server
+def kill(*arguments):
+    print(*arguments, sep="\\n", flush=True)
+    os.kill(os.getpid(), signal.SIGKILL)
+{}
+"""
+
+
+@pytest.mark.server
+@pytest.mark.skipif(sys.platform == "win32", reason="signals as on Unix")
+@pytest.mark.parametrize(
+    "which",
+    [
+        pytest.param(
+            (
+                "mysql",
+                "server.launcher.launch = lambda _, socket: kill(socket.parent)\n"
+                "server.start_private_server(server.installation.find('MariaDB'))",
+            ),
+            marks=pytest.mark.needs("mariadb"),
+        ),
+        pytest.param(
+            ("postgresql", "server.unprivileged_user = kill; server._start_private_server()"),
+            marks=pytest.mark.needs("postgresql"),
+        ),
+    ],
+    ids=lambda which: which[0],
+)
+def test_the_folder_is_removed_if_python_is_killed_before_the_server_starts(which):
+    command = [sys.executable, "-c", KILLED_EARLY.format(*which)]
+    killed = subprocess.run(command, cwd=ROOT, text=True, capture_output=True)
+    folder = Path(killed.stdout.strip())
+    assert folder.name.startswith("labkit-"), killed.stderr
+    wait_until(lambda: not folder.exists())
