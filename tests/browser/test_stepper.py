@@ -55,7 +55,7 @@ def field(opened, name):
     return opened.page.get_by_label(name, exact=True)
 
 
-def says(opened, text):
+def expect_text(opened, text):
     opened.page.get_by_role("status").filter(has_text=text).wait_for()
 
 
@@ -73,22 +73,22 @@ def test_click_undo_paste_hint(scheduler):
         button(opened, name).click()
     shows(opened, "A A t")
     button(opened, "Hint").click()
-    says(opened, "A violation is 2 steps away: B A. Start with B: SET lock")
+    expect_text(opened, "A violation is 2 steps away: B A. Start with B: SET lock")
     opened.screenshot("stepper-hint")
     button(opened, "Undo").click()
     shows(opened, "A A")
     field(opened, "Schedule").fill("AAtBA")
     field(opened, "Schedule").press("Enter")
-    says(opened, "That took 5 steps, the fewest possible.")
+    expect_text(opened, "That took 5 steps, the fewest possible.")
     shows(opened, "A A t B A")
     opened.screenshot("stepper-broken")
     field(opened, "Schedule").fill("A A t t t")
     field(opened, "Schedule").press("Enter")
-    says(opened, 'Step 4, "t", is not possible after A A t: no key has a TTL')
+    expect_text(opened, 'Step 4, "t", is not possible after A A t: no key has a TTL')
     button(opened, "B: ").click()
     shows(opened, "A A t B A B")
     button(opened, "Counts").click()
-    says(opened, "schedules violate the invariant (2 workers, 1 pause, 1 lost reply")
+    expect_text(opened, "schedules violate the invariant (2 workers, 1 pause, 1 lost reply")
     button(opened, "Restart").click()
     shows(opened, "")
     for _ in "AAtB":
@@ -111,7 +111,7 @@ def test_with_the_keyboard_only(scheduler):
     page.keyboard.press("Shift+Tab")
     page.keyboard.press("Enter")
     shows(opened, "A B B A")
-    says(opened, "both in the critical section. That took 4 steps, the fewest possible.")
+    expect_text(opened, "both in the critical section. That took 4 steps, the fewest possible.")
     for _ in range(10):  # back to the toolbar
         page.keyboard.press("Shift+Tab")
         if page.evaluate("document.activeElement.textContent") == "Undo":
@@ -126,13 +126,13 @@ def test_presenter_mode_plays_one_step_per_keystroke(scheduler):
     field(opened, "Keys").click()
     opened.page.keyboard.type("aatba", delay=5)
     shows(opened, "A A t B A")
-    says(opened, "That took 5 steps, the fewest possible.")
+    expect_text(opened, "That took 5 steps, the fewest possible.")
     opened.page.keyboard.press("Backspace")
     opened.page.keyboard.press("Backspace")
     shows(opened, "A A t")
     opened.screenshot("stepper-room")
     opened.page.keyboard.press("h")
-    says(opened, "A violation is 2 steps away: B A.")
+    expect_text(opened, "A violation is 2 steps away: B A.")
     opened.screenshot("stepper-room-hint")
     size = button(opened, "[a] A: DEL lock").evaluate("one => getComputedStyle(one).fontSize")
     assert size == "18px"
@@ -140,7 +140,7 @@ def test_presenter_mode_plays_one_step_per_keystroke(scheduler):
 
 def test_the_server_is_revealed_on_demand(scheduler):
     opened = scheduler(SCHEDULER.format(settings=', schedule="A A~", hide="server"'))
-    says(opened, "server. Click Reveal")
+    expect_text(opened, "server. Click Reveal")
     opened.page.get_by_text("(no reply)").first.wait_for()
     assert opened.page.get_by_text("(no reply)").count() == 1
     opened.screenshot("stepper-hidden")

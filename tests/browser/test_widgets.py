@@ -21,16 +21,16 @@ OUTPUTS = ".jp-OutputArea-output"
 
 def answer_the_quiz(page):
     """Merge all six with the keyboard; then think again about one, with the mouse."""
-    said = page.get_by_role("status").filter(has_text="You said")
+    output = page.get_by_role("status").filter(has_text="You said")
     page.get_by_role("radio", name="merge it", exact=True).first.focus()
     for _ in range(6):
         for key in ("Space", "Tab", "Tab"):  # each of the two choices is a stop of its own
             page.keyboard.press(key)
-    said.wait_for()
-    assert said.get_by_text("You said: merge it").count() == 6
-    assert said.get_by_text("✓").count() == sum(snippet.safe for snippet in CLOSING)
+    output.wait_for()
+    assert output.get_by_text("You said: merge it").count() == 6
+    assert output.get_by_text("✓").count() == sum(snippet.safe for snippet in CLOSING)
     page.get_by_role("radio", name="do not merge it").first.check()
-    said.get_by_text("✓ Build the nightly report").wait_for()
+    output.get_by_text("✓ Build the nightly report").wait_for()
 
 
 def move_the_contention(page):

@@ -233,7 +233,7 @@ SECOND = {
 
 @pytest.mark.parametrize("database", SECOND)
 def test_a_second_insert_of_a_key_waits_for_the_first_transaction(database, real):
-    there, (patience, insert, told) = (
+    there, (patience, insert, replies) = (
         real(database, "CREATE TABLE t (k INTEGER PRIMARY KEY)"),
         SECOND[database],
     )
@@ -241,7 +241,7 @@ def test_a_second_insert_of_a_key_waits_for_the_first_transaction(database, real
     one.execute("BEGIN")
     one.execute("INSERT INTO t VALUES (7)")
     other.execute(patience)
-    with pytest.raises(Exception, match=told):
+    with pytest.raises(Exception, match=replies):
         other.execute(insert)
 
 
@@ -253,10 +253,10 @@ def test_postgresql_now_is_constant_within_a_transaction(real):
 
 
 def test_postgresql_logs_statements_with_their_duration(real):
-    connection, said = real("PostgreSQL").connect(), []
-    connection.add_notice_handler(lambda notice: said.append(notice.message_primary))
+    connection, output = real("PostgreSQL").connect(), []
+    connection.add_notice_handler(lambda notice: output.append(notice.message_primary))
     cursor = connection.cursor()
     cursor.execute("SET client_min_messages = log")
     cursor.execute("SET log_min_duration_statement = 0")
     cursor.execute("SELECT 7")
-    assert re.fullmatch(r"duration: [\d.]+ ms  statement: SELECT 7", said[-1])
+    assert re.fullmatch(r"duration: [\d.]+ ms  statement: SELECT 7", output[-1])

@@ -61,7 +61,7 @@ def address(server):
 
 
 @pytest.fixture
-def said(server, tmp_path):
+def output(server, tmp_path):
     """Return a function that runs PHP code against an empty server and parses its JSON output."""
     server.client().flushdb()
 
@@ -81,10 +81,10 @@ def said(server, tmp_path):
     return run
 
 
-def test_phpredis_throws_after_a_lost_reply_and_does_not_retry(said, server):
+def test_phpredis_throws_after_a_lost_reply_and_does_not_retry(output, server):
     with drop_reply(server, "SET") as line:
         assert (
-            said(
+            output(
                 """
             try { $redis->set("lock", "A", ["nx", "px" => 10000]); $told = "an answer"; }
             catch (RedisException $error) { $told = get_class($error); }
@@ -96,16 +96,16 @@ def test_phpredis_throws_after_a_lost_reply_and_does_not_retry(said, server):
     assert line.answers == ["OK"], "the server has heard it once"
 
 
-def test_phpredis_returns_false_on_an_error_and_sets_last_error(said):
-    assert said("""
+def test_phpredis_returns_false_on_an_error_and_sets_last_error(output):
+    assert output("""
         $redis->rPush("list", "x");
         $told = [$redis->get("list"), $redis->get("nothing"), $redis->getLastError() !== null];
         $redis->clearLastError();
         echo json_encode([...$told, $redis->getLastError()]);""") == [False, False, True, None]
 
 
-def test_symfony_stores_a_lock_for_300_seconds_and_then_shortens_it(said):
-    before, after = said(
+def test_symfony_stores_a_lock_for_300_seconds_and_then_shortens_it(output):
+    before, after = output(
         SYMFONY,
         """
         class Watched extends RedisStore {
@@ -122,8 +122,8 @@ def test_symfony_stores_a_lock_for_300_seconds_and_then_shortens_it(said):
     assert after <= 10 < 200 < before <= 300
 
 
-def test_symfony_locks_with_the_same_key_object_share_ownership(said):
-    assert said(
+def test_symfony_locks_with_the_same_key_object_share_ownership(output):
+    assert output(
         SYMFONY,
         """
         [$one, $two] = [new Lock($key, $store, 10.0), new Lock($key, $store, 10.0)];
@@ -133,8 +133,8 @@ def test_symfony_locks_with_the_same_key_object_share_ownership(said):
     ) == [True, True, True, False]
 
 
-def test_symfony_ignores_a_stale_release_and_releases_on_destruction(said, server):
-    assert said(
+def test_symfony_ignores_a_stale_release_and_releases_on_destruction(output, server):
+    assert output(
         SYMFONY,
         """
         $late = new Lock($key, $store, 10.0);
@@ -149,8 +149,8 @@ def test_symfony_ignores_a_stale_release_and_releases_on_destruction(said, serve
     ) == [True, True, 0]
 
 
-def test_a_laravel_lock_can_lack_a_ttl_polls_every_250_ms_and_can_be_forced(said):
-    assert said(
+def test_a_laravel_lock_can_lack_a_ttl_polls_every_250_ms_and_can_be_forced(output):
+    assert output(
         LARAVEL,
         """
         $lasting = new PhpRedisLock($redis, "lock", 0);
@@ -171,8 +171,8 @@ def test_a_laravel_lock_can_lack_a_ttl_polls_every_250_ms_and_can_be_forced(said
     ]
 
 
-def test_laravel_does_not_report_a_lease_that_expired_during_a_callback(said):
-    assert said(
+def test_laravel_does_not_report_a_lease_that_expired_during_a_callback(output):
+    assert output(
         LARAVEL,
         """
         $lock = new PhpRedisLock($redis, "lock", 10);
@@ -181,15 +181,15 @@ def test_laravel_does_not_report_a_lease_that_expired_during_a_callback(said):
     ) == ["done", False]
 
 
-def test_laravel_throws_after_a_lost_reply_and_the_orphaned_lock_blocks_a_retry(said, server):
+def test_laravel_throws_after_a_lost_reply_and_the_orphaned_lock_blocks_a_retry(output, server):
     take = """
         try { $told = (new PhpRedisLock($redis, "lock", 10))->get(); }
         catch (RedisException $error) { $told = "thrown"; }
         echo json_encode($told);"""
     with drop_reply(server, "SET") as line:
-        assert said(LARAVEL, take, line=line) == "thrown"
+        assert output(LARAVEL, take, line=line) == "thrown"
     assert line.answers == ["OK"]
-    assert said(LARAVEL, take) is False
+    assert output(LARAVEL, take) is False
 
 
 @pytest.mark.parametrize(
@@ -200,17 +200,17 @@ def test_laravel_throws_after_a_lost_reply_and_the_orphaned_lock_blocks_a_retry(
         ('set("n", 7)', 1),
     ],
 )
-def test_phpredis_reads_a_late_reply_after_a_timeout_in_eval_or_raw_command(said, command, reply):
+def test_phpredis_reads_a_late_reply_after_a_timeout_in_eval_or_raw_command(output, command, reply):
     code = f"""
         $timedOut = stalled($redis, fn () => $redis->{command});
         echo json_encode([$timedOut, $redis->incr("next")]);"""
-    assert said(STALLED, code) == [True, reply]
+    assert output(STALLED, code) == [True, reply]
 
 
 @pytest.mark.needs("php")
 @pytest.mark.parametrize("on_path", [False, True], ids=["current", "system"])
-def test_phpredis_selects_the_database_again_only_since_version_6(said, on_path):
-    major, *databases = said(
+def test_phpredis_selects_the_database_again_only_since_version_6(output, on_path):
+    major, *databases = output(
         STALLED,
         """
         $redis->select(1);
@@ -225,7 +225,7 @@ def test_phpredis_selects_the_database_again_only_since_version_6(said, on_path)
     assert [" db=1 " in info for info in databases] == [major >= 6] * 2
 
 
-def test_the_guides_fixed_lock_refuses_a_held_lock_after_a_timeout(said):
+def test_the_guides_fixed_lock_refuses_a_held_lock_after_a_timeout(output):
     lock, _, fix = blocks("php")
     fixed = lock[len("<?php") : lock.index("    public function release")] + fix + "}"
     code = """
@@ -235,11 +235,11 @@ def test_the_guides_fixed_lock_refuses_a_held_lock_after_a_timeout(said):
         $got = [stalled($redis, $lock->release(...))];
         foreach (["free", "held"] as $key) $got[] = (new RedisLock($redis, $key, 60000))->acquire();
         echo json_encode($got);"""
-    assert said(STALLED, fixed, code) == [True, True, False]
+    assert output(STALLED, fixed, code) == [True, True, False]
 
 
-def test_symfony_grants_a_held_lock_after_two_timeouts(said):
-    assert said(
+def test_symfony_grants_a_held_lock_after_two_timeouts(output):
+    assert output(
         SYMFONY,
         STALLED,
         """
@@ -257,9 +257,9 @@ def test_symfony_grants_a_held_lock_after_two_timeouts(said):
     ) == [True, True, True]
 
 
-def test_laravel_grants_a_held_lock_if_its_reconnect_also_fails(said):
+def test_laravel_grants_a_held_lock_if_its_reconnect_also_fails(output):
     """The connector stands for one whose SELECT or AUTH times out."""
-    assert said(
+    assert output(
         LARAVEL,
         STALLED,
         """
@@ -275,8 +275,8 @@ def test_laravel_grants_a_held_lock_if_its_reconnect_also_fails(said):
     ) == [True, False, True]
 
 
-def test_laravel_refresh_returns_false_for_a_lost_lock_or_with_a_serializer(said):
-    version, replies = said(
+def test_laravel_refresh_returns_false_for_a_lost_lock_or_with_a_serializer(output):
+    version, replies = output(
         LARAVEL,
         """
         require "Illuminate/autoload.php";

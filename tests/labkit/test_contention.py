@@ -17,8 +17,8 @@ def shown(widget):
 def test_the_sliders_are_saved_as_text():
     sliders = contention_sliders(hold_ms=110)
     bundle = sliders._repr_mimebundle_()
-    said = "contention sliders: arrivals_per_s 8, hold_ms 110, budget_ms 2000"
-    assert bundle["text/plain"] == repr(sliders) == said
+    output = "contention sliders: arrivals_per_s 8, hold_ms 110, budget_ms 2000"
+    assert bundle["text/plain"] == repr(sliders) == output
     assert "<svg" not in bundle["text/html"] and "Utilization: 88%." in bundle["text/html"]
 
 

@@ -30,8 +30,8 @@ def shown(widget):
 def test_the_sliders_are_saved_as_text(sliders):
     bundle = sliders._repr_mimebundle_()
     assert VIEW in bundle
-    said = "lease sliders: ttl_ms 300, pause_ms 600, work_ms 200, workers 2"
-    assert bundle["text/plain"] == repr(sliders) == said
+    output = "lease sliders: ttl_ms 300, pause_ms 600, work_ms 200, workers 2"
+    assert bundle["text/plain"] == repr(sliders) == output
     assert "<svg" not in bundle["text/html"]  # untrusted notebooks strip SVG markup
     assert "A and B from 301 to 501 ms" in bundle["text/html"]
     assert "Run this cell" in bundle["text/html"]

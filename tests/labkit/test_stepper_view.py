@@ -57,7 +57,7 @@ class Screen:
     def schedule(self):
         return self.named["Schedule"].value
 
-    def says(self, text):
+    def shows(self, text):
         return escape(text) in self.messages.value
 
 
@@ -88,11 +88,13 @@ def test_buttons_show_and_run_each_step():
     assert s.lines[0] == ["A: GET balance"] and s.lines[1] == ["B: SET lock B"]
     assert s.move("t").disabled and "no key has a TTL" in s.move("t").tooltip
     s.click("B")
-    assert s.schedule == "A B A B" and s.says("A and B are both in the critical section. That took")
-    assert s.says("took 4 steps, the fewest possible.")
+    assert s.schedule == "A B A B" and s.shows(
+        "A and B are both in the critical section. That took"
+    )
+    assert s.shows("took 4 steps, the fewest possible.")
     assert "<svg" in s.report.value
     s.click("Undo")
-    assert s.schedule == "A B A" and not s.says("That took")
+    assert s.schedule == "A B A" and not s.shows("That took")
     s.click("Restart")
     assert s.schedule == "" and s.named["Undo"].disabled and s.named["Restart"].disabled
     s.click("Redo")
@@ -116,25 +118,25 @@ def test_there_is_a_row_of_buttons_for_each_worker_and_one_for_time():
 def test_an_invalid_schedule_stays_editable_and_keeps_the_state():
     s = screen("A B A")
     s.named["Schedule"].value = "A B <b>"
-    assert s.schedule == "A B <b>" and s.says("Error:") and "<b>&quot;" not in s.report.value
+    assert s.schedule == "A B <b>" and s.shows("Error:") and "<b>&quot;" not in s.report.value
     assert s.lines[0] == ["A: GET balance"], "still after A B A"
     s.named["Schedule"].value = "AB"
-    assert s.schedule == "A B" and not s.says("Error:")
+    assert s.schedule == "A B" and not s.shows("Error:")
     s.named["Schedule"].value = "what"
     s.click("A")  # continues from the last valid schedule
-    assert s.schedule == "A B A" and not s.says("Error:")
+    assert s.schedule == "A B A" and not s.shows("Error:")
 
 
 def test_hints_and_counts_are_shown_on_request():
     s = screen()
-    assert not s.says("Hint:") and not s.says("Counts:")
+    assert not s.shows("Hint:") and not s.shows("Counts:")
     s.click("Hint")
-    assert s.says("A violation is 4 steps away: A B B A. Start with A: GET lock.")
+    assert s.shows("A violation is 4 steps away: A B B A. Start with A: GET lock.")
     s.click("Counts")
-    assert s.says("schedules violate the invariant (2 workers, 1 pause, no injected failures)")
-    assert not s.says("Hint:"), "the hint was for the click before"
+    assert s.shows("schedules violate the invariant (2 workers, 1 pause, no injected failures)")
+    assert not s.shows("Hint:"), "the hint was for the click before"
     s.click("A")
-    assert s.says("Counts:"), "counts are the same everywhere"
+    assert s.shows("Counts:"), "counts are the same everywhere"
 
 
 def test_the_search_runs_between_two_clicks(monkeypatch):
@@ -144,23 +146,23 @@ def test_the_search_runs_between_two_clicks(monkeypatch):
     async def play():
         s = screen(pauses=2)
         s.click("Counts")
-        assert s.says("Searching: 0 states so far. You can keep stepping.")
+        assert s.shows("Searching: 0 states so far. You can keep stepping.")
         s.click("A")
         s.click("Hint")
-        assert s.schedule == "A" and s.says("Searching")
-        while s.says("Searching"):
+        assert s.schedule == "A" and s.shows("Searching")
+        while s.shows("Searching"):
             await asyncio.sleep(0)
         return s
 
     s = asyncio.run(play())
-    assert s.schedule == "A" and s.says("A violation is 3 steps away: B B A.")
+    assert s.schedule == "A" and s.shows("A violation is 3 steps away: B B A.")
 
 
 def test_an_unexpected_exception_is_shown(monkeypatch):
     s = screen()
     monkeypatch.setattr(stepper, "report", lambda *_: 1 / 0)
     s.click("A")
-    assert s.says("ZeroDivisionError: division by zero")
+    assert s.shows("ZeroDivisionError: division by zero")
 
 
 def test_everything_is_escaped():
@@ -176,10 +178,10 @@ def test_everything_is_escaped():
 def test_a_case_supplies_its_worker_invariant_and_bounds():
     case = named("late-delete")
     s = Screen(be_the_scheduler(case, case.counterexample))
-    assert s.says("took 5 steps, the fewest possible.")
+    assert s.shows("took 5 steps, the fewest possible.")
     s = Screen(be_the_scheduler(case, instead=case.fixed))
     s.click("Hint")
-    assert s.says("The invariant holds in every schedule (2 workers, 1 pause, no")
+    assert s.shows("The invariant holds in every schedule (2 workers, 1 pause, no")
     s = Screen(be_the_scheduler(case, faults="!"))
     assert any("A!" in text for text in s.lines[0])
 
@@ -188,7 +190,7 @@ def test_a_case_supplies_its_worker_invariant_and_bounds():
 def test_every_case_can_be_shown(case):
     s = Screen(be_the_scheduler(case))
     s.named["Schedule"].value = case.counterexample
-    assert s.says("the fewest possible."), s.messages.value
+    assert s.shows("the fewest possible."), s.messages.value
     assert len(repr(s.twin)) <= 110
 
 
@@ -211,20 +213,20 @@ def test_presenter_mode_has_a_shortcut_for_each_step():
     keys.value = "at"
     assert s.schedule == "A t"
     keys.value = "atb"
-    assert s.schedule == "A t B" and s.says("A and B are both in the critical section.")
+    assert s.schedule == "A t B" and s.shows("A and B are both in the critical section.")
     keys.value = "atbx"
-    assert s.says('"x" is not a shortcut. Use a = A, b = B, t = t, 1 = A?, 2 = B?.')
+    assert s.shows('"x" is not a shortcut. Use a = A, b = B, t = t, 1 = A?, 2 = B?.')
     keys.value = "at"  # undoes one step per deleted key, even for x
-    assert s.schedule == "A" and not s.says("Error:")
+    assert s.schedule == "A" and not s.shows("Error:")
     keys.value = "ath"
-    assert s.says("A violation is 2 steps away: t B.")
+    assert s.shows("A violation is 2 steps away: t B.")
     assert s.schedule == "A"
 
 
 def test_a_shortcut_for_an_impossible_step_gives_the_reason():
     s = screen(present=True)
     s.named["Keys"].value = "t"
-    assert s.schedule == "" and s.says("no key has a TTL")
+    assert s.schedule == "" and s.shows("no key has a TTL")
 
 
 # -- hidden lanes ---------------------------------------------------------------------------------
@@ -241,7 +243,7 @@ def test_the_server_lane_is_revealed_on_demand():
             s.twin._repr_mimebundle_()["text/html"],
         )
         assert "(no reply)" in s.report.value and "<svg" not in s.report.value
-        assert "Stored data" not in s.report.value and s.says("server. Click Reveal")
+        assert "Stored data" not in s.report.value and s.shows("server. Click Reveal")
         assert not re.search(r"lost|A[?~]", "".join(seen))
         s.click("Reveal")
         assert f"A{fault}" in s.report.value and "Stored data" in s.report.value
@@ -262,7 +264,7 @@ def test_the_button_of_a_hidden_worker_does_not_reveal_that_it_has_finished():
     s = screen("B B B B B", hide="B")
     assert not s.move("B").disabled
     s.click("B")
-    assert not s.says("Error:")
+    assert not s.shows("Error:")
 
 
 def test_a_hidden_workers_command_is_not_shown():
@@ -300,8 +302,8 @@ def test_the_static_form_shows_code_instead_of_an_empty_table():
 
 
 def test_a_complete_schedule_without_a_violation_says_so():
-    assert screen("A A B A A A").says("This schedule does not violate the invariant.")
-    assert not screen("A A B").says("Finished:")
+    assert screen("A A B A A A").shows("This schedule does not violate the invariant.")
+    assert not screen("A A B").shows("Finished:")
 
 
 def test_the_timeline_keeps_the_last_twelve_steps():

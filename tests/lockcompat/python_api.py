@@ -14,10 +14,9 @@ from typing import Any
 
 PACKAGES = ("labkit", "lockcourse", "locklab", "lockcompat")
 Description = str | dict[str, str]
-_IMPORT = re.compile(
-    r"from (?:labkit|lockcourse|locklab)[\w.]* import (?:\([\w\s,]+\)|\w+(?:, \w+)*)"
-)
-_DOTTED_NAME = re.compile(r"\b(?:labkit|lockcourse|locklab)(?:\.[A-Za-z]\w*)+")
+_PACKAGE = "(?:labkit|lockcourse|locklab)"
+_IMPORT = re.compile(rf"from {_PACKAGE}[\w.]* import (?:\([\w\s,]+\)|\w+(?:, \w+)*)")
+_DOTTED_NAME = re.compile(rf"\b{_PACKAGE}(?:\.[A-Za-z]\w*)+")
 
 
 def resolve(module: str, name: str) -> Any:

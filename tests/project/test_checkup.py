@@ -139,9 +139,9 @@ def test_it_works_where_no_package_is_installed():
     ran = subprocess.run([sys.executable, "-I", "-S", "-c", code], capture_output=True, text=True)
     assert (ran.returncode, ran.stderr) == (1, "")
     lines = ran.stdout.splitlines()
-    said = " ".join(lines)
-    assert "Missing: " + ", ".join(checkup.NEEDED) + "." in said
-    assert "not checked, because packages are missing" in said
+    output = " ".join(lines)
+    assert "Missing: " + ", ".join(checkup.NEEDED) + "." in output
+    assert "not checked, because packages are missing" in output
     assert len(lines) <= 24
     assert max(map(len, lines)) <= 80
 

@@ -243,13 +243,13 @@ def test_the_workbook_installs_from_git_and_opens_in_the_current_folder(tmp_path
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
     ) as jupyter:
-        said = ""
-        while f"http://127.0.0.1:{port}/lab" not in said and (line := jupyter.stdout.readline()):
-            said += line
+        output = ""
+        while f"http://127.0.0.1:{port}/lab" not in output and (line := jupyter.stdout.readline()):
+            output += line
         while jupyter.poll() is None:  # Jupyter ignores signals until its event loop starts
             jupyter.terminate()
             time.sleep(0.5)
-    assert f"http://127.0.0.1:{port}/lab" in said, said
+    assert f"http://127.0.0.1:{port}/lab" in output, output
     copied = {path.name for path in (reader.folder / "my-notebooks").rglob("*.ipynb")}
     assert copied == {path.name for path in (ROOT / "notebooks").glob("*.ipynb")}
     for notebook, target in links(reader.folder / "my-notebooks"):

@@ -46,12 +46,12 @@ def test_repo2docker_uses_our_python_environment_and_post_build_script():
     dry = ["repo2docker", "--no-build", "--debug", "--user-id=1000", "--user-name=reader", "."]
     run = ["tool", "run", "--python", sys.executable, "--from", REPO2DOCKER, *dry]
     ran = uv(*run, cwd=ROOT, timeout=300)
-    said = ran.stdout + ran.stderr
-    assert ran.returncode == 0, said
-    assert "python=3.12" in said, "Binder would take another Python"
-    assert re.search(r'env update .*--file "binder/environment\.yml"', said)
-    assert "RUN ./binder/postBuild" in said
-    assert "/environment.yml" not in re.sub(r"binder/environment\.yml", "", said)
+    output = ran.stdout + ran.stderr
+    assert ran.returncode == 0, output
+    assert "python=3.12" in output, "Binder would take another Python"
+    assert re.search(r'env update .*--file "binder/environment\.yml"', output)
+    assert "RUN ./binder/postBuild" in output
+    assert "/environment.yml" not in re.sub(r"binder/environment\.yml", "", output)
 
 
 # --- the container ------------------------------------------------------------------------------

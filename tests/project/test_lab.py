@@ -46,9 +46,9 @@ def test_help_names_every_command(monkeypatch, capsys):
 
 def test_an_unknown_command_lists_the_choices(monkeypatch, capsys, calls):
     assert run_main(monkeypatch, "tset") == 1
-    said = capsys.readouterr().err
-    assert "no command 'tset'" in said
-    assert "reset, notebooks, test" in said
+    output = capsys.readouterr().err
+    assert "no command 'tset'" in output
+    assert "reset, notebooks, test" in output
     assert calls == []
 
 
@@ -114,9 +114,9 @@ def test_an_old_python_is_rejected_in_one_line(monkeypatch, capsys, calls, versi
     monkeypatch.setattr(sys, "version_info", (*version, 1))
     monkeypatch.setenv("PATH", "")
     assert run_main(monkeypatch, "check") == 1
-    said = capsys.readouterr().err
-    assert said.count("\n") == 1
-    assert "Python 3.11 to 3.14, but this is {}.{}".format(*version) in said
+    output = capsys.readouterr().err
+    assert output.count("\n") == 1
+    assert "Python 3.11 to 3.14, but this is {}.{}".format(*version) in output
     assert calls == []
 
 
@@ -261,8 +261,8 @@ def test_a_missing_venv_module_names_the_package_to_install(installs, monkeypatc
 
 def test_jupyters_deprecation_warning_is_suppressed(monkeypatch, recwarn):
     def jupyter(*_, **__):
-        said = "ServerApp.token config is deprecated in jupyter-server 2.0"
-        warnings.warn_explicit(said, DeprecationWarning, "traitlets.py", 1, "traitlets.traitlets")
+        output = "ServerApp.token config is deprecated in jupyter-server 2.0"
+        warnings.warn_explicit(output, DeprecationWarning, "traitlets.py", 1, "traitlets.traitlets")
 
     monkeypatch.setattr(opening.runpy, "run_module", jupyter)
     monkeypatch.setattr(sys, "argv", ["lab.py"])

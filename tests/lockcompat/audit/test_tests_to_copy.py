@@ -15,8 +15,8 @@ def failing(monkeypatch, job):
         try:
             test()
         except AssertionError as error:
-            said = str(error)  # has a replay call or a vacuity warning
-            assert "replay(" in said or "The invariant was not exercised: " in said
+            output = str(error)  # has a replay call or a vacuity warning
+            assert "replay(" in output or "The invariant was not exercised: " in output
             found.add(name.removeprefix("test_"))
     return found
 

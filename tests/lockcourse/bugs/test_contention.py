@@ -123,9 +123,9 @@ def decided(id, design="D05", busy="wait", **numbers):
 
 def waits(durations, per_s):
     """Work that comes at random and stands in line; the mean wait."""
-    chance, at, jobs = random.Random(5), 0.0, []
+    rng, at, jobs = random.Random(5), 0.0, []
     for duration in durations:
-        at += chance.expovariate(per_s) * 1_000
+        at += rng.expovariate(per_s) * 1_000
         jobs.append(Job(int(at), max(1, round(duration))))
     Pool(slots=len(jobs), ttl_ms=10**9, budget_ms=0, queue=True, jitter=lambda _: 0).run(jobs)
     return sum(job.started_ms - job.arrival_ms for job in jobs) / len(jobs)
@@ -134,8 +134,8 @@ def waits(durations, per_s):
 @pytest.mark.parametrize("ratio", [1, 4, 8], ids=["always the same", "varies", "a long tail"])
 def test_queue_wait_estimate_accounts_for_a_long_tail(ratio):
     """The estimate uses only p50 and p99. Taking the median as the mean would be far too low."""
-    chance, sigma = random.Random(7), math.log(ratio) / 2.326
-    durations = [chance.lognormvariate(math.log(60), sigma) for _ in range(60_000)]
+    rng, sigma = random.Random(7), math.log(ratio) / 2.326
+    durations = [rng.lognormvariate(math.log(60), sigma) for _ in range(60_000)]
     numbers = {"arrivals_per_s": 6, "work_p50_ms": 60, "work_p99_ms": 60 * ratio}
     assert decided("mean_ms", **numbers) == pytest.approx(sum(durations) / 60_000, rel=0.03)
     assert decided("load", **numbers) == pytest.approx(6 * sum(durations) / 6e7, rel=0.03)
@@ -143,8 +143,8 @@ def test_queue_wait_estimate_accounts_for_a_long_tail(ratio):
 
 
 def test_estimates_from_only_the_mean_or_the_median():
-    chance = random.Random(7)
-    durations = [chance.expovariate(1 / 75) for _ in range(60_000)]
+    rng = random.Random(7)
+    durations = [rng.expovariate(1 / 75) for _ in range(60_000)]
     for known in ({"work_mean_ms": 75}, {"work_p50_ms": 52}):
         found = decided("queue_wait_ms", arrivals_per_s=8, **known)
         assert found == pytest.approx(waits(durations, 8), rel=0.05)
@@ -155,18 +155,17 @@ def test_estimates_from_only_the_mean_or_the_median():
 
 def rush(workers, p50, p99, *, queue):
     """All come at once, a thousand times: how long the last one of each time waits."""
-    chance, sigma = random.Random(11), math.log(p99 / p50) / 2.326
+    rng, sigma = random.Random(11), math.log(p99 / p50) / 2.326
     for _ in range(1_000):
         jobs = [
-            Job(0, max(1, round(chance.lognormvariate(math.log(p50), sigma))))
-            for _ in range(workers)
+            Job(0, max(1, round(rng.lognormvariate(math.log(p50), sigma)))) for _ in range(workers)
         ]
         Pool(
             slots=workers,
             ttl_ms=10**9,
             budget_ms=10**9,
             queue=queue,
-            jitter=lambda _: chance.random(),
+            jitter=lambda _: rng.random(),
         ).run(jobs)
         yield max(job.started_ms for job in jobs)
 
@@ -202,16 +201,16 @@ def test_the_wait_limit_prevents_pool_exhaustion(hold_ms):
 
 
 def test_waiting_up_to_the_limit_still_meets_the_callers_deadline():
-    chance, sigma = random.Random(2), math.log(4) / 2.326
+    rng, sigma = random.Random(2), math.log(4) / 2.326
     numbers = {"work_p50_ms": 75, "work_p99_ms": 300, "final_write_p99_ms": 50}
     limit = decided("wait_limit_ms", caller_deadline_ms=1_000, **numbers)
     jobs = [
-        Job(100 * number, round(chance.lognormvariate(math.log(75), sigma)))
+        Job(100 * number, round(rng.lognormvariate(math.log(75), sigma)))
         for number in range(20_000)
     ]
-    Pool(
-        slots=99, ttl_ms=10**9, budget_ms=limit, queue=False, jitter=lambda _: chance.random()
-    ).run(jobs)
+    Pool(slots=99, ttl_ms=10**9, budget_ms=limit, queue=False, jitter=lambda _: rng.random()).run(
+        jobs
+    )
     done = [job for job in jobs if job.started_ms is not None]
     assert max(job.started_ms - job.arrival_ms for job in done) > limit - 20, (
         "some had to wait that long"
@@ -222,11 +221,11 @@ def test_waiting_up_to_the_limit_still_meets_the_callers_deadline():
 @pytest.mark.parametrize("limit_ms", [100, 500, 1_650, 10_000])
 def test_retry_count_within_the_wait_limit_matches_the_formula(limit_ms):
     """The lock is always busy. The count is a whole number, so it may be off by one."""
-    chance = random.Random(4)
+    rng = random.Random(4)
     found = decided("retry_attempts", caller_deadline_ms=limit_ms + 10, work_p99_ms=10)
     jobs = [Job(0, 10**9), *(Job(1, 1) for _ in range(3_000))]
     Pool(
-        slots=9_999, ttl_ms=10**9, budget_ms=limit_ms, queue=False, jitter=lambda _: chance.random()
+        slots=9_999, ttl_ms=10**9, budget_ms=limit_ms, queue=False, jitter=lambda _: rng.random()
     ).run(jobs)
     pauses = sum(job.attempts - 1 for job in jobs[1:]) / 3_000
     assert pauses == pytest.approx(found, abs=1)
@@ -234,18 +233,18 @@ def test_retry_count_within_the_wait_limit_matches_the_formula(limit_ms):
 
 def tries_until_one_wins(load, duration):
     """Everybody reads a version, works, and writes if it is the same still; else again."""
-    chance, version, done, tried = random.Random(3), 0, 0, 0
-    coming = [(chance.expovariate(load), None)]
+    rng, version, done, tried = random.Random(3), 0, 0, 0
+    coming = [(rng.expovariate(load), None)]
     while done < 40_000:
         now, read = heappop(coming)
         if read is None:
-            heappush(coming, (now + chance.expovariate(load), None))
+            heappush(coming, (now + rng.expovariate(load), None))
         else:
             tried += 1
             if read == version:
                 version, done = version + 1, done + 1
                 continue
-        heappush(coming, (now + duration(chance), version))
+        heappush(coming, (now + duration(rng), version))
     return tried / done
 
 
@@ -253,7 +252,7 @@ def tries_until_one_wins(load, duration):
 def test_optimistic_locking_attempts_match_the_formula(load):
     found = decided("optimistic_attempts", "D04", arrivals_per_s=load * 10, work_mean_ms=100)
     assert tries_until_one_wins(load, lambda _: 1) == pytest.approx(found, rel=0.05)
-    assert 1 < tries_until_one_wins(load, lambda chance: chance.expovariate(1)) < found
+    assert 1 < tries_until_one_wins(load, lambda rng: rng.expovariate(1)) < found
 
 
 @pytest.mark.slow

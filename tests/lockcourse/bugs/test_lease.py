@@ -41,16 +41,16 @@ def seen(trace):
 
 
 def settings(n):
-    chance = random.Random(7)
+    rng = random.Random(7)
     yield dict(ttl_ms=300, pause_ms=301, work_ms=100, workers=4)  # simultaneous events
     yield dict(ttl_ms=100, pause_ms=0, work_ms=101, workers=3)
     yield dict(ttl_ms=100, pause_ms=0, work_ms=100, workers=3)
     for _ in range(n):
         yield dict(
-            ttl_ms=chance.choice([50, 100, 350, 1000]),
-            pause_ms=chance.choice([0, 1, 70, 900]),
-            work_ms=chance.choice([1, 50, 51, 200, 400]),
-            workers=chance.randint(1, 3),
+            ttl_ms=rng.choice([50, 100, 350, 1000]),
+            pause_ms=rng.choice([0, 1, 70, 900]),
+            work_ms=rng.choice([1, 50, 51, 200, 400]),
+            workers=rng.randint(1, 3),
         )
 
 
@@ -75,11 +75,11 @@ def test_a_crash_blocks_other_workers_until_the_lease_expires():
 
 
 def test_the_summary_reports_stale_writes_overlaps_and_lost_updates():
-    said = str(lease_run(ttl_ms=300, pause_ms=600, work_ms=200, workers=2))
-    assert "A's lease expires at 301 ms, but A still writes at 800 ms." in said
-    assert "Overlap in the critical section: A and B from 301 to 501 ms." in said
-    assert "The work of B is overwritten: 2 workers each added 1, and the count is 1." in said
-    assert "blocked until 301 ms" in said
+    output = str(lease_run(ttl_ms=300, pause_ms=600, work_ms=200, workers=2))
+    assert "A's lease expires at 301 ms, but A still writes at 800 ms." in output
+    assert "Overlap in the critical section: A and B from 301 to 501 ms." in output
+    assert "The work of B is overwritten: 2 workers each added 1, and the count is 1." in output
+    assert "blocked until 301 ms" in output
 
 
 def test_any_ttl_is_exceeded_by_a_long_enough_pause():

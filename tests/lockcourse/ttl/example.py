@@ -20,15 +20,15 @@ started,duration_ms
 
 def example_csv() -> str:
     """The text of the file."""
-    chance = random.Random(SEED)
-    stopped = set(chance.sample(range(RUNS), 5))
+    rng = random.Random(SEED)
+    stopped = set(rng.sample(range(RUNS), 5))
     lines = []
     for run in range(RUNS):
-        duration = chance.lognormvariate(5.193, 0.35)  # e^5.193 is 180
-        if chance.random() < 0.02:
-            duration = 500 * chance.paretovariate(1.8)
+        duration = rng.lognormvariate(5.193, 0.35)  # e^5.193 is 180
+        if rng.random() < 0.02:
+            duration = 500 * rng.paretovariate(1.8)
         if run in stopped:
-            duration += chance.uniform(1_000, 6_000)
+            duration += rng.uniform(1_000, 6_000)
         minute, second = divmod(run * 43 // 10, 60)
         lines.append(f"{8 + minute // 60:02}:{minute % 60:02}:{second:02},{duration:.1f}\n")
     return HEADER + "".join(lines)

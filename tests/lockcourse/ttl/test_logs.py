@@ -102,11 +102,11 @@ def test_the_suggested_command_extracts_the_durations(name, tmp_path):
     log.write_text("\n".join(lines) + "\n", "utf-8")
     with pytest.raises(LabkitError, match=what) as error:
         read_durations(log)
-    said = str(error.value)
-    (command,) = re.findall(r"^ {4}(.*)$", said, re.M)
+    output = str(error.value)
+    (command,) = re.findall(r"^ {4}(.*)$", output, re.M)
     subprocess.run(["sh", "-c", command], cwd=tmp_path, check=True)
-    assert 'decimal="."' in said
-    unit = re.search(r'unit="(\w+)"', said)
+    assert 'decimal="."' in output
+    unit = re.search(r'unit="(\w+)"', output)
     found = read_durations(tmp_path / "durations.txt", decimal=".", unit=unit[1] if unit else None)
     assert found.ordered == pytest.approx(right)
 

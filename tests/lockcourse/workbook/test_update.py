@@ -114,13 +114,13 @@ def test_an_edited_copy_survives_an_update_until_it_is_reset(reader, upstream):
     reader.pull()
     assert first_line(reader.folder / "notebooks" / FIRST) == "a better text"
     assert (reader.mine / FIRST).read_bytes() == mine
-    said = reader.copy()
-    assert "yours is kept" in said
-    assert "python3 lab.py reset 01" in said
+    output = reader.copy()
+    assert "yours is kept" in output
+    assert "python3 lab.py reset 01" in output
     assert (reader.mine / FIRST).read_bytes() == mine
 
-    said = reader.reset("01")
-    assert "my-notebooks/01-break-a-naive-lock.ipynb was reset." in said
+    output = reader.reset("01")
+    assert "my-notebooks/01-break-a-naive-lock.ipynb was reset." in output
     assert first_line(reader.mine / FIRST) == "a better text"
     assert (reader.mine / FIRST.replace(".ipynb", ".old-1.ipynb")).read_bytes() == mine
     assert reader.changes() == ""

@@ -53,10 +53,10 @@ def saved(tmp_path, name, ending):
 
 def test_the_svg_shows_the_invariant_schedule_and_replay_call(tmp_path):
     root = ET.fromstring(saved(tmp_path, "overlap", ".svg"))
-    said = " ".join(text.text for text in root.iter("{http://www.w3.org/2000/svg}text"))
-    assert "At most one worker is in the critical section: violated" in said
-    assert "Schedule: A B A B" in said
-    assert 'replay(look_then_take, "A B A B",' in said and "check=mutual_exclusion)" in said
+    output = " ".join(text.text for text in root.iter("{http://www.w3.org/2000/svg}text"))
+    assert "At most one worker is in the critical section: violated" in output
+    assert "Schedule: A B A B" in output
+    assert 'replay(look_then_take, "A B A B",' in output and "check=mutual_exclusion)" in output
 
 
 def test_the_markdown_export_matches_the_expected_text(tmp_path):
@@ -104,9 +104,9 @@ def test_an_unknown_extension_is_rejected_with_the_supported_ones(tmp_path):
 
 def test_user_text_is_escaped_in_the_mermaid_diagram(tmp_path):
     """In Mermaid, `;` ends a statement and `#` starts an entity."""
-    said = [line.partition(": ")[2] for line in sequence(TRACES["nasty"]()).splitlines()]
-    assert all(re.fullmatch(r"(?:#\d+;|[^#;<>&`\\])*", line) for line in said), said
-    assert any("#60;b#62;" in line for line in said)
+    output = [line.partition(": ")[2] for line in sequence(TRACES["nasty"]()).splitlines()]
+    assert all(re.fullmatch(r"(?:#\d+;|[^#;<>&`\\])*", line) for line in output), output
+    assert any("#60;b#62;" in line for line in output)
 
 
 @pytest.mark.parametrize(

@@ -110,9 +110,9 @@ def test_the_violating_step_is_highlighted():
 
 
 def test_a_lease_bar_shows_its_holder_and_ttl():
-    said = words(drawn("expiry"))
-    assert "A: 1 · 100 ms" in said
-    assert {"expires", "deleted by A"} <= set(said)
+    output = words(drawn("expiry"))
+    assert "A: 1 · 100 ms" in output
+    assert {"expires", "deleted by A"} <= set(output)
     assert "A · no TTL" in words(drawn("crash"))
     assert with_class(drawn("expiry"), "hatch", "hA")
 
@@ -120,9 +120,9 @@ def test_a_lease_bar_shows_its_holder_and_ttl():
 def test_a_row_shows_changes_and_rejected_writes():
     case = named("number-ignored")
     trace = replay(case.fixed, "A t B B A", setup=case.setup, partial=True)
-    said = words(ET.fromstring(timeline(trace).svg))
-    assert {"value B", "fence 2", "rejected"} <= set(said)
-    assert "id = 1 AND fence < 1" in " ".join(said), "the condition is what the picture is about"
+    output = words(ET.fromstring(timeline(trace).svg))
+    assert {"value B", "fence 2", "rejected"} <= set(output)
+    assert "id = 1 AND fence < 1" in " ".join(output), "the condition is what the picture is about"
 
 
 def test_a_rejected_write_is_hollow_with_a_cross():
@@ -139,8 +139,8 @@ def test_an_accepted_write_is_filled_and_a_read_is_small_and_hollow():
 
 
 def test_pauses_and_waits_are_labelled():
-    said = words(drawn("token"))
-    assert said.count("working or waiting") == 1 and said.count("paused") == 1
+    output = words(drawn("token"))
+    assert output.count("working or waiting") == 1 and output.count("paused") == 1
     assert with_class(drawn("token"), "wait", "wA")
 
 
@@ -165,8 +165,8 @@ def test_fencing_tokens_are_shown_where_issued_and_accepted():
 
 
 def test_the_time_is_labeled_only_where_it_advances():
-    said = words(drawn("expiry"))
-    assert said.count("0 ms") == 1 and said.count("101 ms") == 1
+    output = words(drawn("expiry"))
+    assert output.count("0 ms") == 1 and output.count("101 ms") == 1
 
 
 def test_a_partial_trace_shows_the_pending_commands():

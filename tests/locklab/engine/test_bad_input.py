@@ -514,7 +514,7 @@ def test_setup_must_be_a_function():
 
 
 @pytest.mark.parametrize(
-    "faults, said",
+    "faults, output",
     [
         ("x", r'"x" is not a failure type. Choose from: - .*, \^ .*, \? .*, ~ .*, ! .*, f .*, u '),
         ("~^^", "for more than one of a kind"),
@@ -528,8 +528,8 @@ def test_setup_must_be_a_function():
         (3, 'write "\\?!" for one of each'),
     ],
 )
-def test_invalid_faults_are_rejected_with_a_hint(faults, said):
-    refused(LabkitError, said, faults=faults)
+def test_invalid_faults_are_rejected_with_a_hint(faults, output):
+    refused(LabkitError, output, faults=faults)
 
 
 @pytest.mark.parametrize("lag", [0, -1, 1.5, "2", True, None])

@@ -40,14 +40,14 @@ RUNGS = {
     "compare and delete": lambda client: CompareAndDelete(client, "lock", ttl_ms=TTL_MS),
 }
 LEASES = ["constant value", "check then delete", "compare and delete"]
-every_rung = pytest.mark.parametrize("rung", RUNGS)
+every_variant = pytest.mark.parametrize("variant", RUNGS)
 
 
-def holder(rung):
+def holder(variant):
     """Acquire, one command in the section, release."""
 
     def hold(me):
-        lock = RUNGS[rung](me.redis)
+        lock = RUNGS[variant](me.redis)
         acquired = lock.acquire()
         if not isinstance(acquired, Acquired):
             return type(acquired).__name__
@@ -58,30 +58,30 @@ def holder(rung):
     return hold
 
 
-def acquired(rung, schedule, **settings):
-    return replay(lambda me: RUNGS[rung](me.redis).acquire(), schedule, workers="A", **settings)
+def acquired(variant, schedule, **settings):
+    return replay(lambda me: RUNGS[variant](me.redis).acquire(), schedule, workers="A", **settings)
 
 
 # -- Behavior common to all locks ------------------------------------------------------------------
 
 
-@every_rung
-def test_a_single_worker_acquires_and_releases(rung):
+@every_variant
+def test_a_single_worker_acquires_and_releases(variant):
     found = explore(
-        holder(rung), check=lambda lab: lab.redis.get("lock") and "not free", workers="A"
+        holder(variant), check=lambda lab: lab.redis.get("lock") and "not free", workers="A"
     )
     assert found.verdict == "holds within bounds"
     ends = set()
     explore(
-        holder(rung), check=lambda lab: ends.update(lab.returned.values()), workers="A", pauses=0
+        holder(variant), check=lambda lab: ends.update(lab.returned.values()), workers="A", pauses=0
     )
     assert ends == {"Released"}
 
 
-@every_rung
-def test_acquiring_a_held_lock_returns_busy(rung):
+@every_variant
+def test_acquiring_a_held_lock_returns_busy(variant):
     def asks(me):
-        return RUNGS[rung](me.redis).acquire()
+        return RUNGS[variant](me.redis).acquire()
 
     def set_up(lab):
         lab.redis.set("lock", "somebody")
@@ -90,70 +90,70 @@ def test_acquiring_a_held_lock_returns_busy(rung):
     assert first.pending["A"].value == Busy()
 
 
-@every_rung
-def test_a_grant_records_its_key_token_time_and_ttl(rung):
+@every_variant
+def test_a_grant_records_its_key_token_time_and_ttl(variant):
     def asks(me):
         me.sleep(0.5)
-        return RUNGS[rung](me.redis).acquire()
+        return RUNGS[variant](me.redis).acquire()
 
-    moves = {"look then take": "t A A", "take then expire": "t A A"}.get(rung, "t A")
+    moves = {"look then take": "t A A", "take then expire": "t A A"}.get(variant, "t A")
     grant = replay(asks, moves, workers="A").pending["A"].value.grant
     assert (grant.key, grant.sent_at, grant.fence) == ("lock", 0.5, None)
-    assert grant.ttl_ms == (None if rung == "look then take" else TTL_MS)
+    assert grant.ttl_ms == (None if variant == "look then take" else TTL_MS)
     assert grant.token
 
 
-@every_rung
+@every_variant
 @pytest.mark.parametrize("move", ["?", "~"])
-def test_a_timed_out_acquire_returns_unknown(rung, move):
-    answer = acquired(rung, f"A{move}").pending["A"].value
+def test_a_timed_out_acquire_returns_unknown(variant, move):
+    answer = acquired(variant, f"A{move}").pending["A"].value
     assert isinstance(answer, Unknown)
     assert isinstance(answer.error, redis.TimeoutError)
 
 
-@every_rung
+@every_variant
 @pytest.mark.parametrize("move", ["?", "~"])
-def test_a_timed_out_release_returns_unknown(rung, move):
+def test_a_timed_out_release_returns_unknown(variant, move):
     def releases(me):
-        return RUNGS[rung](me.redis).release(Grant("lock", "taken", 0.0, TTL_MS))
+        return RUNGS[variant](me.redis).release(Grant("lock", "taken", 0.0, TTL_MS))
 
     assert isinstance(replay(releases, f"A{move}", workers="A").pending["A"].value, Unknown)
 
 
-@every_rung
-def test_a_server_error_returns_failed(rung):
+@every_variant
+def test_a_server_error_returns_failed(variant):
     """On a list key, GET and the script fail with WRONGTYPE, but SET NX reports busy."""
 
     def set_up(lab):
         lab.redis.rpush("lock", "not a string")
 
-    if rung == "look then take":
-        answer = acquired(rung, "A", setup=set_up).pending["A"].value
+    if variant == "look then take":
+        answer = acquired(variant, "A", setup=set_up).pending["A"].value
         assert isinstance(answer, Failed)
         assert "WRONGTYPE" in str(answer.error)
-    elif rung in ("check then delete", "compare and delete"):
+    elif variant in ("check then delete", "compare and delete"):
 
         def releases(me):
-            return RUNGS[rung](me.redis).release(Grant("lock", "token", 0.0, TTL_MS))
+            return RUNGS[variant](me.redis).release(Grant("lock", "token", 0.0, TTL_MS))
 
         answer = replay(releases, "A", workers="A", setup=set_up).pending["A"].value
         assert isinstance(answer, Failed)
     else:
-        assert acquired(rung, "A", setup=set_up).pending["A"].value == Busy()
+        assert acquired(variant, "A", setup=set_up).pending["A"].value == Busy()
 
 
-@every_rung
-def test_releasing_a_missing_lock_returns_not_owner(rung):
+@every_variant
+def test_releasing_a_missing_lock_returns_not_owner(variant):
     def releases(me):
-        return RUNGS[rung](me.redis).release(Grant("lock", "taken", 0.0, TTL_MS))
+        return RUNGS[variant](me.redis).release(Grant("lock", "taken", 0.0, TTL_MS))
 
     assert replay(releases, "A", workers="A").pending["A"].value == NotOwner()
 
 
-@every_rung
-def test_a_client_that_returns_bytes_is_supported(rung):
+@every_variant
+def test_a_client_that_returns_bytes_is_supported(variant):
     def hold(me):
-        lock = RUNGS[rung](me.client(retry=None))
+        lock = RUNGS[variant](me.client(retry=None))
         return lock.release(lock.acquire().grant)
 
     found = explore(
@@ -165,22 +165,22 @@ def test_a_client_that_returns_bytes_is_supported(rung):
     assert found.verdict == "holds within bounds"
 
 
-@pytest.mark.parametrize("rung", LEASES)
-def test_a_lease_is_acquired_atomically_with_its_ttl(rung):
-    trace = acquired(rung, "A", check=lambda lab: f"{lab.redis.pttl('lock')} ms left")
+@pytest.mark.parametrize("variant", LEASES)
+def test_a_lease_is_acquired_atomically_with_its_ttl(variant):
+    trace = acquired(variant, "A", check=lambda lab: f"{lab.redis.pttl('lock')} ms left")
     assert trace.broken == "100 ms left"
     assert trace.steps[0].command.endswith("NX PX 100")
 
 
-@pytest.mark.parametrize("rung", ["check then delete", "compare and delete"])
-def test_every_attempt_has_a_unique_token(rung):
+@pytest.mark.parametrize("variant", ["check then delete", "compare and delete"])
+def test_every_attempt_has_a_unique_token(variant):
     def two_attempts(me):
-        lock = RUNGS[rung](me.redis)
+        lock = RUNGS[variant](me.redis)
         first = lock.acquire().grant
         lock.release(first)
         return first.token, lock.acquire().grant.token
 
-    moves = "A" * (4 if rung == "check then delete" else 3)
+    moves = "A" * (4 if variant == "check then delete" else 3)
     trace = replay(two_attempts, moves, workers="A")
     first, second = trace.pending["A"].value
     assert first != second
@@ -190,9 +190,9 @@ def test_every_attempt_has_a_unique_token(rung):
 
 @pytest.mark.parametrize("ttl_ms", [0, -1, 1.5, "100", None])
 def test_the_ttl_must_be_a_positive_integer(ttl_ms):
-    for rung in (TakeThenExpire, ConstantValue, CheckThenDelete, CompareAndDelete):
+    for variant in (TakeThenExpire, ConstantValue, CheckThenDelete, CompareAndDelete):
         with pytest.raises(ValueError, match="a whole number of milliseconds"):
-            rung(redis.Redis(), "lock", ttl_ms=ttl_ms)
+            variant(redis.Redis(), "lock", ttl_ms=ttl_ms)
 
 
 def test_remaining_time_counts_from_the_request_minus_the_margin():
@@ -208,8 +208,8 @@ def test_remaining_time_counts_from_the_request_minus_the_margin():
 # -- Each lock fixes one bug of its predecessor ----------------------------------------------------
 
 
-def shortest(rung, rule, **bounds):
-    found = explore(holder(rung), check=rule, **bounds)
+def shortest(variant, rule, **bounds):
+    found = explore(holder(variant), check=rule, **bounds)
     return str(found.counterexample.schedule) if found.counterexample else found.verdict
 
 
@@ -226,8 +226,8 @@ def test_check_then_act_violates_mutual_exclusion_but_set_nx_does_not():
 def test_a_crash_leaks_the_lock_unless_the_ttl_is_set_atomically():
     rule = freed_after_crash.on("lock")
     assert shortest("take then expire", rule, faults="!") == "A A!"
-    for rung in LEASES:
-        assert shortest(rung, rule, faults="!") == HOLDS
+    for variant in LEASES:
+        assert shortest(variant, rule, faults="!") == HOLDS
 
 
 def test_only_compare_and_delete_protects_the_next_holder():
@@ -239,8 +239,8 @@ def test_only_compare_and_delete_protects_the_next_holder():
 
 def test_a_pause_violates_mutual_exclusion_for_every_lease():
     assert shortest("take then expire", mutual_exclusion) == "A A t B B"
-    for rung in LEASES:
-        assert shortest(rung, mutual_exclusion) == "A t B"
+    for variant in LEASES:
+        assert shortest(variant, mutual_exclusion) == "A t B"
 
 
 def test_naively_retrying_an_acquire_causes_a_self_deadlock():
@@ -255,9 +255,9 @@ def test_naively_retrying_an_acquire_causes_a_self_deadlock():
     assert str(found.counterexample.schedule) == "A? A"
 
 
-@pytest.mark.parametrize("rung", LEASES)
-def test_without_pauses_some_worker_always_does_the_work(rung):
-    found = explore(holder(rung), check=mutual_exclusion, pauses=0)
+@pytest.mark.parametrize("variant", LEASES)
+def test_without_pauses_some_worker_always_does_the_work(variant):
+    found = explore(holder(variant), check=mutual_exclusion, pauses=0)
     assert found.worked == found.schedules > 1
 
 

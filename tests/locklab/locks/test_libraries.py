@@ -303,8 +303,8 @@ def test_sharing_a_lock_object_between_workers_is_rejected():
             kept.append(me.redis.lock(LOCK, timeout=10))
         return kept[0].acquire(blocking=False)
 
-    said = explore(shares, check=anything).undecided
-    assert re.search("Worker B uses a client .* belongs to worker A.*inside", said)
+    output = explore(shares, check=anything).undecided
+    assert re.search("Worker B uses a client .* belongs to worker A.*inside", output)
 
 
 def test_using_a_lock_object_outside_the_workers_is_rejected():

@@ -389,7 +389,7 @@ def test_a_renewed_grant_counts_from_the_renewal():
 
 
 @pytest.mark.parametrize(
-    ("ttl_ms", "said"),
+    ("ttl_ms", "output"),
     [
         (10, r"50 or more. If you mean 10 s, write 10000\."),
         (0.5, r"If you mean 0\.5 s, write 500\."),
@@ -398,8 +398,8 @@ def test_a_renewed_grant_counts_from_the_renewal():
         (0, r"50 or more\.$"),
     ],
 )
-def test_a_ttl_given_in_seconds_is_rejected_with_a_hint(ttl_ms, said):
-    with pytest.raises(ValueError, match=said):
+def test_a_ttl_given_in_seconds_is_rejected_with_a_hint(ttl_ms, output):
+    with pytest.raises(ValueError, match=output):
         OwnerCheckedRenewal(redis.Redis(), "lock", ttl_ms=ttl_ms)
 
 
@@ -413,14 +413,14 @@ def test_an_unknown_method_lists_the_valid_choices():
 
 
 @pytest.mark.parametrize(
-    ("way", "said"),
+    ("way", "output"),
     [
         (("delex", "lua"), r'does not support "DELEX". To use it, set lab.server = "redis 8.4"'),
         (("delifeq", "lua"), r'does not support "DELIFEQ". To use it, set lab.server = "valkey 9"'),
     ],
 )
-def test_an_unsupported_command_names_a_server_that_supports_it(way, said):
-    with pytest.raises(NotModelled, match=said):
+def test_an_unsupported_command_names_a_server_that_supports_it(way, output):
+    with pytest.raises(NotModelled, match=output):
         replay(lambda me: lock_of(me, way).release(grant()), "A", workers="A")
 
 

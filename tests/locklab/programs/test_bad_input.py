@@ -145,9 +145,9 @@ def test_concurrent_commands_from_a_fork_are_not_modelled(php, tmp_path):
         while (!file_exists($there)) clearstatcache();  // so that both talk at once
         $redis->incr("n"); $redis->incr("n");
     """
-    said = message_of(php(code), NotModelled)
+    output = message_of(php(code), NotModelled)
     late = "has exited, but a child process is still running"  # on a busy machine
-    assert "concurrently with a command on another connection" in said or late in said
+    assert "concurrently with a command on another connection" in output or late in output
 
 
 @pytest.mark.needs("virtual-time")
@@ -157,8 +157,8 @@ def test_a_fork_that_outlives_its_parent_is_not_modelled(php, later):
         $redis->incr("n"); $parent = getmypid();
         if (pcntl_fork() == 0) {{ {later} $redis->incr("n"); }}
     """
-    said = message_of(php(code), NotModelled)
-    assert "has exited, but a child process is still running" in said
+    output = message_of(php(code), NotModelled)
+    assert "has exited, but a child process is still running" in output
 
 
 def test_detached_children_are_killed_too(php, tmp_path):

@@ -66,8 +66,8 @@ def test_the_invariant_determines_the_exit_code(explored, monkeypatch):
 
 def test_the_default_invariant_is_serializability(explored, php):
     php('$redis->set("stock", $redis->get("stock") - 1);')
-    said, code = explored()
-    assert "stock is 4 at the end, but would be 3 if the workers ran one at a time" in said.out
+    output, code = explored()
+    assert "stock is 4 at the end, but would be 3 if the workers ran one at a time" in output.out
     assert code == 1
 
 
@@ -118,41 +118,43 @@ ONLY_IN_CODE = 'if ($redis->incr("turn") > 1 && time() < 1767225620) exit(0);' +
 )
 def test_an_unexercised_invariant_is_undecided(explored, php, code, reason):
     php(code)
-    said, exit_code = explored("--check", "mutual-exclusion")
-    assert (f"UNDECIDED: {reason}" in said.out, exit_code) == (True, 2), said.out
-    assert ("Nothing expired" in said.out) == (code in (FAILS, FOR_EVER))
+    output, exit_code = explored("--check", "mutual-exclusion")
+    assert (f"UNDECIDED: {reason}" in output.out, exit_code) == (True, 2), output.out
+    assert ("Nothing expired" in output.out) == (code in (FAILS, FOR_EVER))
 
 
 def test_deadline_advances_time_to_an_expiry_known_only_to_the_code(explored, php):
     php(ONLY_IN_CODE)
-    said, code = explored(
+    output, code = explored(
         "--check", "mutual-exclusion", "--deadline", "5", "--deadline", "20001", "--pauses", "2"
     )
-    assert "A and B are both in the critical section" in said.out and code == 1
+    assert "A and B are both in the critical section" in output.out and code == 1
 
 
 @pytest.mark.parametrize("code", [OLD_LOCK, SINCE], ids=["end", "beginning"])
 def test_time_advances_past_a_lease_expiry_stored_in_a_value(explored, php, code):
     php(code)
-    said, exit_code = explored("--check", "mutual-exclusion")
-    assert "the timestamp in lock has passed" in said.out and exit_code == 1
+    output, exit_code = explored("--check", "mutual-exclusion")
+    assert "the timestamp in lock has passed" in output.out and exit_code == 1
 
 
 ANOTHER_KEY = '$redis->set("visits", 1, ["px" => 50]);'
 
 
 @pytest.mark.parametrize(
-    ("code", "more", "said"),
+    ("code", "more", "output"),
     [
         (ANOTHER_KEY + LOCK, [], "A's DEL lock deleted a lock held by B"),
         (f"$redis->select(1); {LOCK}", [], "A's DEL lock deleted a lock held by B"),
         (f"$name = getmypid(); {LOCK}", ["--pauses", "0"], "its process ID alone"),
     ],
 )
-def test_an_unsafe_release_is_reported_in_cases_that_could_hide_it(explored, php, code, more, said):
+def test_an_unsafe_release_is_reported_in_cases_that_could_hide_it(
+    explored, php, code, more, output
+):
     """Another key expires first, the lock is in database 1, or the token is only a process ID."""
     php(code)
-    assert said in explored("--check", "only-the-owner-releases", *more)[0].out
+    assert output in explored("--check", "only-the-owner-releases", *more)[0].out
 
 
 @pytest.mark.parametrize(
@@ -184,20 +186,20 @@ def test_an_unsafe_release_is_reported_in_cases_that_could_hide_it(explored, php
     ],
 )
 def test_invalid_options_give_an_error_message(explored, words, message):
-    said, code = explored(*words)
-    assert (message in said.err, code) == (True, 3), said.err
+    output, code = explored(*words)
+    assert (message in output.err, code) == (True, 3), output.err
 
 
 def test_two_programs_cannot_share_a_worker_name(explored, typed):  # noqa: F811
-    said, code = typed(["explore", "A=php worker.php", "A=php worker.php"])
-    assert '"AA" is not a valid list of workers' in said.err and code == 3
+    output, code = typed(["explore", "A=php worker.php", "A=php worker.php"])
+    assert '"AA" is not a valid list of workers' in output.err and code == 3
 
 
 @pytest.mark.parametrize("first", ["", "$redis->incr('n');"], ids=["at once", "after a command"])
 def test_a_program_without_a_database_gets_a_hint(explored, php, first):
     php(f"{first} new PDO('mysql:unix_socket=/no/such.sock');")
-    said, code = explored()
-    assert "To give the program a database, add --sql schema.sql." in said.out + said.err
+    output, code = explored()
+    assert "To give the program a database, add --sql schema.sql." in output.out + output.err
     assert code == (2 if first else 3)
 
 
@@ -214,11 +216,11 @@ def test_an_unsimulated_database_is_undecided(explored, php, tmp_path):
     assert explored()[1] == 0
     payment = '$db->exec("CREATE TABLE IF NOT EXISTS payment (id INT)");'
     php(HOLDS_IN_REDIS % f'$db = new PDO("sqlite:{tmp_path}/shop.db"); {payment}')
-    said, code = explored()
+    output, code = explored()
     names = f"reset between runs: {tmp_path}/shop.db. Replace"
-    assert names in said.out and code == 2
-    said, code = explored("--check", "final:stock=5")
-    assert names in said.out and "--sql schema.sql. The program must" in said.out and code == 1
+    assert names in output.out and code == 2
+    output, code = explored("--check", "final:stock=5")
+    assert names in output.out and "--sql schema.sql. The program must" in output.out and code == 1
 
 
 @pytest.mark.needs("virtual-time")
@@ -233,11 +235,11 @@ def test_an_unsimulated_server_is_undecided_even_if_used_last(explored, php, tmp
         last = f'$db = stream_socket_client("{way}://{address}");'
         worker = php(HOLDS_IN_REDIS % "" + last)
         if way == "tcp":
-            said = str(explore(worker, check=serializable, pauses=0))
+            output = str(explore(worker, check=serializable, pauses=0))
         else:
-            said = explored("--pauses", "0")[0].out
-    assert said.startswith("UNDECIDED: The program uses resources that Lock Lab does not")
-    assert f"reset between runs: {address}." in said
+            output = explored("--pauses", "0")[0].out
+    assert output.startswith("UNDECIDED: The program uses resources that Lock Lab does not")
+    assert f"reset between runs: {address}." in output
 
 
 @pytest.mark.needs("virtual-time")
@@ -255,11 +257,11 @@ def test_real_databases_are_blocked(explored, php, tmp_path):
         server.bind(f"{tmp_path}/mysqld.sock")
         server.listen()
         php(HOLDS_IN_REDIS % f"$db = new PDO('mysql:unix_socket={tmp_path}/mysqld.sock');")
-        said, code = explored()
+        output, code = explored()
         server.setblocking(False)
         with pytest.raises(BlockingIOError):
             server.accept()
-    assert f"tried to connect to {tmp_path}/mysqld.sock" in said.out
+    assert f"tried to connect to {tmp_path}/mysqld.sock" in output.out
     assert code == 2
 
 
@@ -287,11 +289,11 @@ echo "labkit: leave\\n";
 def test_a_worker_can_start_after_another_workers_lease_expires(explored, php):
     """B abandons the lock if it read the clock before the pause, but not if it starts after it."""
     php(ONE_TRY)
-    said, code = explored("--check", "mutual-exclusion")
+    output, code = explored("--check", "mutual-exclusion")
     assert code == 1
-    assert "FAILED: A and B are both in the critical section." in said.out
-    assert "Shortest failing schedule: A t B+ B (" in said.out
-    assert "starts late" in said.out
+    assert "FAILED: A and B are both in the critical section." in output.out
+    assert "Shortest failing schedule: A t B+ B (" in output.out
+    assert "starts late" in output.out
 
 
 def test_an_unused_clock_reading_adds_no_schedules(explored, php):

@@ -117,10 +117,10 @@ def test_a_job_fails_and_its_fixed_version_passes(folder, typed, monkeypatch):  
     monkeypatch.chdir(EXAMPLES / folder)
     broken, repaired = JOB_LINES.splitlines()[2 * number : 2 * number + 2]
     # Debian's packages are installed only for the system Python.
-    said, code = typed(shlex.split(broken.replace("python3", "/usr/bin/python3"))[1:])
-    assert (code, ends in said.out.replace("\n", " ")) == (1, True), said
-    said, code = typed(shlex.split(repaired.replace("python3", "/usr/bin/python3"))[1:])
-    assert (code, "holds within bounds" in said.out) == (0, True), said
+    output, code = typed(shlex.split(broken.replace("python3", "/usr/bin/python3"))[1:])
+    assert (code, ends in output.out.replace("\n", " ")) == (1, True), output
+    output, code = typed(shlex.split(repaired.replace("python3", "/usr/bin/python3"))[1:])
+    assert (code, "holds within bounds" in output.out) == (0, True), output
 
 
 #: `tests.locklab.engine.programs.look_then_take`, in Node.

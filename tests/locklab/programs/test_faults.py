@@ -35,8 +35,8 @@ virtual_time = pytest.mark.needs("virtual-time")
 def test_a_lost_reply_causes_a_client_timeout(php, schedule, found):
     trace = replay(php(TRY), schedule, workers="A")
     assert trace.steps[1].at_ms == 2500  # the client's read timeout
-    said = "read error on connection to 127.0.0.1:6379 after 2500 ms"
-    assert trace.steps[1].notes == ("A wakes", said, "A connects again")
+    output = "read error on connection to 127.0.0.1:6379 after 2500 ms"
+    assert trace.steps[1].notes == ("A wakes", output, "A connects again")
     assert trace.steps[2].reply == found
 
 

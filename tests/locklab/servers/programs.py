@@ -158,14 +158,14 @@ def many_types(me):
 
 
 def errors(me):
-    r, said = me.redis, []
+    r, output = me.redis, []
     script = "return redis.call('INCR', 'text')"
     for ask in (("INCR", "text"), ("LPUSH", "text", 1), ("GET",), ("EVAL", script, 0)):
         try:
             r.execute_command(*ask)
         except redis.ResponseError as error:
-            said.append(type(error).__name__)
-    return said
+            output.append(type(error).__name__)
+    return output
 
 
 def some_text(lab):
@@ -269,7 +269,10 @@ NAMED = {
 _RULES = [mutual_exclusion, only_the_owner_releases.on("lock")]
 
 CASES = {
-    **{rung: Case(holding(make), check=_RULES, named=NAMED[rung]) for rung, make in LADDER.items()},
+    **{
+        variant: Case(holding(make), check=_RULES, named=NAMED[variant])
+        for variant, make in LADDER.items()
+    },
     "naive": Case(naive, account, money_is_right, named=("ABAB", "ABAAAAABBBBB")),
     "no lock": Case(no_lock, account, money_is_right, faults="?~", at_most=70),
     "takes then expires": Case(

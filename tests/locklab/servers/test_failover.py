@@ -143,13 +143,13 @@ def test_a_replica_that_dies_during_a_failover_is_reported(own_server, monkeypat
 def test_failovers_and_outages_are_rejected_on_a_users_server(server):
     """A private server without its process handle stands in for the user's."""
     own = replace(server, process=None, another=None)
-    for schedule, said in {
+    for schedule, output in {
         "A f": 'A failover needs a second server, .* your own. Use .with running."started"',
         "A d": "Cannot simulate an outage .* a server that Lock Lab has started",
     }.items():
         with server.client() as client:
             client.flushall()
-        with pytest.raises(NotModelled, match=said):
+        with pytest.raises(NotModelled, match=output):
             replay_on(own, take, schedule, partial=True)
 
 

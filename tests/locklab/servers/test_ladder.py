@@ -96,7 +96,7 @@ def test_a_server_without_the_required_commands_is_reported(servers):
 
 def set_if(me):
     """All that SET with IFEQ and DELIFEQ can be asked, right and wrong."""
-    said = []
+    output = []
     for words in (
         ("SET", "text", "1", "IFEQ", "no", "PX", 100),
         ("SET", "text", "2", "IFEQ", "abc"),
@@ -112,8 +112,8 @@ def set_if(me):
         ("SET", "list", "1", "IFEQ", "x", "GET"),
         ("SET", "text", "6", "IFEQ", "no", "BOGUS"),
     ):
-        said.append(answer(me, words))
-    return said
+        output.append(answer(me, words))
+    return output
 
 
 def delete_if(me):

@@ -122,8 +122,8 @@ def test_a_missing_server_gives_a_hint(monkeypatch, tmp_path, kind, sentence):
 
 def test_a_failed_start_quotes_the_servers_output(monkeypatch, tmp_path):
     fake_server(tmp_path, monkeypatch, "echo 'Bad directive: moon'; exit 3")
-    said = r"did not start: it has stopped \(exit code 3\). Its last output: Bad directive: moon"
-    with pytest.raises(NoServer, match=said), running("redis"):
+    output = r"did not start: it has stopped \(exit code 3\). Its last output: Bad directive: moon"
+    with pytest.raises(NoServer, match=output), running("redis"):
         pass
 
 
@@ -261,8 +261,8 @@ def test_a_non_empty_database_is_rejected_and_left_unchanged(server, monkeypatch
     with server.client() as client:
         client.flushall()
         client.set("precious", 1)
-        said = r"LABKIT_REDIS_URL is not empty \(it holds b'precious', .* redis://"
-        with pytest.raises(NoServer, match=said), running("url"):
+        output = r"LABKIT_REDIS_URL is not empty \(it holds b'precious', .* redis://"
+        with pytest.raises(NoServer, match=output), running("url"):
             pass
         client.flushall()
         with running("url") as own:

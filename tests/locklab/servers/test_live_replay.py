@@ -152,26 +152,26 @@ def sabotage(monkeypatch, change):
 
 
 @pytest.mark.parametrize(
-    ("command", "answer", "said"),
+    ("command", "answer", "output"),
     [
         (b"GET", b"$1\r\nx\r\n", 'Step 1, A GET lock: the reply to GET lock .*"x".*(nil)'),
         (b"SET", b"$2\r\nOK\r\n", 'Step 2, A SET lock A: the reply .*"OK".*OK'),
         (b"PEXPIRE", b":0\r\n", "Step 3, A PEXPIRE lock 100: the reply .*0.*1"),
     ],
 )
-def test_a_different_reply_is_reported_with_its_step(server, monkeypatch, command, answer, said):
+def test_a_different_reply_is_reported_with_its_step(server, monkeypatch, command, answer, output):
     sabotage(
         monkeypatch,
         lambda words, reply: answer if words[0] == command and words[1] == b"lock" else reply,
     )
-    with pytest.raises(Disagreement, match=f"(?s){said}".replace("(nil)", r"\(nil\)")) as caught:
+    with pytest.raises(Disagreement, match=f"(?s){output}".replace("(nil)", r"\(nil\)")) as caught:
         replay_on(server, naive, "A A A", setup=account, partial=True)
     assert server.name in str(caught.value)
     assert caught.value.simulated != caught.value.real
 
 
 @pytest.mark.parametrize(
-    ("hidden", "said"),
+    ("hidden", "output"),
     [
         (("DEL", "other"), 'KEYS .*: \\["ends", "other"\\]\n .*: \\["ends"\\]'),
         (("SET", "more", "9"), 'KEYS .*: \\["ends", "other"\\]\n .*"more"'),
@@ -179,7 +179,7 @@ def test_a_different_reply_is_reported_with_its_step(server, monkeypatch, comman
         (("PERSIST", "ends"), "the reply to PTTL ends .*10\n .*-1"),
     ],
 )
-def test_different_contents_are_detected_after_a_command(server, hidden, said):
+def test_different_contents_are_detected_after_a_command(server, hidden, output):
     """Another client changes the server's data just before A's GET."""
 
     def meddles(lab):
@@ -192,7 +192,7 @@ def test_different_contents_are_detected_after_a_command(server, hidden, said):
                 self._admin.exchange([tuple(word.encode() for word in hidden)])
             return super().execute(command)
 
-    with pytest.MonkeyPatch.context() as patch, pytest.raises(Disagreement, match=f"(?s){said}"):
+    with pytest.MonkeyPatch.context() as patch, pytest.raises(Disagreement, match=f"(?s){output}"):
         patch.setattr(live_replay, "ComparedServer", Meddled)
         replay_on(server, naive, "A", setup=meddles, partial=True)
 

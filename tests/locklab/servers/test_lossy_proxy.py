@@ -39,16 +39,16 @@ def empty(server):
 
 
 @pytest.mark.parametrize(
-    ("call", "command", "told", "answers"),
+    ("call", "command", "replies", "answers"),
     [
         (takes, "SET", False, ["OK", "(nil)"]),
         (releases, "EVALSHA", "not owned", ["1", "0"]),
         (lambda client: client.incr("visits"), "INCRBY", 2, ["1", "2"]),
     ],
 )
-def test_a_client_retries_automatically(server, call, command, told, answers):
+def test_a_client_retries_automatically(server, call, command, replies, answers):
     with drop_reply(server, command) as line, redis.Redis(port=line.port) as client:
-        assert call(client) == told
+        assert call(client) == replies
         assert line.answers == answers
 
 

@@ -63,9 +63,9 @@ def test_a_lock_gives_real_threads_mutual_exclusion(server):
         assert client.get("n") == "16"
 
 
-@pytest.mark.parametrize("rung", LADDER)
-def test_every_lock_acquires_and_releases(server, rung):
-    ended = race(server, holding(partial(LADDER[rung], ms=TTL_MS)), workers="A").ended["A"]
+@pytest.mark.parametrize("variant", LADDER)
+def test_every_lock_acquires_and_releases(server, variant):
+    ended = race(server, holding(partial(LADDER[variant], ms=TTL_MS)), workers="A").ended["A"]
     assert str(ended) == "returned 'Released'"
 
 

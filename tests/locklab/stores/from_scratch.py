@@ -49,12 +49,12 @@ ROWS = [
 ]
 
 
-def program(chance, most=3):
+def program(rng, most=3):
     """A few statements, mostly in a transaction."""
-    some = chance.choices(ROWS, k=chance.randint(1, most))
-    if chance.random() < 0.15:
+    some = rng.choices(ROWS, k=rng.randint(1, most))
+    if rng.random() < 0.15:
         return some
-    return [("begin",), *some, chance.choice([("commit",), ("commit",), ("rollback",)])]
+    return [("begin",), *some, rng.choice([("commit",), ("commit",), ("rollback",)])]
 
 
 class Circle(Exception):
@@ -114,19 +114,19 @@ class FromScratch:
         """One schedule: these choices, and then always the first who can."""
         self._ask("TRUNCATE account")
         self._ask(TABLES[1])
-        at, busy, told, points = [0, 0], [False, False], [[], []], []
+        at, busy, replies, points = [0, 0], [False, False], [[], []], []
         while ready := [n for n in (0, 1) if not busy[n] and at[n] < len(programs[n])]:
             pick = choices[len(points)] if len(points) < len(choices) else ready[0]
             points.append(ready)
             kind, *row = programs[pick][at[pick]]
             self._sessions[pick]._execute_command(COMMAND.COM_QUERY, SQL[kind].format(*row))
             at[pick], busy[pick] = at[pick] + 1, True
-            self._settle(busy, told, [at[n] == len(programs[n]) for n in (0, 1)])
+            self._settle(busy, replies, [at[n] == len(programs[n]) for n in (0, 1)])
         if any(busy):
             self._interrupt(busy)
             raise Circle
         rows = self._ask("SELECT * FROM account ORDER BY id")
-        return points, (rows, *map(str, told))
+        return points, (rows, *map(str, replies))
 
     def _interrupt(self, busy):
         for session in [one for one, waits in zip(self._sessions, busy, strict=True) if waits]:
@@ -136,13 +136,13 @@ class FromScratch:
             session.query("ROLLBACK")
             session.query("DO RELEASE_ALL_LOCKS()")
 
-    def _settle(self, busy, told, last):
+    def _settle(self, busy, replies, last):
         """Until everybody has an answer, or waits. Who has the last one goes."""
         while any(busy):
             running = {self._sessions[n]._sock: n for n in (0, 1) if busy[n]}
             ready = select.select([*running], [], [], 0.001)[0]
             for n in sorted(running[socket] for socket in ready):
-                told[n].append(_answer(self._sessions[n]))
+                replies[n].append(_answer(self._sessions[n]))
                 busy[n] = False
                 if last[n]:
                     for sql in ("ROLLBACK", "DO RELEASE_ALL_LOCKS()"):

@@ -25,7 +25,7 @@ class Plain:
         self._tables = tables
         self._admin = self.connect()
         self._sessions: dict[str, tuple[psycopg.Connection, ThreadPoolExecutor]] = {}
-        self.said: dict[str, list[Future]] = {}
+        self.output: dict[str, list[Future]] = {}
 
     def connect(self) -> psycopg.Connection:
         connection = psycopg.connect(database_server().url, autocommit=True)
@@ -52,16 +52,16 @@ class Plain:
             self._sessions[who] = self.connect(), ThreadPoolExecutor(1)
         connection, thread = self._sessions[who]
         # Only the last session to block checks for a deadlock, so the victim is deterministic.
-        last = any(not said[-1].done() for said in self.said.values())
+        last = any(not output[-1].done() for output in self.output.values())
         answer = thread.submit(outcome, connection, sql, last)
-        self.said.setdefault(who, []).append(answer)
+        self.output.setdefault(who, []).append(answer)
         self.settle()
 
     def settle(self) -> None:
         """Until every statement has its answer, or waits for one that does nothing."""
         deadline = time.monotonic() + SOON_S
         while True:
-            pids = {self._pid(who) for who, said in self.said.items() if not said[-1].done()}
+            pids = {self._pid(who) for who, output in self.output.items() if not output[-1].done()}
             waits = [
                 {*self._admin.execute("SELECT pg_blocking_pids(%s)", (pid,)).fetchone()[0]}
                 for pid in pids
@@ -76,8 +76,8 @@ class Plain:
 
     def pass_time(self) -> None:
         """Until a time-out of the server has ended every wait."""
-        for said in self.said.values():
-            said[-1].result(SOON_S)
+        for output in self.output.values():
+            output[-1].result(SOON_S)
 
     def hang_up(self, who: str) -> None:
         """The client is gone, without a word to the server."""
@@ -93,10 +93,10 @@ class Plain:
             time.sleep(0.001)
         return bool(self._admin.execute(sql).fetchall() == rows)
 
-    def told(self) -> dict[str, list[object]]:
+    def replies(self) -> dict[str, list[object]]:
         return {
-            who: [answer.result() if answer.done() else "waits" for answer in said]
-            for who, said in self.said.items()
+            who: [answer.result() if answer.done() else "waits" for answer in output]
+            for who, output in self.output.items()
         }
 
 

@@ -75,7 +75,7 @@ class PlainMariaDB:
         self._tables, self._options = tables, (level, product, retry)
         self._admin = Session(*self._options)
         self._sessions: dict[str, tuple[Session, ThreadPoolExecutor]] = {}
-        self._said: dict[str, list[Future]] = {}
+        self._output: dict[str, list[Future]] = {}
 
     def connect(self) -> Session:
         session = Session(*self._options)
@@ -101,7 +101,7 @@ class PlainMariaDB:
         if who not in self._sessions:
             self._sessions[who] = self.connect(), ThreadPoolExecutor(1)
         session, thread = self._sessions[who]
-        self._said.setdefault(who, []).append(thread.submit(outcome, session, sql))
+        self._output.setdefault(who, []).append(thread.submit(outcome, session, sql))
         self.settle()
 
     def settle(self) -> None:
@@ -110,17 +110,17 @@ class PlainMariaDB:
         while True:
             busy = {
                 self._sessions[who][0].pid
-                for who, said in self._said.items()
-                if not said[-1].done()
+                for who, output in self._output.items()
+                if not output[-1].done()
             }
             if busy <= waiting_connections(lambda sql: self._admin.execute(sql).rows):
                 return
             assert time.monotonic() < deadline, "it takes too long"
 
-    def told(self) -> dict[str, list[object]]:
+    def replies(self) -> dict[str, list[object]]:
         return {
-            who: [answer.result() if answer.done() else "waits" for answer in said]
-            for who, said in self._said.items()
+            who: [answer.result() if answer.done() else "waits" for answer in output]
+            for who, output in self._output.items()
         }
 
 

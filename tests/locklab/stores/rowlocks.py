@@ -23,7 +23,7 @@ SQL = {
 
 @dataclass(frozen=True)
 class Worker:
-    said: tuple = ()  # the replies so far
+    output: tuple = ()  # the replies so far
     at: int = 0  # the next statement of its program
     open: bool = False  # in a transaction
     failed: bool = False  # in an aborted transaction
@@ -32,15 +32,15 @@ class Worker:
     waits: bool = False  # blocked on its latest statement
 
 
-def is_wrong(salt: int, rows: list, said: list) -> bool:
+def is_wrong(salt: int, rows: list, output: list) -> bool:
     """An arbitrary third of all ends; everything that can be seen counts."""
-    return zlib.crc32(repr((salt, rows, said)).encode()) % 3 == 0
+    return zlib.crc32(repr((salt, rows, output)).encode()) % 3 == 0
 
 
 def count(programs: tuple, salt: int) -> tuple[int, int]:
     """How many schedules there are, and how many end wrong."""
     found = [
-        is_wrong(salt, sorted(rows.items()), [one.said for one in workers])
+        is_wrong(salt, sorted(rows.items()), [one.output for one in workers])
         for rows, workers in ends(programs, START, (Worker(), Worker()))
     ]
     return len(found), sum(found)
@@ -60,7 +60,7 @@ def _move(programs: tuple, rows: dict, workers: tuple, n: int) -> tuple[dict, tu
     me = replace(me, at=me.at + 1)
     if row and not me.failed and kind != "read" and row[0] in other.locks:
         # In a deadlock, the last worker to block is the victim.
-        given_up = _told(_left(me, failed=True), "40P01")
+        given_up = _replies(_left(me, failed=True), "40P01")
         me = given_up if other.waits else replace(me, waits=True)
     else:
         rows, me = _answer(rows, me, kind, *row)
@@ -79,11 +79,11 @@ def _answer(rows: dict, me: Worker, kind: str, row: int = 0) -> tuple[dict, Work
     if kind in ("commit", "rollback"):
         if kind == "commit" and not me.failed:
             rows = rows | dict(me.written)
-        return rows, _told(_left(me), -1)
+        return rows, _replies(_left(me), -1)
     if me.failed:
-        return rows, _told(me, "25P02")
+        return rows, _replies(me, "25P02")
     if kind == "begin":
-        return rows, _told(replace(me, open=True), -1)
+        return rows, _replies(replace(me, open=True), -1)
     balance = (rows | dict(me.written))[row]
     if kind == "take":
         balance -= 30
@@ -92,11 +92,11 @@ def _answer(rows: dict, me: Worker, kind: str, row: int = 0) -> tuple[dict, Work
         me = replace(me, locks=me.locks | {row})
     if not me.open:
         rows, me = rows | dict(me.written), _left(me)
-    return rows, _told(me, balance)
+    return rows, _replies(me, balance)
 
 
-def _told(me: Worker, what: object) -> Worker:
-    return replace(me, said=(*me.said, what))
+def _replies(me: Worker, what: object) -> Worker:
+    return replace(me, output=(*me.output, what))
 
 
 def _left(me: Worker, failed: bool = False) -> Worker:

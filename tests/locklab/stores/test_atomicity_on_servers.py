@@ -148,13 +148,13 @@ def simulated(engine, pair):
     seen = set()
 
     def worker(me):
-        told = []
+        replies = []
         for sql in spoken(pair)[me.name]:
             try:
-                told.append(again_after_a_deadlock(me.shared.db, sql))
+                replies.append(again_after_a_deadlock(me.shared.db, sql))
             except me.shared.db.IntegrityError:
-                told.append("refused")
-        return tuple(told)
+                replies.append("refused")
+        return tuple(replies)
 
     def note(lab):
         rows = tuple(lab.shared.db.execute(pair.read).rows)
@@ -176,13 +176,13 @@ def again_after_a_deadlock(db, sql):
 
 
 def run(connection, program, error):
-    told = []
+    replies = []
     for sql in program:
         try:
-            told.append(connection.execute(sql).rowcount)
+            replies.append(connection.execute(sql).rowcount)
         except error:
-            told.append("refused")
-    return tuple(told)
+            replies.append("refused")
+    return tuple(replies)
 
 
 def fresh(connection, pair):
@@ -197,7 +197,7 @@ def fresh(connection, pair):
 
 def under_load(connect, error, pair):
     """What comes of it when both really run at once, again and again."""
-    seen, chance, told = set(), random.Random(5), {}
+    seen, rng, replies = set(), random.Random(5), {}
     with closing(connect()) as admin, closing(connect()) as one, closing(connect()) as other:
         for _ in range(ROUNDS):
             fresh(admin, pair)
@@ -207,17 +207,17 @@ def under_load(connect, error, pair):
                 start.wait()
                 for _ in range(spins):
                     pass
-                told[me] = run(connection, spoken(pair)[me], error)
+                replies[me] = run(connection, spoken(pair)[me], error)
 
             threads = [
-                threading.Thread(target=work, args=(me, connection, chance.randrange(3_000)))
+                threading.Thread(target=work, args=(me, connection, rng.randrange(3_000)))
                 for me, connection in (("A", one), ("B", other))
             ]
             for thread in threads:
                 thread.start()
             for thread in threads:
                 thread.join()
-            seen.add((told["A"], told["B"], tuple(admin.execute(pair.read).fetchall())))
+            seen.add((replies["A"], replies["B"], tuple(admin.execute(pair.read).fetchall())))
     return seen
 
 
@@ -256,18 +256,18 @@ def provoked(pair, server):
             with server(pair.tables) as plain:
                 for who, sql in scene:
                     plain.say(who, sql)
-                told = [outcome(scene, who, plain.told()[who], programs[who]) for who in "AB"]
+                replies = [outcome(scene, who, plain.replies()[who], programs[who]) for who in "AB"]
                 plain.say("D", pair.read)
-                seen.add((*told, tuple(plain.told()["D"][0])))
+                seen.add((*replies, tuple(plain.replies()["D"][0])))
     return seen
 
 
 def outcome(scene, who, answers, program):
     """What a worker's own statements were answered, without what was said to hold up others."""
-    said = [sql for speaker, sql in scene if speaker == who]
+    output = [sql for speaker, sql in scene if speaker == who]
     return tuple(
         "refused" if isinstance(answer, tuple) else answer
-        for sql, answer in zip(said, answers, strict=True)
+        for sql, answer in zip(output, answers, strict=True)
         if sql in program
     )
 

@@ -14,8 +14,8 @@ TABLE = "CREATE TABLE t (x INTEGER PRIMARY KEY)"
 def refused(pattern, setup, worker=lambda me: me.redis.incr("n"), kind=LabkitError, check=None):
     check = check or (lambda lab: None)
     if kind is NotModelled:
-        said = explore(worker, check=check, setup=setup, pauses=0).undecided
-        assert re.search(pattern, said, re.DOTALL), said
+        output = explore(worker, check=check, setup=setup, pauses=0).undecided
+        assert re.search(pattern, output, re.DOTALL), output
         return
     with pytest.raises(kind) as caught:
         explore(worker, check=check, setup=setup, pauses=0)

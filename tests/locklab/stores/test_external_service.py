@@ -4,7 +4,7 @@ import pytest
 
 from locklab import LabkitError, explore, replay
 from locklab.stores import KeyReused, ServiceTimeout, service
-from tests.locklab.stores.test_guarded_tables import declare, told
+from tests.locklab.stores.test_guarded_tables import declare, replies
 
 # -- fencing tokens --------------------------------------------------------------------------------
 
@@ -16,12 +16,12 @@ def sends(me):
 
 def test_a_service_rejects_a_lower_fencing_token_but_accepts_an_equal_one():
     """Fencing orders writers. Detecting a duplicate request takes an idempotency key."""
-    answer = told(sends, declare(mail=service()), "A A A A")
+    answer = replies(sends, declare(mail=service()), "A A A A")
     assert answer == [True, True, False, [("a", 2), ("b", 2)]]
 
 
 def test_a_service_without_fencing_accepts_stale_tokens():
-    answer = told(sends, declare(mail=service(refuses=False)), "A A A A")
+    answer = replies(sends, declare(mail=service(refuses=False)), "A A A A")
     assert answer == [True, True, True, [("a", 2), ("b", 2), ("c", 1)]]
 
 
@@ -42,7 +42,7 @@ def test_a_lost_reply_and_a_lost_request_raise_the_same_timeout(move, done):
             assert "the request may have been processed" in str(error)
             return me.shared.mail.done()
 
-    assert told(asks, declare(mail=service()), f"{move} A") == done
+    assert replies(asks, declare(mail=service()), f"{move} A") == done
 
 
 def test_the_request_log_is_restored_between_schedules():
@@ -107,18 +107,18 @@ TWICE = pays(("pay 30", "order 7"), ("pay 30", "order 7"))
     ],
 )
 def test_the_reply_does_not_reveal_whether_a_request_was_deduplicated(terms, answers, done):
-    assert told(TWICE, declare(bank=service(**terms)), "A A A") == (answers, done)
+    assert replies(TWICE, declare(bank=service(**terms)), "A A A") == (answers, done)
 
 
 @pytest.mark.parametrize(("move", "answer"), [("A?", "ServiceTimeout"), ("A~", "ServiceTimeout")])
 def test_a_retry_with_the_same_key_pays_once(move, answer):
     setup = declare(bank=service(keys=True))
-    assert told(TWICE, setup, f"{move} A A") == ([answer, True], ["pay 30"])
+    assert replies(TWICE, setup, f"{move} A A") == ([answer, True], ["pay 30"])
 
 
 def test_requests_with_different_keys_or_none_are_not_deduplicated():
     worker = pays(("pay 30", "order 7"), ("pay 30", "order 8"), ("pay 30", None), ("pay 30", None))
-    _, done = told(worker, declare(bank=service(keys=True)), "A A A A A")
+    _, done = replies(worker, declare(bank=service(keys=True)), "A A A A A")
     assert len(done) == 4
 
 
@@ -126,7 +126,7 @@ def test_requests_with_different_keys_or_none_are_not_deduplicated():
 def test_a_reused_key_pays_nothing_and_raises_only_if_requests_are_compared(compares, answer):
     worker = pays(("pay 30", "order 7"), ("pay 50", "order 7"))
     setup = declare(bank=service(keys=True, compares=compares))
-    assert told(worker, setup, "A A A") == ([True, answer], ["pay 30"])
+    assert replies(worker, setup, "A A A") == ([True, answer], ["pay 30"])
 
 
 def test_a_key_reuse_error_names_the_key_and_the_first_request():
@@ -150,7 +150,7 @@ def test_an_idempotency_key_expires_after_its_ttl(seconds, times):
         return len(me.shared.bank.done())
 
     setup = declare(bank=service(keys=True, keeps_ms=100))
-    assert told(worker, setup, "A t A A") == times
+    assert replies(worker, setup, "A t A A") == times
 
 
 def test_key_expiry_appears_in_the_trace():
@@ -176,7 +176,7 @@ def test_a_lookup_returns_the_request_processed_under_a_key(keys, move, found):
         except ServiceTimeout:
             return me.shared.bank.find("order 7")
 
-    assert told(worker, declare(bank=service(keys=keys, lookup=True)), f"{move} A") == found
+    assert replies(worker, declare(bank=service(keys=keys, lookup=True)), f"{move} A") == found
 
 
 def test_a_lookup_misses_a_request_that_is_still_in_flight():
@@ -188,7 +188,7 @@ def test_a_lookup_misses_a_request_that_is_still_in_flight():
             return [bank.find("order 7"), bank.find("order 7")]
 
     setup = declare(bank=service(lookup=True))
-    assert told(worker, setup, "A~ A A^ A") == [None, "pay 30"]
+    assert replies(worker, setup, "A~ A A^ A") == [None, "pay 30"]
 
 
 def test_an_unsupported_lookup_is_rejected():
@@ -212,7 +212,7 @@ def test_an_unsupported_lookup_is_rejected():
 )
 def test_a_reply_after_the_deadline_times_out_but_the_payment_is_made(moves, answers):
     setup = declare(bank=service(keys=True, timeout_ms=200))
-    assert told(TWICE, setup, moves) == (answers, ["pay 30"])
+    assert replies(TWICE, setup, moves) == (answers, ["pay 30"])
 
 
 def test_without_a_deadline_a_caller_waits_forever():

@@ -6,7 +6,7 @@ from locklab import LabkitError, explore, replay
 from locklab.stores import ConnectionLost, fenced_row, versioned_row
 
 
-def told(function, setup, moves, **more):
+def replies(function, setup, moves, **more):
     return replay(function, moves, workers="A", setup=setup, **more).pending["A"].value
 
 
@@ -30,7 +30,7 @@ def test_a_fenced_row_uses_its_comparison_operator(compare, accepted):
     def writes(me):
         return [me.shared.row.write(f"v{n}", n) for n in (33, 34, 34, 33)]
 
-    assert told(writes, declare(row=fenced_row(0, compare)), "A A A A") == accepted
+    assert replies(writes, declare(row=fenced_row(0, compare)), "A A A A") == accepted
 
 
 def test_a_fenced_row_keeps_the_last_accepted_value():
@@ -38,7 +38,7 @@ def test_a_fenced_row_keeps_the_last_accepted_value():
         row = me.shared.row
         return row.read(), row.write("it's new", 1), row.write("late", 0), row.read()
 
-    answer = told(writes, declare(row=fenced_row("it's old")), "A A A A")
+    answer = replies(writes, declare(row=fenced_row("it's old")), "A A A A")
     assert answer == ("it's old", True, False, "it's new")
 
 
@@ -56,7 +56,7 @@ def test_raising_the_token_rejects_stale_writers_and_allows_repeated_writes():
             row.read(),
         ]
 
-    assert told(raises, declare(row=fenced_row(0)), "A " * 8) == [
+    assert replies(raises, declare(row=fenced_row(0)), "A " * 8) == [
         True,
         False,
         False,
@@ -74,7 +74,7 @@ def test_a_versioned_row_accepts_a_write_with_the_version_that_was_read():
         value, version = row.read()
         return value, version, row.write("a", version), row.write("b", version), row.read()
 
-    answer = told(writes, declare(row=versioned_row(5)), "A " * 4)
+    answer = replies(writes, declare(row=versioned_row(5)), "A " * 4)
     assert answer == (5, 0, True, False, ("a", 1))
 
 
@@ -103,8 +103,8 @@ def test_a_fenced_write_is_displayed_as_plain_sql():
         me.shared.row.write(70, 3)
 
     trace = replay(writes, "A", workers="A", setup=declare(row=fenced_row(100)))
-    said = "UPDATE data SET value = 70, fence = 3 WHERE id = 1 AND fence < 3"
-    assert trace.steps[0].command == said
+    output = "UPDATE data SET value = 70, fence = 3 WHERE id = 1 AND fence < 3"
+    assert trace.steps[0].command == output
     assert trace.steps[0].transition.after["row.data 1"].text == "value 70, fence 3"
 
 
@@ -116,7 +116,7 @@ def test_a_lost_reply_or_request_raises_connection_lost(move):
         except ConnectionLost:
             return me.shared.row.read()
 
-    left = told(writes, declare(row=fenced_row(100)), f"{move} A")
+    left = replies(writes, declare(row=fenced_row(100)), f"{move} A")
     assert left == (70 if move == "A?" else 100)
 
 

@@ -130,12 +130,15 @@ class Scenario:
         remaining, schedule = list(self.steps), []
         with bare:
             while remaining:
-                step = next(s for s in remaining if "waits" not in bare.told().get(s.worker, ()))
+                step = next(s for s in remaining if "waits" not in bare.replies().get(s.worker, ()))
                 remaining.remove(step)
                 schedule.append(step.worker)
                 bare.say(step.worker, step.sql)
             bare.say("final", FINAL)
-            replies = {who: [*map(self._rows_or_code, told)] for who, told in bare.told().items()}
+            replies = {
+                who: [*map(self._rows_or_code, outcomes)]
+                for who, outcomes in bare.replies().items()
+            }
         (final,) = replies.pop("final")
         return schedule, replies, final
 

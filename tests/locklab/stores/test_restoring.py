@@ -47,7 +47,7 @@ WAITING = [
 single = st.tuples(
     st.sampled_from("ABC"), st.sampled_from([*STATEMENTS, None]), st.integers(0, 99)
 ).map(lambda step: [step])
-scene = st.integers(0, 99).map(lambda detour: [(who, (said,), detour) for who, said in WAITING])
+scene = st.integers(0, 99).map(lambda detour: [(who, (output,), detour) for who, output in WAITING])
 steps = st.lists(st.one_of(*[single] * 12, scene), min_size=5, max_size=25).map(
     lambda scenes: [step for one in scenes for step in one]
 )
@@ -106,14 +106,14 @@ def test_a_restored_database_behaves_like_the_original():
 
 def test_a_pending_commit_still_blocks_readers_after_restore():
     database = Database(TABLES)
-    said = [
+    output = [
         ("A", "BEGIN"),
         ("A", "SELECT * FROM account"),
         ("B", "BEGIN IMMEDIATE"),
         ("B", "DELETE FROM account"),
         ("B", "COMMIT"),
     ]
-    replies = [make(database, who, (statement,)) for who, statement in said]
+    replies = [make(database, who, (statement,)) for who, statement in output]
     assert b"SQLITE_BUSY" in replies[-1]
     database.end(["A1"])  # the reader is gone; B has not tried again
     here = database.snapshot()

@@ -52,29 +52,29 @@ def make(database, who, statement, now_ms):
     if who == "t":
         database.expire(now_ms)
     elif statement is WRITE_STEP:
-        said = database.execute(Command((WRITE_STEP,), who, "bank"), now_ms)
-        return said, database.unblocked_replies
+        output = database.execute(Command((WRITE_STEP,), who, "bank"), now_ms)
+        return output, database.unblocked_replies
     elif statement is None:
         database.end([who], now_ms)
     else:
         try:
-            said = database.execute(
+            output = database.execute(
                 command(statement[0], statement[1:], who, "bank", dialect=POSTGRESQL), now_ms
             )
         except NotModelled as error:
             return str(error), ()
-        return said, database.unblocked_replies
+        return output, database.unblocked_replies
     return b"", database.unblocked_replies
 
 
-def goes_on_alike(chance, seen):
+def goes_on_alike(rng, seen):
     """One goes straight on. The other one is led elsewhere and back before every step.
 
     It is led to the first snapshot that had this fingerprint, as the machine does it.
     """
     waiting, has_read, now_ms = set(), set(), 0
-    begun = [(who, (chance.choice(BEGIN),)) for who in "AB"]
-    steps = begun + [(chance.choice("AAAABBBBC"), chance.choice(STATEMENTS)) for _ in range(12)]
+    begun = [(who, (rng.choice(BEGIN),)) for who in "AB"]
+    steps = begun + [(rng.choice("AAAABBBBC"), rng.choice(STATEMENTS)) for _ in range(12)]
     with closing(Database(TABLES, LIMITS)) as straight, closing(Database(TABLES, LIMITS)) as moved:
         first = {moved.snapshot().fingerprint: moved.snapshot()}
         for who, statement in steps:
@@ -83,7 +83,7 @@ def goes_on_alike(chance, seen):
             if who in has_read and statement is not None:
                 statement = WRITE_STEP
             here = first[straight.snapshot().fingerprint]
-            moved.restore(chance.choice(list(first.values())))
+            moved.restore(rng.choice(list(first.values())))
             make(moved, "D", ("SELECT 1",), now_ms)
             moved.restore(here)
             wanted, found = (make(one, who, statement, now_ms) for one in (straight, moved))
@@ -98,20 +98,20 @@ def goes_on_alike(chance, seen):
             count(*wanted, after, seen)
 
 
-def count(said, served, after, seen):
+def count(output, served, after, seen):
     seen["steps"] += 1
-    seen["waits"] += isinstance(said, Waiting)
-    seen["has read"] += said == READ_STEP_DONE
+    seen["waits"] += isinstance(output, Waiting)
+    seen["has read"] += output == READ_STEP_DONE
     seen["served"] += bool(served)
     seen["two open"] += len(after.sessions) > 1
     for code in ("40001", "40P01", "25P02", "25P03", "23505", "55P03"):
-        seen[code] += f" {code} " in repr((said, served))
+        seen[code] += f" {code} " in repr((output, served))
 
 
 def test_a_restored_server_behaves_like_the_original():
-    seen, chance = Counter(), random.Random(3)
+    seen, rng = Counter(), random.Random(3)
     for _ in range(25):
-        goes_on_alike(chance, seen)
+        goes_on_alike(rng, seen)
     assert seen["steps"] == 25 * 14
     wanted = {"has read", "waits", "served", "two open", "40001", "25P02", "25P03", "23505"}
     assert wanted <= (+seen).keys(), seen

@@ -27,7 +27,7 @@ def balance(lab):
     return f"{lab.shared.bank.execute(BALANCE).value} is left"
 
 
-def told(function, schedule="A", **more):
+def replies(function, schedule="A", **more):
     """What a single worker returns when it makes these moves."""
     trace = replay(function, schedule, workers="A", setup=bank, **more)
     return trace.pending["A"].value
@@ -62,7 +62,7 @@ VALUES = [0, -7, 2**63 - 1, 0.1, 1e300, "", "it's\n☃", b"", b"\x00\xff", None]
 
 @pytest.mark.parametrize("value", VALUES)
 def test_values_round_trip(value):
-    found = told(lambda me: me.shared.bank.execute("SELECT ?, typeof(?)", value, value).rows[0])
+    found = replies(lambda me: me.shared.bank.execute("SELECT ?, typeof(?)", value, value).rows[0])
     names = {int: "integer", float: "real", str: "text", bytes: "blob", type(None): "null"}
     assert found == (value, names[type(value)])
 
@@ -76,8 +76,8 @@ def test_rows_and_row_counts_come_from_sqlite():
         begun = execute("BEGIN")
         return inserted.rows, inserted.rowcount, nothing.rowcount, ignored.rowcount, begun.rowcount
 
-    assert told(worker, "A A A A") == ([(2,), (3,)], 2, 0, 0, -1)
-    assert told(lambda me: me.shared.bank.execute(BALANCE + " AND 0").value) is None
+    assert replies(worker, "A A A A") == ([(2,), (3,)], 2, 0, 0, -1)
+    assert replies(lambda me: me.shared.bank.execute(BALANCE + " AND 0").value) is None
 
 
 @pytest.mark.parametrize(
@@ -103,7 +103,7 @@ def test_errors_match_those_of_sqlite3(sql, kind, code, message):
         except sqlite3.Error as error:
             return type(error), error.sqlite_errorname, str(error)
 
-    found = told(worker)
+    found = replies(worker)
     assert found[:2] == (kind, code)
     assert message in found[2]
 
@@ -188,16 +188,16 @@ def test_a_lost_reply_or_request_ends_the_session_and_rolls_back(schedule, left)
 
 def test_the_statement_after_a_lost_connection_runs_outside_the_transaction():
     def worker(me):
-        said = []
+        output = []
         for statement in ("BEGIN", BALANCE, "COMMIT"):
             try:
                 me.shared.bank.execute(statement)
             except sqlite3.OperationalError as error:
-                said.append((type(error), str(error)))
-        return said
+                output.append((type(error), str(error)))
+        return output
 
     for schedule in ("A A? A", "A A~ A"):
-        (lost, why), (refused, because) = told(worker, schedule)
+        (lost, why), (refused, because) = replies(worker, schedule)
         assert (lost, refused) == (ConnectionLost, sqlite3.OperationalError)
         assert because == "cannot commit - no transaction is active"
         assert "no reply from bank" in why and "may have been executed" in why

@@ -24,13 +24,13 @@ def saying(program):
     """Says these statements, and returns what it is told; errors by their number."""
 
     def worker(me):
-        told = []
+        replies = []
         for sql in program.split("; "):
             try:
-                told.append(me.shared.db.execute(sql).rowcount)
+                replies.append(me.shared.db.execute(sql).rowcount)
             except me.shared.db.Error as error:
-                told.append(error.args[0])
-        return told
+                replies.append(error.args[0])
+        return replies
 
     return worker
 
@@ -156,4 +156,4 @@ def test_a_real_server_misses_both_rows_during_a_concurrent_update():
             ("A", "COMMIT"),
         ):
             plain.say(who, sql)
-        assert plain.told() == {"A": [0, 2, 0], "B": [0]}
+        assert plain.replies() == {"A": [0, 2, 0], "B": [0]}

@@ -52,7 +52,7 @@ LOST = "only 1 of 2 slots can be acquired again after all workers have finished"
 
 
 @pytest.mark.parametrize(
-    ("worker", "bounds", "said"),
+    ("worker", "bounds", "output"),
     [
         (seats(), {}, "holds within bounds"),
         (seats(3), {}, "A, B and C are all in the critical section"),
@@ -70,8 +70,8 @@ LOST = "only 1 of 2 slots can be acquired again after all workers have finished"
         (members_for_ever, {"faults": "!", "workers": "AB"}, LOST),
     ],
 )
-def test_a_leaked_slot_is_detected(worker, bounds, said):
-    assert judged(worker, **bounds) == said
+def test_a_leaked_slot_is_detected(worker, bounds, output):
+    assert judged(worker, **bounds) == output
 
 
 def test_a_slot_that_expires_is_not_leaked():

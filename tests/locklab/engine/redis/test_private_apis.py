@@ -477,8 +477,8 @@ class MySQL(socketserver.StreamRequestHandler):
         self.say(GREETING, 0)
         self.hear()
         self.say(self.ok(0), 2)
-        while said := self.hear():
-            self.say(self.ok(len(said) - 1), 1)
+        while output := self.hear():
+            self.say(self.ok(len(output) - 1), 1)
 
     def hear(self):
         head = self.rfile.read(4)

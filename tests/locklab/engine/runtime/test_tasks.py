@@ -355,7 +355,7 @@ async def spins(me):
 
 
 @pytest.mark.parametrize(
-    ("worker", "kind", "said"),
+    ("worker", "kind", "output"),
     [
         (connects, NotModelled, "calls create_connection of its event loop, which reaches outside"),
         (redis_of_its_own, NotModelled, "calls create_connection.*client me.aredis"),
@@ -364,8 +364,8 @@ async def spins(me):
         (spins, WorkerStuckInPython, "without sending a command"),
     ],
 )
-def test_unsupported_asyncio_usage_has_a_clear_error_message(worker, kind, said):
-    with pytest.raises(kind, match=said):
+def test_unsupported_asyncio_usage_has_a_clear_error_message(worker, kind, output):
+    with pytest.raises(kind, match=output):
         replay(worker, "", workers="A", partial=True)
 
 

@@ -271,7 +271,7 @@ def test_faults_can_be_injected_into_a_thread():
 
 
 @pytest.mark.parametrize(
-    ("schedule", "said"),
+    ("schedule", "output"),
     [
         (
             "A3",
@@ -284,8 +284,8 @@ def test_faults_can_be_injected_into_a_thread():
         ("C2", "there is no worker C, only A"),
     ],
 )
-def test_an_impossible_thread_step_is_explained(schedule, said):
-    with pytest.raises(ScheduleError, match=said):
+def test_an_impossible_thread_step_is_explained(schedule, output):
+    with pytest.raises(ScheduleError, match=output):
         replay(beside, schedule, workers="A")
 
 

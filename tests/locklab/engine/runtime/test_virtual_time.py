@@ -163,7 +163,7 @@ def test_functions_in_an_exec_namespace_are_patched():
     assert namespace["sleep"] is time.sleep
 
 
-def chance(me):
+def rng(me):
     me.redis.incr("n")
     return (
         str(uuid.uuid1()),
@@ -179,22 +179,22 @@ def chance(me):
 
 
 def test_randomness_is_deterministic_and_differs_between_workers():
-    first, second = (replay(chance, "A B") for _ in range(2))
+    first, second = (replay(rng, "A B") for _ in range(2))
     assert first == second
     for ours, theirs in zip(first.pending["A"].value, first.pending["B"].value, strict=True):
         assert ours != theirs
 
 
 def test_randomness_does_not_depend_on_other_workers():
-    assert returned(chance, "A B", workers="AB") == returned(chance, "A")
-    assert returned(chance, "B A", workers="AB") == returned(chance, "A")
+    assert returned(rng, "A B", workers="AB") == returned(rng, "A")
+    assert returned(rng, "B A", workers="AB") == returned(rng, "A")
 
 
 def test_workers_do_not_disturb_the_random_numbers_of_the_caller():
     random.seed(5)
     expected = random.random()
     random.seed(5)
-    returned(chance, "A")
+    returned(rng, "A")
     assert random.random() == expected
 
 
@@ -219,7 +219,7 @@ def test_the_check_and_the_setup_see_real_time():
     def look(_):
         readings.append(time.time())
 
-    explore(chance, check=look, setup=look, workers="A")
+    explore(rng, check=look, setup=look, workers="A")
     assert all(abs(reading - time.time()) < 3600 for reading in readings)
     assert len(readings) >= 2
 
@@ -242,7 +242,7 @@ def test_other_threads_see_real_time_and_real_randomness():
         inside.set()
         done.wait(10)
 
-    explore(chance, check=look, workers="A")
+    explore(rng, check=look, workers="A")
     thread.join(10)
     assert len(seen) == 2
     assert seen[0][1] != seen[1][1]
@@ -253,7 +253,7 @@ def test_several_threads_can_explore_concurrently():
     counts = []
 
     def run():
-        counts.append(explore(chance, check=anything, workers="AB").schedules)
+        counts.append(explore(rng, check=anything, workers="AB").schedules)
 
     threads = [threading.Thread(target=run) for _ in range(3)]
     for thread in threads:
@@ -338,12 +338,12 @@ def test_garbage_collection_does_not_affect_workers():
         random.random()
         time.monotonic()
 
-    calm = explore(chance, check=anything, pauses=1), replay(chance, "A B")
+    calm = explore(rng, check=anything, pauses=1), replay(rng, "A B")
     gc.callbacks.append(callback)
     before = gc.get_threshold()
     gc.set_threshold(1, 1, 1)
     try:
-        busy = explore(chance, check=anything, pauses=1), replay(chance, "A B")
+        busy = explore(rng, check=anything, pauses=1), replay(rng, "A B")
     finally:
         gc.set_threshold(*before)
         gc.callbacks.remove(callback)

@@ -81,7 +81,7 @@ def test_the_stepper_searches_only_the_targeted_fault():
 
 
 @pytest.mark.parametrize(
-    "faults, said",
+    "faults, output",
     [
         ("C!", "there is no worker C, only A, B"),
         ("Af", 'this failure affects the server, not a worker. Write "f"'),
@@ -92,10 +92,10 @@ def test_the_stepper_searches_only_the_targeted_fault():
         ("A!A!", 'write {"?": 2}'),
     ],
 )
-def test_invalid_targeted_faults_are_rejected(faults, said):
+def test_invalid_targeted_faults_are_rejected(faults, output):
     with pytest.raises(LabkitError) as refused:
         schedules(faults)
-    assert said in str(refused.value)
+    assert output in str(refused.value)
 
 
 @pytest.mark.parametrize("faults", ["A~A^", "~A^", "A~^"])

@@ -310,7 +310,7 @@ def test_a_check_can_read_the_data_during_an_outage():
 
 
 @pytest.mark.parametrize(
-    ("schedule", "said"),
+    ("schedule", "output"),
     [
         ("u", "the Redis server is already up; u can only follow d"),
         ("d d", "the Redis server is already down; u brings it back"),
@@ -323,10 +323,10 @@ def test_a_check_can_read_the_data_during_an_outage():
         ("A~ d A^", "A has no delayed request"),
     ],
 )
-def test_an_impossible_step_is_explained_with_alternatives(schedule, said):
+def test_an_impossible_step_is_explained_with_alternatives(schedule, output):
     with pytest.raises(ScheduleError) as caught:
         replay(take, schedule)
-    assert said in str(caught.value)
+    assert output in str(caught.value)
     assert "Possible next steps: " in str(caught.value)
 
 

@@ -33,21 +33,21 @@ def explored(typed, php, tmp_path):  # noqa: F811
     def run(code, *more):
         php(code, PDO)
         source = [] if "--sql" in more else ["--sql", "schema.sql", "--dialect", "postgresql"]
-        said, exit_code = typed(["explore", "php worker.php", *source, *more])
-        return said.out + said.err, exit_code
+        output, exit_code = typed(["explore", "php worker.php", *source, *more])
+        return output.out + output.err, exit_code
 
     return run
 
 
 def test_read_modify_write_loses_an_update_without_a_lock(explored):
-    said, code = explored(READ_THEN_WRITE % "")
-    assert "violated in 4 of 6 schedules" in said and code == 1
-    assert "UPDATE account SET balance = 70 WHERE id = 1" in said
-    said, code = explored(LOCKED)
-    assert "no failing schedule among 24 " in said and code == 0
+    output, code = explored(READ_THEN_WRITE % "")
+    assert "violated in 4 of 6 schedules" in output and code == 1
+    assert "UPDATE account SET balance = 70 WHERE id = 1" in output
+    output, code = explored(LOCKED)
+    assert "no failing schedule among 24 " in output and code == 0
 
 
-def told(code, schedule):
+def replies(code, schedule):
     """What a program with psycopg says with "labkit: returned ..."."""
     code = f"{PSYCOPG}{code}\nprint('labkit: returned', json.dumps(said, default=str), flush=True)"
     worker = process([sys.executable, "-c", code], database="db")
@@ -56,8 +56,8 @@ def told(code, schedule):
 
 
 def test_unicode_is_accepted_as_a_name_of_utf8(explored):
-    said, code = explored(f"""$db->exec("SET client_encoding TO 'UNICODE'"); {LOCKED}""")
-    assert code == 0, said
+    output, code = explored(f"""$db->exec("SET client_encoding TO 'UNICODE'"); {LOCKED}""")
+    assert code == 0, output
 
 
 @pytest.mark.parametrize("binary", [False, True])
@@ -76,7 +76,7 @@ try:
 except psycopg.errors.UniqueViolation as error:
     said += [error.diag.constraint_name, error.sqlstate]
 """
-    assert told(code, "A A") == [
+    assert replies(code, "A A") == [
         2**40 + 100,
         1.5,
         "it's é",
@@ -99,7 +99,7 @@ time.sleep(2)
 said = db.execute("SELECT at, now(), statement_timestamp(), CURRENT_DATE FROM log").fetchone()
 """
     began, later = "2026-01-01 00:00:00+00:00", "2026-01-01 00:00:02+00:00"
-    assert told(code, "A A t A A") == [began, began, later, "2026-01-01"]
+    assert replies(code, "A A t A A") == [began, began, later, "2026-01-01"]
 
 
 @pytest.mark.parametrize(("move", "left"), [("A?", 70), ("A~", 100), ("A!", 100)])
@@ -124,15 +124,15 @@ def test_a_commit_without_a_reply_has_an_unknown_outcome(php, move, left):
     ],
 )
 def test_unmodelled_sql_is_undecided_with_a_reason(explored, code, why):
-    said, exit_code = explored(code)
-    assert "UNDECIDED" in said and why in said and exit_code == 2, said
-    assert "the search gave up" not in said
+    output, exit_code = explored(code)
+    assert "UNDECIDED" in output and why in output and exit_code == 2, output
+    assert "the search gave up" not in output
 
 
 def test_a_mysql_client_on_postgresql_is_diagnosed(explored, monkeypatch):
     monkeypatch.setattr(controller, "_BLOCK_TIMEOUT_S", 0.5)
-    said, code = explored('new PDO("mysql:host=127.0.0.1;port=" . getenv("DB_PORT"));')
-    assert "is waiting for a MySQL handshake" in said and code == 2
+    output, code = explored('new PDO("mysql:host=127.0.0.1;port=" . getenv("DB_PORT"));')
+    assert "is waiting for a MySQL handshake" in output and code == 2
 
 
 def test_a_source_database_is_copied_and_left_unchanged(explored, monkeypatch):
@@ -151,8 +151,8 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, monkeypatch):
     own = database_server().connect(dbname="shop_test")
     noted = "CREATE TABLE failed_jobs (id SERIAL, at TIMESTAMP(0) DEFAULT CURRENT_TIMESTAMP)"
     own.exec_("; ".join([*TABLES, noted]).encode())  # every Laravel application has this table
-    said, code = explored(READ_THEN_WRITE % "", "--sql", address)
-    assert "violated in 4 of 6 schedules" in said and "geheim" not in said and code == 1
+    output, code = explored(READ_THEN_WRITE % "", "--sql", address)
+    assert "violated in 4 of 6 schedules" in output and "geheim" not in output and code == 1
     assert own.exec_(b"SELECT balance FROM account").get_value(0, 0) == b"100"
     own.finish()
     ask("DROP DATABASE shop_test")
@@ -171,7 +171,7 @@ except psycopg.errors.DivisionByZero:
     said = db.execute('''SELECT current_setting('application_name'), balance,
         clock_timestamp() = current_timestamp(0) FROM account WHERE id = 1''').fetchone()
 """
-    assert told(code, "A " * 11) == ["kept", 100, True]
+    assert replies(code, "A " * 11) == ["kept", 100, True]
 
 
 @pytest.mark.slow
@@ -195,4 +195,4 @@ except psycopg.OperationalError as error:
     said = str(error)
 db.commit()
 """
-    assert "canceling statement due to" in told(code, f"A A {steps} A t A")
+    assert "canceling statement due to" in replies(code, f"A A {steps} A t A")

@@ -44,8 +44,8 @@ def explored(typed, php, tmp_path):  # noqa: F811
 
     def run(code, *more, prelude=PDO):
         php(code, prelude)
-        said, exit_code = typed(["explore", "php worker.php", "--sql", "schema.sql", *more])
-        return said.out + said.err, exit_code
+        output, exit_code = typed(["explore", "php worker.php", "--sql", "schema.sql", *more])
+        return output.out + output.err, exit_code
 
     return run
 
@@ -55,24 +55,24 @@ def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php): 
     (tmp_path / "schema.sql").write_text(tables)
     (tmp_path / "worker.php").write_text(worker)
     words = shlex.split(line)[1:]
-    said, code = typed(words)
-    assert said.out.startswith(broken) and code == 1, said.out
+    output, code = typed(words)
+    assert output.out.startswith(broken) and code == 1, output.out
     first, last = worker.index("$stock = "), worker.index("if ($redis->get")
     (tmp_path / "worker.php").write_text(worker[:first] + repaired + worker[last:])
-    said, code = typed(words)
-    assert said.out.startswith(holds) and code == 0, said.out
-    said, code = typed(shlex.split(PAGE[6][1])[1:])  # with faults and a query
-    assert code == 0, said
+    output, code = typed(words)
+    assert output.out.startswith(holds) and code == 0, output.out
+    output, code = typed(shlex.split(PAGE[6][1])[1:])  # with faults and a query
+    assert code == 0, output
 
 
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_read_modify_write_loses_an_update_without_a_lock(explored, prelude):
-    said, code = explored(READ_THEN_WRITE % "", prelude=prelude)
-    assert "violated in 4 of 6 schedules" in said and code == 1
-    assert "row 1 of db.account contains 70 at the end, but would contain 40" in said
-    assert "UPDATE account SET balance = 70 WHERE id = 1" in said.replace("'", "")
-    said, code = explored(LOCKED, prelude=prelude)
-    assert "no failing schedule among 24 " in said and code == 0
+    output, code = explored(READ_THEN_WRITE % "", prelude=prelude)
+    assert "violated in 4 of 6 schedules" in output and code == 1
+    assert "row 1 of db.account contains 70 at the end, but would contain 40" in output
+    assert "UPDATE account SET balance = 70 WHERE id = 1" in output.replace("'", "")
+    output, code = explored(LOCKED, prelude=prelude)
+    assert "no failing schedule among 24 " in output and code == 0
 
 
 def test_a_statement_that_reads_the_clock_can_block_on_a_row_lock(explored):
@@ -80,36 +80,36 @@ def test_a_statement_that_reads_the_clock_can_block_on_a_row_lock(explored):
     code = """$db->beginTransaction();
     $db->exec("UPDATE account SET balance = balance - 1 + 0 * UNIX_TIMESTAMP() WHERE id = 1");
     $db->commit();"""
-    said, code = explored(code, "--pauses", "0", "--seconds", "300")
-    assert "no failing schedule among " in said and code == 0, said
+    output, code = explored(code, "--pauses", "0", "--seconds", "300")
+    assert "no failing schedule among " in output and code == 0, output
 
 
 def test_a_command_needs_no_quotation_marks(explored, typed, php):  # noqa: F811
     php(LOCKED, PDO)
-    said, code = typed(["explore", "php", "worker.php", "--sql", "schema.sql"])
-    assert "no failing schedule among 24 " in said.out and code == 0, said
-    said, code = typed(["explore", "php worker.php", "php worker.php"])
-    assert "With several programs, assign each to a worker" in said.err and code == 3
+    output, code = typed(["explore", "php", "worker.php", "--sql", "schema.sql"])
+    assert "no failing schedule among 24 " in output.out and code == 0, output
+    output, code = typed(["explore", "php worker.php", "php worker.php"])
+    assert "With several programs, assign each to a worker" in output.err and code == 3
 
 
 def test_using_another_database_is_undecided(explored):
     code = '$redis = new Redis(); $redis->connect("127.0.0.1", getenv("REDIS_PORT"));'
-    said, code = explored(f"{code} $redis->incr('n');", prelude="<?php ")
-    assert "has never sent a statement to the database of --sql" in said and code == 2
+    output, code = explored(f"{code} $redis->incr('n');", prelude="<?php ")
+    assert "has never sent a statement to the database of --sql" in output and code == 2
 
 
 def test_an_invariant_can_be_a_sql_query(explored):
     rule = "SELECT * FROM account WHERE balance > 40"
-    said, code = explored(READ_THEN_WRITE % "", "--check", rule)
-    assert said.startswith("FAILED: the query returns the row (1, 70) at the end.\nLost update:")
+    output, code = explored(READ_THEN_WRITE % "", "--check", rule)
+    assert output.startswith("FAILED: the query returns the row (1, 70) at the end.\nLost update:")
     found = "Shortest failing schedule: A B B A"
     assert (
-        f"{found}\nInvariant: This query returns no rows at the end: {rule}" in said and code == 1
+        f"{found}\nInvariant: This query returns no rows at the end: {rule}" in output and code == 1
     )
-    assert "Nothing expired" not in said  # there is no lock
+    assert "Nothing expired" not in output  # there is no lock
 
 
-def told(php, code, *more, schedule="A", prelude=PDO):
+def replies(php, code, *more, schedule="A", prelude=PDO):
     """What a program says with "labkit: returned ..."."""
 
     def setup(lab):
@@ -141,7 +141,7 @@ def test_values_round_trip(php, prelude):
     $said[5] = bin2hex($said[5]);
     """
     saved = "SET @saved_cs_client = @@character_set_client"  # as mysqldump writes
-    assert list(map(str, told(php, code, saved, VALUES, schedule="A A", prelude=prelude))) == [
+    assert list(map(str, replies(php, code, saved, VALUES, schedule="A A", prelude=prelude))) == [
         "1",
         "18446744073709551615",
         "19.90",
@@ -167,7 +167,7 @@ def test_last_insert_id_returns_the_sessions_latest_generated_id(php, prelude):
     $said[] = $db->query('SELECT of, LAST_INSERT_ID() AS id FROM sale ORDER BY id')->fetchAll();
     """
     table = "CREATE TABLE sale (id INT AUTO_INCREMENT PRIMARY KEY, of INT)"
-    first, rows = told(php, code, table, schedule="A A A A", prelude=prelude)
+    first, rows = replies(php, code, table, schedule="A A A A", prelude=prelude)
     assert first == {"LAST_INSERT_ID()": 0}
     assert [(int(row["of"]), int(row["id"])) for row in rows] == [(7, 3), (8, 3), (11, 3)]
 
@@ -181,7 +181,7 @@ def test_server_errors_are_relayed_and_metadata_queries_take_no_step(php):
         try { $db->query($sql); } catch (PDOException $e) { $said[] = $e->errorInfo[1]; }
     $db->commit();
     """.replace("$db->commit();", "$db->exec('COMMIT');")
-    assert told(php, code, schedule="A A") == [["ANSI_QUOTES", 2], 2, 1193, 1062, 1146]
+    assert replies(php, code, schedule="A A") == [["ANSI_QUOTES", 2], 2, 1193, 1062, 1146]
 
 
 MYSQLI = """<?php
@@ -202,8 +202,8 @@ $left = $db->query("{LOOK}")->fetch_row()[0] - 30;
 def test_a_session_honours_its_isolation_level_with_autocommit_off(explored, level, exit_code):
     """Only at READ COMMITTED does the second SELECT see what was committed since the first."""
     code = VIEW % level + '$db->query("UPDATE account SET balance = $left"); $db->commit();'
-    said, code = explored(code, prelude=MYSQLI)
-    assert code == exit_code, said
+    output, code = explored(code, prelude=MYSQLI)
+    assert code == exit_code, output
 
 
 def test_closing_a_connection_rolls_back_its_transaction(php):
@@ -214,7 +214,7 @@ def test_closing_a_connection_rolls_back_its_transaction(php):
     $db = new mysqli(getenv("DB_HOST"), "me", "any", "bank", (int) getenv("DB_PORT"));
     $said = $db->query("SELECT balance FROM account")->fetch_row();
     """
-    assert told(php, code, schedule="A A A", prelude=MYSQLI) == ["100"]
+    assert replies(php, code, schedule="A A A", prelude=MYSQLI) == ["100"]
 
 
 NAMED = """
@@ -229,8 +229,8 @@ $db->query("SELECT RELEASE_LOCK('stock')");
 
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_a_named_lock_wait_times_out(explored, prelude):
-    said, code = explored(NAMED, prelude=prelude)
-    assert "no failing schedule among" in said and code == 0, said
+    output, code = explored(NAMED, prelude=prelude)
+    assert "no failing schedule among" in output and code == 0, output
 
 
 REDIS = """
@@ -251,9 +251,11 @@ def test_one_schedule_combines_redis_sql_and_time(explored, tmp_path, prelude):
     """The token differs in each run, both in Redis and in the rows that the worker reads back."""
     with (tmp_path / "schema.sql").open("a") as schema:
         schema.write("; CREATE TABLE run (id INT AUTO_INCREMENT PRIMARY KEY, token VARCHAR(40));")
-    said, code = explored(REDIS, prelude=prelude)
-    assert "lock expires" in said and "VALUES ('token-A-1')" in said, said
-    assert "row 1 of db.account contains 70 at the end, but would contain 40" in said and code == 1
+    output, code = explored(REDIS, prelude=prelude)
+    assert "lock expires" in output and "VALUES ('token-A-1')" in output, output
+    assert (
+        "row 1 of db.account contains 70 at the end, but would contain 40" in output and code == 1
+    )
 
 
 LEASE = """
@@ -271,11 +273,13 @@ def test_a_lease_on_the_database_clock_expires_during_a_pause(explored, tmp_path
             "; CREATE TABLE lease (id INT PRIMARY KEY, until DATETIME); "
             "INSERT INTO lease VALUES (1, '2000-01-01')"
         )
-    said, code = explored(LEASE)
-    assert "(time passes to 11000 ms)" in said and "db.lease 1 has passed" in said, said
-    assert "row 1 of db.account contains 70 at the end, but would contain 40" in said and code == 1
-    said, code = explored(LEASE, "--pauses", "0")
-    assert "no failing schedule among" in said and code == 0, said
+    output, code = explored(LEASE)
+    assert "(time passes to 11000 ms)" in output and "db.lease 1 has passed" in output, output
+    assert (
+        "row 1 of db.account contains 70 at the end, but would contain 40" in output and code == 1
+    )
+    output, code = explored(LEASE, "--pauses", "0")
+    assert "no failing schedule among" in output and code == 0, output
 
 
 @pytest.mark.parametrize(("move", "left"), [("A?", 70), ("A~", 100), ("A!", 100)])
@@ -305,9 +309,9 @@ def test_a_commit_without_a_reply_has_an_unknown_outcome(php, move, left):
     ],
 )
 def test_unmodelled_sql_is_undecided_with_a_reason(explored, code, why):
-    said, exit_code = explored(code)
-    assert "UNDECIDED" in said and why in said and exit_code == 2, said
-    assert "the search gave up" not in said
+    output, exit_code = explored(code)
+    assert "UNDECIDED" in output and why in output and exit_code == 2, output
+    assert "the search gave up" not in output
 
 
 @pytest.fixture
@@ -336,10 +340,10 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, own):
     )
     before = ask("SELECT * FROM account")
     rule = "SELECT note, hex(raw), twice FROM account WHERE balance > 40"
-    said, code = explored(READ_THEN_WRITE % "", "--sql", address, "--check", rule)
-    assert "violated in 4 of 6 schedules" in said and code == 1
-    assert r"(it's; \ é, 00FF, 140)" in said
-    assert "geheim" not in said and "mysql://root@localhost" in said
+    output, code = explored(READ_THEN_WRITE % "", "--sql", address, "--check", rule)
+    assert "violated in 4 of 6 schedules" in output and code == 1
+    assert r"(it's; \ é, 00FF, 140)" in output
+    assert "geheim" not in output and "mysql://root@localhost" in output
     assert ask("SELECT * FROM account") == before
 
 
@@ -354,8 +358,8 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, own):
 )
 def test_a_database_that_cannot_be_copied_is_explained(explored, own, make, address, why):
     own[1](make)
-    said, code = explored("", "--sql", address.format(own[0]))
-    assert (why in said, code) == (True, 3), said
+    output, code = explored("", "--sql", address.format(own[0]))
+    assert (why in output, code) == (True, 3), output
 
 
 @pytest.mark.parametrize(

@@ -189,8 +189,8 @@ CASES = [
         "number unknown, min-replicas-to-write 0",
     ),
     *[
-        ("other keys", said, "other keys: unknown", "the server does not report its key counts")
-        for said in ({"sections": ()}, {"info": {"db0": {"keys": 3}}}, {"info": {"db0": "3"}})
+        ("other keys", output, "other keys: unknown", "the server does not report its key counts")
+        for output in ({"sections": ()}, {"info": {"db0": {"keys": 3}}}, {"info": {"db0": "3"}})
     ],
     ("other keys", {}, "other keys: none", "0 in total, 0 without a TTL"),
     (
@@ -221,9 +221,9 @@ CASES = [
 ]
 
 
-@pytest.mark.parametrize(("about", "said", "state", "seen"), CASES)
-def test_each_state_has_its_finding(about, said, state, seen):
-    finding = found(about, **said)
+@pytest.mark.parametrize(("about", "output", "state", "seen"), CASES)
+def test_each_state_has_its_finding(about, output, state, seen):
+    finding = found(about, **output)
     assert finding.observed == seen
     assert (finding.level, finding.explanation, finding.advice) == ASSESSMENTS[state]
 

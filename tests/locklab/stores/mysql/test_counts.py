@@ -23,15 +23,15 @@ def saying(statements):
     """A worker that says these, and returns what it was told, as `FromScratch` notes it."""
 
     def worker(me):
-        told = []
+        replies = []
         for kind, *row in statements:
             sql = SQL[kind].format(*row)
             try:
                 found = me.shared.bank.execute(sql)
-                told.append(found.rows if sql.startswith("SELECT") else max(found.rowcount, 0))
+                replies.append(found.rows if sql.startswith("SELECT") else max(found.rowcount, 0))
             except me.shared.bank.Error as error:
-                told.append(error.args[0])
-        return str(told)
+                replies.append(error.args[0])
+        return str(replies)
 
     return worker
 
@@ -50,12 +50,12 @@ def explored(programs, level):
     return explore(workers, check=note, setup=setup, pauses=0).schedules, seen
 
 
-def compared(chance, count, most, level):
+def compared(rng, count, most, level):
     """How many schedules were compared; stops at the first difference."""
     schedules = 0
     with closing(FromScratch(level)) as plain:
         for _ in range(count):
-            programs = [program(chance, most) for _ in "AB"]
+            programs = [program(rng, most) for _ in "AB"]
             try:
                 wanted = plain.schedules(programs)
             except Circle:  # an undetected deadlock has no final state to compare
@@ -72,6 +72,6 @@ def test_counts_and_final_states_match_runs_from_scratch(level):
 
 if __name__ == "__main__":
     for level in LEVELS:
-        chance, programs = random.Random(1), int(sys.argv[1])
-        schedules = compared(chance, programs, 2, level)
+        rng, programs = random.Random(1), int(sys.argv[1])
+        schedules = compared(rng, programs, 2, level)
         print(f"{level}: {programs} pairs of programs, {schedules} schedules, equal", flush=True)

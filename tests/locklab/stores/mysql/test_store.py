@@ -37,14 +37,14 @@ def balance(lab):
     return str(lab.shared.bank.execute("SELECT balance FROM account ORDER BY id").rows)
 
 
-def says(*statements):
+def sql_worker(*statements):
     def worker(me):
         return [me.shared.bank.execute(sql).rowcount for sql in statements]
 
     return worker
 
 
-def told(worker, schedule="A", setup=bank):
+def replies(worker, schedule="A", setup=bank):
     return replay(worker, schedule, workers="A", setup=setup, partial=True).pending["A"].value
 
 
@@ -69,7 +69,7 @@ def told(worker, schedule="A", setup=bank):
     ],
 )
 def test_values_round_trip(sql, parameters, value):
-    found = told(lambda me: me.shared.bank.execute(sql, *parameters).value)
+    found = replies(lambda me: me.shared.bank.execute(sql, *parameters).value)
     assert (found, type(found)) == (value, type(value))
 
 
@@ -109,16 +109,16 @@ def test_errors_use_the_drivers_exception_classes(driver, monkeypatch):
         return errors
 
     schedule, setup = "A A A B B B A B A B", partial(bank, driver=driver)
-    told = replay(worker, schedule, setup=setup, partial=True).pending["B"].value
+    replies = replay(worker, schedule, setup=setup, partial=True).pending["B"].value
     wanted = [("IntegrityError", 1062), ("ProgrammingError", 1146), (DEADLOCKS[driver], 1213)]
-    assert [error[:2] for error in told] == wanted
-    assert "Table 'nowhere' doesn't exist" in told[1][2]
+    assert [error[:2] for error in replies] == wanted
+    assert "Table 'nowhere' doesn't exist" in replies[1][2]
 
 
 def test_a_driver_that_is_not_installed_is_reported(monkeypatch):
     monkeypatch.setitem(sys.modules, "MySQLdb", None)
     with pytest.raises(LabkitError, match="needs pip install mysqlclient"):
-        replay(says("SELECT 1"), "A", setup=partial(bank, driver="MySQLdb"), workers="A")
+        replay(sql_worker("SELECT 1"), "A", setup=partial(bank, driver="MySQLdb"), workers="A")
 
 
 @pytest.mark.parametrize(("move", "left"), [("A?", "[(70,), (100,)]"), ("A~", "[(100,), (100,)]")])
@@ -249,7 +249,7 @@ def test_a_blocked_worker_reports_the_lock(statement, until):
             "INSERT INTO seat VALUES ('a''b', -3)",
         ),
     )
-    everything = says(
+    everything = sql_worker(
         "BEGIN",
         TAKE,
         "SELECT * FROM account WHERE id IN (8, 15) FOR UPDATE",
@@ -258,16 +258,18 @@ def test_a_blocked_worker_reports_the_lock(statement, until):
         "COMMIT",
         "SELECT RELEASE_LOCK('k')",
     )
-    workers = {"A": everything, "B": says(statement)}
+    workers = {"A": everything, "B": sql_worker(statement)}
     trace = replay(workers, "A A A A A B", setup=setup, partial=True)
     assert trace.steps[-1].reply == f"(waits until {until})"
     assert replay(workers, "A A A A A B A A", setup=setup).complete
 
 
 def test_one_step_unblocks_several_workers():
-    first = says("BEGIN", "UPDATE account SET balance = 0", "COMMIT")
+    first = sql_worker("BEGIN", "UPDATE account SET balance = 0", "COMMIT")
     other = "UPDATE account SET balance = 5 WHERE id = 2"
-    step = replay({"A": first, "B": says(TAKE), "C": says(other)}, "A A B C A", setup=bank).steps[4]
+    step = replay(
+        {"A": first, "B": sql_worker(TAKE), "C": sql_worker(other)}, "A A B C A", setup=bank
+    ).steps[4]
     assert step.notes == (
         "A returned [-1, 2, -1]",
         f"B's {TAKE} returns: 1",
@@ -281,14 +283,14 @@ def outcome(*statements):
     """What each is told, errors by their number."""
 
     def worker(me):
-        said = []
+        output = []
         for sql in statements:
             try:
                 found = me.shared.bank.execute(sql)
-                said.append(found.value if found.rows else found.rowcount)
+                output.append(found.value if found.rows else found.rowcount)
             except me.shared.bank.Error as error:
-                said.append(error.args[0])
-        return said
+                output.append(error.args[0])
+        return output
 
     return worker
 
@@ -350,7 +352,7 @@ def test_a_deadlock_victim_can_retry_without_a_rollback():
 
 @pytest.mark.parametrize("seconds", [2, pytest.param(2.5, marks=pytest.mark.mariadb_only)])
 def test_lock_waits_time_out_in_virtual_time(seconds):
-    holds = says("BEGIN", TAKE, "SELECT GET_LOCK('k', 0)", "COMMIT")
+    holds = sql_worker("BEGIN", TAKE, "SELECT GET_LOCK('k', 0)", "COMMIT")
     waits = outcome("BEGIN", f"SELECT GET_LOCK('k', {seconds})", TAKE, "SELECT 7", "COMMIT")
     trace = replay(
         {"A": holds, "B": waits},
@@ -364,8 +366,8 @@ def test_lock_waits_time_out_in_virtual_time(seconds):
 
 def test_a_deadlock_between_a_row_lock_and_a_named_lock_goes_undetected():
     """The server detects cycles of row locks and cycles of named locks, but not mixed ones."""
-    one = says("BEGIN", TAKE, "SELECT GET_LOCK('k', 3600)", "COMMIT")
-    other = says("SELECT GET_LOCK('k', 3600)", "BEGIN", TAKE, "COMMIT")
+    one = sql_worker("BEGIN", TAKE, "SELECT GET_LOCK('k', 3600)", "COMMIT")
+    other = sql_worker("SELECT GET_LOCK('k', 3600)", "BEGIN", TAKE, "COMMIT")
     trace = replay({"A": one, "B": other}, "A A B B A B", setup=bank, partial=True)
     assert all("is blocked on" in str(pending) for pending in trace.pending.values())
 
@@ -380,8 +382,8 @@ def test_mariadb_does_not_acquire_a_named_lock_with_a_negative_timeout():
 
 
 def test_ddl_commits_implicitly():
-    rolls_back = says("BEGIN", TAKE, "CREATE TABLE other (id INTEGER)", "ROLLBACK")
-    found = explore({"A": rolls_back, "B": says(TAKE)}, setup=bank, check=balance, pauses=0)
+    rolls_back = sql_worker("BEGIN", TAKE, "CREATE TABLE other (id INTEGER)", "ROLLBACK")
+    found = explore({"A": rolls_back, "B": sql_worker(TAKE)}, setup=bank, check=balance, pauses=0)
     assert (found.violating, found.schedules) == (5, 5)
     assert found.counterexample.trace.broken == "[(40,), (100,)]"
 
@@ -391,7 +393,7 @@ def test_schema_changes_are_undone_between_schedules():
         columns = lab.shared.bank.execute("SELECT * FROM account ORDER BY id").rows
         return str(columns)
 
-    adds = says("ALTER TABLE account ADD owner VARCHAR(9) DEFAULT 'x'", "TRUNCATE account")
+    adds = sql_worker("ALTER TABLE account ADD owner VARCHAR(9) DEFAULT 'x'", "TRUNCATE account")
     reads = outcome("SELECT * FROM account WHERE id = 2", "SELECT count(*) FROM account")
     ends = set()
 
@@ -439,16 +441,16 @@ def test_auto_increment_survives_a_rollback_but_is_reset_between_schedules():
 )
 def test_unreplayable_statements_are_rejected(sql, why):
     with pytest.raises(NotModelled, match=re.escape(why)):
-        told(says(sql))
+        replies(sql_worker(sql))
 
 
 def test_a_second_begin_is_rejected():
     with pytest.raises(NotModelled, match="A is already in a transaction, and this would commit"):
-        told(says("BEGIN", "BEGIN"), "A A")
+        replies(sql_worker("BEGIN", "BEGIN"), "A A")
 
 
 def test_set_transaction_keeps_the_options_of_start_transaction():
-    worker = says(
+    worker = sql_worker(
         "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE", "START TRANSACTION READ ONLY", TAKE
     )
     trace = replay(worker, "A A", workers="A", setup=bank, partial=True)
@@ -458,7 +460,7 @@ def test_set_transaction_keeps_the_options_of_start_transaction():
 def test_automatic_timestamps_require_an_external_program():
     table = "CREATE TABLE t (a INTEGER, at TIMESTAMP DEFAULT CURRENT_TIMESTAMP)"
     with pytest.raises(NotModelled, match="supported only for external programs"):
-        told(says("INSERT INTO t (a) VALUES (1)"), setup=partial(bank, more=[table]))
+        replies(sql_worker("INSERT INTO t (a) VALUES (1)"), setup=partial(bank, more=[table]))
 
 
 @pytest.mark.parametrize(
@@ -479,19 +481,19 @@ def test_automatic_timestamps_require_an_external_program():
 )
 def test_an_invalid_database_declaration_is_explained(statements, options, why):
     with pytest.raises(LabkitError, match=why):
-        told(
-            says("SELECT 1"),
+        replies(
+            sql_worker("SELECT 1"),
             setup=lambda lab: vars(lab.shared)["_declare"]("bank", mariadb(*statements, **options)),
         )
 
 
 @pytest.mark.parametrize("verb", ["COMMIT", "ROLLBACK"])
 def test_chained_transactions_are_rejected(verb):
-    told(says("BEGIN", f"{verb} AND NO CHAIN"), "A A")
+    replies(sql_worker("BEGIN", f"{verb} AND NO CHAIN"), "A A")
     with pytest.raises(NotModelled, match="AND CHAIN is not modelled"):
-        told(says("BEGIN", f"{verb} AND CHAIN"), "A A")
+        replies(sql_worker("BEGIN", f"{verb} AND CHAIN"), "A A")
 
 
 def test_set_transaction_without_begin_is_rejected():
     with pytest.raises(NotModelled, match="only BEGIN is modelled"):
-        told(says(SET + "READ UNCOMMITTED", READ))
+        replies(sql_worker(SET + "READ UNCOMMITTED", READ))

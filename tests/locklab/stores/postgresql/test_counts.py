@@ -18,14 +18,14 @@ def bank(lab, engine=postgres):
 
 def saying(program):
     def worker(me):
-        told = []
+        replies = []
         for kind, *row in program:
             try:
                 found = me.shared.bank.execute(SQL[kind].format(*row))
-                told.append(found.value if found.rows else found.rowcount)
+                replies.append(found.value if found.rows else found.rowcount)
             except me.shared.bank.Error as error:
-                told.append(error.sqlstate)
-        return tuple(told)
+                replies.append(error.sqlstate)
+        return tuple(replies)
 
     return worker
 
@@ -33,8 +33,8 @@ def saying(program):
 def ends_wrong(salt):
     def check(lab):
         rows = lab.shared.bank.execute("SELECT id, balance FROM account ORDER BY id").rows
-        told = [lab.returned[letter] for letter in sorted(lab.returned)]
-        return "wrong" if is_wrong(salt, rows, told) else None
+        replies = [lab.returned[letter] for letter in sorted(lab.returned)]
+        return "wrong" if is_wrong(salt, rows, replies) else None
 
     return check
 
@@ -45,20 +45,20 @@ def explored(programs, salt, engine=postgres):
     return found.schedules, found.violating
 
 
-def program(chance, *, transaction):
+def program(rng, *, transaction):
     """Up to five statements."""
     kinds = [(kind, row) for kind in ("take", "take", "lock", "read") for row in START]
-    some = chance.choices(kinds, k=chance.choice([2, 3]))
-    return [("begin",), *some, chance.choice([("commit",), ("rollback",)])] if transaction else some
+    some = rng.choices(kinds, k=rng.choice([2, 3]))
+    return [("begin",), *some, rng.choice([("commit",), ("rollback",)])] if transaction else some
 
 
 def test_counts_with_row_locks_match_the_reference_model():
-    chance, seen = random.Random(3), Counter()
+    rng, seen = random.Random(3), Counter()
     deadlock = [
         [("begin",), ("take", one), ("take", other), ("commit",)] for one, other in ((1, 2), (2, 1))
     ]
     for salt in range(12):
-        drawn = [program(chance, transaction=chance.random() < 0.8) for _ in "AB"]
+        drawn = [program(rng, transaction=rng.random() < 0.8) for _ in "AB"]
         programs = drawn if salt else deadlock
         wanted = count(programs, salt)
         assert explored(programs, salt) == wanted, programs
@@ -69,9 +69,9 @@ def test_counts_with_row_locks_match_the_reference_model():
 
 
 def test_counts_without_transactions_match_sqlite():
-    chance = random.Random(4)
+    rng = random.Random(4)
     for salt in range(4):
         programs = [
-            [step for step in program(chance, transaction=False) if step[0] != "lock"] for _ in "AB"
+            [step for step in program(rng, transaction=False) if step[0] != "lock"] for _ in "AB"
         ]
         assert explored(programs, salt) == explored(programs, salt, sqlite)

@@ -217,12 +217,12 @@ def in_labkit(scene):
     schedule = " ".join(
         line[0] * (1 + needs_read_step(parse(line[2:], POSTGRESQL), KEYS, ())) for line in scene
     )
-    workers = {letter: saying(said) for letter, said in sorted(by_letter.items())}
+    workers = {letter: saying(output) for letter, output in sorted(by_letter.items())}
     trace = replay(workers, schedule, setup=bank, partial=True)
-    told = {letter: [] for letter in workers}
+    replies = {letter: [] for letter in workers}
     for turn in (turn for step in trace.steps for turn in step.transition.turns):
-        told[turn.worker] += [ast.literal_eval(event["it"]) for event in turn.events]
-    return told
+        replies[turn.worker] += [ast.literal_eval(event["it"]) for event in turn.events]
+    return replies
 
 
 def bank(lab):
@@ -235,6 +235,6 @@ def test_replies_match_a_direct_connection(name):
     with Plain(TABLES) as plain:
         for who, _, sql in (line.partition(" ") for line in scene):
             plain.say(who, sql) if sql else plain.pass_time()
-        real = plain.told()
+        real = plain.replies()
     assert real["B"][-2:] == expected
     assert in_labkit(scene) == real

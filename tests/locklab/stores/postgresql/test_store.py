@@ -28,14 +28,14 @@ def balance(lab):
     return str(lab.shared.bank.execute("SELECT balance FROM account ORDER BY id").rows)
 
 
-def says(*statements):
+def sql_worker(*statements):
     def worker(me):
         return [me.shared.bank.execute(sql).rowcount for sql in statements]
 
     return worker
 
 
-def told(worker, schedule="A", setup=bank):
+def replies(worker, schedule="A", setup=bank):
     return replay(worker, schedule, workers="A", setup=setup, partial=True).pending["A"].value
 
 
@@ -61,7 +61,7 @@ def told(worker, schedule="A", setup=bank):
     ],
 )
 def test_values_round_trip(sql, parameters, value):
-    found = told(lambda me: me.shared.bank.execute(sql, *parameters).value)
+    found = replies(lambda me: me.shared.bank.execute(sql, *parameters).value)
     assert (found, type(found)) == (value, type(value))
 
 
@@ -73,7 +73,7 @@ def test_one_worker_catches_integrity_errors_on_postgresql_and_sqlite():
             return "there already"
 
     for engine in (postgres, sqlite):
-        assert told(worker, setup=partial(bank, engine=engine)) == "there already"
+        assert replies(worker, setup=partial(bank, engine=engine)) == "there already"
     call = explore(worker, check=balance, setup=partial(bank, engine=sqlite)).counterexample
     assert "setup=partial(bank, engine=sqlite)" in call.trace.call
 
@@ -118,7 +118,7 @@ def test_rows_are_named_by_primary_key_and_sequences_survive_a_rollback():
     ],
 )
 def test_a_blocked_worker_reports_the_lock(statement, until):
-    everything = says(
+    everything = sql_worker(
         "BEGIN",
         TAKE,
         "SELECT pg_advisory_lock(-7)",
@@ -126,7 +126,7 @@ def test_a_blocked_worker_reports_the_lock(statement, until):
         "INSERT INTO account VALUES (9, 1)",
         "COMMIT",
     )
-    workers = {"A": everything, "B": says(statement)}
+    workers = {"A": everything, "B": sql_worker(statement)}
     trace = replay(workers, "A A A A A B", setup=bank, partial=True)
     assert trace.steps[-1].reply == f"(waits until {until})"
     assert trace.about_to.endswith(f"B is blocked on {statement} until {until}")
@@ -136,7 +136,7 @@ def test_a_blocked_worker_reports_the_lock(statement, until):
 
 
 def test_a_waiter_resumes_in_the_step_that_releases_the_lock():
-    step = replay(says("BEGIN", TAKE, "COMMIT"), "A A B B A B", setup=bank).steps[4]
+    step = replay(sql_worker("BEGIN", TAKE, "COMMIT"), "A A B B A B", setup=bank).steps[4]
     assert step.notes == ("A returned [-1, 1, -1]", f"B's {TAKE} returns: 1")
 
 
@@ -144,9 +144,9 @@ def test_waiters_resume_in_arrival_order():
     """Both waiters need the same rows, so the result shows which one ran first."""
     both = "UPDATE account SET balance = balance * 2 + {} RETURNING balance"
     workers = {
-        "A": says("BEGIN", "UPDATE account SET balance = 0", "COMMIT"),
-        "B": says(both.format(1)),
-        "C": says(both.format(2)),
+        "A": sql_worker("BEGIN", "UPDATE account SET balance = 0", "COMMIT"),
+        "B": sql_worker(both.format(1)),
+        "C": sql_worker(both.format(2)),
     }
     for order, left in (("B C", "[(4,), (4,)]"), ("C B", "[(5,), (5,)]")):
         trace = replay(workers, f"A A {order} A", setup=bank, check=balance)
@@ -157,13 +157,13 @@ def test_waiters_resume_in_arrival_order():
 
 
 def test_a_crash_in_a_transaction_unblocks_waiters():
-    trace = replay(says("BEGIN", TAKE, "COMMIT"), "A A B B A! B", setup=bank, check=balance)
+    trace = replay(sql_worker("BEGIN", TAKE, "COMMIT"), "A A B B A! B", setup=bank, check=balance)
     assert trace.broken == "[(70,), (50,)]"
 
 
 def test_a_blocked_statement_still_runs_after_its_client_crashes():
     """The server notices the disconnect only when it replies. A direct connection confirms this."""
-    workers = {"A": says("BEGIN", TAKE, "COMMIT"), "B": says(TAKE)}
+    workers = {"A": sql_worker("BEGIN", TAKE, "COMMIT"), "B": sql_worker(TAKE)}
     assert replay(workers, "A A B B! A", setup=bank, check=balance).broken == "[(40,), (50,)]"
     with Plain(TABLES) as plain:
         for sql in ("BEGIN", TAKE):
@@ -175,7 +175,7 @@ def test_a_blocked_statement_still_runs_after_its_client_crashes():
 
 
 def test_a_crashed_clients_blocked_statement_is_rolled_back_in_a_transaction():
-    workers = {"A": says("BEGIN", TAKE, "COMMIT"), "B": says("BEGIN", TAKE, "COMMIT")}
+    workers = {"A": sql_worker("BEGIN", TAKE, "COMMIT"), "B": sql_worker("BEGIN", TAKE, "COMMIT")}
     assert replay(workers, "A A B B B! A", setup=bank, check=balance).broken == "[(70,), (50,)]"
 
 
@@ -185,8 +185,8 @@ def test_a_terminated_backend_releases_its_locks_before_its_client_notices():
         plain.terminate("A")
         plain.say("B", "SELECT pg_try_advisory_lock(1)")
         plain.say("A", "SELECT 1")
-        assert plain.told()["B"] == [[(True,)]]
-        assert plain.told()["A"][-1][:2] == ("AdminShutdown", "57P01")
+        assert plain.replies()["B"] == [[(True,)]]
+        assert plain.replies()["A"][-1][:2] == ("AdminShutdown", "57P01")
 
 
 @pytest.mark.parametrize(("move", "left"), [("A?", "[(70,), (50,)]"), ("A~", "[(100,), (50,)]")])
@@ -212,14 +212,14 @@ def test_the_next_statement_reconnects_after_an_idle_timeout():
         return me.shared.bank.execute(TAKE).rowcount
 
     setup = partial(bank, idle_in_transaction_session_timeout_ms=200)
-    assert told(worker, "A t t A A", setup) == 1
+    assert replies(worker, "A t t A A", setup) == 1
 
 
 def test_a_pool_reuses_connections_and_reports_exhaustion():
-    lock = says("SELECT pg_advisory_lock(1)", "SELECT 1")
+    lock = sql_worker("SELECT pg_advisory_lock(1)", "SELECT 1")
     assert replay(lock, "A B A B", setup=partial(bank, pooled=2)).complete
     with pytest.raises(NotModelled, match=r"B would wait for a pooled connection.*pooled=2"):
-        replay(says("BEGIN", "COMMIT"), "A B", setup=partial(bank, pooled=1), partial=True)
+        replay(sql_worker("BEGIN", "COMMIT"), "A B", setup=partial(bank, pooled=1), partial=True)
 
 
 # -- rejected input --------------------------------------------------------------------------------
@@ -240,16 +240,16 @@ def test_a_pool_reuses_connections_and_reports_exhaustion():
 )
 def test_unreplayable_statements_are_rejected(sql, why):
     with pytest.raises(LabkitError, match=why):
-        told(says(sql))
+        replies(sql_worker(sql))
 
 
 def test_a_second_begin_is_rejected():
     with pytest.raises(NotModelled, match="is already in a transaction"):
-        told(says("BEGIN", "SELECT 1", "BEGIN"), "A A A")
+        replies(sql_worker("BEGIN", "SELECT 1", "BEGIN"), "A A A")
 
 
 def test_nondeterministic_names_in_quotes_and_comments_are_ignored():
-    assert told(says("SELECT 'now()' AS \"xmin\" -- random()")) == [1]
+    assert replies(sql_worker("SELECT 'now()' AS \"xmin\" -- random()")) == [1]
 
 
 @pytest.mark.parametrize(
@@ -270,8 +270,8 @@ def test_nondeterministic_names_in_quotes_and_comments_are_ignored():
 )
 def test_an_invalid_database_declaration_is_explained(statements, options, why):
     with pytest.raises(LabkitError, match=why):
-        told(
-            says("SELECT 1"),
+        replies(
+            sql_worker("SELECT 1"),
             setup=lambda lab: vars(lab.shared)["_declare"](
                 "bank", postgres(*statements, **options)
             ),
@@ -283,12 +283,12 @@ def test_automatic_timestamps_require_an_external_program():
         lab.shared.bank = postgres("CREATE TABLE log (at timestamptz DEFAULT now())")
 
     with pytest.raises(NotModelled, match="supported only for external programs"):
-        told(says("INSERT INTO log DEFAULT VALUES"), setup=log)
+        replies(sql_worker("INSERT INTO log DEFAULT VALUES"), setup=log)
 
 
 def test_a_check_that_writes_is_rejected():
     with pytest.raises(CheckError, match="which changes the store"):
-        explore(says("SELECT 1"), check=lambda lab: lab.shared.bank.execute(TAKE), setup=bank)
+        explore(sql_worker("SELECT 1"), check=lambda lab: lab.shared.bank.execute(TAKE), setup=bank)
 
 
 # -- statements that overlap -----------------------------------------------------------------------
@@ -309,7 +309,9 @@ FREE = "SELECT id FROM account WHERE balance > 0 ORDER BY id LIMIT 1 FOR UPDATE 
     ],
 )
 def test_races_within_statements_are_reported(one, other, reason):
-    found = explore({"A": says(one), "B": says(other)}, setup=bank, check=lambda lab: None)
+    found = explore(
+        {"A": sql_worker(one), "B": sql_worker(other)}, setup=bank, check=lambda lab: None
+    )
     assert (found.verdict, reason in found.undecided) == (
         "undecided" if reason else "holds within bounds",
         True,
@@ -318,9 +320,9 @@ def test_races_within_statements_are_reported(one, other, reason):
 
 @pytest.mark.parametrize("verb", ["COMMIT", "ROLLBACK"])
 def test_chained_transactions_are_rejected(verb):
-    told(says("BEGIN", f"{verb} AND NO CHAIN"), "A A")
+    replies(sql_worker("BEGIN", f"{verb} AND NO CHAIN"), "A A")
     with pytest.raises(NotModelled, match="AND CHAIN is not modelled"):
-        told(says("BEGIN", f"{verb} AND CHAIN"), "A A")
+        replies(sql_worker("BEGIN", f"{verb} AND CHAIN"), "A A")
 
 
 @pytest.mark.parametrize(
@@ -333,7 +335,7 @@ def test_chained_transactions_are_rejected(verb):
 def test_an_earlier_transaction_does_not_remove_the_read_step(sql):
     # The session-level lock keeps the first transaction in the history.
     first = ("SELECT pg_advisory_lock(1)", "BEGIN ISOLATION LEVEL REPEATABLE READ", "COMMIT")
-    assert told(says(*first, "BEGIN", sql), "A A A A A A")[-1] == 1
+    assert replies(sql_worker(*first, "BEGIN", sql), "A A A A A A")[-1] == 1
 
 
 def test_an_unknown_lock_holder_is_named_in_full():
