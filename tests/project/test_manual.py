@@ -1,7 +1,9 @@
-"""The manual's reference pages are complete, and its Python examples run."""
+"""The manual's reference pages are complete, its paths are current, and its examples run."""
 
 import argparse
 import doctest
+import importlib
+import pkgutil
 import re
 
 import pytest
@@ -10,9 +12,10 @@ from locklab import explore, serializable
 from locklab.command.commands import COMMANDS
 from locklab.command.invariants import INVARIANTS, parse_invariant
 from locklab.command.result import render_exploration
+from locklab.compat.moved import new_name
 from locklab.engine.model.verdict import Reason, StopReason, Verdict
 from locklab.programs.markers import EVENTS
-from tests.project.source import ROOT
+from tests.project.source import PACKAGES, ROOT, project_files
 
 DOCS = ROOT / "docs"
 FLAG = r"--[a-z][a-z-]+"
@@ -29,6 +32,14 @@ def code_spans(text):
 def entries(page, heading):
     """Return the code spans in the first column of a section's tables."""
     return code_spans(" ".join(re.findall(r"(?m)^\| ([^|]+)", section(page, heading))))
+
+
+def python_paths(text):
+    """Yield each dotted path into Lock Lab that a text imports or mentions."""
+    package = rf"(?:{'|'.join(PACKAGES)})"
+    yield from re.findall(rf"(?<![\w./-]){package}(?:\.\w+)+", text)
+    for module, names in re.findall(rf"from ({package}[\w.]*) import ([\w, ]+)", text):
+        yield from (f"{module}.{name.split()[0]}" for name in names.split(","))
 
 
 def test_the_contents_list_every_page():
@@ -73,6 +84,48 @@ def test_every_json_field_is_listed():
     assert entries("command-line.md", "JSON output") == {"exit_code", *data, *failure}
     mentioned = code_spans(section("command-line.md", "JSON output"))
     assert {*failure["steps"][0], *StopReason} <= mentioned
+
+
+def test_the_manual_and_the_examples_teach_only_current_import_paths():
+    paths = {
+        path
+        for file in project_files()
+        if file.suffix == ".md" or file.is_relative_to(ROOT / "examples")
+        if file.name != "upgrading.md" and not file.is_relative_to(ROOT / "tests")
+        for path in python_paths(file.read_text("utf-8"))
+    }
+    assert "locklab.stores.sqlite" in paths
+    assert [path for path in paths if new_name(path) or path.startswith("lockcompat")] == []
+    for path in paths:
+        home = getattr(pkgutil.resolve_name(path), "__module__", "")
+        assert not home.startswith("lockcompat"), f"{path} is defined in {home}"
+
+
+def test_the_old_and_new_paths_on_the_upgrading_page_give_the_same_module():
+    text = (DOCS / "upgrading.md").read_text("utf-8")
+    moves = re.findall(r"(?m)^\| `([\w.]+)` \| `([\w.]+)` \|$", text)
+    assert moves
+    for old, new in moves:
+        assert new_name(old) == new
+        assert importlib.import_module(old) is importlib.import_module(new)
+
+
+@pytest.mark.parametrize("page", ["CONTRIBUTING.md", "docs/architecture.md"])
+def test_the_source_paths_for_contributors_exist(page):
+    """A path may be relative to a package. `NN` and `<name>` are placeholders."""
+    paths = re.findall(r"`([a-z][\w.-]*/[\w./*<>-]*)`", (ROOT / page).read_text("utf-8"))
+    folders = [
+        ROOT,
+        ROOT / "lockcourse",
+        ROOT / "locklab",
+        ROOT / "locklab/engine/invariants/serial",
+    ]
+    missing = [
+        path
+        for path in paths
+        if not any(any(folder.glob(re.sub(r"NN|<\w+>", "*", path))) for folder in folders)
+    ]
+    assert paths and not missing
 
 
 def test_the_python_examples_print_what_the_page_shows():
