@@ -1,16 +1,18 @@
-"""Runs the labelled situations through the migration and the questions.
+"""Runs the labelled situations through the questions.
 
 Each line of labels.jsonl belongs to the shipped situation with the same ID. A model wrote all
 labels, and the catalogue was developed against them, so this is not a blind trial.
 
-    answers                 model 3 answers; a list means that several readings are plausible
-    untrue, confirmed       model 3 conditions that the story denies, or was shown and did not deny
+    facts                   the answers that the story gives
+    readings                further answers for each plausible reading, if there are several
     right, usable, harmful  design IDs
-    facts                   model 4 facts, read from the story, that the old answers lack
     also_right              patterns that fit but that the design IDs could not express
 
 The labels record the facts in TRUE_UNLESS_DENIED mainly where they are false, so those default to
 "yes". Any other question is answered with "I don't know". The worst reading counts.
+
+The labels were written as model 3 answers. model-3-sample.jsonl keeps enough of them in that form
+to use every step of the migration that the whole set used. A list there means several readings.
 """
 
 import json
@@ -24,11 +26,17 @@ import pytest
 
 from lockcourse.checklist.migration import migrate
 from lockcourse.checklist.model import UNKNOWN, catalogue, next_questions, recommend
+from lockcourse.checklist.model.validation import validate
 
 pytestmark = pytest.mark.slow
 
-LINES = Path(__file__).with_name("labels.jsonl").read_text("utf-8").splitlines()
-SITUATIONS = {one["id"]: one for one in map(json.loads, LINES)}
+
+def read_labels(name):
+    lines = Path(__file__).with_name(name).read_text("utf-8").splitlines()
+    return {one["id"]: one for one in map(json.loads, lines)}
+
+
+SITUATIONS = read_labels("labels.jsonl")
 GRADES = ("harmful", "wrong", "none", "usable", "right")
 TRUE_UNLESS_DENIED = (
     "duplicate_tolerable",
@@ -42,8 +50,17 @@ TRUE_UNLESS_DENIED = (
 )
 
 
+def labelled(situation):
+    return [situation["facts"] | reading for reading in situation.get("readings", [{}])]
+
+
 def readings(situation, default="yes"):
-    given = situation["answers"]
+    return [dict.fromkeys(TRUE_UNLESS_DENIED, default) | facts for facts in labelled(situation)]
+
+
+def migrated(situation):
+    """The distinct readings of a situation in its model 3 form."""
+    given, distinct = situation["answers"], []
     conditions = {
         "denied": situation.get("untrue", []),
         "confirmed": situation.get("confirmed", []),
@@ -51,7 +68,9 @@ def readings(situation, default="yes"):
     for values in product(*(one if isinstance(one, list) else [one] for one in given.values())):
         old = dict(zip(given, values, strict=True)) | conditions
         known = {key: value for key, value in migrate(old).answers.items() if value != UNKNOWN}
-        yield dict.fromkeys(TRUE_UNLESS_DENIED, default) | situation.get("facts", {}) | known
+        if (facts := situation.get("facts", {}) | known) not in distinct:
+            distinct.append(facts)
+    return distinct
 
 
 def interview(facts):
@@ -105,6 +124,20 @@ def words(screens):
             texts += [fact.question, fact.help]
             texts += [f"{choice.label} {choice.example}" for choice in fact.choices.values()]
     return len(" ".join(texts).split())
+
+
+def test_model_3_answers_migrate_to_the_labelled_facts():
+    sample = read_labels("model-3-sample.jsonl")
+    assert {name: migrated(sample[name]) for name in sample} == {
+        name: labelled(SITUATIONS[name]) for name in sample
+    }
+
+
+def test_every_label_is_a_valid_answer():
+    """The interview would silently ignore a fact that no question asks for."""
+    for situation in SITUATIONS.values():
+        for facts in labelled(situation):
+            validate(facts)
 
 
 def test_no_advice_is_harmful():
