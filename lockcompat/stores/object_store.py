@@ -6,13 +6,13 @@ object must not exist, like If-None-Match. Locks are released when their holder'
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command, Lost, SendCommand
-from locklab.engine.model.store import Contents, Key
+from locklab.engine.model.store import Contents, Key, StatementsAtState, Store, UnblockedReplies
 from locklab.engine.runtime.patching import fake_of
 from locklab.stores.external_service import ServiceTimeout
 
@@ -53,7 +53,8 @@ class ObjectState:
 class ObjectStore:
     """The server side. Implements the engine's store interface."""
 
-    unblocked_replies = ()  # no request blocks, so there are never deferred replies
+    unblocked_replies: UnblockedReplies = ()  # no request blocks
+    server_version = server_notice = rejection_hint = ""
 
     def __init__(self, objects: dict[str, str]) -> None:
         self._objects = {name: Object(text, 1) for name, text in objects.items()}
@@ -89,6 +90,15 @@ class ObjectStore:
     def end(self, sessions: Iterable[str], now_ms: int = 0) -> None:
         ended = {*sessions}
         self._locks = {name: holder for name, holder in self._locks.items() if holder not in ended}
+
+    def table_names(self, snapshot: Any) -> Iterable[str]:
+        return ()
+
+    def skip_ids(self, offsets: Iterator[int]) -> None:
+        """Do nothing: there are no row IDs."""
+
+    def unchecked_race(self, states: Iterable[StatementsAtState]) -> str | None:
+        return None  # each request is atomic
 
     def close(self) -> None:
         """Do nothing: the state is in memory."""
@@ -138,7 +148,7 @@ class objects:  # noqa: N801  (used like a function)
     def __init__(self, **initial: str) -> None:
         self._initial = initial
 
-    def store(self) -> ObjectStore:
+    def store(self) -> Store:
         return ObjectStore(self._initial)
 
     def handle(self, ask: SendCommand, new_session: Callable[[], str], name: str) -> ObjectClient:

@@ -341,9 +341,9 @@ def _marks(step: Step) -> Iterator[tuple[str, Mark]]:
         tokens = [str(event["number"]) for event in turn.events if event.name == "granted"]
         command, reply = (step.command, step.reply) if own else ("", "")
         kind = kind_of(step.transition) if own else WAKE
-        if not own and turn.unblocked and isinstance(turn.unblocked[1], bytes):
-            command, reply = "(resumes)", resp.show(turn.unblocked[1])
-            kind = _kind(turn.unblocked[0], reply, reply not in ("(nil)", "0"))
+        if not own and turn.unblocked and isinstance(turn.unblocked.reply, bytes):
+            command, reply = "(resumes)", resp.show(turn.unblocked.reply)
+            kind = _kind(turn.unblocked.command, reply, reply not in ("(nil)", "0"))
         yield (
             turn.worker,
             Mark(

@@ -18,6 +18,7 @@ import redis.asyncio
 from locklab.engine.invariants.checks import Check, Checks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.external import external_programs, is_external
 from locklab.engine.model.formatting import ELLIPSIS, function_expression, name_in_caller, name_of
 from locklab.engine.model.start_time import (
     ChosenStart,
@@ -130,29 +131,25 @@ class Program:
         """The Unix time at which the clock starts. Choosing it takes an extra run of the setup."""
         if self.explicit_start_s is not None:
             return self.explicit_start_s
-        if self.setup is None or not self._external_programs:
+        if self.setup is None or not external_programs(self.functions):
             return EPOCH_S
         with starting_at(EPOCH_S), contextlib.closing(StoreStates()) as stores:
             return choose_start(stores.contents(stores.initial_state(self._load_data)))
 
     @property
-    def _external_programs(self) -> list[Any]:
-        return [f for f in self.functions if isinstance(f, contextlib.AbstractContextManager)]
-
-    @property
     def process_starts(self) -> int:
         """How many times the external programs have been started so far."""
-        return sum(getattr(each, "process_starts", 0) for each in set(self._external_programs))
+        return sum(program.process_starts for program in external_programs(self.functions))
 
     @contextlib.contextmanager
     def virtual(self) -> Iterator[None]:
-        """Enable virtual time, and enter workers that are context managers (external programs)."""
+        """Enable virtual time, and enter the external programs."""
         plain_template(redis)
         plain_template(redis.asyncio)
         functions = self.functions
         with contextlib.ExitStack() as stack:
             stack.enter_context(starting_at(self.start_s))
-            for external in self._external_programs:
+            for external in filter(is_external, functions):
                 stack.enter_context(external)
             stack.enter_context(virtual_environment(*functions))
             yield

@@ -20,6 +20,7 @@ from greenlet import greenlet
 
 from locklab.engine.model.commands import RAISED, Command, Ended, Reply, SendCommand, Waiting
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
+from locklab.engine.model.external import ExternalProgram
 from locklab.engine.model.rejections import Rejection
 from locklab.engine.model.timestamps import start_s
 from locklab.engine.model.verdict import Doubt, Reason
@@ -54,20 +55,14 @@ class ExitCode(Exception):
     """Raised in the worker when its program exits with a non-zero status."""
 
 
-class ExternalWorker:
+class ExternalWorker(ExternalProgram):
     """A worker function backed by an external program. See `process` for the arguments.
 
     It may be called only inside its own `with` block. Blocks can be nested, and leaving the
     outermost one kills all the processes.
 
     Attributes:
-        section: advice on marking a critical section, shown if the program marks none.
         has_sent_sql: whether the program has sent an SQL statement in any schedule.
-        process_starts: how many times the program has been started.
-        rejections: the unknown or malformed SQL that it sent outside a step, such as in PREPARE.
-        has_database: whether it was given a database.
-        real_clock_reason: why it ran without virtual time, if it did.
-        timestamped_command: the first command in which it then sent the real time.
     """
 
     section = (
@@ -117,31 +112,25 @@ class ExternalWorker:
 
     @property
     def elsewhere(self) -> set[str]:
-        """The servers and locked files outside the simulation that it has used or tried to use."""
         return self._policy.used | self._policy.blocked
 
     @property
     def changed_files(self) -> dict[str, bool]:
-        """The files in which it keeps state, and whether each is private to one worker."""
         return self._policy.files.stateful()
 
     @property
     def unchecked(self) -> Doubt | None:
-        """Why some of its behaviour was not explored, if that is known."""
         return Doubt(Reason.CLIENT_LIST) if self._listed_clients else self._parallel_reads.doubt()
 
     @property
     def used_seed(self) -> int | None:
-        """The seed, if the program has drawn random values from it."""
         return self._seed if any(source.was_used for source in self._random_sources) else None
 
     @property
     def unobserved(self) -> str:
-        """Why its files and connections cannot be observed on this system, or ""."""
         return seccomp.unavailable()
 
     def find_clock_call(self) -> str | None:
-        """Describe a place where the program's source reads a clock, if one can be found."""
         return clock_use.find_clock_call(self._command, self._loaded.paths())
 
     @property
@@ -308,7 +297,9 @@ class ExternalWorker:
     def _make_sql_proxy(self, ask: SendCommand, session: str) -> ConnectionProxy:
         """Create a proxy for the database's protocol, importing only the driver that it needs."""
         assert self._metadata is not None
-        module = importlib.import_module(f"locklab.programs.{self._metadata.protocol_name}_proxy")
+        module = importlib.import_module(
+            f"locklab.programs.proxies.{self._metadata.protocol_name}_proxy"
+        )
         proxy: ConnectionProxy = module.Proxy(
             ask, session, self._database, self._metadata, self.rejections
         )

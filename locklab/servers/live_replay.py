@@ -33,7 +33,7 @@ from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.schedule import Move, thread_name
 from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Step, Trace, step_of
-from locklab.engine.model.transitions import Transition, Turn
+from locklab.engine.model.transitions import Completion, Transition, Turn
 from locklab.engine.program import Program, Setup
 from locklab.engine.replay import replay
 from locklab.engine.runtime.handles import Lab, Me
@@ -338,7 +338,7 @@ class _LiveReplay:
         if isinstance(pending, Waiting) and pending.command is not None:
             delivered = pending.timeout_reply if reply is None else reply
             assert isinstance(delivered, bytes | Lost)
-            reply, answered = delivered, (pending.command, delivered)
+            reply, answered = delivered, Completion(pending.command, delivered)
         self._send(worker_name, thread, reply, self.redis.now_ms)
         for session in process.dropped:
             self.redis.end(session)

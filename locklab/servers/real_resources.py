@@ -14,7 +14,7 @@ from locklab.engine.model.commands import Command, Waiting
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.engine.model.store import Contents, Store
 from locklab.engine.redis.store import FakeRedis
-from locklab.engine.runtime.handles import Resource, checked_name
+from locklab.engine.runtime.handles import Resource, checked_name, create_store
 from locklab.engine.search.store_states import merge_contents
 
 
@@ -42,7 +42,7 @@ class RealResources:
 
     def declare(self, name: str, resource: Any) -> None:
         self.declared[checked_name(name, resource)] = resource
-        store = resource.store()
+        store = create_store(resource)
         if not isinstance(store, FakeRedis):
             self._stores[name] = store
         elif self._start_extra_redis is not None:

@@ -12,14 +12,14 @@ These schedule steps inject faults:
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command, Lost, SendCommand
 from locklab.engine.model.errors import LabkitError
-from locklab.engine.model.store import Contents, Key
+from locklab.engine.model.store import Contents, Key, StatementsAtState, Store, UnblockedReplies
 from locklab.engine.runtime.patching import fake_of
 
 
@@ -86,7 +86,8 @@ class ServiceState:
 class ServiceStore:
     """The server side of the service. Implements the engine's store interface."""
 
-    unblocked_replies = ()  # no request blocks, so there are never deferred replies
+    unblocked_replies: UnblockedReplies = ()  # no request blocks
+    server_version = server_notice = rejection_hint = ""
 
     def __init__(self, options: service) -> None:
         self._options = options
@@ -143,6 +144,15 @@ class ServiceStore:
 
     def end(self, sessions: Iterable[str], now_ms: int = 0) -> None:
         """Do nothing: the service has no session state."""
+
+    def table_names(self, snapshot: Any) -> Iterable[str]:
+        return ()
+
+    def skip_ids(self, offsets: Iterator[int]) -> None:
+        """Do nothing: there are no row IDs."""
+
+    def unchecked_race(self, states: Iterable[StatementsAtState]) -> str | None:
+        return None  # each request is atomic
 
     def close(self) -> None:
         """Do nothing: the state is in memory."""
@@ -273,7 +283,7 @@ class service:  # noqa: N801  (used like a function)
         description += f" for {self.keeps_ms} ms" if self.keeps_ms else ""
         return f"{description}, offers {'a' if self.lookup else 'no'} lookup"
 
-    def store(self) -> ServiceStore:
+    def store(self) -> Store:
         return ServiceStore(self)
 
     def handle(self, ask: SendCommand, new_session: Callable[[], str], name: str) -> ServiceClient:

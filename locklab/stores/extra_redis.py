@@ -11,6 +11,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from locklab.engine.model.commands import SendCommand
+from locklab.engine.model.store import Store
 from locklab.engine.redis.store import FakeRedis
 from locklab.engine.runtime.connection import plain_client
 
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
 class redis_server:  # noqa: N801  (used like a function)
     """Declare a Redis server as `lab.shared.<name>`. Workers call `me.shared.<name>.set(...)`."""
 
-    def store(self) -> FakeRedis:
+    def store(self) -> Store:
         return FakeRedis()
 
     def handle(self, ask: SendCommand, new_session: Callable[[], str], name: str) -> Redis:

@@ -15,7 +15,7 @@ from locklab.engine.model.commands import Command, SendCommand
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.events import Event
 from locklab.engine.model.resp import ErrorReply
-from locklab.engine.model.store import Contents
+from locklab.engine.model.store import Contents, Store
 from locklab.stores.external_service import Request, ServiceState, ServiceStore, service
 
 VERB = "HTTP"
@@ -82,7 +82,7 @@ class HttpStub:
     stale_read: str | None = None
     similar_effects: tuple[str, str] | None = None
 
-    def store(self) -> HttpStore:
+    def store(self) -> Store:
         return HttpStore(self)
 
     def handle(self, ask: SendCommand, new_session: Callable[[], str], name: str) -> None:

@@ -26,11 +26,11 @@ from locklab.engine.model.commands import (
     statement_of,
 )
 from locklab.engine.model.errors import NotModelled
-from locklab.engine.model.store import Contents
+from locklab.engine.model.store import Contents, UnblockedReplies
 from locklab.stores.atomicity import READ_STEP
-from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
 from locklab.stores.sessions import CANCEL, END_SESSION, HistoryEntry, Sessions, innodb_victims
 from locklab.stores.timeouts import DEADLOCK
+from locklab.stores.transactions import in_transaction_after, is_plain_read
 
 
 class Committed(Protocol):
@@ -122,15 +122,16 @@ class Snapshot:
 
 
 class ServerDatabase:
-    """Base class of the stores on a real server. Subclasses implement the hooks at the end.
+    """Base class of the stores on a real server.
+
+    Subclasses implement the hooks at the end, and `unchecked_race` and `close` of `Store`.
 
     Args:
         workspace: the tables and connections to use.
         pooled: see `Sessions`.
-
-    Attributes:
-        unblocked_replies: (session, reply) for each statement that the last operation unblocked.
     """
+
+    server_notice = rejection_hint = ""  # a MySQL declaration sets them; see `mysql.stand_in`
 
     def __init__(self, workspace: Any, pooled: int = 0) -> None:
         self._workspace = workspace
@@ -138,7 +139,7 @@ class ServerDatabase:
         self._sessions = Sessions(workspace, pooled)
         self._current = Snapshot(workspace.initial, (), workspace.initial)
         self._server_state: Snapshot | None = None  # None if unknown
-        self.unblocked_replies: tuple[tuple[str, bytes], ...] = ()
+        self.unblocked_replies: UnblockedReplies = ()
 
     def execute(self, command: Command, now_ms: int) -> bytes | Waiting:
         """Execute a statement. Return its reply, or `Waiting` if it blocks."""
@@ -169,6 +170,9 @@ class ServerDatabase:
     def restore(self, snapshot: Snapshot) -> None:
         """Restore lazily, because the next command is often for another store."""
         self._current = snapshot
+
+    def table_names(self, snapshot: Snapshot) -> Iterable[str]:
+        return (table.name for table in snapshot.committed.tables)
 
     def skip_ids(self, offsets: Iterator[int]) -> None:
         """Advance each sequence or AUTO_INCREMENT counter by the next offset."""

@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Argv, Command, ServerReply, SqlText, statement_of
+from locklab.engine.model.sql_errors import SqlError
 from locklab.sql import MYSQL, POSTGRESQL, SQLITE, Dialect, Statement, parse
 from locklab.sql.tokens import Kind, tokenize
 
@@ -164,7 +165,7 @@ def result(raw: bytes, error: Callable[[str, str, str], Exception]) -> Result:
     """
     decoded = resp.decode(raw)
     if isinstance(decoded, resp.ErrorReply):
-        raise error(*str(decoded).split(" ", 2))
+        raise error(*SqlError.parse(str(decoded)))
     if isinstance(decoded, list):
         rows = [tuple(map(_decode_cell, row)) for row in decoded]
         return Result(rows, len(rows))

@@ -28,7 +28,14 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Argv, Command, SendCommand, SqlText, statement_of
 from locklab.engine.model.errors import LabkitError, NotModelled
-from locklab.engine.model.store import Contents, index_by_name
+from locklab.engine.model.sql_errors import SqlError
+from locklab.engine.model.store import (
+    Contents,
+    StatementsAtState,
+    Store,
+    UnblockedReplies,
+    index_by_name,
+)
 from locklab.sql import SQLITE, Statement, outline
 from locklab.stores.connection import Connection, validate_schema
 from locklab.stores.rows import Table, row_contents
@@ -93,7 +100,7 @@ class sqlite:  # noqa: N801  (used like a function)
     def __init__(self, *statements: str) -> None:
         self.statements = validate_schema(statements, caller="sqlite")
 
-    def store(self) -> Database:
+    def store(self) -> Store:
         return Database(self.statements)
 
     def handle(self, ask: SendCommand, new_session: Callable[[], str], name: str) -> Connection:
@@ -182,7 +189,8 @@ class Database:
         statements: the SQL that creates and populates the tables.
     """
 
-    unblocked_replies = ()  # no statement blocks, so there are never deferred replies
+    unblocked_replies: UnblockedReplies = ()  # no statement blocks
+    server_notice = rejection_hint = ""
     server_version = f"SQLite {sqlite3.sqlite_version}"
 
     def __init__(self, statements: Sequence[str]) -> None:
@@ -239,6 +247,12 @@ class Database:
             for entry in snapshot.history:
                 self._run(self._connections[entry.session], entry.argv)
         self._history = list(snapshot.history)
+
+    def table_names(self, snapshot: Snapshot) -> Iterable[str]:
+        return (table.name for table in snapshot.committed.tables)
+
+    def unchecked_race(self, states: Iterable[StatementsAtState]) -> str | None:
+        return None  # a statement locks the whole file
 
     def skip_ids(self, offsets: Iterator[int]) -> None:
         """Advance each table's next row ID by the next offset."""
@@ -320,7 +334,7 @@ class Database:
             except NotModelled as error:
                 raise LabkitError(f"{where}, cannot be used here. {error}") from error
             if response[:1] == b"-":
-                reason = response.decode().split(" ", 2)[2].strip()
+                reason = SqlError.from_reply(response).message.strip()
                 raise LabkitError(f"{where}, fails: {reason}.")
         if self._connections["lab"].in_transaction:
             raise LabkitError("sqlite(): its statements leave a transaction open. Add COMMIT.")

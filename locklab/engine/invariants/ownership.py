@@ -168,8 +168,8 @@ def delivered_replies(transition: Transition) -> Iterator[tuple[str, Command, by
     ):
         yield transition.move.worker or "", transition.command, transition.reply
     for turn in transition.turns:
-        if turn.unblocked is not None and isinstance(turn.unblocked[1], bytes):
-            yield turn.worker, turn.unblocked[0], turn.unblocked[1]
+        if turn.unblocked is not None and isinstance(turn.unblocked.reply, bytes):
+            yield turn.worker, turn.unblocked.command, turn.unblocked.reply
 
 
 def _mentions_key(command: Command, key: str) -> bool:

@@ -20,6 +20,7 @@ from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended
 from locklab.engine.model.contents import differences, removed_names
+from locklab.engine.model.external import external_programs
 from locklab.engine.model.schedule import thread_name
 from locklab.engine.model.store import frozen
 from locklab.engine.model.timestamps import DAY_S, StoredDeadlines, as_text, unix_times
@@ -230,8 +231,8 @@ class Contention:
             if worker not in entered:
                 reason = Reason.SECTION_EMPTY if is_empty else Reason.SECTION_NOT_ENTERED
                 # External programs mark their critical section differently, and supply the hint.
-                hint = getattr(function, "section", _MARK_SECTION_HINT)
-                yield Doubt(reason, {"worker": worker}, hint=hint)
+                hint = next((program.section for program in external_programs([function])), "")
+                yield Doubt(reason, {"worker": worker}, hint=hint or _MARK_SECTION_HINT)
         if len(evidence.inside) <= self.limit:
             yield Doubt(Reason.TOO_FEW_CONTENDERS, {"limit": self.limit})
 

@@ -4,6 +4,8 @@ schedule      the steps of a schedule, and their text notation
 commands      a worker's pending operation: a command, a wait or its final outcome
 events        what a worker reports, such as entering a critical section
 store         the interface of a store, and the contents of its snapshots
+external      the interface of an external program, such as a PHP script
+adapter       defaults for the members that users' own stores and programs lack
 contents      comparing and searching contents without visiting every row
 transitions   the effects of one step on the workers and the stores
 trace         a complete execution, formatted for the user
@@ -11,6 +13,7 @@ exchanges     the commands of a trace, paired with their replies
 verdict       verdicts, and the reasons why a search is undecided or stops early
 timestamps    lease deadlines that are stored as values instead of TTLs
 start_time    the choice of a start time that suits the initial data
+sql_errors    the parts of a database's error reply
 rejections    errors that mean an unknown or malformed command
 resp          encoding and decoding of the Redis wire protocol
 errors        the checker's exception types

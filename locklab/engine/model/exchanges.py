@@ -31,7 +31,7 @@ def exchanges(trace: Trace) -> list[Exchange]:
             latest[command.session] = Exchange(move.worker, command, step, step, reply)
             result.append(latest[command.session])
         for turn in step.transition.turns:
-            if turn.unblocked and (blocked := latest.get(turn.unblocked[0].session)):
-                blocked.completed = step
-                blocked.reply = turn.unblocked[1] if isinstance(turn.unblocked[1], bytes) else None
+            if turn.unblocked and (blocked := latest.get(turn.unblocked.command.session)):
+                blocked.completed, received = step, turn.unblocked.reply
+                blocked.reply = received if isinstance(received, bytes) else None
     return result

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-from locklab.engine.model import resp
+from locklab.engine.model.sql_errors import SqlError
 from locklab.sql import Statement
 
 _REDIS_ERRORS = re.compile(
@@ -71,12 +71,12 @@ def sql_rejection(statement: Statement, reply: bytes) -> Rejection | None:
     """Return the rejection in a database's RESP-encoded reply, if it is one."""
     if reply[:1] != b"-" or _is_feature_probe(statement):
         return None
-    _, code, message = str(resp.decode(reply)).split(" ", 2)
-    number, _, state = code.rpartition("/")
+    error = SqlError.from_reply(reply)
+    number, state, message = error.number, error.sqlstate, error.message
     if (
         number in _MYSQL_ERRORS
         or (state.startswith(_SQLSTATE_CLASSES) and state not in _DUPLICATE_OBJECT_STATES)
-        or (code == "SQLITE_ERROR" and _SQLITE_ERRORS.search(message))
+        or (error.code == "SQLITE_ERROR" and _SQLITE_ERRORS.search(message))
     ):
         # After a deadlock, MySQL reports the lost savepoint with the code of an unknown function.
         if number == "1305" and statement.verb in ("ROLLBACK", "RELEASE"):

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
-from locklab.engine.model.commands import Command, Waiting
+from locklab.engine.model.commands import Argv, Command, Waiting
 from locklab.engine.model.errors import NotModelled
 
 
@@ -110,15 +110,45 @@ class StoreSnapshot(Protocol):
     def deadline(self) -> int | None: ...
 
 
+class SentStatement(NamedTuple):
+    """A statement, and the connection that sent it, such as "A1"."""
+
+    session: str
+    argv: Argv
+
+    @property
+    def worker(self) -> str:
+        return self.session[0]
+
+
+#: A store's snapshot, and the statements that the search executed from it.
+StatementsAtState = tuple[Any, Sequence[SentStatement]]
+#: A (connection, reply) pair for each blocked command that an operation completed, in order.
+UnblockedReplies = tuple[tuple[str, bytes], ...]
+
+
 class Store(Protocol):
     """The interface through which the search executes commands and backtracks.
 
+    Every member is required, because a default could turn "undecided" into "holds". Built-in stores
+    do not inherit from this class, so a missing member raises an error. Their resources declare
+    `store() -> Store`, so mypy reports it too. For users' own stores, see `adapter`.
+
     Attributes:
-        unblocked_replies: a (connection, reply) pair for each blocked command that the last
-            command unblocked, in order.
+        unblocked_replies: those of the last operation.
+        server_version: the server's product and version, or "" for a model of a service.
+        server_notice: a caveat about the server for the report, or "".
+        rejection_hint: advice for SQL that the server rejected, or "".
     """
 
-    unblocked_replies: tuple[tuple[str, bytes], ...]
+    unblocked_replies: UnblockedReplies
+    server_notice: str
+    rejection_hint: str
+
+    if TYPE_CHECKING:  # at run time, a property would stop a subclass from assigning to it
+
+        @property
+        def server_version(self) -> str: ...
 
     def execute(self, command: Command, now_ms: int) -> bytes | Waiting: ...
     def snapshot(self) -> Any: ...
@@ -128,6 +158,15 @@ class Store(Protocol):
         """Release the state of connections that were closed by a crash, an error or an exit."""
 
     def close(self) -> None: ...
+    def table_names(self, snapshot: Any) -> Iterable[str]: ...
+    def skip_ids(self, offsets: Iterator[int]) -> None:
+        """Advance each generator of row IDs by the next offset."""
+
+    def unchecked_race(self, states: Iterable[StatementsAtState]) -> str | None:
+        """Describe how statements sent in the same state could overlap on a real server.
+
+        A schedule runs them one at a time, so any answer but None makes the verdict "undecided".
+        """
 
 
 def frozen(value: Any) -> Any:

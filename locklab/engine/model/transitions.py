@@ -9,7 +9,7 @@ from __future__ import annotations
 import fnmatch
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command, Ended, Lost
@@ -19,6 +19,11 @@ from locklab.engine.model.schedule import Move, thread_name
 from locklab.engine.model.store import DATABASE_SEPARATOR, Contents, in_database
 
 _EXPIRE_COMMANDS = {b"EXPIRE", b"PEXPIRE", b"EXPIREAT", b"PEXPIREAT"}
+
+
+class Completion(NamedTuple):
+    command: Command
+    reply: bytes | Lost
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +42,7 @@ class Turn:
     worker: str
     events: tuple[Event, ...]
     ended: Ended | None
-    unblocked: tuple[Command, bytes | Lost] | None = None
+    unblocked: Completion | None = None
     thread: int = 1
     is_first: bool = False
 

@@ -34,7 +34,9 @@ from locklab.engine.model.rejections import Rejection, is_redis_rejection
 from locklab.engine.model.store import (
     Contents,
     Key,
+    StatementsAtState,
     Stream,
+    UnblockedReplies,
     frozen,
     in_database,
     index_by_name,
@@ -126,11 +128,13 @@ class FakeRedis:
         rejection: set if any part of the last command was unknown or malformed.
     """
 
+    server_notice = rejection_hint = ""
+
     def __init__(self, server: str = REDIS_7) -> None:
         self.dialect: Dialect = dialect(server)
         self.channels = Channels()
         self.waiters: list[Waiter] = []
-        self.unblocked_replies: tuple[tuple[str, bytes], ...] = ()
+        self.unblocked_replies: UnblockedReplies = ()
         self.overwritten_keys: frozenset[str] = frozenset()
         self.rejection: Rejection | None = None
         self._server = FakeServer(self.dialect.version, self.dialect.kind)
@@ -251,6 +255,15 @@ class FakeRedis:
             for waiter in self.waiters
             if waiter.deadline_ms is None or waiter.deadline_ms > now_ms
         ]
+
+    def table_names(self, snapshot: Any) -> Iterable[str]:
+        return ()
+
+    def skip_ids(self, offsets: Iterator[int]) -> None:
+        """Do nothing: there are no row IDs."""
+
+    def unchecked_race(self, states: Iterable[StatementsAtState]) -> str | None:
+        return None  # Redis runs one command or script at a time
 
     def evict(self, pattern: str | None) -> None:
         """Evict the keys that match `pattern`, or all keys with a TTL if it is None."""

@@ -14,6 +14,7 @@ from typing import Any, Protocol
 
 import redis.asyncio
 
+from locklab.engine.model.adapter import adapted
 from locklab.engine.model.commands import Command, Ended, SendCommand
 from locklab.engine.model.errors import CheckError, LabkitError
 from locklab.engine.model.store import Store
@@ -234,6 +235,12 @@ class Shared:
         if self._declare is None:
             raise LabkitError(f"shared.{name} = ...: only a setup declares resources.")
         self._declare(name, resource)
+
+
+def create_store(resource: Resource) -> Store:
+    """Create a declared resource's store. The engine recognizes a Redis server by its class."""
+    store = resource.store()
+    return store if isinstance(store, FakeRedis) else adapted(store)
 
 
 def checked_name(name: str, resource: Any) -> str:

@@ -22,7 +22,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from types import FrameType
-from typing import Any, NoReturn, Protocol
+from typing import TYPE_CHECKING, Any, NoReturn, Protocol
 
 from greenlet import getcurrent, greenlet
 
@@ -50,6 +50,9 @@ from locklab.engine.model.schedule import thread_name
 from locklab.engine.redis import private_apis
 from locklab.engine.runtime import watchdog
 from locklab.engine.runtime.patching import raise_if_internal
+
+if TYPE_CHECKING:
+    from locklab.engine.runtime.handles import Me
 
 #: The number of clock reads and zero-length sleeps allowed between two commands. Virtual time does
 #: not advance between them, so a loop that waits for the clock would never end.
@@ -468,7 +471,7 @@ class Process:
         raise LabkitError(f"Code outside the workers {action}.")
 
 
-def call(function: Callable[[Any], Any], me: Any) -> Any:
+def call(function: Callable[[Me], Any], me: Me) -> Any:
     """Call a worker function and return its result, using an event loop if it is async."""
     try:
         value = function(me)

@@ -36,6 +36,8 @@ from typing import Any
 from locklab.engine.model.commands import CRASHED, Command, Ended, Lost, Pending, Reply, Waiting
 from locklab.engine.model.errors import NondeterminismError
 from locklab.engine.model.events import Event
+from locklab.engine.model.external import is_external
+from locklab.engine.model.transitions import Completion
 from locklab.engine.redis.store import FakeRedis
 from locklab.engine.reduction.clock_reads import tracked_reading
 from locklab.engine.reduction.global_state import try_fingerprint_globals
@@ -170,7 +172,7 @@ class Node:
         self.alarm_ms, self.dropped = process.alarm_ms, process.dropped
 
     @property
-    def unblocked(self) -> tuple[Command, bytes | Lost] | None:
+    def unblocked(self) -> Completion | None:
         """The blocked command that this node's reply completed, with that reply, if any."""
         if self.parent is None or not self.thread:
             return None
@@ -178,7 +180,7 @@ class Node:
         if not isinstance(pending, Waiting) or pending.command is None:
             return None
         assert isinstance(self.reply, bytes | Lost)
-        return pending.command, self.reply
+        return Completion(pending.command, self.reply)
 
     def path(self) -> list[Node]:
         """Return the nodes from the root to this one."""
@@ -254,7 +256,7 @@ class ReplyTree:
 
     def is_external(self, worker: str) -> bool:
         """Return whether a worker is an external program rather than a Python function."""
-        return isinstance(self.workers[worker], contextlib.AbstractContextManager)
+        return is_external(self.workers[worker])
 
     def check_determinism(self) -> None:
         """Repeat a sample of complete runs, and raise `NondeterminismError` if any differs.

@@ -13,13 +13,12 @@ from __future__ import annotations
 import functools
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import (
     BLOCKING,
     DOWN,
-    Argv,
     Command,
     Lost,
     Waiting,
@@ -30,13 +29,19 @@ from locklab.engine.model.contents import combine
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
 from locklab.engine.model.lazy import MemoTable
 from locklab.engine.model.rejections import Rejection, sql_rejection
-from locklab.engine.model.store import Contents, Store, StoreSnapshot
+from locklab.engine.model.store import (
+    Contents,
+    SentStatement,
+    StatementsAtState,
+    Store,
+    StoreSnapshot,
+)
 from locklab.engine.model.timestamps import StoredDeadlines
 from locklab.engine.redis import streams
 from locklab.engine.redis.channels import Channels
 from locklab.engine.redis.store import FakeRedis, Snapshot
 from locklab.engine.runtime import time_limit
-from locklab.engine.runtime.handles import Resource, checked_name
+from locklab.engine.runtime.handles import Resource, checked_name, create_store
 
 #: Commands whose effect depends on what was sent on the same connection before.
 _SESSION_COMMANDS = {"WATCH", "UNWATCH", "EXEC", "DISCARD", *BLOCKING}
@@ -148,7 +153,7 @@ class StoreStates:
     def declare(self, name: str, resource: Any) -> None:
         """Add a shared resource during setup."""
         self.resources[checked_name(name, resource)] = resource
-        self.stores[name] = resource.store()
+        self.stores[name] = create_store(resource)
 
     def execute_in_setup(self, command: Command) -> bytes:
         """Execute a command during setup, without taking a snapshot."""
@@ -164,16 +169,18 @@ class StoreStates:
         """The product and version of each server. Models of external services have none."""
         return self.descriptions("server_version")
 
-    def descriptions(self, attribute: str) -> tuple[str, ...]:
-        """The distinct values of an optional text attribute of the stores."""
-        texts = (getattr(store, attribute, None) for store in self.stores.values())
+    def descriptions(
+        self, attribute: Literal["server_version", "server_notice", "rejection_hint"]
+    ) -> tuple[str, ...]:
+        """The distinct values of a text attribute that every `Store` has."""
+        texts = (getattr(store, attribute) for store in self.stores.values())
         return tuple(dict.fromkeys(filter(None, texts)))
 
     @property
     def table_names(self) -> set[str]:
         """The names of the SQL tables in the initial state, in lower case."""
-        databases = (getattr(snapshot, "committed", None) for snapshot in self._states[0].snapshots)
-        return {table.name.lower() for data in databases if data for table in data.tables}
+        initial = zip(self.stores.values(), self._states[0].snapshots, strict=True)
+        return {name.lower() for store, snapshot in initial for name in store.table_names(snapshot)}
 
     def close(self) -> None:
         for store in self.stores.values():
@@ -217,8 +224,7 @@ class StoreStates:
         """Advance each ID generator of the databases by the next offset, outside transactions."""
         before = self._restore(state_id)
         for store in self.stores.values():
-            if hasattr(store, "skip_ids"):
-                store.skip_ids(offsets)
+            store.skip_ids(offsets)
         return self._save(before)
 
     def _advance_time(self, state_id: int, now_ms: int) -> Effect:
@@ -244,8 +250,7 @@ class StoreStates:
         """Explain why a real server might behave in a way that no schedule covers, or return None.
 
         One reason is SQL that could not be analyzed. The other is a store that does not execute
-        commands atomically. Such a store has its own `unchecked_race` method, which examines the
-        commands that were sent to it in the same state.
+        commands atomically; see `Store.unchecked_race`.
         """
         for _, argv, _, _, session, *_ in self._executed:
             statement = (
@@ -258,20 +263,19 @@ class StoreStates:
                     "be missing. Rewrite the statement in a simpler form."
                 )
         for index, (name, store) in enumerate(self.stores.items()):
-            if not hasattr(store, "unchecked_race"):
-                continue
-            sent: defaultdict[int, list[tuple[str, Argv]]] = defaultdict(list)
-            for state_id, argv, target, _, session, *_ in self._executed:
-                if target == name and session != _LAB_SESSION:
-                    sent[state_id].append((session, argv[0]))
-            reason = store.unchecked_race(
-                (self._states[state_id].snapshots[index], commands)
-                for state_id, commands in sent.items()
-                if len(commands) > 1
-            )
-            if reason:
+            if reason := store.unchecked_race(self._sent_together(index, name)):
                 return str(reason)
         return None
+
+    def _sent_together(self, index: int, store: str) -> Iterator[StatementsAtState]:
+        """Yield each snapshot of a store from which the workers sent it several statements."""
+        sent: defaultdict[int, list[SentStatement]] = defaultdict(list)
+        for state_id, argv, target, _, session, *_ in self._executed:
+            if target == store and session != _LAB_SESSION:
+                sent[state_id].append(SentStatement(session, argv[0]))
+        for state_id, statements in sent.items():
+            if len(statements) > 1:
+                yield self._states[state_id].snapshots[index], statements
 
     # -- Injected faults: delayed requests and server failures -------------------------------------
 

@@ -10,12 +10,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
+from locklab.engine.model.external import ExternalProgram, external_programs
 from locklab.engine.model.verdict import Doubt, Reason
 
 
-def on_real_clock(workers: Iterable[Any]) -> list[Any]:
+def on_real_clock(workers: Iterable[Any]) -> list[ExternalProgram]:
     """Return the external programs that run without virtual time."""
-    return [worker for worker in workers if getattr(worker, "real_clock_reason", None)]
+    return [program for program in external_programs(workers) if program.real_clock_reason]
 
 
 def find_dependence(workers: Iterable[Any], pauses: int, time_passed: bool) -> Doubt | None:
@@ -27,5 +28,6 @@ def find_dependence(workers: Iterable[Any], pauses: int, time_passed: bool) -> D
             evidence = f"uses {call}"
         else:
             continue
-        return Doubt(Reason.REAL_CLOCK, {"evidence": evidence, "why": program.real_clock_reason})
+        why = str(program.real_clock_reason)
+        return Doubt(Reason.REAL_CLOCK, {"evidence": evidence, "why": why})
     return None

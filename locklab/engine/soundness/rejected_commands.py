@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
+from locklab.engine.model.external import external_programs
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.redis.versions import how_to_select
 from locklab.engine.search.store_states import StoreStates
@@ -20,7 +21,7 @@ _SQL_HINT = (
 
 def find_rejected_command(stores: StoreStates, functions: Iterable[Any]) -> Doubt | None:
     """Report the first rejection. External programs record those that occur outside any step."""
-    outside_steps = [item for function in functions for item in getattr(function, "rejections", ())]
+    outside_steps = [item for each in external_programs(functions) for item in each.rejections]
     rejection = next(iter(outside_steps), stores.first_rejection)
     if rejection is None:
         return None

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Any
 
+from locklab.engine.model.external import external_programs
 from locklab.engine.model.verdict import Doubt, Reason
 
 _MAX_LISTED_FILES = 5
@@ -19,7 +20,7 @@ _MAX_LISTED_FILES = 5
 def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
     """Collect the resources that workers created by `locklab.process` have recorded."""
     functions = list(functions)
-    programs = [function for function in functions if getattr(function, "elsewhere", ())]
+    programs = [program for program in external_programs(functions) if program.elsewhere]
     if not programs:
         return find_shared_files(functions)
     resources = sorted({name for program in programs for name in program.elsewhere})
@@ -33,12 +34,12 @@ def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
 
 def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
     """Name the changed files that are not private to one worker of one program."""
-    programs = {id(function): getattr(function, "changed_files", {}) for function in functions}
-    users = Counter(path for files in programs.values() for path in files)
+    changed = [program.changed_files for program in external_programs(functions)]
+    users = Counter(path for files in changed for path in files)
     paths = sorted(
         {
             path.removeprefix(os.getcwd() + os.sep)
-            for files in programs.values()
+            for files in changed
             for path, private in files.items()
             if not private or users[path] > 1
         }
@@ -53,17 +54,15 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
 
 def find_unchecked_behaviour(functions: Iterable[Any]) -> Doubt | None:
     """Return a reason why the search covered only part of an external program's behaviour."""
-    return next(
-        filter(None, (getattr(function, "unchecked", None) for function in functions)), None
-    )
+    return next(filter(None, (each.unchecked for each in external_programs(functions))), None)
 
 
 def used_seed(functions: Iterable[Any]) -> int | None:
     """Return the seed from which external programs drew random values, if any did."""
-    seeds = (getattr(function, "used_seed", None) for function in functions)
+    seeds = (program.used_seed for program in external_programs(functions))
     return next((seed for seed in seeds if seed is not None), None)
 
 
 def why_unobserved(functions: Iterable[Any]) -> str:
     """Return why the files and connections of external programs were not observed, or ""."""
-    return next(filter(None, (getattr(function, "unobserved", "") for function in functions)), "")
+    return next(filter(None, (each.unobserved for each in external_programs(functions))), "")

@@ -19,8 +19,8 @@ from locklab.stores.mysql.catalog import Catalog
 from locklab.stores.mysql.client_settings import ClientSettings, decode_client_settings
 from locklab.stores.mysql.committed import Committed
 from locklab.stores.mysql.read_views import is_simple
-from locklab.stores.postgresql.dialect import in_transaction_after
 from locklab.stores.sessions import HistoryEntry
+from locklab.stores.transactions import in_transaction_after
 
 History = tuple[HistoryEntry, ...]
 

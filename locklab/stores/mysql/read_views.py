@@ -13,8 +13,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from locklab.engine.model.commands import Argv, statement_of
 from locklab.stores.mysql.client_settings import decode_client_settings
 from locklab.stores.mysql.dialect import NAMED_LOCK_FUNCTIONS
-from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
 from locklab.stores.sessions import HistoryEntry
+from locklab.stores.transactions import in_transaction_after, is_plain_read
 
 _EntryWithBegin = tuple[HistoryEntry, int]  # with the index of its transaction's BEGIN, or -1
 _SIMPLE_VERBS = {

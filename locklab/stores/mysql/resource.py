@@ -17,6 +17,8 @@ from typing import TYPE_CHECKING, Any
 
 from locklab.engine.model.commands import Command, SendCommand
 from locklab.engine.model.errors import LabkitError, NoServer, NotModelled, SchemaError
+from locklab.engine.model.sql_errors import SqlError
+from locklab.engine.model.store import Store
 from locklab.sql import MYSQL, parse
 from locklab.stores.connection import Connection, ConnectionLost, validate_schema
 from locklab.stores.mysql import installation, stand_in
@@ -26,7 +28,6 @@ from locklab.stores.sql_commands import Result
 
 if TYPE_CHECKING:
     from locklab.stores.mysql.metadata import MetadataConnection
-    from locklab.stores.mysql.store import Database
 
 #: Driver module -> package name on PyPI.
 DRIVERS = {
@@ -84,7 +85,7 @@ class mariadb:  # noqa: N801  (used like a function)
         self._snapshot_isolation = bool(innodb_snapshot_isolation)
         self._lock_wait_timeout_ms = lock_wait_timeout_ms
 
-    def store(self) -> Database:
+    def store(self) -> Store:
         server = server_for(self.product)  # reports a missing driver before the imports can fail
         from locklab.stores.mysql.store import Database
         from locklab.stores.mysql.tables import Isolation
@@ -124,7 +125,7 @@ class mysql(mariadb):  # noqa: N801  (used like a function)
 class mariadb_or_mysql(mariadb):  # noqa: N801  (used like a function)
     """Declare a database on MariaDB, unless only MySQL is available or accepts the statements."""
 
-    def store(self) -> Database:
+    def store(self) -> Store:
         if "product" in vars(self):  # chosen by an earlier call
             return super().store()
         self.product = available_product(installation.MARIADB)
@@ -148,14 +149,14 @@ def _import_driver(driver: str) -> Any:
         raise LabkitError(f"driver={driver!r} needs pip install {package}.") from error
 
 
-def _driver_error(module: Any, kind: str, code: str, message: str) -> Exception:
-    """Build the exception that the driver would raise. `code` is "number/SQLSTATE"."""
-    number, _, sqlstate = code.partition("/")
+def _driver_error(module: Any, failure: SqlError) -> Exception:
+    """Build the exception that the driver would raise."""
+    number, sqlstate, message = int(failure.number), failure.sqlstate, failure.message
     error: Exception
     if module.__name__ == "mysql.connector":
-        error = module.errors.get_mysql_exception(int(number), message, sqlstate)
+        error = module.errors.get_mysql_exception(number, message, sqlstate)
     else:
-        error = getattr(module, kind)(int(number), message)
+        error = getattr(module, failure.kind)(number, message)
         if hasattr(error, "sqlstate"):  # newer versions of PyMySQL
             vars(error)["sqlstate"] = sqlstate or None
     return error
@@ -169,7 +170,7 @@ def _connection_class(driver: str) -> Any:
 
         def __init__(self, message: str) -> None:
             # 2013 is CR_SERVER_LOST.
-            driver_error = _driver_error(module, "OperationalError", "2013/", message)
+            driver_error = _driver_error(module, SqlError("OperationalError", "2013/", message))
             self.__dict__.update(driver_error.__dict__)
             self.args = driver_error.args
 
@@ -198,6 +199,6 @@ def _connection_class(driver: str) -> Any:
             return super()._command(begin_with(characteristics, sql), ())
 
         def _error(self, kind: str, code: str, message: str) -> Exception:
-            return _driver_error(module, kind, code, message)
+            return _driver_error(module, SqlError(kind, code, message))
 
     return MariaConnection

@@ -17,11 +17,12 @@ from the same state. A possible race makes the verdict "undecided".
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping
 from itertools import permutations
 from typing import NamedTuple
 
 from locklab.engine.model.commands import WRITE_STEP, Argv
+from locklab.engine.model.store import SentStatement, StatementsAtState
 from locklab.sql.access import Access, Unknown, Wait, bind
 from locklab.sql.statement import literal
 from locklab.stores.atomicity import READ_STEP, selects_by_unique_key
@@ -35,9 +36,6 @@ from locklab.stores.transient_locks import (
     may_skip_row,
     nowait_may_fail,
 )
-
-#: A store state, and the (session, statement) pairs that the search executed from it.
-StatementsAtState = tuple[Snapshot, Sequence[tuple[str, Argv]]]
 
 #: The order in which a statement acquires its locks.
 SINGLE_ROW = "single row"
@@ -156,19 +154,17 @@ class RaceDetector:
             self._race_between(state, first, second)
             for state, statements in states
             for first, second in permutations(statements, 2)
-            if first[0][0] != second[0][0]  # a session name starts with its worker's name
+            if first.worker != second.worker
         )
         return next(filter(None, reasons), None)
 
-    def _race_between(
-        self, state: Snapshot, first: tuple[str, Argv], second: tuple[str, Argv]
-    ) -> str:
+    def _race_between(self, state: Snapshot, first: SentStatement, second: SentStatement) -> str:
         """Describe how the second statement may interfere with the first, or return ""."""
         first_locks, second_locks = (
             self._locks(state, _original_statement(state, *request)) for request in (first, second)
         )
-        if first_locks and first_locks.scans and self._reads_latest(state, first[0]):
-            changes = self._concurrent_changes[first[0], first_locks.text]
+        if first_locks and first_locks.scans and self._reads_latest(state, first.session):
+            changes = self._concurrent_changes[first.session, first_locks.text]
             changes |= {
                 row
                 for footprint in self._committed_by(state, *second)
@@ -176,19 +172,19 @@ class RaceDetector:
                 for row in footprint.rows
             }
             if len(changes) > 1:
-                return _scan_message(first[0], first_locks)
+                return _scan_message(first.worker, first_locks)
         if not first_locks or not second_locks:
             return ""
         if (
             not first_locks.waits
-            and not state.in_transaction(second[0])
+            and not state.in_transaction(second.session)
             and (consequence := _transient_conflict(state, first_locks, second_locks))
         ):
             return describe_conflict(
-                first_locks.text, first[0][0], second_locks.text, second[0][0], consequence
+                first_locks.text, first.worker, second_locks.text, second.worker, consequence
             )
         return (
-            _deadlock_message(first[0], first_locks, second[0], second_locks)
+            _deadlock_message(first.worker, first_locks, second.worker, second_locks)
             if first_locks.may_deadlock(second_locks)
             else ""
         )
@@ -253,18 +249,18 @@ def _transient_conflict(
     return "then fails (error 1205; in MySQL 3572)"
 
 
-def _deadlock_message(session: str, a: LockFootprint, other: str, b: LockFootprint) -> str:
+def _deadlock_message(worker: str, a: LockFootprint, other: str, b: LockFootprint) -> str:
     return (
-        f'"{a.text}" of {session[0]} and "{b.text}" of {other[0]} can overlap. Each may then '
+        f'"{a.text}" of {worker} and "{b.text}" of {other} can overlap. Each may then '
         "lock a row that the other needs, and the server aborts one of them with error 1213 "
         "(deadlock). This was not checked. Make both lock the same row first, in a transaction: "
         "SELECT ... WHERE <its key> FOR UPDATE."
     )
 
 
-def _scan_message(session: str, scan: LockFootprint) -> str:
+def _scan_message(worker: str, scan: LockFootprint) -> str:
     return (
-        f'"{scan.text}" of {session[0]} scans the table row by row. At READ COMMITTED it can '
+        f'"{scan.text}" of {worker} scans the table row by row. At READ COMMITTED it can '
         "miss the first of two concurrently committed changes and see the second. This was not "
         "checked. Select the row by its key, or use REPEATABLE READ, the default."
     )

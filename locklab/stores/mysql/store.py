@@ -19,6 +19,7 @@ from locklab.engine.model.commands import (
     statement_of,
 )
 from locklab.engine.model.errors import NotModelled
+from locklab.engine.model.store import StatementsAtState
 from locklab.sql import MYSQL, Statement, parse
 from locklab.stores.atomicity import needs_read_step
 from locklab.stores.mysql import protocol
@@ -36,13 +37,13 @@ from locklab.stores.mysql.metadata import MetadataConnection
 from locklab.stores.mysql.read_views import canonical_history
 from locklab.stores.mysql.schema_pool import SchemaCopy, SchemaPool, is_safe_to_pool
 from locklab.stores.mysql.server import MariaServer
-from locklab.stores.mysql.statement_races import RaceDetector, StatementsAtState
+from locklab.stores.mysql.statement_races import RaceDetector
 from locklab.stores.mysql.tables import Isolation, Workspace, acquire, release
 from locklab.stores.mysql.uuids import TABLES_WITH_UUID_DEFAULT, may_use_default
-from locklab.stores.postgresql.dialect import in_transaction_after, is_plain_read
 from locklab.stores.server_store import ServerDatabase, Snapshot, canonical_order
 from locklab.stores.sessions import CANCEL, HistoryEntry
 from locklab.stores.sql_commands import decode_parameters, encode_error
+from locklab.stores.transactions import in_transaction_after, is_plain_read
 
 _LOCK_WAIT_TIMEOUT = encode_error(
     "OperationalError", "1205/HY000", "Lock wait timeout exceeded; try restarting transaction"
@@ -74,8 +75,6 @@ class Database(ServerDatabase):
         lock_wait_timeout_ms: the row lock timeout of Python workers, or 0 for none.
     """
 
-    #: Sentences for the report, which the declaration sets; see `stand_in`.
-    server_notice = rejection_hint = ""
     _termination_reply = SERVER_GONE
 
     def __init__(
@@ -173,7 +172,6 @@ class Database(ServerDatabase):
             )
 
     def unchecked_race(self, states: Iterable[StatementsAtState]) -> str | None:
-        """Describe a race within statements that the search did not cover, or return None."""
         layouts = {layout.name.lower(): layout for layout in self._workspace.layouts}
         return RaceDetector(layouts, self._reads_latest).unchecked_race(states)
 

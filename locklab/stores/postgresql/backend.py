@@ -18,6 +18,7 @@ from psycopg.pq.abc import PGresult
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Argv, statement_of
+from locklab.engine.model.sql_errors import SqlError
 from locklab.sql import POSTGRESQL, Statement, parse
 from locklab.stores.postgresql.clock import set_clock
 from locklab.stores.postgresql.generated_ids import with_uuids
@@ -50,7 +51,7 @@ class QueryError(Exception):
     @property
     def message(self) -> str:
         """The server's message, without the exception name and SQLSTATE."""
-        return str(self).split(" ", 2)[2]
+        return SqlError.parse(str(self)).message
 
 
 class Backend:

@@ -1,17 +1,13 @@
-"""Classify statements: transaction boundaries, plain reads and what PostgreSQL cannot replay.
-
-The MySQL store also uses `is_plain_read` and `in_transaction_after`.
-"""
+"""Reject the statements that the PostgreSQL store cannot replay."""
 
 from __future__ import annotations
 
 from itertools import pairwise
 
-from locklab.engine.model.commands import Argv, statement_of
 from locklab.engine.model.errors import NotModelled
 from locklab.sql import Statement
-from locklab.stores.postgresql.generated_ids import UUID_FUNCTIONS
 from locklab.stores.postgresql.settings import setting_of
+from locklab.stores.transactions import in_transaction_after, is_plain_read  # noqa: F401  (moved)
 
 _VERBS = {
     "SELECT",
@@ -44,29 +40,6 @@ _SIDE_EFFECTS = {
     *("pg_terminate_backend", "pg_cancel_backend", "dblink", "dblink_exec", "dblink_connect"),
     *("lo_creat", "lo_create", "lo_from_bytea", "lo_put", "lo_unlink", "lowrite"),
     *("lo_truncate", "lo_truncate64"),
-}
-#: A SELECT that calls one of these changes something or takes a lock.
-_CHANGES_STATE = {
-    *UUID_FUNCTIONS,
-    "nextval",
-    "setval",
-    "set_config",
-    "get_lock",
-    "release_lock",
-    "release_all_locks",
-}
-#: "(end)" is a disconnect. DDL commits implicitly in MySQL, and is rejected for PostgreSQL.
-_ENDS_TRANSACTION = {
-    b"COMMIT",
-    b"END",
-    b"ROLLBACK",
-    b"ABORT",
-    b"(end)",
-    b"CREATE",
-    b"ALTER",
-    b"DROP",
-    b"TRUNCATE",
-    b"RENAME",
 }
 
 
@@ -144,25 +117,3 @@ def _creates_table(statement: Statement) -> bool:
         word == "into" and previous not in ("insert", "merge", "as", ".")
         for previous, word in pairwise(statement.words)
     )
-
-
-def is_plain_read(argv: Argv) -> bool:
-    """Return whether a statement only reads, and so has no lasting effect at READ COMMITTED."""
-    if argv[0] not in (b"SELECT", b"VALUES", b"SHOW"):
-        return False
-    statement = statement_of(argv)
-    return not (
-        statement.access.problem
-        or statement.access.locks
-        or statement.functions & _CHANGES_STATE
-        or any(name.startswith("pg_") for name in statement.names)
-    )
-
-
-def in_transaction_after(argv: Argv) -> bool | None:
-    """Return True if a statement starts a transaction, False if it ends one, otherwise None."""
-    if argv[0] in (b"BEGIN", b"START"):
-        return True
-    if argv[0] == b"ROLLBACK" and statement_of(argv).contains("to"):
-        return None
-    return False if argv[0] in _ENDS_TRANSACTION else None

@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 from psycopg.pq import DiagnosticField, ExecStatus
 from psycopg.pq.abc import PGresult
 
-from locklab.engine.model import resp
 from locklab.engine.model.commands import ServerReply
+from locklab.engine.model.sql_errors import SqlError
 from locklab.stores.sql_commands import encode_error
 
 # Type OIDs from pg_type.
@@ -234,5 +234,5 @@ def error_to_resp(response: bytes) -> bytes:
 
 def error_from_resp(reply: bytes) -> bytes:
     """Convert a RESP error from the checker, such as a lock timeout, to an ErrorResponse."""
-    _, state, description = str(resp.decode(reply)).split(" ", 2)
-    return error(state, description)
+    failure = SqlError.from_reply(reply)
+    return error(failure.sqlstate, failure.message)

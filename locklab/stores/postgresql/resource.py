@@ -14,13 +14,13 @@ from typing import TYPE_CHECKING
 
 from locklab.engine.model.commands import SendCommand
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.store import Store
 from locklab.sql import POSTGRESQL
 from locklab.stores.connection import Connection, ConnectionLost, validate_schema
 from locklab.stores.postgresql.server import database_server
 
 if TYPE_CHECKING:
     from locklab.stores.postgresql.metadata import MetadataConnection
-    from locklab.stores.postgresql.store import Database
 
 
 class postgres:  # noqa: N801  (used like a function)
@@ -57,7 +57,7 @@ class postgres:  # noqa: N801  (used like a function)
             if not isinstance(number, int) or number < 0:
                 raise LabkitError(f"postgres(): {number!r} is not a non-negative integer.")
 
-    def store(self) -> Database:
+    def store(self) -> Store:
         database_server()  # report a missing server or driver before the imports can fail
         from locklab.stores.postgresql.store import Database
         from locklab.stores.timeouts import Timeouts

@@ -8,10 +8,11 @@ statements that different workers sent from the same state. A possible race make
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable
 from itertools import permutations
 
-from locklab.engine.model.commands import WRITE_STEP, Argv, statement_of
+from locklab.engine.model.commands import WRITE_STEP, statement_of
+from locklab.engine.model.store import SentStatement, StatementsAtState
 from locklab.sql.access import Wait
 from locklab.stores.atomicity import Keys, written_table
 from locklab.stores.postgresql.catalog import Catalog
@@ -24,67 +25,60 @@ from locklab.stores.transient_locks import (
     nowait_may_fail,
 )
 
-#: A store state, and the (session, statement) pairs that the search executed from it.
-StatementsAtState = tuple[Snapshot, Sequence[tuple[str, Argv]]]
-
 
 def unchecked_race(states: Iterable[StatementsAtState], catalog: Catalog) -> str | None:
     """Describe the first race that the search did not cover, or return None."""
     keys = catalog.keys
     for state, statements in states:
         single_row_tables = catalog.single_row_tables(state.committed.tables)
-        for request, other_request in permutations(statements, 2):
-            # A session name starts with its worker's name. A one-word command has no SQL text.
-            if request[0][0] != other_request[0][0] and len(request[1]) > 1:
-                reason = _read_then_lock_race(state, request, other_request, keys)
-                if len(other_request[1]) > 1:
-                    reason = reason or _locking_race(
-                        state, request, other_request, keys, single_row_tables
-                    )
+        for request, other in permutations(statements, 2):
+            # A one-word command has no SQL text.
+            if request.worker != other.worker and len(request.argv) > 1:
+                reason = _read_then_lock_race(state, request, other, keys)
+                if len(other.argv) > 1:
+                    reason = reason or _locking_race(state, request, other, keys, single_row_tables)
                 if reason:
                     return reason
     return None
 
 
 def _read_then_lock_race(
-    state: Snapshot, request: tuple[str, Argv], other_request: tuple[str, Argv], keys: Keys
+    state: Snapshot, request: SentStatement, other: SentStatement, keys: Keys
 ) -> str:
     """Describe a commit that could fall between an autocommit SELECT's read and its locking.
 
     Return "" if there is none. Inside a transaction, the search covers this case with a cursor.
     """
-    (session, argv), (other_session, other_words) = request, other_request
-    access = statement_of(argv).access
+    access = statement_of(request.argv).access
     locks = access.operation == "SELECT" and access.locks_result and access.reads_other_rows
-    if not locks or state.in_transaction(session):
+    if not locks or state.in_transaction(request.session):
         return ""
-    committed = [other_words]
-    if other_words == WRITE_STEP or state.in_transaction(other_session):
-        commits = other_words == WRITE_STEP or other_words[0] in (b"COMMIT", b"END")
+    committed = [other.argv]
+    if other.argv == WRITE_STEP or state.in_transaction(other.session):
+        commits = other.argv == WRITE_STEP or other.argv[0] in (b"COMMIT", b"END")
         committed = [
-            entry.argv for entry in state.history if commits and entry.session == other_session
+            entry.argv for entry in state.history if commits and entry.session == other.session
         ]
     written = (statement_of(sql).access.tables_written for sql in committed if len(sql) > 1)
     if not any(tables & access.tables.intersection(keys) for tables in written):
         return ""
-    text = str(BoundStatement.of(argv))
+    text = str(BoundStatement.of(request.argv))
     return (
-        f'"{text}" of {session[0]} reads first and then locks, and {other_session[0]} can commit '
+        f'"{text}" of {request.worker} reads first and then locks, and {other.worker} can commit '
         "a change in between. This was not checked, because a statement outside a transaction "
-        f"is a single step. Run {session[0]}'s statement in a transaction."
+        f"is a single step. Run {request.worker}'s statement in a transaction."
     )
 
 
 def _locking_race(
     state: Snapshot,
-    request: tuple[str, Argv],
-    other_request: tuple[str, Argv],
+    request: SentStatement,
+    other: SentStatement,
     keys: Keys,
     single_row_tables: Collection[str],
 ) -> str:
     """Describe how the second statement may interfere with the first, or return ""."""
-    (session, argv), (other_session, other_words) = request, other_request
-    first, second = BoundStatement.of(argv), BoundStatement.of(other_words)
+    first, second = BoundStatement.of(request.argv), BoundStatement.of(other.argv)
     text, other_text = str(first), str(second)
     table, multi_row = written_table(second.statement, keys, single_row_tables)
     both_multi_row = multi_row and written_table(first.statement, keys, single_row_tables) == (
@@ -93,12 +87,12 @@ def _locking_race(
     )
     if both_multi_row and text != other_text:
         return (
-            f'"{text}" of {session[0]} and "{other_text}" of {other_session[0]} can overlap. '
+            f'"{text}" of {request.worker} and "{other_text}" of {other.worker} can overlap. '
             "Each may then lock a row that the other needs, and the server aborts one of them "
             "(40P01, deadlock detected). This was not checked. Lock the rows first, in a "
             "consistent order: SELECT ... ORDER BY <the key> FOR UPDATE."
         )
-    if state.in_transaction(other_session):
+    if state.in_transaction(other.session):
         return ""
     access = second.statement.access
     locked = {name for lock in access.locks if not lock.in_subquery for name in lock.tables}
@@ -114,5 +108,5 @@ def _locking_race(
         )
         if any(conflicts(first, second, candidate) for candidate in tables):
             consequence = SKIPS_ROW if skips else "then fails (55P03)"
-            return describe_conflict(text, session[0], other_text, other_session[0], consequence)
+            return describe_conflict(text, request.worker, other_text, other.worker, consequence)
     return ""

@@ -22,14 +22,11 @@ from locklab.engine.model.commands import (
     statement_of,
 )
 from locklab.engine.model.errors import NotModelled
+from locklab.engine.model.store import StatementsAtState
 from locklab.sql import POSTGRESQL, parse
 from locklab.stores.atomicity import WRITE_VERBS, needs_read_step
 from locklab.stores.postgresql import statement_races
-from locklab.stores.postgresql.dialect import (
-    in_transaction_after,
-    is_plain_read,
-    reject_unsupported,
-)
+from locklab.stores.postgresql.dialect import reject_unsupported
 from locklab.stores.postgresql.generated_ids import (
     SESSION_FUNCTIONS,
     sequence_values_query,
@@ -50,6 +47,7 @@ from locklab.stores.server_store import Committed, ServerDatabase, Snapshot
 from locklab.stores.sessions import CANCEL, HistoryEntry, Sessions
 from locklab.stores.sql_commands import BoundStatement
 from locklab.stores.timeouts import TERMINATED, Timeouts
+from locklab.stores.transactions import in_transaction_after, is_plain_read
 
 #: Pseudo-verbs for the two steps of a locking SELECT that runs as a cursor.
 _OPEN_CURSOR, _FETCH_CURSOR = b"(opens)", b"(fetches)"
@@ -232,8 +230,7 @@ class Database(ServerDatabase):
         statement = statement_of(argv)
         return bool(statement.clock_calls) or self._workspace.stored_code.reads_clock(statement)
 
-    def unchecked_race(self, states: Iterable[statement_races.StatementsAtState]) -> str | None:
-        """Describe a race within statements that the search did not cover, or return None."""
+    def unchecked_race(self, states: Iterable[StatementsAtState]) -> str | None:
         return statement_races.unchecked_race(states, self._workspace.catalog)
 
     @property

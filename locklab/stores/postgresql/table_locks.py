@@ -11,8 +11,8 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from locklab.engine.model.commands import Argv, SqlText, statement_of
 from locklab.sql import POSTGRESQL, parse
-from locklab.stores.postgresql.dialect import in_transaction_after
 from locklab.stores.sessions import HistoryEntry
+from locklab.stores.transactions import in_transaction_after
 
 
 def blocks_reads(history: Iterable[HistoryEntry]) -> bool:

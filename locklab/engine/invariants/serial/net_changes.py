@@ -64,7 +64,7 @@ def track_changes(memory: frozenset[Change], transition: Transition) -> frozense
     if not _is_probe(transition):
         memory = _after_step(memory, transition)
     for turn in transition.turns:
-        if turn.unblocked and turn.unblocked[0].store != "redis":
+        if turn.unblocked and turn.unblocked.command.store != "redis":
             memory = _after_unblocked_statement(memory, turn.worker, *turn.unblocked)
     memory = _discard_abandoned_writes(memory, transition)
     move, command = transition.move, transition.command

@@ -7,6 +7,7 @@ from typing import NamedTuple
 from locklab.engine.invariants.serial.net_changes import has_written
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command
+from locklab.engine.model.sql_errors import SqlError
 from locklab.engine.model.transitions import found_lock_held, key_of
 
 DUPLICATE_KEY, DEADLOCK = "a duplicate key", "a deadlock"
@@ -67,6 +68,7 @@ def is_refusal(command: Command, reply: bytes) -> bool:
 
 
 def _error_code(reply: bytes) -> str:
-    """Extract the code from an SQL error such as "-IntegrityError 1062/23000 Duplicate entry"."""
-    words = reply.split(None, 2) if reply.startswith(b"-") else []
-    return words[1].partition(b"/")[0].decode(errors="replace") if len(words) > 1 else ""
+    if not reply.startswith(b"-"):
+        return ""
+    error = SqlError.from_reply(reply)
+    return error.number or error.sqlstate

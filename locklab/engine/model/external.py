@@ -1,0 +1,77 @@
+"""The interface of a worker that runs an external program, such as a PHP script."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Iterable
+from contextlib import AbstractContextManager
+from typing import Any, Protocol, TypeGuard
+
+from locklab.engine.model.adapter import adapted
+from locklab.engine.model.commands import Command
+from locklab.engine.model.rejections import Rejection
+from locklab.engine.model.verdict import Doubt
+
+
+class ExternalProgram(Protocol):
+    """What the engine must know about a program before it can report "holds".
+
+    Attributes:
+        section: advice on marking a critical section, shown if the program marks none.
+        process_starts: how many times the program has been started.
+        rejections: the unknown or malformed SQL that it sent outside a step, such as in PREPARE.
+        has_database: whether it was given a database.
+        real_clock_reason: why it ran without virtual time, if it did.
+        timestamped_command: the first command in which it then sent the real time.
+    """
+
+    section: str
+    process_starts: int
+    rejections: list[Rejection]
+    has_database: bool
+    real_clock_reason: str | None
+    timestamped_command: Command | None
+
+    @abstractmethod
+    def __enter__(self) -> None: ...
+    @abstractmethod
+    def __exit__(self, kind: Any, error: BaseException | None, traceback: Any, /) -> None: ...
+    @property
+    @abstractmethod
+    def elsewhere(self) -> set[str]:
+        """The servers and locked files outside the simulation that it has used or tried to use."""
+
+    @property
+    @abstractmethod
+    def changed_files(self) -> dict[str, bool]:
+        """The files in which it keeps state, and whether each is private to one worker."""
+
+    @property
+    @abstractmethod
+    def unchecked(self) -> Doubt | None:
+        """Why some of its behaviour was not explored, if that is known."""
+
+    @property
+    @abstractmethod
+    def used_seed(self) -> int | None:
+        """The seed, if the program has drawn random values from it."""
+
+    @property
+    @abstractmethod
+    def unobserved(self) -> str:
+        """Why its files and connections cannot be observed on this system, or ""."""
+
+    @abstractmethod
+    def find_clock_call(self) -> str | None:
+        """Describe a place where the program's source reads a clock, if one can be found."""
+
+
+def is_external(worker: Any) -> TypeGuard[AbstractContextManager[Any]]:
+    """Unlike a Python function, an external program is a context manager that owns processes."""
+    return isinstance(worker, AbstractContextManager)
+
+
+def external_programs(workers: Iterable[Any]) -> list[ExternalProgram]:
+    """Return the distinct external programs among the workers."""
+    distinct = {id(worker): worker for worker in workers if is_external(worker)}
+    return [adapted(worker) for worker in distinct.values()]

@@ -1,0 +1,40 @@
+"""The parts of a database's error, which `stores.sql_commands.encode_error` encodes as RESP."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from locklab.engine.model import resp
+
+
+class SqlError(NamedTuple):
+    """An error such as "IntegrityError 1062/23000 Duplicate entry".
+
+    Attributes:
+        kind: the name of the driver's exception class.
+        code: "number/SQLSTATE" for MySQL, the SQLSTATE for PostgreSQL, or SQLite's result code.
+    """
+
+    kind: str
+    code: str
+    message: str
+
+    @classmethod
+    def from_reply(cls, reply: bytes) -> SqlError:
+        return cls.parse(str(resp.decode(reply)))
+
+    @classmethod
+    def parse(cls, text: str) -> SqlError:
+        kind, _, rest = text.partition(" ")
+        code, _, message = rest.partition(" ")
+        return cls(kind, code, message)
+
+    @property
+    def number(self) -> str:
+        """MySQL's error number, or "" for another database."""
+        return self.code.rpartition("/")[0]
+
+    @property
+    def sqlstate(self) -> str:
+        """The SQLSTATE. SQLite has none, so its result code stands in."""
+        return self.code.rpartition("/")[2]
