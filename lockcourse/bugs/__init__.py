@@ -6,7 +6,9 @@ The catalogue:
     catalogue  lookup by name or bug class
     rules      invariants and coverage conditions shared by the cases
     workers    workers shared by the cases
-    symptoms   search phrases for each case
+    results    loads each case's counterexample and counts from results.csv
+    record     the command that regenerates results.csv
+    symptoms   loads each case's search phrases from symptoms.toml
 
 Reports and reference tables:
     scorecard  checks a lock against several cases

@@ -22,7 +22,7 @@ from locklab.engine.invariants.builtin import (
 )
 from locklab.engine.invariants.checks import Check
 from locklab.engine.report import Exploration
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.search.reply_tree import Worker
 
 LEASE_S = 10
@@ -180,12 +180,12 @@ QUESTIONS = (
 def build_worker(library: Library, question: Question) -> Worker:
     """Build a worker that acquires the library's lock, increments a counter and releases it."""
 
-    def delay_start(me: Any) -> None:
+    def delay_start(me: Me) -> None:
         # A must sleep too, because pottery treats a start time of 0 as a timer that is not running.
         if library.reads_clock_first:
             me.sleep(2 * LEASE_S if question.staggered and me.name == "B" else 1)
 
-    def hold(me: Any) -> str:
+    def hold(me: Me) -> str:
         delay_start(me)
         lock = library.make(me.client() if question.client_retries else me.redis)
         if not library.acquire(lock):
@@ -195,7 +195,7 @@ def build_worker(library: Library, question: Question) -> Worker:
         lock.release()
         return "done"
 
-    async def hold_in_a_task(me: Any) -> str:
+    async def hold_in_a_task(me: Me) -> str:
         delay_start(me)
         lock = library.make(me.client(asyncio=True) if question.client_retries else me.aredis)
         if not await library.acquire(lock):

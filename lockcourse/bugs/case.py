@@ -9,17 +9,20 @@ from typing import Any
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import Danger
 from locklab.engine.report import HOLDS, Exploration
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 
-Workers = Callable[[Any], Any] | Mapping[str, Callable[[Any], Any]]
+Workers = Callable[[Me], Any] | Mapping[str, Callable[[Me], Any]]
 
 
 @dataclass(frozen=True)
 class Case:
     """A reproducible concurrency bug. The tests verify the recorded schedule and counts.
 
+    The catalogue's cases do not declare `counterexample` and the two counts. They get them from
+    `results.with_results`.
+
     Attributes:
-        name: a unique identifier, such as "late-delete".
+        name: a unique ID for URLs and commands, such as "late-delete".
         fault: the ID of its bug class in `catalogue.FAULTS`, such as "F04".
         text: a one-line description of the bug.
         buggy, fixed: the worker with and without the bug.
@@ -30,7 +33,9 @@ class Case:
         violation_counts: (violating schedules, all schedules) for `buggy`.
         coverage_counts: (schedules in which `danger` occurs, all schedules) for `fixed`.
         mutants: variants of `fixed`, keyed by the safeguard that they lack. Each must fail.
+            `buggy` is not repeated here, so a fix with a single safeguard may have none.
         setup, workers, pauses, faults: as for `explore`.
+        title: the short name that users see, such as "Release without an owner check".
     """
 
     name: str
@@ -40,14 +45,15 @@ class Case:
     fixed: Workers
     check: Any
     danger: Danger
-    counterexample: str
-    violation_counts: tuple[int, int]
-    coverage_counts: tuple[int, int]
-    mutants: Mapping[str, Workers]
+    counterexample: str = ""
+    violation_counts: tuple[int, int] = (0, 0)
+    coverage_counts: tuple[int, int] = (0, 0)
+    mutants: Mapping[str, Workers] = field(default_factory=dict)
     setup: Callable[[Lab], Any] | None = None
     workers: str = "AB"
     pauses: int = 1
     faults: str | Mapping[str, int] = field(default="")
+    title: str = ""
 
     @property
     def checks(self) -> list[Any]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import difflib
 import importlib
 from collections.abc import Iterator
 
@@ -91,12 +92,27 @@ def every() -> Iterator[Case]:
 
 
 def named(name: str) -> Case:
-    """Return the case with this name, such as "late-delete".
+    """Return the case with this ID, such as "late-delete".
 
     Raises:
         LabkitError: if the case does not exist.
     """
     cases = {case.name: case for case in every()}
     if name not in cases:
-        raise LabkitError(f'There is no case "{name}". Known cases: {", ".join(cases)}.')
+        lines = [f'There is no case "{name}". Run `locklab case` to list all cases.']
+        if similar := difflib.get_close_matches(name, cases):
+            lines += ["These have a similar ID:", *(_row(cases[match]) for match in similar)]
+        raise LabkitError("\n".join(lines))
     return cases[name]
+
+
+def listing() -> str:
+    """List every case by bug class, with its title and its ID."""
+    return "\n\n".join(
+        "\n".join([f"{fault}: {title}", *map(_row, of(fault))])
+        for fault, (title, *_) in FAULTS.items()
+    )
+
+
+def _row(case: Case) -> str:
+    return f"  {case.title:<52}  {case.name}"

@@ -10,12 +10,12 @@ from collections.abc import Callable
 from typing import Any
 
 from locklab import locks
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import fenced_row
 
-LockFactory = Callable[[Any], Any]
+LockFactory = Callable[[Me], Any]
 #: A scenario: (worker, setup, schedules to replay).
-Rung = tuple[Callable[[Any], Any], Callable[[Lab], None], tuple[str, ...]]
+Rung = tuple[Callable[[Me], Any], Callable[[Lab], None], tuple[str, ...]]
 
 TTL_MS = 100
 
@@ -29,10 +29,10 @@ def on(server: str) -> Callable[[Lab], None]:
     return setup
 
 
-def lock_worker(factory: LockFactory) -> Callable[[Any], str]:
+def lock_worker(factory: LockFactory) -> Callable[[Me], str]:
     """Build a worker that acquires the lock, renews it if supported, works and releases it."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = factory(me)
         result = lock.acquire()
         if isinstance(result, locks.Unknown) and result.request:
@@ -59,7 +59,7 @@ def setup_fenced_row(lab: Lab) -> None:
     lab.shared.row = fenced_row("nobody")
 
 
-def fenced_worker(me: Any) -> str:
+def fenced_worker(me: Me) -> str:
     """Acquire the lock, write to the row with the fencing token, and release the lock."""
     lock = locks.FencedLease(me.redis, "lock", counter="fence", ttl_ms=TTL_MS, token=me.token)
     result = lock.acquire()
@@ -76,7 +76,7 @@ def fenced_worker(me: Any) -> str:
     return released if accepted else "refused"
 
 
-def renewing_worker(me: Any) -> str:
+def renewing_worker(me: Me) -> str:
     """Work in three stages, renewing the lease between them. Stop if the lease is lost."""
     lock = locks.OwnerCheckedRenewal(me.redis, "lock", ttl_ms=TTL_MS, token=me.token)
     result = lock.acquire()
@@ -100,7 +100,7 @@ def _lock_renewed_by(method: locks.RenewBy) -> LockFactory:
     return lambda me: locks.OwnerCheckedRenewal(me.redis, "lock", ttl_ms=TTL_MS, renew_by=method)
 
 
-def _token_aware_lock(me: Any) -> locks.TokenAwareAcquire:
+def _token_aware_lock(me: Me) -> locks.TokenAwareAcquire:
     return locks.TokenAwareAcquire(me.redis, "lock", ttl_ms=TTL_MS)
 
 

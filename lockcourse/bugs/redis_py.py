@@ -25,6 +25,7 @@ from locklab.engine.invariants.builtin import (
 from locklab.engine.invariants.checks import Check
 from locklab.engine.model.trace import Trace
 from locklab.engine.replay import replay
+from locklab.engine.runtime.handles import Me
 
 Workers = Worker | Mapping[str, Worker]
 
@@ -75,7 +76,7 @@ def locked(*, client: bool = False, **options: Any) -> Worker:
         options: passed to `Redis.lock`.
     """
 
-    def hold(me: Any) -> str:
+    def hold(me: Me) -> str:
         lock = (me.client() if client else me.redis).lock(KEY, **options)
         if not lock.acquire():
             return "busy"
@@ -87,7 +88,7 @@ def locked(*, client: bool = False, **options: Any) -> Worker:
     return hold
 
 
-def parent(me: Any) -> str:
+def parent(me: Me) -> str:
     """Model a process that forks while holding the lock, so that `child` inherits its token."""
     lock = me.redis.lock(KEY, timeout=10, blocking=False)
     if not lock.acquire(token="before the fork"):
@@ -97,7 +98,7 @@ def parent(me: Any) -> str:
     return "done"
 
 
-def child(me: Any) -> str:
+def child(me: Me) -> str:
     """Model the forked child, which releases the inherited lock on leaving the `with` block."""
     copy = me.redis.lock(KEY, timeout=10)
     copy.local.token = b"before the fork"

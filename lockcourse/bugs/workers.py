@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from locklab.engine.explore import explore
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import (
     COMPARE_AND_DELETE,
     Acquired,
@@ -22,22 +22,22 @@ from locklab.locks import (
 )
 
 KEY, TTL_MS = "lock", 100
-Worker = Callable[[Any], Any]
+Worker = Callable[[Me], Any]
 #: A deliberately unsafe release script, which omits the owner check.
 UNCONDITIONAL_DELETE = "-- delete\nreturn redis.call('DEL', KEYS[1])\n"
 
 
-def lease_lock(me: Any) -> CompareAndDelete:
+def lease_lock(me: Me) -> CompareAndDelete:
     """Create a correct lock: SET NX PX with a unique token, and atomic compare-and-delete."""
     return CompareAndDelete(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)
 
 
 def lock_worker(
-    make: Callable[[Any], Lock], work: Callable[[Any], object] = lambda me: me.redis.incr("work")
+    make: Callable[[Me], Lock], work: Callable[[Me], object] = lambda me: me.redis.incr("work")
 ) -> Worker:
     """Build a worker that runs `work` under the lock that `make` creates, without retrying."""
 
-    def hold(me: Any) -> str:
+    def hold(me: Me) -> str:
         lock = make(me)
         result = lock.acquire()
         if not isinstance(result, Acquired):
@@ -54,9 +54,9 @@ def raw_lock_worker(
     *,
     nx: bool = True,
     ttl_ms: int | None = TTL_MS,
-    token: Callable[[Any], str] = lambda me: me.token(),
+    token: Callable[[Me], str] = lambda me: me.token(),
     script: str = COMPARE_AND_DELETE,
-    free: Callable[[Any, str], object] | None = None,
+    free: Callable[[Me, str], object] | None = None,
 ) -> Worker:
     """Build the correct worker from raw commands, so that safeguards can be removed.
 
@@ -64,7 +64,7 @@ def raw_lock_worker(
         free: a function of (me, token) that releases the lock in place of `script`.
     """
 
-    def hold(me: Any) -> str:
+    def hold(me: Me) -> str:
         owner_token = token(me)
         if not me.redis.set(KEY, owner_token, nx=nx, px=ttl_ms):
             return "busy"
@@ -86,7 +86,7 @@ without_px = raw_lock_worker(ttl_ms=None)
 without_owner_check = raw_lock_worker(script=UNCONDITIONAL_DELETE)
 
 
-def release(me: Any, token: str) -> bool:
+def release(me: Me, token: str) -> bool:
     """Release with compare-and-delete. Return whether the worker still held the lock."""
     return bool(me.redis.eval(COMPARE_AND_DELETE, 1, KEY, token))
 
@@ -96,12 +96,12 @@ def release(me: Any, token: str) -> bool:
 COUNTER = "fence"
 
 
-def fenced_lock(me: Any) -> FencedLease:
+def fenced_lock(me: Me) -> FencedLease:
     """Create a correct lock that issues a fencing token with each acquisition."""
     return FencedLease(me.redis, KEY, counter=COUNTER, ttl_ms=TTL_MS, token=me.token)
 
 
-def acquire_with_retry(me: Any, lock: TokenAwareAcquire) -> Any:
+def acquire_with_retry(me: Me, lock: TokenAwareAcquire) -> Any:
     """Acquire the lock, retrying once after a timeout. Return the grant, or None on failure."""
     result = lock.acquire()
     if isinstance(result, Unknown):
@@ -112,7 +112,7 @@ def acquire_with_retry(me: Any, lock: TokenAwareAcquire) -> Any:
     return result.grant
 
 
-def write(me: Any, row: str, value: Any, fence: int) -> bool:
+def write(me: Me, row: str, value: Any, fence: int) -> bool:
     """Write to a row with a fencing token. Report and return whether the write was accepted."""
     accepted = getattr(me.shared, row).write(value, fence)
     me.event("accepted" if accepted else "refused", resource=row, number=fence)
@@ -122,7 +122,7 @@ def write(me: Any, row: str, value: Any, fence: int) -> bool:
 def storage_writer(row: str) -> Worker:
     """Build a worker that acquires the lock, makes a fenced write to `row` and releases it."""
 
-    def hold(me: Any) -> str:
+    def hold(me: Me) -> str:
         lock = fenced_lock(me)
         grant = acquire_with_retry(me, lock)
         if grant is None:

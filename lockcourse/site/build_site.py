@@ -105,7 +105,7 @@ def write_fault_page(path: str, book: bool = False) -> list[str]:
         try:
             graphs[case.name] = build_graph(case)
         except NoServer as error:
-            missing.append(f"{case.name} has no stepper: {error}")
+            missing.append(f'The case "{case.title}" has no stepper: {error}')
     text = pages.bug_class(fault, graphs, repository(), book)
     first = next((case for case in faults.of(fault) if case.name in graphs), None)
     if first and _try_preview(Path(path).with_suffix(".png"), partial(pages.preview, first)):

@@ -51,7 +51,9 @@ def bug_class(
 ) -> str:
     """Render the page of a bug class, with a stepper for the cases in `graphs`."""
     title, cases = faults.FAULTS[fault][0], faults.of(fault)
-    links = "".join(f'<a href="#{name}">{escape(name)}</a>' for name in graphs)
+    links = "".join(
+        f'<a href="#{case.name}">{escape(case.title)}</a>' for case in cases if case.name in graphs
+    )
     stepper = read_asset("stepper.html") if graphs else ""
     content = (
         f'<p class="kind"><a href="../faults.html#{fault}">{fault}: {escape(title)}</a></p>'
@@ -123,20 +125,25 @@ def address(case: Case) -> str:
 
 def _entry(case: Case) -> str:
     """Render a catalogue entry. search.js builds its index from this markup."""
-    first, *others = SYMPTOMS[case.name]
+    symptoms = " · ".join(SYMPTOMS[case.name])
     count = f"{case.violation_counts[0]:,} of {case.violation_counts[1]:,}"
     return (
-        f'<li><a href="{escape(address(case))}">{escape(first[0].upper() + first[1:])}</a>'
-        f'<span class="more">{"".join(f" · {escape(symptom)}" for symptom in others)}</span>'
+        f'<li data-case="{escape(case.name)}">'
+        f'<a href="{escape(address(case))}">{escape(case.title)}</a>'
         f"<p>{_description_html(case)}</p>"
-        f"<small>{escape(case.name)}: {count} schedules fail, such as "
+        f'<p class="more">Symptoms: <span>{escape(symptoms)}</span></p>'
+        f"<small>{count} schedules fail, such as "
         f"<code>{escape(case.counterexample)}</code></small></li>"
     )
 
 
 def _heading(case: Case, graphs: Mapping[str, Graph]) -> str:
-    """Render a case's description as the page heading."""
-    return f'<h1 class="what"{_case_attribute(case, graphs)}>{_description_html(case)}</h1>'
+    """Render a case's title as the page heading, followed by its description."""
+    attribute = _case_attribute(case, graphs)
+    return (
+        f'<h1 class="what"{attribute}>{escape(case.title)}</h1>'
+        f'<p class="cause"{attribute}>{_description_html(case)}</p>'
+    )
 
 
 def _details(case: Case, graphs: Mapping[str, Graph]) -> str:
@@ -149,10 +156,11 @@ def _details(case: Case, graphs: Mapping[str, Graph]) -> str:
     if case.name not in graphs:
         note = "This case has no stepper, because the site was built without its database server."
     return (
-        f"<p{_case_attribute(case, graphs)}><b>{escape(case.name)}</b>. "
+        f"<p{_case_attribute(case, graphs)}><b>{escape(case.title)}</b>. "
         f"Invariant: {escape(invariant)}. {failing} schedules violate it; the shortest is "
         f"<code>{escape(case.counterexample)}</code>. With the fix, it holds in every schedule, "
-        f"including the {covered} that exercise the fix. {note}</p>"
+        f"including the {covered} that exercise the fix. To check both versions yourself, run "
+        f"<code>locklab case {escape(case.name)}</code>. {note}</p>"
     )
 
 

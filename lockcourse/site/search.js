@@ -20,12 +20,12 @@ function words(text) {
 /* "runs", "running" -> "run" */
 const stem = (word) => word.replace(word.length > 4 ? /(ing|ed|es|s|e)$/ : /s$/, "").replace(/([^aeiou])\1$/, "$1");
 
-/* A case's sentences are its symptoms and its cause. Its names are the case name and the bug class
-   ID. */
+/* A case's sentences are its title, its cause and its symptoms. Its names are the IDs of the case
+   and of its bug class. */
 const cases = [...document.querySelectorAll("#classes li")].map((item) => {
-  const [first, more, cause] = ["a", ".more", "p"].map((part) => item.querySelector(part).textContent);
-  const sentences = [first, ...more.split(" · "), cause].map((text) => new Set(words(text)));
-  return { item, sentences, names: [item.querySelector("small").textContent.split(":")[0], item.closest("section").querySelector("h2").id] };
+  const [title, cause, symptoms] = ["a", "p", ".more span"].map((part) => item.querySelector(part).textContent);
+  const sentences = [title, cause, ...symptoms.split(" · ")].map((text) => new Set(words(text)));
+  return { item, sentences, names: [item.dataset.case, item.closest("section").querySelector("h2").id] };
 });
 const has = (word) => ({ sentences }) => sentences.some((sentence) => sentence.has(word));
 const weight = (word) => Math.log(1 + cases.length / (1 + cases.filter(has(word)).length));

@@ -208,7 +208,7 @@ class Page {
     const hasCase = (name) => Object.hasOwn(this.cases, name);
     const [name, schedule] = address.includes(":") ? address.split(":", 2) : hasCase(address) ? [address, ""] : ["", address];
     const first = Object.keys(this.cases)[0];
-    if (name && !hasCase(name)) problem = `There is no case "${name}" on this page. Available cases: ${Object.keys(this.cases).join(", ")}.`;
+    if (name && !hasCase(name)) problem = `There is no case "${name}" on this page.`;
     this.name = hasCase(name) ? name : first;
     this.walk = new Walk(this.cases[this.name]);
     this.buttons.clear();
@@ -295,8 +295,9 @@ class Page {
   /* Save the picture, and copy its caption. */
   async saveImage(kind) {
     const name = `${this.name}-${this.walk.schedule.replace(/[^A-Za-z0-9]/g, "") || "start"}.${kind}`;
-    const title = document.querySelector(`h1[data-case="${this.name}"]`).textContent;
-    const svg = new Timeline(this.walk, { caption: title, foot: [`${this.name}: ${this.walk.schedule}`] }).svg;
+    // The book's steppers have a title, but no cause.
+    const [title, cause = title] = ["h1", ".cause"].map((part) => document.querySelector(`${part}[data-case="${this.name}"]`)?.textContent);
+    const svg = new Timeline(this.walk, { caption: cause, foot: [`${title}: ${this.walk.schedule}`] }).svg;
     const link = createElement("a", "", { download: name });
     const file = new Blob([svg], { type: "image/svg+xml" });
     link.href = URL.createObjectURL(kind === "svg" ? file : await toPng(file));

@@ -121,22 +121,29 @@ def audit(chosen: argparse.Namespace) -> int:
 
 
 def case(chosen: argparse.Namespace) -> int:
-    """Print a catalogue case's counterexample and the verdict for its fixed version."""
-    from lockcourse import bugs as faults
+    """List the bug catalogue, or print one case's counterexample and the verdict for its fix."""
+    from lockcourse.bugs import catalogue
     from locklab.engine.model.errors import LabkitError
 
+    if chosen.name is None:
+        print(catalogue.listing())
+        print("\nTo run a case, pass the ID on its right: locklab case late-delete")
+        return 0
     try:
-        example = faults.named(chosen.name)
+        example = catalogue.named(chosen.name)
         buggy, fixed = example.explore(example.buggy), example.explore(example.fixed)
     except LabkitError as error:  # unknown case, or its server is unavailable
         print(error)
         return 1
-    print(example, buggy, "With the fix:", fixed, sep="\n\n")
+    heading = f"{example.title} ({example.fault}): {example.text}"
+    print(heading, buggy, "With the fix:", fixed, sep="\n\n")
     return 0
 
 
 def case_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("name", metavar="NAME", help="the case, such as late-delete")
+    parser.add_argument(
+        "name", nargs="?", metavar="NAME", help="a case's ID, such as late-delete (default: list)"
+    )
 
 
 def decide(chosen: argparse.Namespace) -> int:

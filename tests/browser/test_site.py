@@ -47,6 +47,7 @@ QUERIES = {
     "Deadlock found when trying to get lock; try restarting transaction": "rows-in-two-orders",
     "Lock wait timeout exceeded": "call-in-a-transaction",
     "MySQL server has gone away": "reconnected-without-the-lock",
+    "thundering herd": "all-ask-at-once",
     "F21": "two-durations",
 }
 LOOKS = ({"theme": "card"}, {"theme": "live", "width": 360})
@@ -234,7 +235,7 @@ def test_searching_for_a_symptom_finds_its_case(visit):
     page.get_by_role("searchbox").fill("the customer paid two times")
     page.get_by_role("button", name="Search").click()
     page.locator("#results").wait_for()
-    assert page.get_by_role("listitem").first.get_by_role("link").inner_text() == "Paid twice"
+    assert "Symptoms: paid twice" in page.get_by_role("listitem").first.inner_text()
     page.get_by_role("searchbox").fill("check-then-delete")
     page.get_by_role("listitem").first.get_by_role("link").click()
     assert "deleted a lock held by B" in page.locator("#status").inner_text()
@@ -281,7 +282,9 @@ def test_one_button_saves_the_picture_and_offers_its_caption(visit, button, begi
     with page.expect_download() as download:
         page.get_by_role("button", name=f"Save as {button}").click()
     assert download.value.suggested_filename == f"late-delete-AAtBA.{button.lower()}"
-    assert download.value.path().read_bytes().startswith(begin)
+    picture = download.value.path().read_bytes()
+    assert picture.startswith(begin)
+    assert button == "PNG" or b"Release without an owner check: A A t B A" in picture
     caption = page.get_by_role("region", name="Caption").inner_text()
     assert caption.startswith("A's DEL lock deleted a lock held by B.\nA A t B A: A runs SET")
 
@@ -291,7 +294,7 @@ def test_the_site_works_in_firefox_without_network_requests(site, tab):
     middle = tab.evaluate(f"({HANDLE})('300')")
     assert middle["handle"] == pytest.approx(middle["dot"], abs=1.5)
     tab.open(f"{site.as_uri()}/faults.html?q=paid+twice")
-    assert tab.evaluate("results.querySelector('a').innerText") == "Paid twice"
+    assert "Symptoms: paid twice" in tab.evaluate("results.querySelector('li').innerText")
     tab.open(f"{site.as_uri()}/cases/F04.html#AAtBA")
     assert "deleted a lock held by B" in tab.evaluate("page.byId('status').innerText")
     svg = "new Blob([new Timeline(page.walk).svg], { type: 'image/svg+xml' })"

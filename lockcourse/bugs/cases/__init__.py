@@ -1,8 +1,8 @@
 """The catalogue of locking bugs. Each module exports its cases as the tuple `CASES`.
 
-A `Case` (see `lockcourse.bugs.case`) pairs a buggy worker with a fixed one, and records the
-invariant that separates them and the expected schedule counts. Codes such as F04 are the bug
-classes listed in `lockcourse.bugs.catalogue`.
+A `Case` (see `lockcourse.bugs.case`) pairs a buggy worker with a fixed one, and names the
+invariant that separates them. `with_results` adds the recorded counterexample and schedule counts.
+Codes such as F04 are the bug classes listed in `lockcourse.bugs.catalogue`.
 
 A worker takes `me`, its handle on Redis, the other stores and virtual time. Setup functions and
 final-state checks take `lab`. A check returns None if it passes, or a description of the violation.

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     RELEASING,
     always_has_expiry,
@@ -40,17 +41,17 @@ from locklab.engine.invariants.builtin import (
     mutual_exclusion,
     only_the_owner_releases,
 )
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Acquired, CompareAndDelete, LookThenTake, TakeThenExpire
 from locklab.stores import sqlite
 
 take_then_expire = lock_worker(lambda me: TakeThenExpire(me.redis, KEY, ttl_ms=TTL_MS))
 
 
-def progress_worker(rewrite: Callable[[Any, str], Any]) -> Worker:
+def progress_worker(rewrite: Callable[[Me, str], Any]) -> Worker:
     """Build a worker that calls `rewrite(me, token)` to store its progress in the lock's value."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         if not me.redis.set(KEY, token, nx=True, px=TTL_MS):
             return "busy"
@@ -71,7 +72,7 @@ return 0
 """
 
 
-def expire_unconditionally(me: Any) -> str:
+def expire_unconditionally(me: Me) -> str:
     """Send SETNX, then set the TTL even if SETNX failed."""
     token = me.token()
     acquired = me.redis.setnx(KEY, token)
@@ -91,7 +92,7 @@ def polling_worker(*, nx: bool = True, px: bool = True, loser_refreshes: bool = 
     resets the holder's TTL.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         for attempt in range(3):
             if attempt:
@@ -134,13 +135,13 @@ def balance_matches_withdrawals(lab: Lab) -> str | None:
     )
 
 
-def withdraw(me: Any) -> None:
+def withdraw(me: Me) -> None:
     """Withdraw with a read-modify-write that is safe only under a lock."""
     balance = me.shared.bank.execute("SELECT balance FROM account WHERE id = ?", 1).value
     me.shared.bank.execute("UPDATE account SET balance = ? WHERE id = ?", balance - WITHDRAWAL, 1)
 
 
-def withdraw_ignoring_result(me: Any) -> str:
+def withdraw_ignoring_result(me: Me) -> str:
     """Withdraw whether or not `acquire()` succeeded."""
     lock = lease_lock(me)
     acquisition = lock.acquire()
@@ -151,7 +152,7 @@ def withdraw_ignoring_result(me: Any) -> str:
     return "done"
 
 
-def withdraw_under_lock(me: Any) -> str:
+def withdraw_under_lock(me: Me) -> str:
     lock = lease_lock(me)
     acquisition = lock.acquire()
     if not isinstance(acquisition, Acquired):
@@ -162,7 +163,7 @@ def withdraw_under_lock(me: Any) -> str:
     return "done"
 
 
-def withdraw_without_nx(me: Any) -> str:
+def withdraw_without_nx(me: Me) -> str:
     me.redis.set(KEY, me.token(), px=100)
     with me.critical_section():
         withdraw(me)
@@ -176,7 +177,7 @@ class TruthyResult:
     status: str
 
 
-def enter_if_truthy(me: Any) -> str:
+def enter_if_truthy(me: Me) -> str:
     """Test the result with a plain `if`, which also passes when the lock is busy."""
     token = me.token()
     result: Any = TruthyResult(
@@ -189,7 +190,7 @@ def enter_if_truthy(me: Any) -> str:
     return "busy"
 
 
-def create_without_acquiring(me: Any) -> str:
+def create_without_acquiring(me: Me) -> str:
     """Create a lock object but never call `acquire()`."""
     job = me.redis.get("job")
     lock = lease_lock(me)
@@ -198,7 +199,7 @@ def create_without_acquiring(me: Any) -> str:
     return "done"
 
 
-def check_without_acquiring(me: Any) -> str:
+def check_without_acquiring(me: Me) -> str:
     """Call `locked()`, which reports whether the lock is held but does not acquire it."""
     if me.redis.lock(KEY).locked():
         return "busy"
@@ -208,40 +209,37 @@ def check_without_acquiring(me: Any) -> str:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "look-then-take",
         "F01",
         "GET followed by SET is not atomic, so both workers see a free lock and acquire it",
+        title="Check-then-act acquire with GET and SET",
         buggy=lock_worker(lambda me: LookThenTake(me.redis, KEY)),
         fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
-        counterexample="A B B A",
-        violation_counts=(24, 46),
-        coverage_counts=(4, 6),
         mutants={"without NX": without_nx},
     ),
     Case(
         "take-then-expire",
         "F01",
         "a crash between SETNX and PEXPIRE leaves a lock that never expires",
+        title="Crash between SETNX and PEXPIRE",
         buggy=take_then_expire,
         fixed=correct_worker,
         faults="!",
         pauses=0,
         check=freed_after_crash.on(KEY),
         danger=crashed_holding,
-        counterexample="A A!",
-        violation_counts=(6, 42),
-        coverage_counts=(14, 28),
         mutants={"without PX": without_px},
     ),
     Case(
         "expiry-fails",
         "F02",
         "SETNX succeeds but PEXPIRE fails, so the lock never expires although no process crashed",
+        title="Failed PEXPIRE after SETNX",
         buggy=take_then_expire,
         fixed=correct_worker,
         faults="~",
@@ -250,39 +248,32 @@ CASES = (
         danger=on_timeout_while_locked(
             "a release request was lost and the lock had a TTL", *RELEASING
         ),
-        counterexample="A A~",
-        violation_counts=(6, 42),
-        coverage_counts=(8, 28),
         mutants={"without PX": without_px},
     ),
     Case(
         "no-expiry",
         "F02",
         "the lock has no TTL, so it is held forever after a crash",
+        title="Lock without a TTL",
         buggy=without_px,
         fixed=correct_worker,
         faults="!",
         pauses=0,
         check=freed_after_crash.on(KEY),
         danger=crashed_holding,
-        counterexample="A A!",
-        violation_counts=(14, 28),
-        coverage_counts=(14, 28),
         mutants={"TTL set by a second command": take_then_expire},
     ),
     Case(
         "rewrite-drops-the-expiry",
         "F02",
         "storing progress in the lock with a plain SET removes its TTL",
+        title="Plain SET removes the TTL",
         buggy=progress_worker(lambda me, token: me.redis.set(KEY, f"{token}:half")),
         fixed=progress_worker(
             lambda me, token: me.redis.eval(COMPARE_AND_REWRITE, 1, KEY, token, f"{token}:half")
         ),
         check=[always_has_expiry, only_the_owner_changes],
         danger=on_reply("a stale holder's rewrite was rejected", "EVAL", reply=0),
-        counterexample="A A",
-        violation_counts=(26, 26),
-        coverage_counts=(38, 44),
         mutants={
             "without KEEPTTL": progress_worker(
                 lambda me, token: me.redis.eval(
@@ -298,15 +289,13 @@ CASES = (
         "constant-value",
         "F03",
         "every worker uses the same token, so the owner check always passes",
+        title="Same token for every worker",
         buggy=lock_worker(
             lambda me: CompareAndDelete(me.redis, KEY, ttl_ms=TTL_MS, token=lambda: "taken")
         ),
         fixed=correct_worker,
         check=only_the_owner_releases.on(KEY),
         danger=late_release,
-        counterexample="A A t B A",
-        violation_counts=(32, 84),
-        coverage_counts=(78, 84),
         mutants={
             "without a unique token": raw_lock_worker(token=lambda me: "taken"),
             "without the owner check": without_owner_check,
@@ -316,26 +305,22 @@ CASES = (
         "process-id-as-token",
         "F03",
         "the token is the process ID, which is 1 in every container",
+        title="Process ID as the owner token",
         buggy=raw_lock_worker(token=lambda me: "process 1"),
         fixed=correct_worker,
         check=only_the_owner_releases.on(KEY),
         danger=late_release,
-        counterexample="A A t B A",
-        violation_counts=(14, 44),
-        coverage_counts=(78, 84),
         mutants={"hostname as the token": raw_lock_worker(token=lambda me: "web-1")},
     ),
     Case(
         "loser-sets-the-expiry",
         "F06",
         "EXPIRE runs even when SETNX fails, so a failed attempt extends the holder's lease",
+        title="Failed acquire extends the lease",
         buggy=expire_unconditionally,
         fixed=correct_worker,
         check=only_the_owner_changes,
         danger=lock_contended,
-        counterexample="A B B",
-        violation_counts=(2, 20),
-        coverage_counts=(4, 6),
         pauses=0,
         mutants={"without NX": without_nx},
     ),
@@ -343,72 +328,62 @@ CASES = (
         "loser-keeps-a-dead-lock",
         "F06",
         "each attempt by a waiting worker extends the lock of a crashed holder",
+        title="Waiters keep a crashed holder's lock alive",
         buggy=polling_worker(loser_refreshes=True),
         fixed=polling_worker(),
         faults="!",
         pauses=0,
         check=survivors_acquire,
         danger=crashed_holding,
-        counterexample="A A! B B t B B t B B",
-        violation_counts=(18, 100),
-        coverage_counts=(22, 50),
         mutants={"without PX": polling_worker(px=False)},
     ),
     Case(
         "result-ignored",
         "F50",
         "the code ignores a busy result from acquire(), which causes a lost update",
+        title="Result of acquire() is ignored",
         buggy=withdraw_ignoring_result,
         fixed=withdraw_under_lock,
         setup=setup_bank,
         check=balance_matches_withdrawals,
         danger=lock_contended,
         pauses=0,
-        counterexample="A A B B B A A",
-        violation_counts=(18, 40),
-        coverage_counts=(6, 8),
         mutants={"without NX": withdraw_without_nx},
     ),
     Case(
         "busy-counts-as-true",
         "F50",
         "`if lock.acquire():` always passes, because the busy result is a truthy object",
+        title="Busy result is truthy",
         buggy=enter_if_truthy,
         fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
-        counterexample="A B",
-        violation_counts=(4, 6),
-        coverage_counts=(4, 6),
         mutants={"without NX": without_nx},
     ),
     Case(
         "created-not-acquired",
         "F50",
         "the code creates the lock object but never calls acquire()",
+        title="Lock object created but never acquired",
         buggy=create_without_acquiring,
         fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
-        counterexample="A B",
-        violation_counts=(4, 6),
-        coverage_counts=(4, 6),
         mutants={"without NX": without_nx},
     ),
     Case(
         "looked-not-taken",
         "F50",
         "the code checks locked() but never acquires the lock",
+        title="Lock checked but never acquired",
         buggy=check_without_acquiring,
         fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
-        counterexample="A B",
-        violation_counts=(4, 6),
-        coverage_counts=(4, 6),
         mutants={"without NX": without_nx},
     ),
 )

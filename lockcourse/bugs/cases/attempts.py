@@ -11,6 +11,7 @@ from functools import partial
 from typing import Any
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import late_release, lock_contended
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, lease_lock, release, without_nx
 from locklab.engine.invariants.builtin import (
@@ -19,7 +20,7 @@ from locklab.engine.invariants.builtin import (
     no_self_deadlock,
     only_the_owner_releases,
 )
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Acquired, TokenAwareAcquire
 
 
@@ -29,13 +30,13 @@ def nested_worker(*, passes_grant: bool) -> Worker:
     With `passes_grant`, the inner function reuses the caller's lock instead of acquiring it.
     """
 
-    def inner(me: Any, grant: Any = None) -> str:
+    def inner(me: Me, grant: Any = None) -> str:
         if grant is None and not isinstance(lease_lock(me).acquire(), Acquired):
             return "busy"
         me.redis.incr("work")
         return "done"
 
-    def outer(me: Any) -> str:
+    def outer(me: Me) -> str:
         lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
@@ -48,10 +49,10 @@ def nested_worker(*, passes_grant: bool) -> Worker:
     return outer
 
 
-def retried_job(make_token: Callable[[Any, int], str]) -> Worker:
+def retried_job(make_token: Callable[[Me, int], str]) -> Worker:
     """Build a job whose first attempt fails. `make_token(me, attempt)` returns the token."""
 
-    def run(me: Any) -> str:
+    def run(me: Me) -> str:
         for attempt in (1, 2):
             token = make_token(me, attempt)
             lock = TokenAwareAcquire(me.redis, KEY, ttl_ms=TTL_MS, token=partial(str, token))
@@ -79,7 +80,7 @@ def early_release_job(*, retry_deletes: bool) -> Worker:
     With `retry_deletes`, the second release is a plain DEL without an owner check.
     """
 
-    def run(me: Any) -> str:
+    def run(me: Me) -> str:
         lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
@@ -98,7 +99,7 @@ def early_release_job(*, retry_deletes: bool) -> Worker:
 def leader(*, stops_first: bool) -> Worker:
     """Build a leader that steps down before its last write, unless it `stops_first`."""
 
-    def lead(me: Any) -> str:
+    def lead(me: Me) -> str:
         lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
@@ -122,7 +123,7 @@ def setup_balance(lab: Lab) -> None:
 def pipelined_worker(*, flushes_first: bool, nx: bool = True) -> Worker:
     """Build a worker that sends its buffered write after the release, unless `flushes_first`."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         if not me.redis.set(KEY, token, nx=nx, px=TTL_MS):
             return "busy"
@@ -139,76 +140,63 @@ def pipelined_worker(*, flushes_first: bool, nx: bool = True) -> Worker:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "nested-acquire",
         "F38",
         "a function holds the lock and calls another that tries to acquire it again",
+        title="Self-deadlock in a nested acquire",
         buggy=nested_worker(passes_grant=False),
         fixed=nested_worker(passes_grant=True),
         check=no_self_deadlock,
         danger=lock_contended,
         pauses=0,
-        counterexample="A A",
-        violation_counts=(6, 6),
-        coverage_counts=(4, 6),
-        mutants={"without passing the grant": nested_worker(passes_grant=False)},
     ),
     Case(
         "retry-blocked-by-its-own-lock",
         "F38",
         "a failed attempt keeps the job's lock, which blocks the retry because it has a new token",
+        title="Retry blocked by the previous attempt's lock",
         buggy=token_per_attempt,
         fixed=token_per_job,
         check=no_self_deadlock,
         danger=lock_contended,
         pauses=0,
-        counterexample="A A",
-        violation_counts=(4, 4),
-        coverage_counts=(6, 8),
-        mutants={"a token for each attempt": token_per_attempt},
     ),
     Case(
         "retry-frees-a-lock-it-never-took",
         "F38",
         "a job releases its lock early and fails, and its retry deletes the next holder's lock",
+        title="Retry releases another worker's lock",
         buggy=early_release_job(retry_deletes=True),
         fixed=early_release_job(retry_deletes=False),
         check=only_the_owner_releases.on(KEY),
         danger=late_release,
         pauses=0,
-        counterexample="A A A B A",
-        violation_counts=(4, 32),
-        coverage_counts=(32, 32),
-        mutants={"released with a plain DEL": early_release_job(retry_deletes=True)},
     ),
     Case(
         "released-before-it-stopped",
         "F49",
         "a leader steps down before it has finished its last write",
+        title="Leader steps down before its last write",
         buggy=leader(stops_first=False),
         fixed=leader(stops_first=True),
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
-        counterexample="A A A B",
-        violation_counts=(8, 14),
-        coverage_counts=(4, 6),
         mutants={"without NX": without_nx},
     ),
     Case(
         "flushed-after-the-release",
         "F49",
         "buffered writes are sent after the lock has been released",
+        title="Buffered writes flushed after the release",
         buggy=pipelined_worker(flushes_first=False),
         fixed=pipelined_worker(flushes_first=True),
         setup=setup_balance,
         check=no_lost_update.on("balance"),
         danger=lock_contended,
         pauses=0,
-        counterexample="A A A B B B B A",
-        violation_counts=(6, 14),
-        coverage_counts=(6, 8),
         mutants={"without NX": pipelined_worker(flushes_first=True, nx=False)},
     ),
 )

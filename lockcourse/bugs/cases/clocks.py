@@ -18,6 +18,7 @@ from redis.retry import Retry
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.fencing import fencing_invariants, rows
 from lockcourse.bugs.cases.leases import clock_checking_writer, renew_then_write
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     event_occurred,
     late_write,
@@ -37,7 +38,7 @@ from lockcourse.bugs.workers import (
     storage_writer,
 )
 from locklab.engine.invariants.builtin import mutual_exclusion
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Acquired, TokenAwareAcquire
 
 # -- F13: the lease is timed from the wrong moment ------------------------------------------------
@@ -52,7 +53,7 @@ def queued_job(
     after 20 ms.
     """
 
-    def run(me: Any) -> str:
+    def run(me: Me) -> str:
         me.sleep(enqueued_at_s)
         for attempt in range(2):
             if attempt:
@@ -90,7 +91,7 @@ def auto_retry_worker(
     "reply". With "never", it assumes that the lease does not expire.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         client = me.client(socket_timeout=0.06, retry=Retry(NoBackoff(), 1))
         lock = lock_class(client, KEY, ttl_ms=TTL_MS, token=me.token)
         acquisition = lock.acquire()
@@ -116,7 +117,7 @@ def polling_worker(timed_from: str) -> Worker:
     `timed_from` is when the worker assumes that its lease began: "first try" or "last try".
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock, started_at = lease_lock(me), time.monotonic()
         for attempt in range(3):
             if attempt:
@@ -137,7 +138,7 @@ def polling_worker(timed_from: str) -> Worker:
     return worker
 
 
-def time_lease_from_startup(me: Any) -> str:
+def time_lease_from_startup(me: Me) -> str:
     """Time the lease from the start of the process instead of from the acquisition."""
     me.sleep(0.15)
     lock = lease_lock(me)
@@ -173,7 +174,7 @@ end
 """
 
 
-def jump_server_clock(me: Any) -> None:
+def jump_server_clock(me: Me) -> None:
     me.redis.eval(CLOCK_JUMP, 1, KEY)
 
 
@@ -187,7 +188,7 @@ SKEW_B_AHEAD_S: Mapping[str, float] = {"A": 0.0, "B": 0.2}
 SKEW_A_BEHIND_S: Mapping[str, float] = {"A": -0.2, "B": 0.0}
 
 
-def store_expiry_in_value(me: Any) -> str:
+def store_expiry_in_value(me: Me) -> str:
     """Store the expiry time in the lock's value, for others to compare with their own clocks."""
 
     def wall_ms() -> int:
@@ -206,7 +207,7 @@ def store_expiry_in_value(me: Any) -> str:
     return "done"
 
 
-def expire_by_local_clock(me: Any) -> str:
+def expire_by_local_clock(me: Me) -> str:
     """Use PXAT with an expiry time calculated from the worker's skewed clock."""
     token = me.token()
     expires_at_ms = round((time.time() + SKEW_A_BEHIND_S[me.name]) * 1000) + TTL_MS
@@ -224,7 +225,7 @@ def lease_checking_worker(*, reads_clock_once: bool) -> Worker:
     With `reads_clock_once`, every check reuses the first clock reading.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
@@ -243,7 +244,7 @@ def lease_checking_worker(*, reads_clock_once: bool) -> Worker:
     return worker
 
 
-def sum_work_durations(me: Any) -> str:
+def sum_work_durations(me: Me) -> str:
     """Estimate elapsed time by adding up work durations, which misses any process pause.
 
     The work consists of three writes, each counted as 1 ms.
@@ -283,7 +284,7 @@ def participant(lease_ms: int, wait_ms: Callable[[int, int], int]) -> Worker:
     quarters of the worker's own lease.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         own_value = f"{me.token()} {lease_ms}"
         if not me.redis.set(KEY, own_value, nx=True):
             current = me.redis.get(KEY)
@@ -306,53 +307,48 @@ def mismatched_participants(wait_ms: Callable[[int, int], int]) -> dict[str, Wor
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "lease-from-the-queue",
         "F13",
         "the lease starts when the job is enqueued, so it expires while the job is running",
+        title="Lease starts when the job is enqueued",
         buggy=duplicate_jobs("queued"),
         fixed=duplicate_jobs("started"),
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
-        counterexample="A t t B t t B",
-        violation_counts=(1, 1),
-        coverage_counts=(1, 1),
         mutants={"without NX": duplicate_jobs("started", nx=False)},
     ),
     Case(
         "lease-from-the-answer",
         "F13",
         "after a lost reply and a retry 60 ms later, A times its lease from the second reply",
+        title="Lease timed from the reply to a retry",
         buggy=auto_retry_worker("reply"),
         fixed=auto_retry_worker("request"),
         check=trusted_lease_is_held,
         faults="?",
         danger=on_timeout_while_locked("the lock was acquired but the first reply was lost", "SET"),
-        counterexample="A? t A B t t",
-        violation_counts=(12, 28),
-        coverage_counts=(22, 28),
         mutants={"without a deadline": auto_retry_worker("never")},
     ),
     Case(
         "lease-from-the-first-try",
         "F13",
         "a worker times its lease from its first attempt, so it discards a valid lease as expired",
+        title="Lease timed from the first attempt",
         buggy=polling_worker("first try"),
         fixed=polling_worker("last try"),
         check=valid_lease_is_used,
         pauses=0,
         danger=event_occurred("a worker waited for longer than the TTL", "waited"),
-        counterexample="A B t B t A t B",
-        violation_counts=(2, 2),
-        coverage_counts=(2, 2),
         mutants={"timed from process startup": time_lease_from_startup},
     ),
     Case(
         "server-clock-jumps",
         "F19",
         "the server's clock jumps forward and expires a lease that the holder believes is valid",
+        title="Server clock jump expires the lease",
         buggy=with_clock_jump(clock_checking_writer("plain")),
         fixed=with_clock_jump(clock_checking_writer("fenced")),
         setup=rows,
@@ -360,9 +356,6 @@ CASES = (
         check=fencing_invariants,
         danger=late_write,
         pauses=0,
-        counterexample="A A C B B B A",
-        violation_counts=(24, 268),
-        coverage_counts=(24, 268),
         mutants={
             "renewed right before the write": with_clock_jump(renew_then_write),
             "without the fencing check": with_clock_jump(storage_writer("plain")),
@@ -372,33 +365,30 @@ CASES = (
         "end-in-the-value",
         "F20",
         "A stores an expiry time in the lock, and B compares it with a clock that runs ahead",
+        title="Expiry time compared with a skewed clock",
         buggy=store_expiry_in_value,
         fixed=correct_worker,
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
-        counterexample="A B B B",
-        violation_counts=(6, 27),
-        coverage_counts=(4, 6),
         mutants={"PXAT from the local clock": expire_by_local_clock},
     ),
     Case(
         "clock-read-once",
         "F20",
         "the worker reads the clock only once, so its lease never appears to expire",
+        title="Lease checked against a cached clock reading",
         buggy=lease_checking_worker(reads_clock_once=True),
         fixed=lease_checking_worker(reads_clock_once=False),
         check=trusted_lease_is_held,
         danger=overrun,
-        counterexample="A t A",
-        violation_counts=(616, 724),
-        coverage_counts=(144, 154),
         mutants={"counts only time spent working": sum_work_durations},
     ),
     Case(
         "two-durations",
         "F21",
         "A's lease lasts 200 ms, but B takes over after the 100 ms in its own configuration",
+        title="Holder and waiter use different TTLs",
         buggy=mismatched_participants(lambda own, recorded: own),
         fixed=mismatched_participants(lambda own, recorded: recorded),
         check=mutual_exclusion,
@@ -406,9 +396,6 @@ CASES = (
             "the lock's value changed while another worker was waiting", "EVAL", reply=0
         ),
         pauses=0,
-        counterexample="A B B t B",
-        violation_counts=(1, 2),
-        coverage_counts=(2, 2),
         mutants={"waits for the shorter duration": mismatched_participants(min)},
     ),
 )

@@ -8,12 +8,12 @@ and never blocks, but the techniques apply to any SQL database.
 from __future__ import annotations
 
 import sqlite3
-from typing import Any
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import event_occurred, on_reply
 from lockcourse.bugs.workers import Worker, lease_lock
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Acquired
 from locklab.stores import sqlite
 
@@ -35,35 +35,35 @@ def charged_once(lab: Lab) -> str | None:
     return None if charges <= 1 else f"one order was charged {charges} times"
 
 
-def insert_always(me: Any) -> bool:
+def insert_always(me: Me) -> bool:
     """Record a charge in the table that allows duplicates."""
     me.shared.db.execute("INSERT INTO every (operation) VALUES ('order 7')")
     return True
 
 
-def insert_once(me: Any) -> bool:
+def insert_once(me: Me) -> bool:
     """Record a charge unless it already exists, and return whether it was inserted."""
     statement = "INSERT INTO once VALUES ('order 7') ON CONFLICT DO NOTHING"
     return bool(me.shared.db.execute(statement).rowcount)
 
 
-def check_then_insert(me: Any) -> str:
+def check_then_insert(me: Me) -> str:
     if me.shared.db.execute("SELECT count(*) FROM every WHERE operation = 'order 7'").value:
         return "already charged"
     insert_always(me)
     return "charged"
 
 
-def insert_if_absent(me: Any) -> str:
+def insert_if_absent(me: Me) -> str:
     return "charged" if insert_once(me) else "already charged"
 
 
-def charge_unconditionally(me: Any) -> str:
+def charge_unconditionally(me: Me) -> str:
     insert_always(me)
     return "charged"
 
 
-def charge_under_lock(me: Any) -> str:
+def charge_under_lock(me: Me) -> str:
     """Charge under a correct lock, which serializes duplicate requests but does not remove them."""
     lock = lease_lock(me)
     acquisition = lock.acquire()
@@ -78,7 +78,7 @@ def charge_under_lock(me: Any) -> str:
 def with_one_retry(insert: Worker) -> Worker:
     """Build a worker that calls `insert` a second time if the first call gets no reply."""
 
-    def charge(me: Any) -> str:
+    def charge(me: Me) -> str:
         for _ in range(2):
             try:
                 insert(me)
@@ -109,7 +109,7 @@ def nothing_oversold(lab: Lab) -> str | None:
     return None if sold <= 1 else f"{sold} items were sold, but only 1 was in stock"
 
 
-def check_then_sell(me: Any) -> str:
+def check_then_sell(me: Me) -> str:
     if me.shared.db.execute("SELECT n FROM stock WHERE id = 1").value < 1:
         return "sold out"
     me.shared.db.execute("UPDATE stock SET n = n - 1 WHERE id = 1")
@@ -119,7 +119,7 @@ def check_then_sell(me: Any) -> str:
 def seller(*, guard: str = " AND n >= 1", checks_rowcount: bool = True) -> Worker:
     """Build a worker that decrements the stock, with `guard` appended to the WHERE clause."""
 
-    def sell(me: Any) -> str:
+    def sell(me: Me) -> str:
         affected = me.shared.db.execute(f"UPDATE stock SET n = n - 1 WHERE id = 1{guard}").rowcount
         return "sold" if affected or not checks_rowcount else "sold out"
 
@@ -149,7 +149,7 @@ def no_edit_is_lost(lab: Lab) -> str | None:
 def editor(*, checks_version: bool = True, checks_rowcount: bool = True) -> Worker:
     """Build a worker that appends its name to the page, by default with optimistic locking."""
 
-    def edit(me: Any) -> str:
+    def edit(me: Me) -> str:
         db = me.shared.db
         old_text, version = db.execute("SELECT text, version FROM page WHERE id = 1").rows[0]
         guard = f" AND version = {version}" if checks_version else ""
@@ -165,7 +165,7 @@ def editor(*, checks_version: bool = True, checks_rowcount: bool = True) -> Work
 def with_lease(work: Worker) -> Worker:
     """Build a worker that runs `work` while holding a Redis lease."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
@@ -198,7 +198,7 @@ def template_worker(*, new_edition: bool = True, publishes_last: bool = True) ->
     `publishes_last`, A publishes that edition only when it is complete.
     """
 
-    def worker(me: Any) -> int | str:
+    def worker(me: Me) -> int | str:
         db = me.shared.db
         if me.name == "B":
             shown, template_count = db.execute(
@@ -236,11 +236,12 @@ sale_rejected = on_reply("a sale was rejected because the item was sold out", "U
 version_conflict = on_reply("a write based on an outdated version was rejected", "UPDATE", reply=0)
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "retry-charges-again",
         "F15",
         "the reply is lost, and the retry charges the order again",
+        title="Retry after a lost reply charges twice",
         buggy=with_one_retry(insert_always),
         fixed=with_one_retry(insert_once),
         setup=orders,
@@ -249,131 +250,107 @@ CASES = (
         pauses=0,
         check=charged_once,
         danger=duplicate_rejected,
-        counterexample="A? A",
-        violation_counts=(1, 2),
-        coverage_counts=(1, 2),
-        mutants={"without a unique key": with_one_retry(insert_always)},
     ),
     Case(
         "locked-and-charged-twice",
         "F22",
         "the lock works, but the second worker charges the order again after the first releases it",
+        title="Duplicate charge despite a correct lock",
         buggy=charge_under_lock,
         fixed=insert_if_absent,
         setup=orders,
         pauses=0,
         check=charged_once,
         danger=duplicate_rejected,
-        counterexample="A A A B B B",
-        violation_counts=(2, 6),
-        coverage_counts=(2, 2),
         mutants={"without a unique key": charge_unconditionally},
     ),
     Case(
         "look-then-sell",
         "F28",
         "both workers see one item in stock before either decrements it, so both sell it",
+        title="Check-then-act oversells the last item",
         buggy=check_then_sell,
         fixed=seller(),
         setup=setup_stock,
         pauses=0,
         check=nothing_oversold,
         danger=sale_rejected,
-        counterexample="A B B A",
-        violation_counts=(4, 6),
-        coverage_counts=(2, 2),
         mutants={"without the condition": seller(guard="")},
     ),
     Case(
         "read-then-overwrite",
         "F28",
         "two read-modify-write cycles overlap, and the second write overwrites the first",
+        title="Lost update in a read-modify-write cycle",
         buggy=editor(checks_version=False),
         fixed=editor(),
         setup=setup_page,
         pauses=0,
         check=no_edit_is_lost,
         danger=version_conflict,
-        counterexample="A B B A",
-        violation_counts=(4, 6),
-        coverage_counts=(4, 6),
-        mutants={"without the version check": editor(checks_version=False)},
     ),
     Case(
         "read-half-written",
         "F28",
         "a reader sees incomplete data while a table is being emptied and refilled",
+        title="Reader sees a half-filled table",
         buggy=template_worker(new_edition=False),
         fixed=template_worker(),
         setup=setup_templates,
         pauses=0,
         check=reader_sees_both_templates,
         danger=read_before_publication,
-        counterexample="A A B A",
-        violation_counts=(2, 4),
-        coverage_counts=(3, 4),
         mutants={"published before it is complete": template_worker(publishes_last=False)},
     ),
     Case(
         "look-then-insert",
         "F31",
         "both workers check for the row, find none, and insert it",
+        title="Check-then-insert creates a duplicate row",
         buggy=check_then_insert,
         fixed=insert_if_absent,
         setup=orders,
         pauses=0,
         check=charged_once,
         danger=duplicate_rejected,
-        counterexample="A B B A",
-        violation_counts=(4, 6),
-        coverage_counts=(2, 2),
         mutants={"without a unique key": charge_unconditionally},
     ),
     Case(
         "refused-and-sold",
         "F33",
         "a conditional UPDATE rejects the sale, but the code ignores the affected-row count",
+        title="Rejected conditional UPDATE is ignored",
         buggy=seller(checks_rowcount=False),
         fixed=seller(),
         setup=setup_stock,
         pauses=0,
         check=nothing_oversold,
         danger=sale_rejected,
-        counterexample="A B",
-        violation_counts=(2, 2),
-        coverage_counts=(2, 2),
         mutants={"without the condition": seller(guard="")},
     ),
     Case(
         "refused-and-saved",
         "F33",
         "the version check rejects the edit, but the code ignores the affected-row count",
+        title="Optimistic locking conflict is ignored",
         buggy=editor(checks_rowcount=False),
         fixed=editor(),
         setup=setup_page,
         pauses=0,
         check=no_edit_is_lost,
         danger=version_conflict,
-        counterexample="A B B A",
-        violation_counts=(4, 6),
-        coverage_counts=(4, 6),
         mutants={"without the version check": editor(checks_version=False)},
     ),
     Case(
         "late-write",
         "F08",
         "the lease expires during a pause, and the database accepts the stale write",
+        title="Stale write after the lease expires",
         buggy=with_lease(editor(checks_version=False)),
         fixed=with_lease(editor()),
         setup=setup_page,
         check=no_edit_is_lost,
         danger=version_conflict,
-        counterexample="A A t B B B B A A",
-        violation_counts=(108, 302),
-        coverage_counts=(108, 302),
-        mutants={
-            "without the version check": with_lease(editor(checks_version=False)),
-            "ignores the affected-row count": with_lease(editor(checks_rowcount=False)),
-        },
+        mutants={"ignores the affected-row count": with_lease(editor(checks_rowcount=False))},
     ),
 )

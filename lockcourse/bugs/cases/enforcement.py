@@ -13,8 +13,9 @@ from typing import Any
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.database import duplicate_rejected, with_lease
 from lockcourse.bugs.cases.transactions import execute_with_retry
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.workers import Worker
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import sqlite
 
 TABLES = (
@@ -52,13 +53,13 @@ def check_then_pay(me: Any) -> str:
 # -- techniques for SQLite and PostgreSQL ---------------------------------------------------------
 
 
-def unique_key(me: Any) -> str:
+def unique_key(me: Me) -> str:
     """Record the payout as a row whose primary key rejects duplicates."""
     inserted = me.shared.db.execute("INSERT INTO payout VALUES (7) ON CONFLICT DO NOTHING").rowcount
     return "paid" if inserted else "paid before"
 
 
-def conditional_update(me: Any) -> str:
+def conditional_update(me: Me) -> str:
     """Check and pay atomically with a conditional UPDATE."""
     affected = me.shared.db.execute(
         "UPDATE voucher SET paid = paid + 1 WHERE id = 7 AND paid = 0"
@@ -66,7 +67,7 @@ def conditional_update(me: Any) -> str:
     return "paid" if affected else "paid before"
 
 
-def optimistic_locking(me: Any) -> str:
+def optimistic_locking(me: Me) -> str:
     """Pay with optimistic locking, making up to three attempts."""
     for _ in range(3):
         paid, read_version = me.shared.db.execute("SELECT paid, version FROM versioned").rows[0]
@@ -85,7 +86,7 @@ def optimistic_locking(me: Any) -> str:
 def transaction(begin: str) -> Worker:
     """Build a worker whose transaction starts with the statement `begin`."""
 
-    def pay(me: Any) -> str:
+    def pay(me: Me) -> str:
         """Check and pay in one transaction."""
         execute_with_retry(me, begin, on="db")
         result = check_then_pay(me)
@@ -95,7 +96,7 @@ def transaction(begin: str) -> Worker:
     return pay
 
 
-def row_lock(me: Any) -> str:
+def row_lock(me: Me) -> str:
     """Check and pay under a row lock, which is held until the transaction ends."""
     me.shared.db.execute("BEGIN")
     paid = me.shared.db.execute("SELECT paid FROM voucher WHERE id = 7 FOR UPDATE").value
@@ -105,7 +106,7 @@ def row_lock(me: Any) -> str:
     return "paid before" if paid else "paid"
 
 
-def advisory_lock(me: Any) -> str:
+def advisory_lock(me: Me) -> str:
     """Check and pay under a PostgreSQL advisory lock, which is held until the transaction ends."""
     me.shared.db.execute("BEGIN")
     me.shared.db.execute("SELECT pg_advisory_xact_lock(7)")
@@ -117,7 +118,7 @@ def advisory_lock(me: Any) -> str:
 def idempotency_record(begin: str) -> Worker:
     """Build an idempotent worker whose transaction starts with the statement `begin`."""
 
-    def pay(me: Any) -> str:
+    def pay(me: Me) -> str:
         """Store the idempotency key and the response in the same transaction as the payout."""
         execute_with_retry(me, begin, on="db")
         inserted = me.shared.db.execute(
@@ -137,7 +138,7 @@ NEXT_UNCLAIMED_JOB = "SELECT voucher FROM job WHERE worker IS NULL ORDER BY vouc
 def claimed_job(next_job_query: str) -> Worker:
     """Build a queue consumer. `next_job_query` selects an unclaimed job."""
 
-    def pay(me: Any) -> str:
+    def pay(me: Me) -> str:
         """Find and claim the payout job in one statement, then pay."""
         job = me.shared.db.execute(
             f"UPDATE job SET worker = ? WHERE voucher = ({next_job_query}) RETURNING voucher",
@@ -154,13 +155,13 @@ def claimed_job(next_job_query: str) -> Worker:
 # -- variants for MariaDB and MySQL ---------------------------------------------------------------
 
 
-def unique_key_mysql(me: Any) -> str:
+def unique_key_mysql(me: Me) -> str:
     """Like `unique_key`, with INSERT IGNORE, which reports a duplicate as 0 affected rows."""
     inserted = me.shared.db.execute("INSERT IGNORE INTO payout VALUES (7)").rowcount
     return "paid" if inserted else "paid before"
 
 
-def named_lock(me: Any) -> str:
+def named_lock(me: Me) -> str:
     """Check and pay under GET_LOCK. COMMIT does not release it, so release it afterwards."""
     if not me.shared.db.execute("SELECT GET_LOCK('voucher 7', 10)").value:
         return "busy"
@@ -171,7 +172,7 @@ def named_lock(me: Any) -> str:
     return result
 
 
-def serializable(me: Any) -> str:
+def serializable(me: Me) -> str:
     """Check and pay at SERIALIZABLE, retrying the whole transaction after a deadlock.
 
     The isolation level must be set before each BEGIN.
@@ -192,7 +193,7 @@ def serializable(me: Any) -> str:
     return "gave up"
 
 
-def idempotency_record_mysql(me: Any) -> str:
+def idempotency_record_mysql(me: Me) -> str:
     """Like `idempotency_record`, with INSERT IGNORE."""
     me.shared.db.execute("BEGIN")
     inserted = me.shared.db.execute(
@@ -204,7 +205,7 @@ def idempotency_record_mysql(me: Any) -> str:
     return "paid" if inserted else "paid before"
 
 
-def claimed_job_mysql(me: Any) -> str:
+def claimed_job_mysql(me: Me) -> str:
     """Like `claimed_job`, but lock the row first, because UPDATE has no RETURNING here."""
     me.shared.db.execute("BEGIN")
     job = me.shared.db.execute(f"{NEXT_UNCLAIMED_JOB} FOR UPDATE SKIP LOCKED").value
@@ -221,7 +222,7 @@ def claimed_job_mysql(me: Any) -> str:
 def admin_script(pay: Worker) -> Worker:
     """Build an admin script that calls `pay` without acquiring the lock."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         with me.critical_section():
             return str(pay(me))
 
@@ -234,11 +235,12 @@ def shop_and_script(pay: Worker) -> dict[str, Worker]:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "script-without-the-lock",
         "F50",
         "the service acquires the lock, but an admin script bypasses it",
+        title="Admin script bypasses the lock",
         buggy=shop_and_script(check_then_pay),
         fixed=shop_and_script(unique_key),
         setup=voucher,
@@ -246,9 +248,6 @@ CASES = (
         pauses=0,
         check=paid_once,
         danger=duplicate_rejected,
-        counterexample="A A S S A A",
-        violation_counts=(9, 14),
-        coverage_counts=(4, 4),
         mutants={
             "only the script uses the unique key": {
                 "A": with_lease(check_then_pay),

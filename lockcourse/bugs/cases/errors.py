@@ -13,6 +13,7 @@ from typing import Any
 import redis
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     BodyFailed,
     body_error_survives,
@@ -24,16 +25,16 @@ from lockcourse.bugs.rules import (
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, release
 from locklab.engine.invariants.builtin import no_self_deadlock
 from locklab.engine.invariants.vacuity import needing, worker_failure
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Acquired, CompareAndDelete, Unknown
 
 # -- both the body and the release fail -----------------------------------------------------------
 
 
-def failing_worker(lock_context: Callable[[Any], AbstractContextManager[Any]]) -> Worker:
+def failing_worker(lock_context: Callable[[Me], AbstractContextManager[Any]]) -> Worker:
     """Build a worker that raises `BodyFailed` inside the context manager `lock_context(me)`."""
 
-    def worker(me: Any) -> None:
+    def worker(me: Me) -> None:
         with lock_context(me), me.critical_section():
             me.redis.incr("work")
             raise BodyFailed("no such account")
@@ -42,7 +43,7 @@ def failing_worker(lock_context: Callable[[Any], AbstractContextManager[Any]]) -
 
 
 @contextmanager
-def lock_preserving_error(me: Any) -> Iterator[None]:
+def lock_preserving_error(me: Me) -> Iterator[None]:
     """Hold the lock. If both the body and the release fail, raise the body's error with a note."""
     lock = redis_lock(me)
     if not lock.acquire():
@@ -58,13 +59,13 @@ def lock_preserving_error(me: Any) -> Iterator[None]:
     lock.release()
 
 
-def redis_lock(me: Any, **settings: Any) -> Any:
+def redis_lock(me: Me, **settings: Any) -> Any:
     """Create a non-blocking redis-py lock."""
     return me.redis.lock(KEY, timeout=TTL_MS / 1000, blocking=False, **settings)
 
 
 @contextmanager
-def lock_released_in_finally(me: Any) -> Iterator[None]:
+def lock_released_in_finally(me: Me) -> Iterator[None]:
     """Hold the lock. An error from the release replaces any error from the body."""
     lock = redis_lock(me)
     if not lock.acquire():
@@ -85,7 +86,7 @@ def missing_setting_worker(*, inside_try: bool, releases: bool = True) -> Worker
     block releases the lock.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         if not me.redis.set(KEY, token, nx=True, px=TTL_MS):
             return "busy"
@@ -108,7 +109,7 @@ def missing_setting_worker(*, inside_try: bool, releases: bool = True) -> Worker
 class TokenDroppingLock:
     """A lock that discards its token before the release is confirmed, as some libraries do."""
 
-    def __init__(self, me: Any) -> None:
+    def __init__(self, me: Me) -> None:
         self._lock = CompareAndDelete(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)
         self._acquisition: Any = None
 
@@ -131,12 +132,10 @@ class TokenKeepingLock(TokenDroppingLock):
         return not isinstance(self._lock.release(self._acquisition.grant), Unknown)
 
 
-def release_retry_worker(
-    make_lock: Callable[[Any], TokenDroppingLock], attempts: int = 2
-) -> Worker:
+def release_retry_worker(make_lock: Callable[[Me], TokenDroppingLock], attempts: int = 2) -> Worker:
     """Build a worker that tries to release up to `attempts` times, until it gets a reply."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = make_lock(me)
         if not lock.acquire():
             return "busy"
@@ -159,7 +158,7 @@ def acquire_retry_worker(*, read_back: bool, same_token: bool = True) -> Worker:
     With `read_back`, it first checks whether the timed-out request acquired the lock.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         try:
             acquired = me.redis.set(KEY, token, nx=True, px=TTL_MS)
@@ -184,33 +183,29 @@ def released_after_error(lab: Lab) -> str | None:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "lost-lease-hides-the-error",
         "F41",
         "leaving the `with` block after the lease expired raises an error that masks the original",
+        title="Lost-lease error masks the original exception",
         buggy=failing_worker(redis_lock),
         fixed=failing_worker(lock_preserving_error),
         check=body_error_survives,
         danger=overrun,
-        counterexample="A A B t A",
-        violation_counts=(38, 44),
-        coverage_counts=(38, 44),
         mutants={"release in finally": failing_worker(lock_released_in_finally)},
     ),
     Case(
         "no-answer-hides-the-error",
         "F41",
         "the release times out, and the timeout masks the original error",
+        title="Release timeout masks the original exception",
         buggy=failing_worker(redis_lock),
         fixed=failing_worker(lock_preserving_error),
         faults="?~",
         pauses=0,
         check=body_error_survives,
         danger=on_timeout_while_locked("a release timed out while the lock was held", "EVAL"),
-        counterexample="A A A~ B",
-        violation_counts=(38, 114),
-        coverage_counts=(26, 114),
         mutants={
             "release in finally": failing_worker(lock_released_in_finally),
             "raise_on_release_error=False alone": failing_worker(
@@ -222,47 +217,40 @@ CASES = (
         "error-before-try",
         "F41",
         "an error between acquire() and `try` leaves the lock held until it expires",
+        title="Exception between acquire and try",
         buggy=missing_setting_worker(inside_try=False),
         fixed=missing_setting_worker(inside_try=True),
         check=released_after_error,
         danger=body_raised,
         pauses=0,
-        counterexample="A A B",
-        violation_counts=(4, 4),
-        coverage_counts=(6, 6),
         mutants={"no release on error": missing_setting_worker(inside_try=True, releases=False)},
     ),
     Case(
         "token-forgotten-too-early",
         "F41",
         "the token is discarded before the release is confirmed, so the release cannot be retried",
+        title="Token discarded before the release is confirmed",
         buggy=release_retry_worker(TokenDroppingLock),
         fixed=release_retry_worker(TokenKeepingLock),
         faults="~",
         pauses=0,
         check=lock_is_released,
         danger=on_timeout_while_locked("a release request was lost", "EVAL"),
-        counterexample="A A~ B",
-        violation_counts=(6, 16),
-        coverage_counts=(8, 18),
         mutants={"without a retry": release_retry_worker(TokenKeepingLock, attempts=1)},
     ),
     Case(
         "lost-reply-repeated",
         "F41",
         "acquire() times out after setting the lock, and that lock then blocks the retry",
+        title="Retry blocked by its own timed-out acquire",
         buggy=acquire_retry_worker(read_back=False),
         fixed=acquire_retry_worker(read_back=True),
         faults="?",
         pauses=0,
         check=no_self_deadlock.on(KEY),
         danger=on_timeout_while_locked("the reply to an acquisition was lost", "SET"),
-        counterexample="A? A",
-        violation_counts=(6, 36),
-        coverage_counts=(28, 48),
         mutants={
-            "without reading back": acquire_retry_worker(read_back=False),
-            "a new token for the retry": acquire_retry_worker(read_back=True, same_token=False),
+            "a new token for the retry": acquire_retry_worker(read_back=True, same_token=False)
         },
     ),
 )

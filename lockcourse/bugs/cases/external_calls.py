@@ -12,6 +12,7 @@ from collections.abc import Callable
 from typing import Any
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     event_occurred,
     on_delayed_request,
@@ -21,7 +22,7 @@ from lockcourse.bugs.rules import (
 from lockcourse.bugs.workers import Worker
 from locklab.engine.invariants.builtin import Danger, Invariant
 from locklab.engine.model import schedule
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.search.state_space import Transition
 from locklab.stores import KeyReused, ServiceTimeout, service
 
@@ -68,11 +69,11 @@ payment_invariants = [paid_at_most_once, reported_payment_exists]
 
 
 def payer(
-    key: Callable[[Any], str | None], *, service_name: str = "bank", attempts: int = 2
+    key: Callable[[Me], str | None], *, service_name: str = "bank", attempts: int = 2
 ) -> Worker:
     """Build a worker that retries a payment after a timeout, with the idempotency key `key(me)`."""
 
-    def pay(me: Any) -> str:
+    def pay(me: Me) -> str:
         for _ in range(attempts):
             try:
                 getattr(me.shared, service_name).send(PAY, key=key(me))
@@ -85,11 +86,11 @@ def payer(
     return pay
 
 
-def key_per_order(me: Any) -> str:
+def key_per_order(me: Me) -> str:
     return ORDER
 
 
-def key_per_attempt(me: Any) -> str:
+def key_per_attempt(me: Me) -> str:
     return str(me.token())
 
 
@@ -103,7 +104,7 @@ def lookup_payer(*, resends: bool, looks_up: bool = True) -> Worker:
     request may still be in transit.
     """
 
-    def pay(me: Any) -> str:
+    def pay(me: Me) -> str:
         bank = me.shared.old_bank
         try:
             bank.send(PAY, key=ORDER)
@@ -131,7 +132,7 @@ def slow_retry_payer(*, checks_key_age: bool) -> Worker:
     With `checks_key_age`, it looks the payment up instead of resending an expired key.
     """
 
-    def pay(me: Any) -> str:
+    def pay(me: Me) -> str:
         bank, started_at = me.shared.forgetful, me.now()
         try:
             bank.send(PAY, key=ORDER)
@@ -176,7 +177,7 @@ def changed_order_workers(service_name: str) -> dict[str, Worker]:
     """Build two payments, of 30 and of 50, that both use the order ID as their idempotency key."""
 
     def make_payer(amount: int) -> Worker:
-        def pay(me: Any) -> str:
+        def pay(me: Me) -> str:
             try:
                 getattr(me.shared, service_name).send(f"pay {amount}", key=ORDER)
             except KeyReused:
@@ -201,7 +202,7 @@ def setup_shops(lab: Lab) -> None:
 def versioned_price_sender(service_name: str) -> Worker:
     """Build a worker that sends the price 5 as version 1, then the price 7 as version 2."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         shop = getattr(me.shared, service_name)
         for version, euros in enumerate((5, 7), start=1):
             try:
@@ -232,7 +233,7 @@ def shop_shows_current_price(lab: Lab) -> str | None:
 def price_sender(request: str, *, attempts: int = 2) -> Worker:
     """Build a worker that sends `request` up to `attempts` times, until it gets a reply."""
 
-    def push(me: Any) -> str:
+    def push(me: Me) -> str:
         for _ in range(attempts):
             with contextlib.suppress(ServiceTimeout):
                 me.shared.shop.send(request)
@@ -243,11 +244,12 @@ def price_sender(request: str, *, attempts: int = 2) -> Worker:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "a-new-key-for-each-try",
         "F15",
         "the retry after a timeout uses a new idempotency key, so the bank pays again",
+        title="New idempotency key for each retry",
         buggy=payer(key_per_attempt),
         fixed=payer(key_per_order),
         setup=setup_banks,
@@ -256,9 +258,6 @@ CASES = (
         pauses=0,
         check=payment_invariants,
         danger=on_timeout("a payment timed out", "SEND"),
-        counterexample="A? A",
-        violation_counts=(1, 5),
-        coverage_counts=(4, 5),
         mutants={
             "without an idempotency key": payer(lambda me: None),
             "the service ignores idempotency keys": payer(key_per_order, service_name="old_bank"),
@@ -268,6 +267,7 @@ CASES = (
         "looked-up-and-sent-again",
         "F17",
         "the lookup finds no payment, so the worker pays again, and then the first request arrives",
+        title="Payment resent while the first is in flight",
         buggy=lookup_payer(resends=True),
         fixed=lookup_payer(resends=False),
         setup=setup_banks,
@@ -276,15 +276,13 @@ CASES = (
         pauses=0,
         check=payment_invariants,
         danger=on_delayed_request("a payment arrived after it had timed out", 1),
-        counterexample="A~ A A^ A",
-        violation_counts=(2, 10),
-        coverage_counts=(2, 7),
         mutants={"without the lookup": lookup_payer(resends=True, looks_up=False)},
     ),
     Case(
         "key-forgotten-before-the-retry",
         "F32",
         "the service keeps idempotency keys for 100 ms, but the retry comes after 150 ms",
+        title="Idempotency key expires before the retry",
         buggy=slow_retry_payer(checks_key_age=False),
         fixed=slow_retry_payer(checks_key_age=True),
         setup=setup_banks,
@@ -293,30 +291,24 @@ CASES = (
         pauses=0,
         check=payment_invariants,
         danger=Danger("an idempotency key expired while its payment was unresolved", _key_expires),
-        counterexample="A? t t A",
-        violation_counts=(1, 2),
-        coverage_counts=(1, 2),
-        mutants={"without checking the key's age": slow_retry_payer(checks_key_age=False)},
     ),
     Case(
         "key-with-another-request",
         "F32",
         "an idempotency key is reused for a new amount, so the bank reports success without paying",
+        title="Idempotency key reused for a different request",
         buggy=changed_order_workers("lenient"),
         fixed=changed_order_workers("strict"),
         setup=setup_key_reuse_banks,
         pauses=0,
         check=reported_amount_was_paid,
         danger=event_occurred("a key reused for a different request was rejected", "refused"),
-        counterexample="A B",
-        violation_counts=(2, 2),
-        coverage_counts=(2, 2),
-        mutants={"without comparing the requests": changed_order_workers("lenient")},
     ),
     Case(
         "older-state-arrives-last",
         "F17",
         "a price update times out, arrives after a newer one, and overwrites it",
+        title="Delayed update overwrites a newer one",
         buggy=versioned_price_sender("lenient"),
         fixed=versioned_price_sender("strict"),
         setup=setup_shops,
@@ -325,15 +317,12 @@ CASES = (
         pauses=0,
         check=tokens_never_decrease,
         danger=on_delayed_request("an outdated price was rejected", 0),
-        counterexample="A~ A A^",
-        violation_counts=(1, 6),
-        coverage_counts=(1, 6),
-        mutants={"without comparing the version": versioned_price_sender("lenient")},
     ),
     Case(
         "pushed-once",
         "F14",
         "a price update times out and is treated as a success, so the shop keeps the old price",
+        title="Timed-out update is never retried",
         buggy=price_sender("price 7", attempts=1),
         fixed=price_sender("price 7"),
         setup=setup_outdated_price,
@@ -342,12 +331,6 @@ CASES = (
         pauses=0,
         check=shop_shows_current_price,
         danger=on_timeout("a price update timed out", "SEND"),
-        counterexample="A~",
-        violation_counts=(1, 3),
-        coverage_counts=(4, 5),
-        mutants={
-            "without a retry": price_sender("price 7", attempts=1),
-            "sends a difference instead of the price": price_sender("add 2"),
-        },
+        mutants={"sends a difference instead of the price": price_sender("add 2")},
     ),
 )

@@ -13,6 +13,7 @@ from collections.abc import Callable
 from typing import Any
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     event_occurred,
     holder_is_not_refused,
@@ -33,7 +34,7 @@ from lockcourse.bugs.workers import (
     write,
 )
 from locklab.engine.invariants.builtin import no_stale_write, unique_fencing_tokens
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import TAKE_AND_COUNT
 from locklab.stores import ConnectionLost, fenced_row, service, sqlite, versioned_row
 
@@ -57,13 +58,13 @@ def setup_services(lab: Lab) -> None:
 # -- issuing fencing tokens -----------------------------------------------------------------------
 
 
-def fenced_writer(acquire: Callable[[Any, str], int | None]) -> Worker:
+def fenced_writer(acquire: Callable[[Me, str], int | None]) -> Worker:
     """Build a worker that acquires the lock and writes to the fenced row.
 
     `acquire(me, token)` returns the fencing token, or None if the lock was not acquired.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         fence = acquire(me, token)
         if fence is None:
@@ -76,27 +77,27 @@ def fenced_writer(acquire: Callable[[Any, str], int | None]) -> Worker:
     return worker
 
 
-def try_lock(me: Any, token: str) -> bool:
+def try_lock(me: Me, token: str) -> bool:
     return bool(me.redis.set(KEY, token, nx=True, px=TTL_MS))
 
 
-def lock_then_increment(me: Any, token: str) -> int | None:
+def lock_then_increment(me: Me, token: str) -> int | None:
     return int(me.redis.incr(COUNTER)) if try_lock(me, token) else None
 
 
-def increment_then_lock(me: Any, token: str) -> int | None:
+def increment_then_lock(me: Me, token: str) -> int | None:
     fence = int(me.redis.incr(COUNTER))
     return fence if try_lock(me, token) else None
 
 
-def read_counter_after_lock(me: Any, token: str) -> int | None:
+def read_counter_after_lock(me: Me, token: str) -> int | None:
     """Lock and increment atomically, but read the counter later, when it may have changed."""
     if me.redis.eval(TAKE_AND_COUNT, 2, KEY, COUNTER, token, TTL_MS) is None:
         return None
     return int(me.redis.get(COUNTER))
 
 
-def increment_non_atomically(me: Any, token: str) -> int | None:
+def increment_non_atomically(me: Me, token: str) -> int | None:
     if not try_lock(me, token):
         return None
     fence = int(me.redis.get(COUNTER) or 0) + 1
@@ -104,7 +105,7 @@ def increment_non_atomically(me: Any, token: str) -> int | None:
     return fence
 
 
-def fence_from_clock(me: Any, token: str) -> int | None:
+def fence_from_clock(me: Me, token: str) -> int | None:
     """Use the current time, in whole seconds, as the fencing token."""
     return int(me.now()) + 1 if try_lock(me, token) else None
 
@@ -120,13 +121,13 @@ ACQUIRE_IF_COUNTER_EXISTS = TAKE_AND_COUNT.replace(
 ).replace("take and count", "take and count, if the counter exists")
 
 
-def acquire_with_script(source: str) -> Callable[[Any, str], int | None]:
+def acquire_with_script(source: str) -> Callable[[Me, str], int | None]:
     """Build an acquire function from a Lua script.
 
     The script returns the fencing token, nil if the lock is busy, or 0 if the counter is missing.
     """
 
-    def acquire(me: Any, token: str) -> int | None:
+    def acquire(me: Me, token: str) -> int | None:
         fence = me.redis.eval(source, 2, KEY, COUNTER, token, TTL_MS)
         if fence == 0:
             me.event("no counter")
@@ -135,14 +136,14 @@ def acquire_with_script(source: str) -> Callable[[Any, str], int | None]:
     return acquire
 
 
-def fence_in_lock_value(me: Any, token: str) -> int | None:
+def fence_in_lock_value(me: Me, token: str) -> int | None:
     """Keep the counter in the lock's value, so that it restarts at 1 whenever the lock is free."""
     source = 'return redis.call("GET", KEYS[1]) or redis.call("SET", KEYS[1], ARGV[1], "PX", 100)'
     reply = str(me.redis.eval(f"-- take\n{source}", 1, KEY, f"{token} 1"))
     return 1 if reply.endswith("OK") else None
 
 
-def reseed_counter_from_row(me: Any, token: str) -> int | None:
+def reseed_counter_from_row(me: Me, token: str) -> int | None:
     """Acquire the lock, restarting a missing counter from the fencing token stored in the row."""
     stored_fence = me.shared.fenced.execute("SELECT fence FROM data WHERE id = 1").value
     fence = me.redis.eval(
@@ -166,7 +167,7 @@ def setup_existing_counter(lab: Lab) -> None:
     lab.shared.fenced.write(100, 7)
 
 
-def restart(me: Any) -> None:
+def restart(me: Me) -> None:
     """Simulate a restart without persistence, or a cache flush."""
     me.redis.flushdb()
 
@@ -185,7 +186,7 @@ def with_backup_restore(counter: int, *, row_first: bool = True) -> dict[str, Wo
     counter to `counter`, after restoring the row if `row_first` and before it if not.
     """
 
-    def restore(me: Any) -> None:
+    def restore(me: Me) -> None:
         if not row_first:
             me.redis.eval(RESTORE, 1, COUNTER, counter)
         me.shared.fenced.execute("UPDATE data SET value = 100, fence = 5 WHERE id = 1")
@@ -203,7 +204,7 @@ end
 """
 
 
-def fail_over(me: Any) -> None:
+def fail_over(me: Me) -> None:
     me.redis.eval(FAILOVER, 2, KEY, COUNTER)
 
 
@@ -217,14 +218,14 @@ def with_failover(worker: Worker) -> dict[str, Worker]:
     return {"A": worker, "B": worker, "F": fail_over}
 
 
-def with_restart(acquire: Callable[[Any, str], int | None]) -> dict[str, Worker]:
+def with_restart(acquire: Callable[[Me, str], int | None]) -> dict[str, Worker]:
     return {"A": fenced_writer(acquire), "B": fenced_writer(acquire), "R": restart}
 
 
 # -- checking fencing tokens ----------------------------------------------------------------------
 
 
-def check_fence_then_write(me: Any) -> str:
+def check_fence_then_write(me: Me) -> str:
     """Compare the fencing token in Python, so that the check and the write are not atomic."""
     lock = fenced_lock(me)
     grant = acquire_with_retry(me, lock)
@@ -242,7 +243,7 @@ def check_fence_then_write(me: Any) -> str:
 def payment_sender(service_name: str) -> Worker:
     """Build a worker that sends an irreversible payment, with its fencing token, to a service."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = fenced_lock(me)
         grant = acquire_with_retry(me, lock)
         if grant is None:
@@ -282,7 +283,7 @@ def withdrawal_worker(take: Callable[[Any, int], bool]) -> Worker:
     whether the write was accepted.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = fenced_lock(me)
         grant = acquire_with_retry(me, lock)
         if grant is None:
@@ -374,7 +375,7 @@ def two_debit_worker(where: str) -> Worker:
     `where` is the SQL condition under which the row accepts a debit.
     """
 
-    def spend(me: Any, fence: int, sequence: int) -> bool:
+    def spend(me: Me, fence: int, sequence: int) -> bool:
         sql = f"UPDATE data SET value = value - 10, fence = ?, seq = ? WHERE id = 1 AND {where}"
         where_values = (fence, sequence) if where == FENCE_AND_SEQUENCE_LESS else (fence,)
         try:
@@ -390,7 +391,7 @@ def two_debit_worker(where: str) -> Worker:
             me.event("refused")
         return accepted
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = fenced_lock(me)
         grant = acquire_with_retry(me, lock)
         if grant is None:
@@ -404,78 +405,64 @@ def two_debit_worker(where: str) -> Worker:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "number-ignored",
         "F25",
         "the row stores the fencing token but never rejects a stale one",
+        title="Fencing token stored but not checked",
         buggy=storage_writer("plain"),
         fixed=fenced_worker,
         setup=rows,
         check=fencing_invariants,
         danger=late_write,
-        counterexample="A t B B A",
-        violation_counts=(12, 84),
-        coverage_counts=(12, 84),
-        mutants={
-            "without the fencing check": storage_writer("plain"),
-            "checked in Python first": check_fence_then_write,
-        },
+        mutants={"checked in Python first": check_fence_then_write},
     ),
     Case(
         "asked-before-the-write",
         "F25",
         "the fencing token is checked in Python, and the check is out of date by the UPDATE",
+        title="Fencing token checked in the client",
         buggy=check_fence_then_write,
         fixed=fenced_worker,
         setup=rows,
         check=fencing_invariants,
         danger=late_write,
-        counterexample="A A t B B B A",
-        violation_counts=(54, 298),
-        coverage_counts=(12, 84),
         mutants={"without the fencing check": storage_writer("plain")},
     ),
     Case(
         "service-ignores-the-number",
         "F25",
         "an external service receives the fencing token but does not check it",
+        title="External service ignores the fencing token",
         buggy=payment_sender("plain"),
         fixed=payment_sender("fenced"),
         setup=setup_services,
         check=fencing_invariants,
         danger=late_write,
-        counterexample="A t B B A",
-        violation_counts=(12, 84),
-        coverage_counts=(12, 84),
-        mutants={"without the fencing check": payment_sender("plain")},
     ),
     Case(
         "lock-and-number-apart",
         "F25",
         "locking and INCR are separate, so a stale holder can get the higher fencing token",
+        title="Lock and fencing token not acquired atomically",
         buggy=fenced_writer(lock_then_increment),
         fixed=fenced_worker,
         setup=rows,
         check=holder_is_not_refused,
         danger=late_write,
-        counterexample="A t B B A A B",
-        violation_counts=(6, 136),
-        coverage_counts=(12, 84),
         mutants={"increments before locking": fenced_writer(increment_then_lock)},
     ),
     Case(
         "number-read-back",
         "F25",
         "the counter is read after locking, so it may return the next holder's fencing token",
+        title="Fencing token read after locking",
         buggy=fenced_writer(read_counter_after_lock),
         fixed=fenced_worker,
         setup=rows,
         check=unique_fencing_tokens,
         danger=late_write,
-        counterexample="A t B B A",
-        violation_counts=(40, 136),
-        coverage_counts=(12, 84),
         mutants={
             "GET, add 1, SET": fenced_writer(increment_non_atomically),
             "a clock instead of a counter": fenced_writer(fence_from_clock),
@@ -485,36 +472,31 @@ CASES = (
         "equal-numbers",
         "F25",
         "a failover reissues a fencing token, and `<=` accepts writes from both holders",
+        title="Duplicate fencing token after a failover",
         buggy=with_failover(storage_writer("equal")),
         fixed=with_failover(fenced_worker),
         setup=setup_duplicate_token,
         workers="ABF",
         check=one_writer_per_token,
         danger=late_write,
-        counterexample="A A F B B",
-        violation_counts=(28, 52),
-        coverage_counts=(28, 52),
         pauses=0,
-        mutants={"<= instead of <": with_failover(storage_writer("equal"))},
     ),
     Case(
         "second-write-refused",
         "F25",
         "`<` accepts only one write per fencing token, but the holder needs to write twice",
+        title="Fencing rejects the holder's second write",
         buggy=two_debit_worker(FENCE_LESS),
         fixed=two_debit_worker(FENCE_AND_SEQUENCE_LESS),
         setup=setup_wallet,
         check=holder_is_not_refused,
         danger=late_write,
-        counterexample="A A A",
-        violation_counts=(280, 286),
-        coverage_counts=(108, 286),
-        mutants={"without the sequence number": two_debit_worker(FENCE_LESS)},
     ),
     Case(
         "repeat-accepted",
         "F25",
         "`<=` accepts every write with the current fencing token, including a duplicate",
+        title="Fencing accepts a duplicate write",
         buggy=two_debit_worker(FENCE_LESS_OR_EQUAL),
         fixed=two_debit_worker(FENCE_AND_SEQUENCE_LESS),
         setup=setup_wallet,
@@ -522,23 +504,17 @@ CASES = (
         faults="?",
         pauses=0,
         danger=event_occurred("a write was retried after a lost reply", "repeated"),
-        counterexample="A A B A? A A",
-        violation_counts=(24, 72),
-        coverage_counts=(28, 76),
-        mutants={"without the sequence number": two_debit_worker(FENCE_LESS_OR_EQUAL)},
     ),
     Case(
         "checked-on-write-only",
         "F25",
         "only the write is fenced, so a stale write can land between the read and the write",
+        title="Fenced write after an unfenced read",
         buggy=withdrawal_worker(check_on_write),
         fixed=withdrawal_worker(advance_fence_then_read),
         setup=account,
         check=[balance_matches_withdrawals, tokens_never_decrease],
         danger=late_write,
-        counterexample="A A t B B A A B B",
-        violation_counts=(54, 302),
-        coverage_counts=(640, 1014),
         mutants={
             "checked in the client": withdrawal_worker(check_in_the_client),
             "reads before advancing the token": withdrawal_worker(read_then_advance_fence),
@@ -549,34 +525,31 @@ CASES = (
         "no-version-compared",
         "F25",
         "the write checks the fencing token, but not whether the row has changed since the read",
+        title="Fenced write without a version check",
         buggy=withdrawal_worker(check_on_write),
         fixed=withdrawal_worker(compare_and_set),
         setup=account,
         check=balance_matches_withdrawals,
         danger=late_write,
-        counterexample="A A t B B A A B B",
-        violation_counts=(54, 302),
-        coverage_counts=(108, 302),
         mutants={"the version is read later": withdrawal_worker(read_version_after_value)},
     ),
     Case(
         "counter-expires",
         "F24",
         "the counter expires with the lock, so fencing tokens start again at 1",
+        title="Fencing counter expires with the lock",
         buggy=fenced_writer(acquire_with_script(ACQUIRE_WITH_EXPIRING_COUNTER)),
         fixed=fenced_worker,
         setup=rows,
         check=unique_fencing_tokens,
         danger=late_write,
-        counterexample="A t B",
-        violation_counts=(30, 46),
-        coverage_counts=(12, 84),
         mutants={"counter stored in the lock": fenced_writer(fence_in_lock_value)},
     ),
     Case(
         "counter-lost",
         "F24",
         "a restart without persistence resets fencing tokens to 1 after the row has accepted 7",
+        title="Fencing counter lost in a restart",
         buggy=with_restart(acquire_with_script(TAKE_AND_COUNT)),
         fixed=with_restart(acquire_with_script(ACQUIRE_IF_COUNTER_EXISTS)),
         setup=setup_existing_counter,
@@ -586,15 +559,13 @@ CASES = (
         danger=event_occurred(
             "no fencing token was issued because the counter was missing", "no counter"
         ),
-        counterexample="R A A",
-        violation_counts=(36, 52),
-        coverage_counts=(14, 30),
         mutants={"counter reseeded from the row": with_restart(reseed_counter_from_row)},
     ),
     Case(
         "row-from-a-backup",
         "F24",
         "after a restore from backup, new fencing tokens are lower than those already issued",
+        title="Fencing counter restored from a backup",
         buggy=with_backup_restore(5),
         fixed=with_backup_restore(1000),
         setup=setup_existing_counter,
@@ -602,9 +573,6 @@ CASES = (
         pauses=0,
         check=writes_in_acquisition_order,
         danger=late_write,
-        counterexample="A R R B B A",
-        violation_counts=(12, 156),
-        coverage_counts=(12, 156),
         mutants={
             "counter reset before the row is restored": with_backup_restore(1000, row_first=False)
         },

@@ -16,12 +16,13 @@ from typing import Any
 
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.external_calls import ORDER, PAY, paid_at_most_once
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import event_occurred, on_delayed_request, on_reply, on_timeout
 from lockcourse.bugs.workers import Worker, lease_lock
 from locklab.engine.invariants.builtin import Danger, Invariant
 from locklab.engine.model import schedule
 from locklab.engine.model.commands import CRASHED
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.search.state_space import Transition
 from locklab.locks import Acquired
 from locklab.stores import ConnectionLost, ServiceTimeout, service, sqlite
@@ -37,7 +38,7 @@ SELECT_STATE = f"SELECT state FROM operation WHERE key = '{ORDER}'"
 MARK_DONE = f"UPDATE operation SET state = 'done' WHERE key = '{ORDER}'"
 MARK_FAILED = f"UPDATE operation SET state = 'failed' WHERE key = '{ORDER}'"
 
-InProgressHandler = Callable[[Any], str]
+InProgressHandler = Callable[[Me], str]
 
 
 def setup_records(lab: Lab) -> None:
@@ -47,7 +48,7 @@ def setup_records(lab: Lab) -> None:
     lab.shared.old_bank = service()
 
 
-def pay(me: Any, bank_name: str = "bank", *, key: str | None = ORDER, timeout_sql: str = "") -> str:
+def pay(me: Me, bank_name: str = "bank", *, key: str | None = ORDER, timeout_sql: str = "") -> str:
     """Pay and mark the record as done.
 
     After a timeout, run `timeout_sql` if it is given; otherwise the record stays in progress.
@@ -62,7 +63,7 @@ def pay(me: Any, bank_name: str = "bank", *, key: str | None = ORDER, timeout_sq
     return "paid"
 
 
-def report_in_progress(me: Any) -> str:
+def report_in_progress(me: Me) -> str:
     """Tell the caller to retry later, like an HTTP 409 response."""
     return "in progress"
 
@@ -79,7 +80,7 @@ def request_handler(
     If the record already exists but is not done, the handler calls `on_in_progress`.
     """
 
-    def handle(me: Any) -> str:
+    def handle(me: Me) -> str:
         if me.shared.db.execute(insert_sql).rowcount:
             return pay(me, bank_name, timeout_sql=timeout_sql)
         return "paid" if me.shared.db.execute(SELECT_STATE).value == "done" else on_in_progress(me)
@@ -87,7 +88,7 @@ def request_handler(
     return handle
 
 
-def pay_inside_transaction(me: Any) -> str:
+def pay_inside_transaction(me: Me) -> str:
     """Insert the record and pay in one transaction, so that a crash rolls back only the record."""
     db = me.shared.db
     try:
@@ -103,7 +104,7 @@ def pay_inside_transaction(me: Any) -> str:
 def takeover_handler(*, key: str | None) -> InProgressHandler:
     """Build a handler that polls the record three times, then pays with `key`."""
 
-    def take_over(me: Any) -> str:
+    def take_over(me: Me) -> str:
         for _ in range(3):
             me.sleep(0.06)
             if me.shared.db.execute(SELECT_STATE).value == "done":
@@ -113,11 +114,11 @@ def takeover_handler(*, key: str | None) -> InProgressHandler:
     return take_over
 
 
-def pay_without_deduplication(me: Any) -> str:
+def pay_without_deduplication(me: Me) -> str:
     return pay(me, "old_bank")
 
 
-def request_manual_review(me: Any) -> str:
+def request_manual_review(me: Me) -> str:
     me.event("escalated")
     return "needs manual review"
 
@@ -184,7 +185,7 @@ def setup_account_and_page(lab: Lab) -> None:
 def retried_withdrawal(*, records_operation: bool) -> Worker:
     """Build a withdrawal of 30 that repeats its whole transaction if the connection is lost."""
 
-    def withdraw(me: Any) -> str:
+    def withdraw(me: Me) -> str:
         db = me.shared.db
         for _ in range(2):
             with contextlib.suppress(ConnectionLost):
@@ -213,7 +214,7 @@ def retrying_editor(*, detects_own_write: bool) -> Worker:
     succeeded. The row keeps only the latest ID, so this fails if another editor writes in between.
     """
 
-    def edit(me: Any) -> str:
+    def edit(me: Me) -> str:
         db, operation_id = me.shared.db, me.token()
         for _ in range(3):
             text, version, last_operation = db.execute(
@@ -253,7 +254,7 @@ WRITE_TOMBSTONE = (
 def cancelling_worker(cancel_sql: str) -> Worker:
     """Build a worker that places an order, and runs `cancel_sql` if it gets no reply."""
 
-    def order(me: Any) -> str:
+    def order(me: Me) -> str:
         try:
             me.shared.db.execute(INSERT_ORDER)
         except ConnectionLost:
@@ -286,14 +287,14 @@ def setup_job_tables(lab: Lab) -> None:
     )
 
 
-def scheduled_workers(may_run: Callable[[Any], bool], *, hold_s: float = 0) -> dict[str, Worker]:
+def scheduled_workers(may_run: Callable[[Me], bool], *, hold_s: float = 0) -> dict[str, Worker]:
     """Build two schedulers for a job that is due at 900 ms. B's clock is 200 ms behind.
 
     Each acquires a correct lock, runs the job if `may_run(me)`, and keeps the lock for `hold_s`.
     """
 
     def scheduler(clock_lag_s: float) -> Worker:
-        def run(me: Any) -> str:
+        def run(me: Me) -> str:
             me.sleep(0.9 + clock_lag_s)
             lock = lease_lock(me)
             acquisition = lock.acquire()
@@ -313,13 +314,13 @@ def scheduled_workers(may_run: Callable[[Any], bool], *, hold_s: float = 0) -> d
     return {"A": scheduler(0), "B": scheduler(0.2)}
 
 
-def once_per_period(get_period: Callable[[Any], str]) -> Callable[[Any], bool]:
+def once_per_period(get_period: Callable[[Me], str]) -> Callable[[Me], bool]:
     """Build a predicate that is true only for the first worker to claim `get_period(me)`."""
     sql = "INSERT INTO period VALUES ('report', ?) ON CONFLICT DO NOTHING"
     return lambda me: bool(me.shared.db.execute(sql, get_period(me)).rowcount)
 
 
-def always(me: Any) -> bool:
+def always(me: Me) -> bool:
     return True
 
 
@@ -331,20 +332,18 @@ def ran_at_most_once(lab: Lab) -> str | None:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "runs-twice-per-period",
         "F22",
         "a job finishes and releases its lock before a host with a slower clock starts it again",
+        title="Scheduled job runs twice in one period",
         buggy=scheduled_workers(always),
         fixed=scheduled_workers(once_per_period(lambda me: "12:00")),
         setup=setup_job_tables,
         pauses=0,
         check=ran_at_most_once,
         danger=on_reply("a second run in the same period was rejected", "INSERT", reply=0),
-        counterexample="t A A A t B B B",
-        violation_counts=(1, 1),
-        coverage_counts=(1, 1),
         mutants={
             "period taken from the local clock": scheduled_workers(
                 once_per_period(lambda me: str(int(me.now())))
@@ -356,6 +355,7 @@ CASES = (
         "commit-without-an-answer",
         "F15",
         "the reply to COMMIT is lost, and the retry applies the whole transaction again",
+        title="Transaction repeated after a lost COMMIT reply",
         buggy=retried_withdrawal(records_operation=False),
         fixed=retried_withdrawal(records_operation=True),
         setup=setup_account_and_page,
@@ -366,15 +366,12 @@ CASES = (
         danger=on_reply(
             "a retry found that the operation had already been committed", "INSERT", reply=0
         ),
-        counterexample="A A A? A A A",
-        violation_counts=(1, 25),
-        coverage_counts=(2, 40),
-        mutants={"without recording the operation": retried_withdrawal(records_operation=False)},
     ),
     Case(
         "edited-again-after-its-own-write",
         "F15",
         "after a lost reply, the worker does not recognize its own write and repeats the edit",
+        title="Edit repeated after a lost reply",
         buggy=retrying_editor(detects_own_write=False),
         fixed=retrying_editor(detects_own_write=True),
         setup=setup_account_and_page,
@@ -383,15 +380,12 @@ CASES = (
         pauses=0,
         check=no_duplicate_edit,
         danger=on_timeout("a write got no reply", "UPDATE"),
-        counterexample="A A? A A",
-        violation_counts=(3, 9),
-        coverage_counts=(5, 8),
-        mutants={"without checking the operation ID": retrying_editor(detects_own_write=False)},
     ),
     Case(
         "cancelled-before-it-arrived",
         "F17",
         "the cancellation finds nothing to delete, and then the delayed order arrives",
+        title="Cancellation overtakes the order",
         buggy=cancelling_worker(DELETE_ORDER),
         fixed=cancelling_worker(WRITE_TOMBSTONE),
         setup=setup_records,
@@ -400,15 +394,12 @@ CASES = (
         pauses=0,
         check=cancellation_is_final,
         danger=on_delayed_request("a delayed order was blocked by its cancellation record", 0),
-        counterexample="A~ A A^ t",
-        violation_counts=(1, 4),
-        coverage_counts=(1, 4),
-        mutants={"without a cancellation record": cancelling_worker(DELETE_ORDER)},
     ),
     Case(
         "record-goes-back",
         "F32",
         'an upsert resets a completed idempotency record to "in progress"',
+        title="Upsert resets a completed idempotency record",
         buggy=request_handler(UPSERT),
         fixed=request_handler(),
         setup=setup_records,
@@ -416,9 +407,6 @@ CASES = (
         pauses=0,
         check=done_is_final,
         danger=duplicate_rejected,
-        counterexample="A A A B",
-        violation_counts=(10, 88),
-        coverage_counts=(44, 50),
         mutants={
             "marks the record as failed unconditionally": request_handler(
                 on_in_progress=pay, timeout_sql=MARK_FAILED
@@ -429,6 +417,7 @@ CASES = (
         "record-rolled-back",
         "F32",
         "a crash rolls back the idempotency record, but not the external payment",
+        title="Idempotency record rolled back after the payment",
         buggy=pay_inside_transaction,
         fixed=request_handler(bank_name="old_bank"),
         setup=setup_records,
@@ -436,15 +425,13 @@ CASES = (
         pauses=0,
         check=paid_at_most_once,
         danger=crashed_in_progress,
-        counterexample="A A A A! B B B",
-        violation_counts=(4, 54),
-        coverage_counts=(28, 50),
         mutants={"without the record": pay_without_deduplication},
     ),
     Case(
         "record-stuck",
         "F32",
         'a crashed worker leaves its idempotency record "in progress" forever',
+        title="Idempotency record stuck in progress",
         buggy=request_handler(),
         fixed=request_handler(on_in_progress=takeover_handler(key=ORDER)),
         setup=setup_records,
@@ -452,9 +439,6 @@ CASES = (
         pauses=0,
         check=[no_abandoned_record, paid_at_most_once],
         danger=crashed_in_progress,
-        counterexample="A A! B B",
-        violation_counts=(18, 50),
-        coverage_counts=(36, 70),
         mutants={
             "taken over without the key": request_handler(on_in_progress=takeover_handler(key=None))
         },
@@ -463,21 +447,19 @@ CASES = (
         "second-comer-gets-an-error",
         "F32",
         "a duplicate request fails with a duplicate-key error from the database",
+        title="Duplicate request gets a duplicate-key error",
         buggy=request_handler(INSERT_RECORD),
         fixed=request_handler(),
         setup=setup_records,
         pauses=0,
         check=duplicate_is_not_an_error,
         danger=duplicate_rejected,
-        counterexample="A A A B",
-        violation_counts=(6, 6),
-        coverage_counts=(12, 12),
-        mutants={"without ON CONFLICT": request_handler(INSERT_RECORD)},
     ),
     Case(
         "taken-over-and-paid-again",
         "F32",
         "an unfinished payment is taken over and resent to a bank without idempotency keys",
+        title="Unfinished payment resent without an idempotency key",
         buggy=request_handler(on_in_progress=pay_without_deduplication, bank_name="old_bank"),
         fixed=request_handler(on_in_progress=request_manual_review, bank_name="old_bank"),
         setup=setup_records,
@@ -485,9 +467,6 @@ CASES = (
         pauses=0,
         check=paid_at_most_once,
         danger=event_occurred("an unresolved payment was escalated for manual review", "escalated"),
-        counterexample="A A B B B",
-        violation_counts=(234, 420),
-        coverage_counts=(38, 154),
         mutants={"without the record": pay_without_deduplication},
     ),
 )

@@ -21,19 +21,20 @@ from lockcourse.bugs.cases.database import (
     orders,
 )
 from lockcourse.bugs.cases.waiting import long_job, no_failure_without_running
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import lock_contended, reported_events
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, lease_lock, release
 from locklab.engine.invariants.builtin import Danger, Invariant
 from locklab.engine.model import schedule
 from locklab.engine.model.transitions import Transition
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Acquired, Busy
 from locklab.locks.retries import tries
 
 # -- F39: a request acquires the lock and a job releases it ---------------------------------------
 
 
-def web_request(me: Any) -> str:
+def web_request(me: Me) -> str:
     """Acquire the lock and enqueue a job that carries the owner token."""
     token = me.token()
     if not me.redis.set(KEY, token, nx=True, px=TTL_MS):
@@ -42,10 +43,10 @@ def web_request(me: Any) -> str:
     return "accepted"
 
 
-def queued_job(release_lock: Callable[[Any, str], object]) -> Worker:
+def queued_job(release_lock: Callable[[Me, str], object]) -> Worker:
     """Build a job that works for 60 ms, calls `release_lock(me, token)` and returns the token."""
 
-    def work(me: Any) -> str:
+    def work(me: Me) -> str:
         message = me.redis.blpop("jobs", timeout=1)
         if message is None:
             return "nothing to do"
@@ -57,15 +58,15 @@ def queued_job(release_lock: Callable[[Any, str], object]) -> Worker:
     return work
 
 
-def release_with_new_token(me: Any, token: str) -> None:
+def release_with_new_token(me: Me, token: str) -> None:
     release(me, me.token())
 
 
-def release_with_plain_del(me: Any, token: str) -> None:
+def release_with_plain_del(me: Me, token: str) -> None:
     me.redis.delete(KEY)
 
 
-def handover_workers(release_lock: Callable[[Any, str], object]) -> dict[str, Worker]:
+def handover_workers(release_lock: Callable[[Me, str], object]) -> dict[str, Worker]:
     return {"A": web_request, "B": queued_job(release_lock), "C": web_request}
 
 
@@ -75,7 +76,7 @@ def requeue_workers(*, releases_first: bool) -> dict[str, Worker]:
     With `releases_first`, A releases the job's lock before requeuing it.
     """
 
-    def first_attempt(me: Any) -> str:
+    def first_attempt(me: Me) -> str:
         token = me.token()
         me.redis.set(KEY, token, nx=True, px=TTL_MS)
         if releases_first:
@@ -85,7 +86,7 @@ def requeue_workers(*, releases_first: bool) -> dict[str, Worker]:
             release(me, token)
         return "failed"
 
-    def second_attempt(me: Any) -> str:
+    def second_attempt(me: Me) -> str:
         me.redis.blpop("jobs", timeout=1)
         return "done" if try_invoice(me) else "failed permanently"
 
@@ -140,12 +141,12 @@ def setup_three_jobs(lab: Lab) -> None:
     lab.redis.rpush("jobs", "invoice", "invoice", "email")
 
 
-def try_invoice(me: Any) -> bool:
+def try_invoice(me: Me) -> bool:
     """Run the invoice job if its lock is free, and return whether it ran."""
     return long_job(me) == "done"
 
 
-def wait_and_invoice(me: Any) -> None:
+def wait_and_invoice(me: Me) -> None:
     """Poll until the invoice job has run."""
     me.event("waits")
     while not try_invoice(me):
@@ -155,7 +156,7 @@ def wait_and_invoice(me: Any) -> None:
 def consumer(*, defers: bool) -> Worker:
     """Build a queue consumer. With `defers`, it postpones a job whose lock is busy."""
 
-    def run(me: Any) -> str:
+    def run(me: Me) -> str:
         while name := me.redis.lpop("jobs"):
             if name == "email":
                 me.work(0.02)
@@ -200,7 +201,7 @@ def slow_consumer(charge: Worker) -> Worker:
     (PERSIST) by then, the queue delivers it again.
     """
 
-    def run(me: Any) -> str:
+    def run(me: Me) -> str:
         for _ in range(2):
             if me.redis.set("hidden", me.name, nx=True, px=TTL_MS):
                 me.work(0.15)
@@ -219,7 +220,7 @@ def slow_consumer(charge: Worker) -> Worker:
 def locked_request(charge: Worker, *, waits: bool) -> Worker:
     """Build a request that charges under a lock, and retries a busy lock only if it `waits`."""
 
-    def request(me: Any) -> str:
+    def request(me: Me) -> str:
         lock = lease_lock(me)
         for _ in tries(budget_ms=200) if waits else (1,):
             acquisition = lock.acquire()
@@ -238,11 +239,11 @@ def locked_request(charge: Worker, *, waits: bool) -> Worker:
 def queued_requests(charge: Worker) -> dict[str, Worker]:
     """Build two requests that enqueue the same order, and a single consumer, Q."""
 
-    def request(me: Any) -> str:
+    def request(me: Me) -> str:
         me.redis.rpush("orders", "order 7")
         return "accepted"
 
-    def work(me: Any) -> str:
+    def work(me: Me) -> str:
         for _ in range(2):
             if me.redis.blpop("orders", timeout=1):
                 charge(me)
@@ -262,15 +263,14 @@ POLICIES: Mapping[str, Callable[[Worker], Workers]] = {
 CHARGES = {"no key": insert_always, "a key for each order": insert_once}
 
 
-def _duplicate_charge_case(
-    name: str, policy: str, text: str, counterexample: str, counts: tuple[int, int]
-) -> Case:
+def _duplicate_charge_case(name: str, policy: str, text: str, title: str) -> Case:
     """Build a case in which `policy` serializes two requests, but both still charge the order."""
     make_workers = POLICIES[policy]
     return Case(
         name,
         "F22",
         text,
+        title=title,
         buggy=make_workers(insert_always),
         fixed=make_workers(insert_once),
         setup=orders,
@@ -278,10 +278,6 @@ def _duplicate_charge_case(
         pauses=0,
         check=charged_once,
         danger=duplicate_rejected,
-        counterexample=counterexample,
-        violation_counts=counts,
-        coverage_counts=counts,
-        mutants={"without a unique key": make_workers(insert_always)},
     )
 
 
@@ -296,12 +292,12 @@ def report_has_no_duplicates(lab: Lab) -> str | None:
     return None if text == LINE else f"the report contains {text!r}"
 
 
-def append_to_report(me: Any) -> str:
+def append_to_report(me: Me) -> str:
     me.redis.append(REPORT, LINE)
     return "done"
 
 
-def overwrite_report(me: Any) -> str:
+def overwrite_report(me: Me) -> str:
     me.redis.set(REPORT, LINE)
     return "done"
 
@@ -313,98 +309,82 @@ generated_twice = Danger(
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "appended-twice",
         "F22",
         "a job that appends to a report runs twice and duplicates its contents",
+        title="Non-idempotent job appends twice",
         buggy=append_to_report,
         fixed=overwrite_report,
         pauses=0,
         check=report_has_no_duplicates,
         danger=generated_twice,
-        counterexample="A B",
-        violation_counts=(2, 2),
-        coverage_counts=(2, 2),
-        mutants={"appends instead of overwriting": append_to_report},
     ),
     Case(
         "freed-by-another-worker",
         "F39",
         "a request acquires the lock, but the job that must release it does not use its token",
+        title="Lock handed to a job without its token",
         buggy=handover_workers(release_with_new_token),
         fixed=handover_workers(release),
         workers="ABC",
         check=[released_when_done, release_requires_token],
         danger=released_by_job,
-        counterexample="A A B t B C",
-        violation_counts=(40, 104),
-        coverage_counts=(40, 104),
         mutants={"released with a plain DEL": handover_workers(release_with_plain_del)},
     ),
     Case(
         "requeued-with-its-lock",
         "F39",
         "a failed job is requeued before its lock is released",
+        title="Job requeued before its lock is released",
         buggy=requeue_workers(releases_first=False),
         fixed=requeue_workers(releases_first=True),
         pauses=0,
         check=no_failure_without_running,
         danger=free_before_retry,
-        counterexample="A A B B A",
-        violation_counts=(3, 7),
-        coverage_counts=(4, 4),
-        mutants={"released after requeuing": requeue_workers(releases_first=False)},
     ),
     Case(
         "all-workers-wait",
         "F43",
         "a job occupies a worker while waiting for its lock, which delays an unrelated email",
+        title="Waiting jobs exhaust the worker pool",
         buggy=consumer(defers=False),
         fixed=consumer(defers=True),
         setup=setup_three_jobs,
         pauses=0,
         check=no_idle_waiting,
         danger=lock_contended,
-        counterexample="A A B B t",
-        violation_counts=(18, 18),
-        coverage_counts=(6, 6),
-        mutants={"waits instead of deferring": consumer(defers=False)},
     ),
     Case(
         "delivered-again-at-work",
         "F48",
         "a job outlasts the queue's visibility timeout and is delivered a second time",
+        title="Job outlasts the visibility timeout",
         buggy=slow_consumer(charge_under_lock),
         fixed=slow_consumer(insert_if_absent),
         setup=orders,
         pauses=0,
         check=charged_once,
         danger=duplicate_rejected,
-        counterexample="A B t t B t A A A A t B B B B",
-        violation_counts=(2, 2),
-        coverage_counts=(2, 2),
         mutants={"without a unique key": slow_consumer(insert_always)},
     ),
     _duplicate_charge_case(
         "went-away-and-came-back",
         "go away",
         "failing fast does not stop a later duplicate request from repeating the work",
-        "A A A B B B",
-        (2, 6),
+        title="Failing fast does not prevent duplicates",
     ),
     _duplicate_charge_case(
         "waited-and-did-it-again",
         "ask again",
         "a worker waits for the lock, then repeats the work that the holder has just done",
-        "A A A B B B",
-        (6, 6),
+        title="Waiting for the lock does not prevent duplicates",
     ),
     _duplicate_charge_case(
         "queued-twice",
         "stand in line",
         "two jobs for the same order are queued, and both run",
-        "A B Q Q Q Q",
-        (14, 14),
+        title="A queue does not prevent duplicates",
     ),
 )

@@ -9,17 +9,18 @@ from collections.abc import Callable
 from typing import Any
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import lock_contended, reported_events, workers_in_section
 from lockcourse.bugs.workers import TTL_MS, Worker, lock_worker
 from locklab.engine.invariants.builtin import Danger, Invariant, mutual_exclusion, no_lost_update
 from locklab.engine.model.transitions import Transition
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import COMPARE_AND_DELETE, CompareAndDelete
 
 # -- F36: two keys for one resource, or one key for two -------------------------------------------
 
 
-def lock_factory(key: str) -> Callable[[Any], CompareAndDelete]:
+def lock_factory(key: str) -> Callable[[Me], CompareAndDelete]:
     """Return a function that creates a worker's lock on `key`."""
     return lambda me: CompareAndDelete(me.redis, key, ttl_ms=TTL_MS, token=me.token)
 
@@ -79,7 +80,7 @@ def debt_workers(lock_keys: dict[str, str]) -> dict[str, Worker]:
     A cancels an order worth 30, and B applies a discount of 5.
     """
 
-    def reduce_debt(amount: int) -> Callable[[Any], None]:
+    def reduce_debt(amount: int) -> Callable[[Me], None]:
         return lambda me: me.redis.set("owes", int(me.redis.get("owes")) - amount)
 
     return {
@@ -98,7 +99,7 @@ def multi_lock_worker(keys: str, *, waits: bool = True, releases_on_failure: boo
     already holds when it gives up.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         held: list[str] = []
         for key in keys:
@@ -116,7 +117,7 @@ def multi_lock_worker(keys: str, *, waits: bool = True, releases_on_failure: boo
     return worker
 
 
-def _acquire(me: Any, key: str, token: str, tries: int) -> bool:
+def _acquire(me: Me, key: str, token: str, tries: int) -> bool:
     """Try to acquire one lock, emitting the events that `_check_deadlock` uses to track waits."""
     for attempt in range(tries):
         if me.redis.set(f"lock {key}", token, nx=True, px=TTL_MS):
@@ -129,7 +130,7 @@ def _acquire(me: Any, key: str, token: str, tries: int) -> bool:
     return False
 
 
-def _release(me: Any, key: str, token: str) -> None:
+def _release(me: Me, key: str, token: str) -> None:
     me.redis.eval(COMPARE_AND_DELETE, 1, f"lock {key}", token)
 
 
@@ -165,65 +166,53 @@ def no_leaked_locks(lab: Lab) -> str | None:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "one-thing-two-keys",
         "F36",
         "7 and 007 identify the same order but produce different lock keys",
+        title="Two lock keys for one resource",
         buggy=order_workers(raw_key, ONE_ORDER),
         fixed=order_workers(normalized_key, ONE_ORDER),
         pauses=0,
         check=mutual_exclusion,
         danger=lock_contended,
-        counterexample="A B",
-        violation_counts=(12, 20),
-        coverage_counts=(4, 6),
-        mutants={"without normalizing the ID": order_workers(raw_key, ONE_ORDER)},
     ),
     Case(
         "two-things-one-key",
         "F36",
         "order 11 of customer 1 and order 1 of customer 11 produce the same lock key",
+        title="One lock key for two resources",
         buggy=order_workers(concatenated_key, TWO_ORDERS),
         fixed=order_workers(delimited_key, TWO_ORDERS),
         pauses=0,
         check=no_false_contention,
         danger=worked_concurrently,
-        counterexample="A A B A",
-        violation_counts=(4, 6),
-        coverage_counts=(12, 20),
-        mutants={
-            "without a separator": order_workers(concatenated_key, TWO_ORDERS),
-            "one lock for everything": order_workers(global_key, TWO_ORDERS),
-        },
+        mutants={"one lock for everything": order_workers(global_key, TWO_ORDERS)},
     ),
     Case(
         "two-locks-one-sum",
         "F36",
         "one worker locks the order and the other locks the customer, but both update one balance",
+        title="Different locks guard the same balance",
         buggy=debt_workers({"A": "lock:order:7", "B": "lock:customer:3"}),
         fixed=debt_workers({"A": "lock:customer:3", "B": "lock:customer:3"}),
         setup=setup_debt,
         pauses=0,
         check=no_lost_update.on("owes"),
         danger=lock_contended,
-        counterexample="A A B B B A",
-        violation_counts=(36, 70),
-        coverage_counts=(6, 8),
         mutants={"a lock for each task": debt_workers({"A": "lock:cancel", "B": "lock:discount"})},
     ),
     Case(
         "locks-in-opposite-order",
         "F37",
         "two workers acquire two locks in opposite order and deadlock",
+        title="Deadlock from inconsistent lock order",
         buggy={"A": multi_lock_worker("ab"), "B": multi_lock_worker("ba")},
         fixed={"A": multi_lock_worker("ab"), "B": multi_lock_worker("ab")},
         pauses=0,
         check=no_deadlock,
         danger=lock_contended,
-        counterexample="A B B A",
-        violation_counts=(48, 56),
-        coverage_counts=(8, 12),
         mutants={
             "without a fixed lock order": {
                 "A": multi_lock_worker("ba"),
@@ -235,6 +224,7 @@ CASES = (
         "one-of-two-left-behind",
         "F37",
         "a worker finds its second lock busy and gives up without releasing the first",
+        title="First lock leaked when the second is busy",
         buggy={
             "A": multi_lock_worker("ab", waits=False, releases_on_failure=False),
             "B": multi_lock_worker("b"),
@@ -243,14 +233,5 @@ CASES = (
         pauses=0,
         check=no_leaked_locks,
         danger=lock_contended,
-        counterexample="B A A B B",
-        violation_counts=(5, 13),
-        coverage_counts=(15, 20),
-        mutants={
-            "without releasing on failure": {
-                "A": multi_lock_worker("ab", waits=False, releases_on_failure=False),
-                "B": multi_lock_worker("b"),
-            }
-        },
     ),
 )

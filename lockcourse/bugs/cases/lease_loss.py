@@ -12,6 +12,7 @@ from typing import Any
 
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.fencing import rows
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     crashed_holding,
     late_release,
@@ -33,7 +34,7 @@ from lockcourse.bugs.workers import (
 )
 from locklab.engine.invariants.builtin import Invariant, nothing_after_loss
 from locklab.engine.model import resp
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.search.state_space import Transition
 from locklab.locks import COMPARE_AND_RENEW, Acquired, Held, LeaseLost, Released, Renewed
 from locklab.stores import fenced_row
@@ -48,7 +49,7 @@ def renewing_worker(*, renew_after: float = 1 / 3, on_failure: str = "retries") 
     to a failed renewal: "retries", "stops renewing" or "gives up".
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = fenced_lock(me)
         grant = acquire_with_retry(me, lock)
         if grant is None:
@@ -83,7 +84,7 @@ def survives_one_failed_renewal(lab: Lab) -> str | None:
 # -- F10: renewal outlives the job ----------------------------------------------------------------
 
 
-def job(me: Any) -> str:
+def job(me: Me) -> str:
     """Work under the fixed token "A-1", which the separate heartbeat process also knows."""
     if not me.redis.set(KEY, "A-1", nx=True, px=TTL_MS):
         return "busy"
@@ -93,10 +94,10 @@ def job(me: Any) -> str:
     return "done"
 
 
-def heartbeat(max_renewals: int, *, skips_owner_check: bool = False) -> Callable[[Any], str]:
+def heartbeat(max_renewals: int, *, skips_owner_check: bool = False) -> Callable[[Me], str]:
     """Build a process that renews the job's lease every 50 ms, at most `max_renewals` times."""
 
-    def renewer(me: Any) -> str:
+    def renewer(me: Me) -> str:
         for _ in range(max_renewals):
             me.sleep(0.05)
             if skips_owner_check:
@@ -108,7 +109,7 @@ def heartbeat(max_renewals: int, *, skips_owner_check: bool = False) -> Callable
     return renewer
 
 
-def polling_waiter(me: Any) -> str:
+def polling_waiter(me: Me) -> str:
     """Try to acquire the lock three times, 120 ms apart, and do the work on success."""
     lock = lease_lock(me)
     for attempt in range(3):
@@ -137,7 +138,7 @@ def two_write_worker(*, checks_lease: bool = True, stops_on_loss: bool = True) -
     logs a lost lease and continues.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = fenced_lock(me)
         grant = acquire_with_retry(me, lock)
         if grant is None:
@@ -160,7 +161,7 @@ def two_write_worker(*, checks_lease: bool = True, stops_on_loss: bool = True) -
     return worker
 
 
-def write_again_after_loss(me: Any) -> str:
+def write_again_after_loss(me: Me) -> str:
     """Notice that the lease is lost, but send the final write anyway."""
     lock = fenced_lock(me)
     grant = acquire_with_retry(me, lock)
@@ -197,7 +198,7 @@ loss_is_reported = Invariant(
 )
 
 
-def report_release_result(me: Any) -> str:
+def report_release_result(me: Me) -> str:
     """Tell the caller if the release fails, because the work may then have been done twice."""
     lock = lease_lock(me)
     acquisition = lock.acquire()
@@ -208,7 +209,7 @@ def report_release_result(me: Any) -> str:
     return "done" if isinstance(lock.release(acquisition.grant), Released) else "lease lost"
 
 
-def check_owner_before_release(me: Any) -> str:
+def check_owner_before_release(me: Me) -> str:
     """Base the result on a GET before the release, which misses an expiry between the two."""
     lock = lease_lock(me)
     acquisition = lock.acquire()
@@ -249,7 +250,7 @@ def resumable_job(row: str, on_loss: Callable[[Any, int], None] | None = None) -
     token.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = fenced_lock(me)
         grant = acquire_with_retry(me, lock)
         if grant is None:
@@ -285,20 +286,18 @@ def completed_work_is_kept(lab: Lab) -> str | None:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "renewal-stops-after-one-failure",
         "F09",
         "renewal stops after a single timeout, so the lease expires during the work",
+        title="Renewal stops after one timeout",
         buggy=renewing_worker(on_failure="stops renewing"),
         fixed=renewing_worker(),
         check=survives_one_failed_renewal,
         faults="~",
         pauses=0,
         danger=on_timeout_while_locked("a renewal timed out", "EVAL"),
-        counterexample="A B t t A~ t t t",
-        violation_counts=(2, 14),
-        coverage_counts=(8, 14),
         mutants={
             "renews after two thirds of the TTL": renewing_worker(renew_after=2 / 3),
             "one failure counts as loss": renewing_worker(on_failure="gives up"),
@@ -308,6 +307,7 @@ CASES = (
         "heartbeat-outlives-the-job",
         "F10",
         "the job has crashed, but its heartbeat keeps renewing the lock",
+        title="Heartbeat outlives a crashed job",
         buggy=with_heartbeat(heartbeat(4)),
         fixed=with_heartbeat(heartbeat(2)),
         workers="ABH",
@@ -315,27 +315,19 @@ CASES = (
         faults="!",
         pauses=0,
         danger=crashed_holding,
-        counterexample="A A! B t H t H t B t H t H t B",
-        violation_counts=(5, 64),
-        coverage_counts=(16, 64),
-        mutants={
-            "renewal limit too high": with_heartbeat(heartbeat(4)),
-            "without the owner check": with_heartbeat(heartbeat(4, skips_owner_check=True)),
-        },
+        mutants={"without the owner check": with_heartbeat(heartbeat(4, skips_owner_check=True))},
     ),
     Case(
         "loss-is-only-logged",
         "F11",
         "the worker logs that its lease is lost and keeps working",
+        title="Lost lease is only logged",
         buggy=two_write_worker(stops_on_loss=False),
         fixed=two_write_worker(),
         setup=rows,
         pauses=2,
         check=[nothing_after_loss, trusted_lease_is_held],
         danger=loss_detected,
-        counterexample="A t A A A",
-        violation_counts=(4432, 4842),
-        coverage_counts=(552, 962),
         mutants={
             "never checks the lease": two_write_worker(checks_lease=False),
             "writes once more after the loss": write_again_after_loss,
@@ -345,28 +337,24 @@ CASES = (
         "success-after-a-loss",
         "F11",
         "the release shows that the lease was lost, but the job still reports success",
+        title="Success reported after a lost lease",
         buggy=correct_worker,
         fixed=report_release_result,
         check=loss_is_reported,
         danger=late_release,
-        counterexample="A A t A",
-        violation_counts=(78, 84),
-        coverage_counts=(78, 84),
         mutants={"checks ownership before releasing": check_owner_before_release},
     ),
     Case(
         "displaced-holder-rolls-back",
         "F12",
         "a stale holder rolls back after losing its lease and undoes its successor's work",
+        title="Stale holder rolls back its successor's work",
         buggy=resumable_job("plain", undo_all_steps),
         fixed=resumable_job("equal"),
         setup=setup_progress_rows,
         pauses=2,
         check=[nothing_after_loss, completed_work_is_kept],
         danger=loss_detected,
-        counterexample="A t A A A",
-        violation_counts=(5338, 5402),
-        coverage_counts=(1426, 1490),
         mutants={
             "rolls back with its fencing token": resumable_job("equal", undo_all_steps),
             "undoes its own step only": resumable_job("plain", undo_one_step),

@@ -7,10 +7,10 @@ Every lease lasts 100 ms of virtual time.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.fencing import fencing_invariants, rows
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     event_occurred,
     late_write,
@@ -27,12 +27,12 @@ from lockcourse.bugs.workers import (
     write,
 )
 from locklab.engine.invariants.builtin import mutual_exclusion, one_effect_per_key
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Held, LeaseLost, Lost, OwnerCheckedRenewal, Renewed
 from locklab.stores import sqlite
 
 
-def renewable_lock(me: Any) -> OwnerCheckedRenewal:
+def renewable_lock(me: Me) -> OwnerCheckedRenewal:
     return OwnerCheckedRenewal(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)
 
 
@@ -43,7 +43,7 @@ def chunked_worker(chunks_s: Sequence[float], *, renewals: int | None = None) ->
     of the first `renewals` chunks.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = renewable_lock(me)
         for attempt in range(3):
             if attempt:
@@ -72,7 +72,7 @@ def clock_checking_writer(row: str) -> Worker:
     first step, so that it does not read the clock at startup.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         me.redis.get("job")
         lock = fenced_lock(me)
         grant = acquire_with_retry(me, lock)
@@ -87,7 +87,7 @@ def clock_checking_writer(row: str) -> Worker:
     return worker
 
 
-def renew_then_write(me: Any) -> str:
+def renew_then_write(me: Me) -> str:
     """Renew just before an unfenced write. A pause can still occur between the two."""
     lock = fenced_lock(me)
     grant = acquire_with_retry(me, lock)
@@ -105,7 +105,7 @@ def partitioned_worker(*, stops_at_deadline: bool) -> Worker:
     only if Redis replies that the lease is lost.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = renewable_lock(me)
         grant = acquire_with_retry(me, lock)
         if grant is None:
@@ -127,7 +127,7 @@ def partitioned_worker(*, stops_at_deadline: bool) -> Worker:
     return worker
 
 
-def trust_unconfirmed_renewals(me: Any) -> str:
+def trust_unconfirmed_renewals(me: Me) -> str:
     """Time the lease from the last renewal request, even if that request got no reply."""
     lock = renewable_lock(me)
     grant = acquire_with_retry(me, lock)
@@ -162,7 +162,7 @@ def job_worker(condition: str = "", *, claims: bool = True) -> Worker:
     `condition` extends the WHERE clause of the final UPDATE; a `?` in it is bound to the token.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock, jobs = fenced_lock(me), me.shared.jobs
         grant = acquire_with_retry(me, lock)
         if grant is None:
@@ -183,19 +183,17 @@ def job_worker(condition: str = "", *, claims: bool = True) -> Worker:
 fenced_job_worker = job_worker(" AND attempt = ? AND state = 'open'")
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "ttl-below-the-work",
         "F07",
         "160 ms of work under a 100 ms lease breaks mutual exclusion even without a pause",
+        title="TTL shorter than the work",
         buggy=chunked_worker([0.16]),
         fixed=chunked_worker([0.04] * 4),
         check=mutual_exclusion,
         pauses=0,
         danger=event_occurred("the work took longer than the TTL", "renewed"),
-        counterexample="A B t t B",
-        violation_counts=(2, 2),
-        coverage_counts=(4, 4),
         mutants={
             "chunks longer than the TTL": chunked_worker([0.15, 0.01]),
             "renewed only once": chunked_worker([0.04] * 7, renewals=1),
@@ -205,14 +203,12 @@ CASES = (
         "checked-and-late",
         "F08",
         "the worker checks that its lease is valid, but is paused before it writes",
+        title="Pause between the lease check and the write",
         buggy=clock_checking_writer("plain"),
         fixed=clock_checking_writer("fenced"),
         setup=rows,
         check=fencing_invariants,
         danger=late_write,
-        counterexample="A A t B B B A",
-        violation_counts=(24, 268),
-        coverage_counts=(24, 268),
         mutants={
             "without checking the clock": storage_writer("plain"),
             "renewed right before the write": renew_then_write,
@@ -222,32 +218,25 @@ CASES = (
         "cut-off-from-the-lock",
         "F08",
         "renewals time out, and the holder keeps working because none was rejected",
+        title="Holder keeps working while renewals time out",
         buggy=partitioned_worker(stops_at_deadline=False),
         fixed=partitioned_worker(stops_at_deadline=True),
         check=trusted_lease_is_held,
         faults={"~": 3},
         pauses=0,
         danger=on_timeout_while_locked("a renewal timed out", "EVAL"),
-        counterexample="A B t A~ t A~ t t A~",
-        violation_counts=(4, 226),
-        coverage_counts=(194, 226),
         mutants={"timed from the last renewal request": trust_unconfirmed_renewals},
     ),
     Case(
         "completed-by-a-former-attempt",
         "F08",
         "a paused worker resumes and completes a job that another worker has taken over",
+        title="Stale worker completes a reassigned job",
         buggy=job_worker(),
         fixed=fenced_job_worker,
         setup=setup_job,
         check=one_effect_per_key,
         danger=late_write,
-        counterexample="A A t B B B A",
-        violation_counts=(84, 206),
-        coverage_counts=(84, 206),
-        mutants={
-            "without comparing the fencing token": job_worker(),
-            "without claiming the job": job_worker(claims=False),
-        },
+        mutants={"without claiming the job": job_worker(claims=False)},
     ),
 )

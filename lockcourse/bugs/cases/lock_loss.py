@@ -19,6 +19,7 @@ from lockcourse.bugs.cases.fencing import (
     fencing_invariants,
     rows,
 )
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     holder_is_not_refused,
     late_release,
@@ -42,7 +43,7 @@ from lockcourse.bugs.workers import (
 )
 from locklab.engine.invariants.builtin import Danger, mutual_exclusion, only_the_owner_releases
 from locklab.engine.model.transitions import Transition
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import COMPARE_AND_DELETE, COMPARE_AND_RENEW, CompareAndDelete
 from locklab.stores import fenced_row, redis_server, sqlite
 
@@ -67,7 +68,7 @@ def database_fenced_worker(row: str, *, looks_again: bool = True) -> Worker:
     lock before it writes to the shared row named `row`.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         if not me.redis.set(KEY, token, nx=True, px=TTL_MS):
             return "busy"
@@ -88,7 +89,7 @@ def setup_replica(lab: Lab) -> None:
     lab.shared.replica = redis_server()
 
 
-def write_after_replica_ack(me: Any) -> str:
+def write_after_replica_ack(me: Me) -> str:
     """Write once one replica has the lock, as if `WAIT 1` had returned 1."""
     lock = fenced_lock(me)
     grant = acquire_with_retry(me, lock)
@@ -114,7 +115,7 @@ def split_brain_workers(row: str, *, rechecks: bool = False) -> dict[str, Worker
     A has fencing token 1 and B gets 2. With `rechecks`, A verifies its lock again before writing.
     """
 
-    def holder(me: Any) -> str:
+    def holder(me: Me) -> str:
         me.event("granted", number=1)
         me.work(0.06)
         if not me.shared.old.eval(COMPARE_AND_RENEW, 1, KEY, "A-1", TTL_MS):
@@ -126,7 +127,7 @@ def split_brain_workers(row: str, *, rechecks: bool = False) -> dict[str, Worker
         me.shared.old.eval(COMPARE_AND_DELETE, 1, KEY, "A-1")
         return "done" if accepted else "refused"
 
-    def waiter(me: Any) -> str:
+    def waiter(me: Me) -> str:
         token = me.token()
         for attempt in range(2):
             if attempt:
@@ -144,12 +145,12 @@ def split_brain_workers(row: str, *, rechecks: bool = False) -> dict[str, Worker
 # -- F26: eviction, a cleared cache, a restart ----------------------------------------------------
 
 
-def flush_database(me: Any) -> None:
+def flush_database(me: Me) -> None:
     """Flush the current database, as an application's "clear cache" command does."""
     me.redis.flushdb()
 
 
-def flush_all_databases(me: Any) -> None:
+def flush_all_databases(me: Me) -> None:
     me.redis.flushall()
 
 
@@ -162,7 +163,7 @@ def setup_lock_server(lab: Lab) -> None:
     lab.shared.locks = redis_server()
 
 
-def worker_with_client(client: Callable[[Any], Any], key: str = KEY) -> Worker:
+def worker_with_client(client: Callable[[Me], Any], key: str = KEY) -> Worker:
     """Build a correct worker that keeps its lock wherever `client(me)` connects to."""
     return lock_worker(lambda me: CompareAndDelete(client(me), key, ttl_ms=TTL_MS, token=me.token))
 
@@ -184,7 +185,7 @@ def setup_open_flag(lab: Lab) -> None:
 def polling_worker(*, checks_open_flag: bool = True) -> Worker:
     """Build a worker that tries three times, 60 ms apart, and then works for 80 ms."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         for attempt in range(3):
             if attempt:
@@ -209,7 +210,7 @@ def with_restart(worker: Worker, closed_ms: int = TTL_MS + 1) -> dict[str, Worke
     The default delay is long enough for every lost lease to have expired.
     """
 
-    def restart(me: Any) -> None:
+    def restart(me: Me) -> None:
         me.redis.flushall()
         me.sleep(closed_ms / 1000)
         me.redis.set("open", 1)
@@ -235,11 +236,12 @@ flushed_while_held = Danger(
 )
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "failover-loses-the-lock",
         "F23",
         "a failover promotes a replica that never received the lock, so it is granted again",
+        title="Failover before the lock is replicated",
         buggy=storage_writer("plain"),
         fixed=database_fenced_worker("fenced"),
         setup=setup_rows_and_counter,
@@ -247,9 +249,6 @@ CASES = (
         faults="f",
         pauses=0,
         danger=late_write,
-        counterexample="A f B B A",
-        violation_counts=(6, 46),
-        coverage_counts=(6, 148),
         mutants={
             "fencing token from Redis": storage_writer("fenced"),
             "Redis token, compared with <=": storage_writer("equal"),
@@ -261,6 +260,7 @@ CASES = (
         "acknowledged-by-another-replica",
         "F23",
         "WAIT confirms that one replica has the lock, but a different replica is promoted",
+        title="Failover to a replica that WAIT did not cover",
         buggy=write_after_replica_ack,
         fixed=database_fenced_worker("fenced"),
         setup=setup_replica,
@@ -268,45 +268,39 @@ CASES = (
         faults="f",
         pauses=0,
         danger=late_write,
-        counterexample="A A f B B B A",
-        violation_counts=(32, 138),
-        coverage_counts=(6, 148),
         mutants={"without the fencing check": database_fenced_worker("plain")},
     ),
     Case(
         "freed-after-a-failover",
         "F23",
         "two workers hold the lock after a failover, and the first to finish deletes the other's",
+        title="Wrong lock released after a failover",
         buggy=without_owner_check,
         fixed=correct_worker,
         check=only_the_owner_releases,
         faults="f",
         pauses=0,
         danger=late_release,
-        counterexample="A f A B A",
-        violation_counts=(10, 42),
-        coverage_counts=(24, 42),
         mutants={"one token for all workers": raw_lock_worker(token=lambda me: "taken")},
     ),
     Case(
         "two-primaries",
         "F23",
         "A renews successfully on the old primary while its lease expires on the new one",
+        title="Split brain: renewal on the old primary",
         buggy=split_brain_workers("plain"),
         fixed=split_brain_workers("fenced"),
         setup=setup_split_brain,
         check=writes_in_acquisition_order,
         pauses=1,
         danger=late_write,
-        counterexample="B t A t t B B t A",
-        violation_counts=(12, 25),
-        coverage_counts=(12, 25),
         mutants={"rechecks the old primary": split_brain_workers("plain", rechecks=True)},
     ),
     Case(
         "lock-evicted",
         "F26",
         "under memory pressure, Redis evicts keys that have a TTL, including locks",
+        title="Lock evicted under memory pressure",
         buggy=storage_writer("plain"),
         fixed=storage_writer("fenced"),
         setup=rows,
@@ -314,9 +308,6 @@ CASES = (
         pauses=0,
         check=[*fencing_invariants, holder_is_not_refused],
         danger=late_write,
-        counterexample="A e B B A",
-        violation_counts=(6, 44),
-        coverage_counts=(6, 44),
         mutants={
             "a counter that has a TTL": fenced_writer(
                 acquire_with_script(ACQUIRE_WITH_EXPIRING_COUNTER)
@@ -327,6 +318,7 @@ CASES = (
         "cache-cleared",
         "F26",
         "locks share a database with the cache, so clearing the cache deletes them",
+        title="Clearing the cache deletes the lock",
         buggy=with_flush(worker_with_client(lambda me: me.redis)),
         fixed=with_flush(worker_with_client(lambda me: me.shared.locks)),
         setup=setup_lock_server,
@@ -334,9 +326,6 @@ CASES = (
         check=mutual_exclusion,
         pauses=0,
         danger=flushed_while_held,
-        counterexample="A C B",
-        violation_counts=(12, 52),
-        coverage_counts=(10, 34),
         mutants={
             "only a separate key prefix": with_flush(
                 worker_with_client(lambda me: me.redis, "locks:1")
@@ -350,6 +339,7 @@ CASES = (
         "restarted-empty",
         "F26",
         "Redis restarts without its data and grants a lock that another worker still holds",
+        title="Lock lost in a restart without persistence",
         buggy=with_restart(polling_worker(checks_open_flag=False)),
         fixed=with_restart(polling_worker()),
         setup=setup_open_flag,
@@ -357,9 +347,6 @@ CASES = (
         check=mutual_exclusion,
         pauses=0,
         danger=flushed_while_held,
-        counterexample="A R B",
-        violation_counts=(6, 8),
-        coverage_counts=(4, 12),
         mutants={"reopens after half the TTL": with_restart(polling_worker(), TTL_MS // 2)},
     ),
 )

@@ -19,10 +19,11 @@ from lockcourse.bugs.cases.postgres import (
     waited_for_lock,
 )
 from lockcourse.bugs.cases.transactions import locked_withdrawal, read_then_write_worker
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import lock_contended
 from lockcourse.bugs.workers import Worker
 from locklab.engine.explore import explore
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import mariadb, postgres, sqlite
 
 
@@ -38,7 +39,7 @@ def read_before_lock_worker(lock: str = "") -> Worker:
     balance: " FOR UPDATE" makes it read the latest committed value.
     """
 
-    def withdraw(me: Any) -> str:
+    def withdraw(me: Me) -> str:
         me.shared.bank.execute("BEGIN")
         me.shared.bank.execute("SELECT balance FROM account WHERE id = 2")
         me.shared.bank.execute("SELECT balance FROM account WHERE id = 2 FOR UPDATE")
@@ -73,35 +74,30 @@ def count_lost_updates(worker: Worker) -> dict[str, str]:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "released-before-the-commit",
         "F27",
         "the Redis lock is released before MariaDB commits, so the next holder reads stale data",
+        title="Release before COMMIT on MariaDB",
         buggy=locked_withdrawal(commits="after the release"),
         fixed=locked_withdrawal(commits="before the release"),
         setup=setup_accounts,
         pauses=0,
         check=balance_matches_withdrawals,
         danger=lock_contended,
-        counterexample="A A A A A B B A B B B B",
-        violation_counts=(6, 18),
-        coverage_counts=(10, 12),
         mutants={"without a lock": read_modify_write()},
     ),
     Case(
         "locked-after-the-first-read",
         "F28",
         "REPEATABLE READ keeps the snapshot of the first SELECT, even after a row lock is acquired",
+        title="Snapshot taken before the row lock",
         buggy=read_before_lock_worker(),
         fixed=read_before_lock_worker(" FOR UPDATE"),
         setup=setup_accounts,
         pauses=0,
         check=balance_matches_withdrawals,
         danger=waited_for_lock,
-        counterexample="A A B B B B B B A A A A",
-        violation_counts=(134, 148),
-        coverage_counts=(92, 148),
-        mutants={"without FOR UPDATE": read_before_lock_worker()},
     ),
 )

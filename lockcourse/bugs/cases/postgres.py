@@ -14,11 +14,12 @@ from typing import Any
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.acquiring import balance_matches_withdrawals
 from lockcourse.bugs.cases.transactions import NEXT_JOB, locked_withdrawal, run_job
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import event_occurred, lock_contended, no_worker_raises, on_reply
 from lockcourse.bugs.workers import Worker
 from locklab.engine.invariants.builtin import Danger, mutual_exclusion, one_effect_per_key
 from locklab.engine.model import schedule
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import postgres
 
 #: A session-level advisory lock is held until it is unlocked or the session ends.
@@ -53,7 +54,7 @@ waited_for_lock = Danger(
 def read_modify_write(lock: str = "", *, begin: str = "BEGIN") -> Worker:
     """Build a transaction that withdraws 30. `lock` is the locking clause of its SELECT, if any."""
 
-    def withdraw(me: Any) -> str:
+    def withdraw(me: Me) -> str:
         me.shared.bank.execute(begin)
         balance = me.shared.bank.execute(READ_BALANCE + lock).value
         me.shared.bank.execute(WRITE_BALANCE, balance - 30)
@@ -75,7 +76,7 @@ def seat_sold_once(lab: Lab) -> str | None:
 def seat_seller(begin: str, lock: str = TRANSACTION_LOCK) -> Worker:
     """Build a worker that executes `begin` and `lock`, then sells the seat if it is free."""
 
-    def sell(me: Any) -> str:
+    def sell(me: Me) -> str:
         me.shared.bank.execute(begin)
         if lock:
             me.shared.bank.execute(lock)
@@ -108,7 +109,7 @@ def leaving_doctor(level: str, *, tries: int = 2) -> Worker:
     After a serialization failure (SQLSTATE 40001), the whole transaction is retried.
     """
 
-    def leave(me: Any) -> str:
+    def leave(me: Me) -> str:
         bank = me.shared.bank
         for _ in range(tries):
             bank.execute(f"BEGIN ISOLATION LEVEL {level}")
@@ -135,7 +136,7 @@ transaction_retried = event_occurred("a transaction was retried after a conflict
 def advisory_lock_worker(*before: str, after: str) -> Worker:
     """Build a worker that locks with the SQL in `before`, withdraws, and unlocks with `after`."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         for statement in before:
             me.shared.bank.execute(statement)
         with me.critical_section():
@@ -146,7 +147,7 @@ def advisory_lock_worker(*before: str, after: str) -> Worker:
     return worker
 
 
-def withdraw_with_auto_reconnect(me: Any) -> str:
+def withdraw_with_auto_reconnect(me: Me) -> str:
     """After a disconnect, reconnect and repeat only the last statement, as some drivers do."""
 
     def execute(sql: str, *values: Any) -> Any:
@@ -165,7 +166,7 @@ def withdraw_with_auto_reconnect(me: Any) -> str:
 def transaction_retry_worker(lock: str = " FOR UPDATE") -> Worker:
     """Build a withdrawal that repeats the whole transaction, lock included, after a disconnect."""
 
-    def withdraw(me: Any) -> str:
+    def withdraw(me: Me) -> str:
         try:
             return str(read_modify_write(lock)(me))
         except me.shared.bank.OperationalError:
@@ -174,7 +175,7 @@ def transaction_retry_worker(lock: str = " FOR UPDATE") -> Worker:
     return withdraw
 
 
-def withdraw_atomically(me: Any) -> str:
+def withdraw_atomically(me: Me) -> str:
     """Withdraw with a single UPDATE, which waits if another transaction has locked the row."""
     me.shared.bank.execute("UPDATE account SET balance = balance - 30 WHERE id = 1")
     return "done"
@@ -210,7 +211,7 @@ def lock_or_insert_worker(*, updates_on_conflict: bool) -> Worker:
     because PostgreSQL has aborted the transaction.
     """
 
-    def count(me: Any) -> str:
+    def count(me: Me) -> str:
         bank = me.shared.bank
         bank.execute("BEGIN")
         if bank.execute("SELECT n FROM visits WHERE page = 7 FOR UPDATE").rows:
@@ -228,7 +229,7 @@ def lock_or_insert_worker(*, updates_on_conflict: bool) -> Worker:
     return count
 
 
-def insert_then_increment(me: Any) -> str:
+def insert_then_increment(me: Me) -> str:
     """Make sure that the row exists, then increment it atomically."""
     me.shared.bank.execute("INSERT INTO visits VALUES (7, 0) ON CONFLICT DO NOTHING")
     me.shared.bank.execute(INCREMENT_VISITS)
@@ -243,7 +244,7 @@ setup_queue = database_setup(
 NEXT_UNLOCKED_JOB = f"{NEXT_JOB} FOR UPDATE SKIP LOCKED"
 
 
-def claim_after_commit(me: Any) -> str:
+def claim_after_commit(me: Me) -> str:
     """Lock a job, but claim it only after COMMIT has released the row lock."""
     me.shared.bank.execute("BEGIN")
     job = me.shared.bank.execute(NEXT_UNLOCKED_JOB).value
@@ -256,7 +257,7 @@ def claim_after_commit(me: Any) -> str:
 def atomic_claimer(next_job_query: str = NEXT_UNLOCKED_JOB) -> Worker:
     """Build a worker that finds and claims a job in one statement, inside a transaction."""
 
-    def claim(me: Any) -> str:
+    def claim(me: Me) -> str:
         me.shared.bank.execute("BEGIN")
         sql = f"UPDATE job SET worker = ? WHERE id = ({next_job_query}) RETURNING id"
         job = me.shared.bank.execute(sql, me.name).value
@@ -276,7 +277,7 @@ def opposite_transfers(*, in_order: bool) -> dict[str, Worker]:
     """
 
     def transfer_worker(*changes: tuple[int, int]) -> Worker:
-        def transfer(me: Any) -> str:
+        def transfer(me: Me) -> str:
             sql = "UPDATE account SET balance = balance + ? WHERE id = ?"
             me.shared.bank.execute("BEGIN")
             for account, change in sorted(changes) if in_order else changes:
@@ -307,7 +308,7 @@ def service_caller(*settings: str, in_transaction: bool = True) -> Worker:
     With `in_transaction`, it commits after the call, so it holds the row lock throughout.
     """
 
-    def call(me: Any) -> str:
+    def call(me: Me) -> str:
         for statement in ("BEGIN", *settings, UPDATE_ROW):
             me.shared.bank.execute(statement)
         if not in_transaction:
@@ -327,7 +328,7 @@ def service_caller(*settings: str, in_transaction: bool = True) -> Worker:
 def timed_updater(*settings: str) -> Worker:
     """Build a worker that runs `settings`, updates the same row and returns the elapsed seconds."""
 
-    def update(me: Any) -> float:
+    def update(me: Me) -> float:
         started_at = me.now()
         me.shared.bank.execute("BEGIN")
         try:
@@ -351,80 +352,69 @@ row_already_existed = on_reply(
 no_job_available = on_reply("a second worker found no job to claim", "UPDATE", reply=[])
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "overwritten-after-the-release",
         "F27",
         "the lock is released before COMMIT, so the next holder overwrites the uncommitted update",
+        title="Release before COMMIT on PostgreSQL",
         buggy=locked_withdrawal(commits="after the release"),
         fixed=locked_withdrawal(commits="before the release"),
         setup=setup_accounts,
         pauses=0,
         check=balance_matches_withdrawals,
         danger=lock_contended,
-        counterexample="A A A A A B B A B B B B",
-        violation_counts=(6, 18),
-        coverage_counts=(10, 12),
         mutants={"without a lock": read_modify_write()},
     ),
     Case(
         "transaction-without-a-lock",
         "F28",
         "a transaction with a plain SELECT and an UPDATE does not prevent a lost update",
+        title="Lost update inside a transaction",
         buggy=read_modify_write(),
         fixed=read_modify_write(" FOR UPDATE"),
         setup=setup_accounts,
         pauses=0,
         check=balance_matches_withdrawals,
         danger=waited_for_lock,
-        counterexample="A A B B B B A A",
-        violation_counts=(40, 50),
-        coverage_counts=(14, 24),
-        mutants={"without FOR UPDATE": read_modify_write()},
     ),
     Case(
         "lock-in-an-old-snapshot",
         "F28",
         "at REPEATABLE READ, the snapshot is taken before the wait for the advisory lock ends",
+        title="Snapshot taken before the advisory lock",
         buggy=seat_seller("BEGIN ISOLATION LEVEL REPEATABLE READ"),
         fixed=seat_seller("BEGIN"),
         setup=setup_last_seat,
         pauses=0,
         check=seat_sold_once,
         danger=waited_for_lock,
-        counterexample="A A A A B B A B B B",
-        violation_counts=(24, 36),
-        coverage_counts=(24, 36),
         mutants={"without the lock": seat_seller("BEGIN", lock="")},
     ),
     Case(
         "write-skew",
         "F28",
         "at REPEATABLE READ, two doctors each see the other on call, and both go off call",
+        title="Write skew at REPEATABLE READ",
         buggy=leaving_doctor("REPEATABLE READ"),
         fixed=leaving_doctor("SERIALIZABLE"),
         setup=setup_doctors,
         pauses=0,
         check=doctor_stays_on_call,
         danger=transaction_retried,
-        counterexample="A A A B B B B A",
-        violation_counts=(60, 70),
-        coverage_counts=(60, 70),
         mutants={"without a retry": leaving_doctor("SERIALIZABLE", tries=1)},
     ),
     Case(
         "locked-through-a-pool",
         "F29",
         "the connection pooler gives the session that holds an advisory lock to another worker",
+        title="Advisory lock on a pooled connection",
         buggy=advisory_lock_worker(SESSION_LOCK, after=SESSION_UNLOCK),
         fixed=advisory_lock_worker("BEGIN", TRANSACTION_LOCK, after="COMMIT"),
         setup=database_setup(*ACCOUNTS, pooled=2),
         pauses=0,
         check=mutual_exclusion,
         danger=waited_for_lock,
-        counterexample="A B",
-        violation_counts=(12, 20),
-        coverage_counts=(14, 24),
         mutants={
             "outside a transaction": advisory_lock_worker(TRANSACTION_LOCK, after=SESSION_UNLOCK)
         },
@@ -433,6 +423,7 @@ CASES = (
         "reconnected-without-the-lock",
         "F30",
         "the connection that holds the lock drops, and the driver silently reconnects without it",
+        title="Session lock lost in a silent reconnect",
         buggy={"A": withdraw_with_auto_reconnect, "B": withdraw_atomically},
         fixed={"A": transaction_retry_worker(), "B": withdraw_atomically},
         setup=setup_accounts,
@@ -440,9 +431,6 @@ CASES = (
         faults="~",
         check=balance_matches_withdrawals,
         danger=connection_dropped,
-        counterexample="A A B A~ A A",
-        violation_counts=(3, 33),
-        coverage_counts=(20, 40),
         mutants={
             "without FOR UPDATE": {"A": transaction_retry_worker(""), "B": withdraw_atomically}
         },
@@ -451,15 +439,13 @@ CASES = (
         "lock-on-a-missing-row",
         "F31",
         "FOR UPDATE cannot lock a missing row, and the duplicate INSERT aborts the transaction",
+        title="FOR UPDATE on a missing row",
         buggy=lock_or_insert_worker(updates_on_conflict=True),
         fixed=insert_then_increment,
         setup=setup_visits,
         pauses=0,
         check=[no_worker_raises, all_visits_counted],
         danger=row_already_existed,
-        counterexample="A A B B B B A A",
-        violation_counts=(40, 50),
-        coverage_counts=(6, 6),
         mutants={
             "without handling the duplicate": lock_or_insert_worker(updates_on_conflict=False)
         },
@@ -468,75 +454,61 @@ CASES = (
         "locked-then-claimed",
         "F35",
         "SKIP LOCKED finds a job, but COMMIT releases the row lock before the job is claimed",
+        title="SKIP LOCKED committed before the claim",
         buggy=claim_after_commit,
         fixed=atomic_claimer(),
         setup=setup_queue,
         pauses=0,
         check=one_effect_per_key,
         danger=no_job_available,
-        counterexample="A A A B B B B A",
-        violation_counts=(24, 52),
-        coverage_counts=(20, 20),
         mutants={"without SKIP LOCKED": atomic_claimer(NEXT_JOB)},
     ),
     Case(
         "rows-in-two-orders",
         "F37",
         "two transactions lock rows in opposite order and deadlock, so PostgreSQL aborts one",
+        title="Deadlock from inconsistent row order",
         buggy=opposite_transfers(in_order=False),
         fixed=opposite_transfers(in_order=True),
         setup=setup_accounts,
         pauses=0,
         check=no_worker_raises,
         danger=waited_for_lock,
-        counterexample="A A B B B A B",
-        violation_counts=(12, 30),
-        coverage_counts=(14, 24),
-        mutants={"without a fixed lock order": opposite_transfers(in_order=False)},
     ),
     Case(
         "call-in-a-transaction",
         "F42",
         "a slow service call inside a transaction blocks every worker that needs the same row",
+        title="Slow external call inside a transaction",
         buggy={"A": service_caller(), "B": timed_updater()},
         fixed={"A": service_caller(in_transaction=False), "B": timed_updater()},
         setup=setup_accounts,
         pauses=0,
         check=wait_is_bounded,
         danger=waited_for_lock,
-        counterexample="A A B B t A B",
-        violation_counts=(3, 10),
-        coverage_counts=(6, 14),
-        mutants={"commits after the call": {"A": service_caller(), "B": timed_updater()}},
     ),
     Case(
         "idle-in-a-transaction",
         "F42",
         "an idle transaction keeps its row locks unless a server timeout terminates it",
+        title="Idle transaction keeps its row locks",
         buggy={"A": service_caller(), "B": timed_updater()},
         fixed={"A": service_caller(SET_IDLE_TIMEOUT), "B": timed_updater()},
         setup=setup_accounts,
         pauses=0,
         check=wait_is_bounded,
         danger=event_occurred("the server terminated an idle transaction", "terminated"),
-        counterexample="A A B B t A B",
-        violation_counts=(3, 10),
-        coverage_counts=(20, 20),
-        mutants={"without the timeout": {"A": service_caller(), "B": timed_updater()}},
     ),
     Case(
         "waits-as-long-as-it-takes",
         "F42",
         "without lock_timeout, a statement waits indefinitely for a row lock",
+        title="Row lock wait without lock_timeout",
         buggy={"A": service_caller(), "B": timed_updater()},
         fixed={"A": service_caller(), "B": timed_updater(SET_LOCK_TIMEOUT)},
         setup=setup_accounts,
         pauses=0,
         check=wait_is_bounded,
         danger=event_occurred("a worker gave up waiting for a row", "busy"),
-        counterexample="A A B B t A B",
-        violation_counts=(3, 10),
-        coverage_counts=(6, 15),
-        mutants={"without the timeout": {"A": service_caller(), "B": timed_updater()}},
     ),
 )

@@ -6,13 +6,12 @@ process pauses are injected.
 
 from __future__ import annotations
 
-from typing import Any
-
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.lock_loss import flushed_while_held
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker
 from locklab.engine.invariants.builtin import mutual_exclusion
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import redis_server
 
@@ -26,7 +25,7 @@ def three_servers(lab: Lab) -> None:
         setattr(lab.shared, name, redis_server())
 
 
-def redlock(me: Any, majority: int = 2) -> str:
+def redlock(me: Me, majority: int = 2) -> str:
     """Do the work if `majority` servers grant the lock before the lease runs out."""
     me.redis.get("job")  # Take one step first, so that the clock is not read at startup.
     servers = [getattr(me.shared, name) for name in SERVERS]
@@ -42,7 +41,7 @@ def redlock(me: Any, majority: int = 2) -> str:
     return "done" if granted else "busy"
 
 
-def redlock_without_majority(me: Any) -> str:
+def redlock_without_majority(me: Me) -> str:
     return redlock(me, majority=1)
 
 
@@ -53,12 +52,12 @@ redis.call("SET", KEYS[1], "closed", "PX", ARGV[1])
 """
 
 
-def restart(me: Any) -> None:
+def restart(me: Me) -> None:
     """Simulate an immediate restart of the second server, which loses its keys."""
     me.shared.two.flushall()
 
 
-def delayed_restart(me: Any) -> None:
+def delayed_restart(me: Me) -> None:
     """Restart the second server, but grant no locks until every lost lease has expired."""
     me.shared.two.eval(DELAYED_RESTART, 1, KEY, TTL_MS)
 
@@ -69,11 +68,12 @@ def with_a_restart(worker: Worker, restarts: Worker) -> dict[str, Worker]:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "quorum-forgets",
         "F26",
         "one of the two servers that granted A the lock restarts empty, which gives B a majority",
+        title="Redlock server restarts without its data",
         buggy=with_a_restart(redlock, restart),
         fixed=with_a_restart(redlock, delayed_restart),
         setup=three_servers,
@@ -81,9 +81,6 @@ CASES = (
         check=mutual_exclusion,
         pauses=0,
         danger=flushed_while_held,
-        counterexample="A A A R B B B B A",
-        violation_counts=(2940, 124064),
-        coverage_counts=(15194, 115616),
         mutants={"without a majority": with_a_restart(redlock_without_majority, delayed_restart)},
     ),
 )

@@ -7,14 +7,14 @@ The thread either stops without the worker noticing (F09) or keeps renewing afte
 from __future__ import annotations
 
 import threading
-from typing import Any
 
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.lease_loss import polling_waiter
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import event_occurred, lock_contended
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker
 from locklab.engine.invariants.builtin import mutual_exclusion
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Acquired, Grant, OwnerCheckedRenewal, Renewed
 
 
@@ -47,7 +47,7 @@ def background_renewal_workers(*, checks_renewal: bool = True) -> dict[str, Work
     With `checks_renewal`, A checks every 40 ms whether renewal has failed, and stops if it has.
     """
 
-    def holder(me: Any) -> str:
+    def holder(me: Me) -> str:
         lock = OwnerCheckedRenewal(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
@@ -69,7 +69,7 @@ def background_renewal_workers(*, checks_renewal: bool = True) -> dict[str, Work
 def failing_job_workers(*, stops_renewal: bool) -> dict[str, Worker]:
     """Build A, whose job fails, and a waiter, B. A stops its thread only if `stops_renewal`."""
 
-    def holder(me: Any) -> str:
+    def holder(me: Me) -> str:
         lock = OwnerCheckedRenewal(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
@@ -96,34 +96,28 @@ def waiter_acquires_lock(lab: Lab) -> str | None:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "helper-dies-unnoticed",
         "F09",
         "the renewal thread stops, and the worker continues without noticing",
+        title="Renewal thread stops unnoticed",
         buggy=background_renewal_workers(checks_renewal=False),
         fixed=background_renewal_workers(),
         faults="~",
         pauses=0,
         check=mutual_exclusion,
         danger=event_occurred("the worker noticed that renewal had stopped", "lost"),
-        counterexample="A B t A2~ t t t t B",
-        violation_counts=(1, 44),
-        coverage_counts=(15, 44),
-        mutants={"without checking the thread": background_renewal_workers(checks_renewal=False)},
     ),
     Case(
         "helper-outlives-the-work",
         "F10",
         "the job has failed, but its background thread keeps renewing the lock",
+        title="Renewal thread outlives a failed job",
         buggy=failing_job_workers(stops_renewal=False),
         fixed=failing_job_workers(stops_renewal=True),
         check=waiter_acquires_lock,
         danger=lock_contended,
         pauses=0,
-        counterexample="A B t A2 t t A2 t A2 t B A2 t A2 t A2 t A2 t B A2 t A2 t A2 t A2 t A2",
-        violation_counts=(4, 7),
-        coverage_counts=(3, 4),
-        mutants={"never stopped": failing_job_workers(stops_renewal=False)},
     ),
 )

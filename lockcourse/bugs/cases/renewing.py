@@ -12,6 +12,7 @@ from typing import Any
 
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.fencing import account, balance_matches_withdrawals
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     never_revived,
     on_reply,
@@ -19,6 +20,7 @@ from lockcourse.bugs.rules import (
     tokens_never_decrease,
 )
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, acquire_with_retry, fenced_lock, release
+from locklab.engine.runtime.handles import Me
 from locklab.locks import COMPARE_AND_RENEW, Renewed
 
 #: Longer than the initial TTL, so that a renewal visibly changes the expiry of the lock it affects.
@@ -36,10 +38,10 @@ return 0
 """
 
 
-def renewing_worker(renew: Callable[[Any, str], Any]) -> Worker:
+def renewing_worker(renew: Callable[[Me, str], Any]) -> Worker:
     """Build a worker that calls `renew(me, token)` between two writes, and stops if that fails."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         if not me.redis.set(KEY, token, nx=True, px=TTL_MS):
             return "busy"
@@ -77,7 +79,7 @@ def reacquiring_worker(*, rereads: bool) -> Worker:
     Another holder may have changed the balance in between, so this is safe only with `rereads`.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock, row = fenced_lock(me), me.shared.fenced
         balance = None
         for _ in range(2):
@@ -96,61 +98,49 @@ def reacquiring_worker(*, rereads: bool) -> Worker:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "blind-renewal",
         "F05",
         "PEXPIRE without an owner check lets a stale holder extend the next holder's lock",
+        title="Renewal without an owner check",
         buggy=renew_with_pexpire,
         fixed=renew_with_owner_check,
         check=only_the_owner_changes,
         danger=stale_renewal_rejected,
-        counterexample="A A t B A",
-        violation_counts=(170, 376),
-        coverage_counts=(136, 146),
-        mutants={
-            "without the owner check": renew_with_pexpire,
-            "SET XX instead": renew_with_set_xx,
-        },
+        mutants={"SET XX instead": renew_with_set_xx},
     ),
     Case(
         "renewal-revives",
         "F05",
         "renewing with the acquire script recreates a lease that has already expired",
+        title="Renewal recreates an expired lock",
         buggy=renew_by_reacquiring,
         fixed=renew_with_owner_check,
         check=never_revived,
         danger=stale_renewal_rejected,
-        counterexample="A A t A",
-        violation_counts=(36, 154),
-        coverage_counts=(136, 146),
-        mutants={"recreates a missing key": renew_by_reacquiring, "SET instead": renew_with_set},
+        mutants={"SET instead": renew_with_set},
     ),
     Case(
         "renewal-takes-over",
         "F05",
         "renewing with SET XX overwrites the current holder's token",
+        title="Renewal with SET XX steals the lock",
         buggy=renew_with_set_xx,
         fixed=renew_with_owner_check,
         check=only_the_owner_changes,
         danger=stale_renewal_rejected,
-        counterexample="A A t B A",
-        violation_counts=(266, 376),
-        coverage_counts=(136, 146),
         mutants={"without the owner check": renew_with_pexpire},
     ),
     Case(
         "new-grant-old-reading",
         "F05",
         "a worker loses its lock, reacquires it, and continues with data that it read earlier",
+        title="Stale data after reacquiring the lock",
         buggy=reacquiring_worker(rereads=False),
         fixed=reacquiring_worker(rereads=True),
         setup=account,
         check=[balance_matches_withdrawals, tokens_never_decrease],
         danger=stale_renewal_rejected,
-        counterexample="A A A t A B B B B B B A A A A A",
-        violation_counts=(384, 1746),
-        coverage_counts=(1774, 1806),
-        mutants={"without reading again": reacquiring_worker(rereads=False)},
     ),
 )

@@ -9,13 +9,14 @@ from __future__ import annotations
 from typing import Any
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import crashed_holding, event_occurred, lock_contended, survivors_acquire
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, correct_worker, release
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.ownership import owner_of, owners
 from locklab.engine.model import resp, schedule
 from locklab.engine.model.transitions import Transition
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Acquired, CompareAndDelete, Held, OwnerCheckedRenewal
 
 HOUR_MS = 3_600_000
@@ -27,7 +28,7 @@ def long_job(ttl_ms: int, *, renews: bool = False) -> Worker:
     With `renews`, it renews its lease of `ttl_ms` between chunks, when due.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = OwnerCheckedRenewal(me.redis, KEY, ttl_ms=ttl_ms, token=me.token)
         for attempt in range(3):
             if attempt:
@@ -50,23 +51,23 @@ def long_job(ttl_ms: int, *, renews: bool = False) -> Worker:
 # -- an operator deletes the lock manually --------------------------------------------------------
 
 
-def inspect_then_delete(me: Any) -> None:
+def inspect_then_delete(me: Me) -> None:
     """Read the lock, then delete it in a separate step."""
     if me.redis.get(KEY) is not None:
         me.redis.delete(KEY)
 
 
-def inspect_twice_then_delete(me: Any) -> None:
+def inspect_twice_then_delete(me: Me) -> None:
     token = me.redis.get(KEY)
     if token is not None and me.redis.get(KEY) == token:
         me.redis.delete(KEY)
 
 
-def delete_without_inspecting(me: Any) -> None:
+def delete_without_inspecting(me: Me) -> None:
     me.redis.delete(KEY)
 
 
-def delete_inspected_token(me: Any) -> None:
+def delete_inspected_token(me: Me) -> None:
     """Read the lock, then delete it atomically only if it still has the same token."""
     token = me.redis.get(KEY)
     if token is not None and not release(me, token):
@@ -125,13 +126,13 @@ def success_means_work_done(lab: Lab) -> str | None:
     )
 
 
-def treat_busy_as_success(me: Any) -> str:
+def treat_busy_as_success(me: Me) -> str:
     """Run the correct worker, but report success even if it found the lock busy."""
     correct_worker(me)
     return "done"
 
 
-def log_busy_error(me: Any) -> str:
+def log_busy_error(me: Me) -> str:
     """Raise an error if the lock is busy, but only log it and report success."""
     lock = CompareAndDelete(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)
     try:
@@ -146,35 +147,31 @@ def log_busy_error(me: Any) -> str:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "blocked-for-an-hour",
         "F46",
         "a one-hour TTL, chosen for the longest job, blocks every worker for an hour after a crash",
+        title="Long TTL delays recovery from a crash",
         buggy=long_job(HOUR_MS),
         fixed=long_job(TTL_MS, renews=True),
         check=survivors_acquire,
         faults="!",
         pauses=0,
         danger=crashed_holding,
-        counterexample="A A! B t B t B",
-        violation_counts=(14, 46),
-        coverage_counts=(58, 98),
         mutants={"renewed, with a TTL of a minute": long_job(60_000, renews=True)},
     ),
     Case(
         "unlocked-by-hand",
         "F46",
         "an operator inspects a lock and deletes it, but another worker has acquired it in between",
+        title="Manual unlock deletes a new holder's lock",
         buggy=with_operator(inspect_then_delete),
         fixed=with_operator(delete_inspected_token),
         workers="ABO",
         check=deletes_only_inspected_lock,
         pauses=0,
         danger=event_occurred("the lock changed hands before the forced release", "changed hands"),
-        counterexample="A A O A B O",
-        violation_counts=(8, 104),
-        coverage_counts=(32, 104),
         mutants={
             "inspected twice": with_operator(inspect_twice_then_delete),
             "deleted without inspecting": with_operator(delete_without_inspecting),
@@ -184,14 +181,12 @@ CASES = (
         "skipped-counts-as-done",
         "F46",
         "a job skips its work because the lock is busy, but reports success",
+        title="Skipped job reports success",
         buggy=treat_busy_as_success,
         fixed=correct_worker,
         check=success_means_work_done,
         danger=lock_contended,
         pauses=0,
-        counterexample="A A B A",
-        violation_counts=(4, 6),
-        coverage_counts=(4, 6),
         mutants={"an exception that is only logged": log_busy_error},
     ),
 )

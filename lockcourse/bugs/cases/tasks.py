@@ -15,19 +15,21 @@ from redis.exceptions import LockError
 
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.lease_loss import polling_waiter
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import late_release, lock_contended
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker
 from locklab.engine.invariants.builtin import Invariant, mutual_exclusion
 from locklab.engine.model.schedule import thread_name
 from locklab.engine.model.transitions import Transition
+from locklab.engine.runtime.handles import Me
 
-Work = Callable[[Any], Any]
+Work = Callable[[Me], Any]
 
 
 def heartbeat_workers(work: Work, *, renews: bool = True) -> dict[str, Worker]:
     """Build A, which awaits `work` while a task renews its 100 ms lease, and a waiter, B."""
 
-    async def job(me: Any) -> str:
+    async def job(me: Me) -> str:
         lock = me.aredis.lock(KEY, timeout=TTL_MS / 1000, blocking=False)
 
         async def renew() -> None:
@@ -51,18 +53,18 @@ def heartbeat_workers(work: Work, *, renews: bool = True) -> dict[str, Worker]:
     return {"A": job, "B": polling_waiter}
 
 
-async def block_event_loop(me: Any) -> None:
+async def block_event_loop(me: Me) -> None:
     me.work(0.2)
 
 
-async def block_event_loop_twice(me: Any) -> None:
+async def block_event_loop_twice(me: Me) -> None:
     """Yield to the heartbeat once, which is too late because each chunk is longer than the TTL."""
     me.work(0.11)
     await asyncio.sleep(0.001)
     me.work(0.11)
 
 
-async def work_in_thread(me: Any) -> None:
+async def work_in_thread(me: Me) -> None:
     await asyncio.to_thread(me.work, 0.2)
 
 
@@ -72,7 +74,7 @@ def two_tasks(*, one_object: bool, token: str | None = None) -> Worker:
     With `one_object`, they share a lock object. If `token` is given, both use it.
     """
 
-    async def worker(me: Any) -> tuple[str, str]:
+    async def worker(me: Me) -> tuple[str, str]:
         def new_lock() -> Any:
             return me.aredis.lock(KEY, timeout=TTL_MS / 1000, blocking=False)
 
@@ -95,7 +97,7 @@ def two_tasks(*, one_object: bool, token: str | None = None) -> Worker:
     return worker
 
 
-def two_threads(me: Any) -> None:
+def two_threads(me: Me) -> None:
     """Run two threads that share a lock object, and its token because of `thread_local=False`."""
     lock = me.redis.lock(KEY, timeout=TTL_MS / 1000, blocking=False, thread_local=False)
 
@@ -128,19 +130,17 @@ each_thread_releases_own_lock = Invariant(
 )
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "heartbeat-on-a-busy-loop",
         "F09",
         "CPU-bound work blocks the event loop, so the task that renews the lease cannot run",
+        title="Blocked event loop prevents renewal",
         buggy=heartbeat_workers(block_event_loop),
         fixed=heartbeat_workers(work_in_thread),
         check=mutual_exclusion,
         danger=lock_contended,
         pauses=0,
-        counterexample="A A B t t t B",
-        violation_counts=(2, 5),
-        coverage_counts=(6, 7),
         mutants={
             "blocks the loop in two chunks": heartbeat_workers(block_event_loop_twice),
             "without a heartbeat": heartbeat_workers(work_in_thread, renews=False),
@@ -150,17 +150,12 @@ CASES = (
         "one-object-two-tasks",
         "F40",
         "redis-py stores the token per thread, so tasks that share a lock object share the token",
+        title="Lock object shared between asyncio tasks",
         buggy=two_tasks(one_object=True),
         fixed=two_tasks(one_object=False),
         check=each_thread_releases_own_lock,
         danger=late_release,
         workers="A",
-        counterexample="A2 t A3 A2 A2",
-        violation_counts=(6, 44),
-        coverage_counts=(38, 44),
-        mutants={
-            "without an object for each task": two_tasks(one_object=True),
-            "one token for all attempts": two_tasks(one_object=False, token="worker A"),
-        },
+        mutants={"one token for all attempts": two_tasks(one_object=False, token="worker A")},
     ),
 )

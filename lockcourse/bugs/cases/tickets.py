@@ -13,10 +13,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import late_write
 from lockcourse.bugs.workers import Worker
 from locklab.engine.replay import simulate
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Acquired, CompareAndDelete
 from locklab.stores import sqlite
 
@@ -45,34 +46,34 @@ def _setup_seats(lab: Lab, count: int) -> None:
 # -- the steps of a sale --------------------------------------------------------------------------
 
 
-def make_pdf(me: Any) -> None:
+def make_pdf(me: Me) -> None:
     """Render the seating plan, which does not depend on the chosen seat."""
     me.work(1)
 
 
-def ask_customer(me: Any) -> None:
+def ask_customer(me: Me) -> None:
     """Wait for the customer to choose the ticket options."""
     me.work(20)
 
 
-def pay(me: Any) -> None:
+def pay(me: Me) -> None:
     """Wait for the bank to confirm the payment."""
     me.work(2)
 
 
-def free_seat(me: Any) -> Any:
+def free_seat(me: Me) -> Any:
     """Return the ID of the first free seat, or None."""
     return me.shared.seats.execute("SELECT min(id) FROM seat WHERE state = 'free'").value
 
 
-def sell(me: Any, seat: int) -> str:
+def sell(me: Me, seat: int) -> str:
     """Mark the seat as sold, whatever its current state."""
     me.shared.seats.execute("UPDATE seat SET state = ? WHERE id = ?", f"sold to {me.name}", seat)
     return f"seat {seat}"
 
 
 @contextlib.contextmanager
-def concert_lock(me: Any) -> Iterator[None]:
+def concert_lock(me: Me) -> Iterator[None]:
     """Hold the concert's lock. If it is busy, block until the holder signals its release."""
     lock = CompareAndDelete(me.redis, "lock", ttl_ms=LEASE_MS, token=me.token)
     while not isinstance(acquisition := lock.acquire(), Acquired):
@@ -86,7 +87,7 @@ def concert_lock(me: Any) -> Iterator[None]:
 # -- claim, work, confirm --------------------------------------------------------------------------
 
 
-def claim(me: Any) -> Any:
+def claim(me: Me) -> Any:
     """Claim a free seat atomically, and return its ID or None.
 
     The outer `state = 'free'` matters on PostgreSQL: after waiting for a row lock, it rechecks the
@@ -99,7 +100,7 @@ def claim(me: Any) -> Any:
     ).value
 
 
-def confirm(me: Any, seat: int) -> str:
+def confirm(me: Me, seat: int) -> str:
     """Mark the seat as sold only if this worker still has the claim."""
     sold = me.shared.seats.execute(
         "UPDATE seat SET state = ? WHERE id = ? AND state = ?",
@@ -116,7 +117,7 @@ def confirm(me: Any, seat: int) -> str:
 def reserving_buyer(finish: Any) -> Worker:
     """Build a buyer that claims a seat, pays, and calls `finish(me, seat)`."""
 
-    def buyer(me: Any) -> str:
+    def buyer(me: Me) -> str:
         seat = claim(me)
         if seat is None:
             return "sold out"
@@ -129,11 +130,11 @@ def reserving_buyer(finish: Any) -> Worker:
 def with_a_nightly_job(buyer: Worker) -> dict[str, Worker]:
     """Run `buyer` now as A and after ten minutes as B, when cleanup job N frees all claims."""
 
-    def late_buyer(me: Any) -> Any:
+    def late_buyer(me: Me) -> Any:
         me.sleep(600)
         return buyer(me)
 
-    def free_claims(me: Any) -> None:
+    def free_claims(me: Me) -> None:
         me.sleep(600)
         me.shared.seats.execute("UPDATE seat SET state = 'free' WHERE state LIKE '% pays'")
 
@@ -168,20 +169,17 @@ def describe_throughput(buyer: Worker) -> str:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "sold-without-its-claim",
         "F08",
         "a claim is reassigned during a slow payment, and the seat is sold twice",
+        title="Seat sold after its claim was reassigned",
         buggy=with_a_nightly_job(reserving_buyer(sell)),
         fixed=with_a_nightly_job(reserving_buyer(confirm)),
         setup=last_seat,
         workers="ABN",
         check=sold_once,
         danger=late_write,
-        counterexample="t A N B t B A",
-        violation_counts=(5, 16),
-        coverage_counts=(9, 16),
-        mutants={"without checking the claim": with_a_nightly_job(reserving_buyer(sell))},
     ),
 )

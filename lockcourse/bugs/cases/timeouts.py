@@ -16,6 +16,7 @@ import redis
 
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.redis_py import locked
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     lock_is_released,
     no_false_alarm,
@@ -32,7 +33,7 @@ from locklab.engine.invariants.builtin import (
     no_self_deadlock,
 )
 from locklab.engine.model import schedule
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.search.state_space import Transition
 from locklab.locks import (
     Acquired,
@@ -58,7 +59,7 @@ TimeoutHandler = Callable[[TokenAwareAcquire, Unknown], Acquisition]
 def acquiring_worker(on_timeout: TimeoutHandler) -> Worker:
     """Build a worker that lets `on_timeout` decide the result of a timed-out acquisition."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = TokenAwareAcquire(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)
         acquisition = lock.acquire()
         if isinstance(acquisition, Unknown):
@@ -99,7 +100,7 @@ def redis_py_worker(*, own_token: bool) -> Worker:
     `own_token`, where the worker supplies the token itself.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = me.redis.lock(KEY, timeout=TTL_MS / 1000, blocking=False)
         token = me.token()
         try:
@@ -152,7 +153,7 @@ plain_set_nx_with_retries = lock_worker(
 )
 
 
-def release_with_client_retries(me: Any) -> str:
+def release_with_client_retries(me: Me) -> str:
     """Use redis-py's lock and retrying client, and report `LockNotOwnedError` as a lost lease."""
     lock = me.client().lock(KEY, timeout=LONG_TTL_MS / 1000, blocking=False)
     if not lock.acquire(token=me.token()):
@@ -176,7 +177,7 @@ def release_retry_worker(
     the worker's knowledge.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         client = me.client() if client_retries else me.redis
         lock = CompareAndDelete(client, KEY, ttl_ms=LONG_TTL_MS, token=me.token)
         acquisition = lock.acquire()
@@ -197,7 +198,7 @@ def release_retry_worker(
 def visit_counter(count: Callable[[Any, str], Any]) -> Worker:
     """Build a worker that calls `count(client, visit_id)` with a client that retries on timeout."""
 
-    def visit(me: Any) -> str:
+    def visit(me: Me) -> str:
         count(me.client(), me.token())
         return "counted"
 
@@ -233,7 +234,7 @@ def heartbeat_worker(still_owner: Callable[[Any, str], bool]) -> Worker:
     If the renewal is rejected, `still_owner(client, new_value)` decides whether the lease is held.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         old_value, new_value = f"{token} beat 1", f"{token} beat 2"
         if not me.redis.set(KEY, old_value, nx=True, px=TTL_MS):
@@ -267,7 +268,7 @@ def renewing_worker(*, assumes_renewed: bool = False, checks_clock: bool = True)
     `checks_clock`, it checks the remaining lease time at the end.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = OwnerCheckedRenewal(me.redis, KEY, ttl_ms=TTL_MS, token=me.token)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
@@ -298,7 +299,7 @@ def no_ttl_worker(*, keeps_token: bool, tries: int = 2) -> Worker:
     this problem up to version 8.1.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         if not me.redis.set(KEY, token, nx=True):
             return "busy"
@@ -322,7 +323,7 @@ def no_ttl_worker(*, keeps_token: bool, tries: int = 2) -> Worker:
 def canceller_and_waiter(ttl_ms: int | None) -> dict[str, Worker]:
     """Build A, which releases after its acquisition times out, and B, which tries three times."""
 
-    def canceller(me: Any) -> str:
+    def canceller(me: Me) -> str:
         token = me.token()
         try:
             acquired = me.redis.set(KEY, token, nx=True, px=ttl_ms)
@@ -335,7 +336,7 @@ def canceller_and_waiter(ttl_ms: int | None) -> dict[str, Worker]:
             release(me, token)
         return "done" if acquired else "busy"
 
-    def waiter(me: Any) -> str:
+    def waiter(me: Me) -> str:
         token = me.token()
         for attempt in range(3):
             if attempt:
@@ -359,83 +360,68 @@ def waiter_acquires_lock(lab: Lab) -> str | None:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "silence-taken-for-no",
         "F14",
         'a timeout is treated as "busy", but the request succeeded and leaves an orphaned lock',
+        title="Acquire timeout treated as a busy lock",
         buggy=acquiring_worker(assume_busy),
         fixed=acquiring_worker(retry_with_same_token),
         faults="?",
         pauses=0,
         check=lock_is_released,
         danger=on_timeout_while_locked("the lock was acquired but the reply was lost", "SET"),
-        counterexample="A? B",
-        violation_counts=(2, 8),
-        coverage_counts=(6, 10),
-        mutants={
-            "without a retry": acquiring_worker(assume_busy),
-            "a new token for the retry": acquiring_worker(retry_with_new_token),
-        },
+        mutants={"a new token for the retry": acquiring_worker(retry_with_new_token)},
     ),
     Case(
         "silence-taken-for-yes",
         "F14",
         "a timeout is treated as success, but the request was lost, so two workers enter",
+        title="Acquire timeout treated as success",
         buggy=acquiring_worker(assume_acquired),
         fixed=acquiring_worker(retry_with_same_token),
         faults="~",
         pauses=0,
         check=mutual_exclusion,
         danger=on_timeout("an acquire request was lost", "SET"),
-        counterexample="A B~",
-        violation_counts=(8, 12),
-        coverage_counts=(6, 10),
-        mutants={"without a retry": acquiring_worker(assume_acquired)},
     ),
     Case(
         "object-without-its-token",
         "F14",
         "redis-py's acquire() times out, and the lock object has no token to release the lock with",
+        title="No token to release with after a timeout",
         buggy=redis_py_worker(own_token=False),
         fixed=redis_py_worker(own_token=True),
         faults="?",
         pauses=0,
         check=lock_is_released,
         danger=on_timeout_while_locked("the lock was acquired but the reply was lost", "SET"),
-        counterexample="A? B",
-        violation_counts=(2, 8),
-        coverage_counts=(6, 10),
-        mutants={"without a caller-supplied token": redis_py_worker(own_token=False)},
     ),
     Case(
         "client-meets-its-own-lock",
         "F15",
         "the client automatically retries SET NX and is blocked by its own lock",
+        title="Automatic retry of SET NX finds its own lock",
         buggy=redis_py_with_retries,
         fixed=token_aware_with_retries,
         faults="?",
         pauses=0,
         check=no_self_deadlock.on(KEY),
         danger=sent_twice,
-        counterexample="A? B t t A",
-        violation_counts=(4, 28),
-        coverage_counts=(16, 28),
         mutants={"without GET": plain_set_nx_with_retries},
     ),
     Case(
         "client-releases-twice",
         "F15",
         "the client automatically retries a successful release, which causes a false alarm",
+        title="Automatic retry of a release raises a false alarm",
         buggy=release_with_client_retries,
         fixed=release_retry_worker(),
         faults="?",
         pauses=0,
         check=no_false_alarm,
         danger=sent_twice,
-        counterexample="A A B A? t t A",
-        violation_counts=(8, 28),
-        coverage_counts=(14, 34),
         mutants={
             "the client retries automatically": release_retry_worker(client_retries=True),
             "raises an alarm after a retry": release_retry_worker(alarm_after_retry=True),
@@ -445,76 +431,62 @@ CASES = (
         "client-counts-twice",
         "F15",
         "the client automatically retries INCR, so one visit is counted twice",
+        title="Automatic retry of INCR counts twice",
         buggy=count_with_incr,
         fixed=count_with_sadd,
         faults="?",
         pauses=0,
         check=each_visit_counted_once,
         danger=sent_twice,
-        counterexample="A B? t t B",
-        violation_counts=(4, 6),
-        coverage_counts=(4, 6),
-        mutants={"without a visit ID": count_with_incr},
     ),
     Case(
         "renewal-meets-its-own-value",
         "F16",
         "a retried renewal finds the value that its first attempt wrote, and reports a lost lease",
+        title="Retried renewal mistaken for a lost lease",
         buggy=treat_rejection_as_loss,
         fixed=verify_lock_value,
         faults="?",
         check=[no_false_alarm, trusted_lease_is_held],
         danger=on_timeout_while_locked("a renewal was executed but its reply was lost", "EVAL"),
-        counterexample="A A? A",
-        violation_counts=(26, 162),
-        coverage_counts=(152, 322),
-        mutants={
-            "without reading back": treat_rejection_as_loss,
-            "without checking the owner": verify_lock_exists,
-        },
+        mutants={"without checking the owner": verify_lock_exists},
     ),
     Case(
         "silence-taken-for-a-renewal",
         "F16",
         "a timed-out renewal is treated as success, so the holder relies on an expired lease",
+        title="Renewal timeout treated as success",
         buggy=renewing_worker(assumes_renewed=True),
         fixed=renewing_worker(),
         faults="~",
         check=trusted_lease_is_held,
         danger=on_timeout("a renewal or release request was lost", "EVAL"),
-        counterexample="A t A~ B t t",
-        violation_counts=(12, 66),
-        coverage_counts=(40, 78),
         mutants={"without checking the clock": renewing_worker(checks_clock=False)},
     ),
     Case(
         "release-forgets-its-token",
         "F16",
         "the token is discarded before the release is confirmed, and the lock has no TTL",
+        title="Unconfirmed release of a lock without a TTL",
         buggy=no_ttl_worker(keeps_token=False),
         fixed=no_ttl_worker(keeps_token=True),
         faults="~",
         pauses=0,
         check=freed_after_crash.on(KEY),
         danger=on_timeout_while_locked("a release request was lost", "EVAL"),
-        counterexample="A A~",
-        violation_counts=(6, 16),
-        coverage_counts=(8, 18),
         mutants={"without a retry": no_ttl_worker(keeps_token=True, tries=1)},
     ),
     Case(
         "ghost-without-an-end",
         "F17",
         "a delayed request arrives after its cancellation and sets a lock that never expires",
+        title="Delayed acquire leaves a permanent lock",
         buggy=canceller_and_waiter(None),
         fixed=canceller_and_waiter(TTL_MS),
         faults="~^",
         pauses=0,
         check=waiter_acquires_lock,
         danger=on_delayed_request("a delayed request acquired the lock", b"OK"),
-        counterexample="A~ A A^ B t B t B",
-        violation_counts=(1, 113),
-        coverage_counts=(11, 113),
         mutants={"a lease longer than the wait": canceller_and_waiter(1000)},
     ),
 )

@@ -13,6 +13,7 @@ from typing import Any
 
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.acquiring import balance_matches_withdrawals, setup_bank
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import (
     event_occurred,
     late_write,
@@ -23,14 +24,14 @@ from lockcourse.bugs.rules import (
 )
 from lockcourse.bugs.workers import Worker, lease_lock
 from locklab.engine.invariants.builtin import Danger, no_stale_write, one_effect_per_key
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.search.state_space import Transition
 from locklab.locks import Acquired
 from locklab.stores import sqlite
 
 
 def execute_with_retry(
-    me: Any, sql: str, *values: Any, tries: int = 3, every_s: float = 0.01, on: str = "bank"
+    me: Me, sql: str, *values: Any, tries: int = 3, every_s: float = 0.01, on: str = "bank"
 ) -> Any:
     """Execute a statement, retrying while the database is locked.
 
@@ -54,7 +55,7 @@ def with_transaction_retry(
 ) -> Worker:
     """Wrap `work` in a transaction on the database named `on`, with up to `tries` attempts."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         """Run the work in a transaction, and retry all of it after a conflict."""
         store = getattr(me.shared, on)
         for _ in range(tries):
@@ -85,7 +86,7 @@ def locked_withdrawal(*, commits: str) -> Worker:
     UPDATE, as it does with Python's sqlite3 module.
     """
 
-    def withdraw(me: Any) -> str:
+    def withdraw(me: Me) -> str:
         lock, bank = lease_lock(me), me.shared.bank
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
@@ -113,7 +114,7 @@ def read_then_write_worker(begin: str, *, tries: int = 1) -> Worker:
     SELECT, because waiting there would deadlock. Setting `tries` above 1 retries the UPDATE anyway.
     """
 
-    def withdraw(me: Any) -> str:
+    def withdraw(me: Me) -> str:
         execute_with_retry(me, begin)
         balance = me.shared.bank.execute("SELECT balance FROM account WHERE id = 1").value
         execute_with_retry(
@@ -125,7 +126,7 @@ def read_then_write_worker(begin: str, *, tries: int = 1) -> Worker:
     return withdraw
 
 
-def without_a_transaction(me: Any) -> str:
+def without_a_transaction(me: Me) -> str:
     """Withdraw with an unprotected read-modify-write."""
     balance = me.shared.bank.execute("SELECT balance FROM account WHERE id = 1").value
     execute_with_retry(me, "UPDATE account SET balance = ? WHERE id = 1", balance - 30)
@@ -155,7 +156,7 @@ DEBIT = "UPDATE account SET balance = balance - 60 WHERE id = 1"
 CREDIT = "UPDATE account SET balance = balance + 60 WHERE id = 2"
 
 
-def check_before_transaction(me: Any) -> str:
+def check_before_transaction(me: Me) -> str:
     """Transfer atomically, but check the balance before the transaction begins."""
     if me.shared.bank.execute("SELECT balance FROM account WHERE id = 1").value < 60:
         return "refused"
@@ -169,7 +170,7 @@ def check_before_transaction(me: Any) -> str:
 def transfer_worker(*, transaction: bool = True, guard: str = " AND balance >= 60") -> Worker:
     """Build a transfer of 60, with `guard` appended to the WHERE clause of the debit."""
 
-    def transfer(me: Any) -> str:
+    def transfer(me: Me) -> str:
         if transaction:
             execute_with_retry(me, "BEGIN IMMEDIATE")
         debited = execute_with_retry(me, DEBIT + guard).rowcount
@@ -196,7 +197,7 @@ def setup_job(lab: Lab) -> None:
 NEXT_JOB = "SELECT id FROM job WHERE worker IS NULL ORDER BY id LIMIT 1"
 
 
-def run_job(me: Any, job: int | None) -> str:
+def run_job(me: Me, job: int | None) -> str:
     """Emit the event that stands for running `job`, unless it is None."""
     if job is None:
         return "nothing to do"
@@ -204,7 +205,7 @@ def run_job(me: Any, job: int | None) -> str:
     return "done"
 
 
-def select_then_claim(me: Any) -> str:
+def select_then_claim(me: Me) -> str:
     """Select a job in one transaction and claim it in another."""
     execute_with_retry(me, "BEGIN IMMEDIATE")
     job = me.shared.bank.execute(NEXT_JOB).value
@@ -214,7 +215,7 @@ def select_then_claim(me: Any) -> str:
     return run_job(me, job)
 
 
-def claim_atomically(me: Any) -> str:
+def claim_atomically(me: Me) -> str:
     """Select and claim a job in one statement."""
     return run_job(
         me,
@@ -224,7 +225,7 @@ def claim_atomically(me: Any) -> str:
     )
 
 
-def claim_unconditionally(me: Any) -> str:
+def claim_unconditionally(me: Me) -> str:
     return run_job(
         me,
         me.shared.bank.execute(
@@ -268,7 +269,7 @@ def report_writer(*, lease_ms: int = LEASE_MS, compares: bool = True) -> Worker:
     # "? > 0" is always true. It only keeps the number of parameters the same.
     guard = " AND number = ?" if compares else " AND ? > 0"
 
-    def report(me: Any) -> str:
+    def report(me: Me) -> str:
         for attempt in range(2):
             if attempt:
                 me.sleep((LEASE_MS + 1) / 1000)
@@ -300,26 +301,25 @@ no_job_available = on_reply("a second worker found no job to claim", "UPDATE", r
 claim_taken_over = Danger("an expired claim was taken over", _is_takeover)
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "commit-after-the-release",
         "F27",
         "the lock is released before COMMIT, so the next holder reads stale data",
+        title="Stale read after a release before COMMIT",
         buggy=locked_withdrawal(commits="after the release"),
         fixed=locked_withdrawal(commits="before the release"),
         setup=setup_bank,
         pauses=0,
         check=balance_matches_withdrawals,
         danger=lock_contended,
-        counterexample="A A A A A B B A B B B B",
-        violation_counts=(4, 18),
-        coverage_counts=(10, 12),
         mutants={"without a lock": without_a_transaction},
     ),
     Case(
         "decided-before-begin",
         "F28",
         "the transfer is atomic, but the balance was checked before the transaction began",
+        title="Balance checked before the transaction",
         buggy=check_before_transaction,
         fixed=transfer_worker(),
         setup=setup_two_accounts,
@@ -327,9 +327,6 @@ CASES = (
         faults="!",
         check=total_is_conserved,
         danger=insufficient_funds,
-        counterexample="A B B B B B A A A A",
-        violation_counts=(34, 356),
-        coverage_counts=(16, 76),
         mutants={
             "without a transaction": transfer_worker(transaction=False),
             "without the condition": transfer_worker(guard=""),
@@ -339,15 +336,13 @@ CASES = (
         "read-then-upgrade",
         "F34",
         'SQLite fails at once with "database is locked" if a read transaction cannot start writing',
+        title="SQLite read transaction fails to start writing",
         buggy=read_then_write_worker("BEGIN"),
         fixed=read_then_write_worker("BEGIN IMMEDIATE"),
         setup=setup_bank,
         pauses=0,
         check=[no_worker_raises, balance_matches_withdrawals],
         danger=database_was_locked,
-        counterexample="A A A B B B A",
-        violation_counts=(40, 50),
-        coverage_counts=(6, 8),
         mutants={
             # Released notebooks look up this mutant by name.
             "the statement again, and not the transaction": read_then_write_worker(
@@ -360,21 +355,20 @@ CASES = (
         "chosen-then-started",
         "F35",
         "a job is selected in one transaction and claimed in another, so two workers run it",
+        title="Job selected and claimed in separate transactions",
         buggy=select_then_claim,
         fixed=claim_atomically,
         setup=setup_job,
         pauses=0,
         check=one_effect_per_key,
         danger=no_job_available,
-        counterexample="A A A B B B B A",
-        violation_counts=(8, 14),
-        coverage_counts=(2, 2),
         mutants={"claims a job that is already claimed": claim_unconditionally},
     ),
     Case(
         "claimed-for-ever",
         "F35",
         "a worker crashes after claiming a job, and the claim never expires",
+        title="Job claim without an expiry",
         buggy=report_writer(lease_ms=NO_EXPIRY_MS),
         fixed=report_writer(),
         setup=setup_report,
@@ -382,23 +376,16 @@ CASES = (
         faults="!",
         check=report_is_written,
         danger=claim_taken_over,
-        counterexample="A A! B t B",
-        violation_counts=(4, 24),
-        coverage_counts=(4, 24),
-        mutants={"without an expiry": report_writer(lease_ms=NO_EXPIRY_MS)},
     ),
     Case(
         "claim-not-compared",
         "F08",
         "an expired claim is taken over, but its original holder still writes the result",
+        title="Result written under an expired claim",
         buggy=report_writer(compares=False),
         fixed=report_writer(),
         setup=setup_report,
         check=no_stale_write,
         danger=late_write,
-        counterexample="A B t B B A",
-        violation_counts=(4, 26),
-        coverage_counts=(8, 26),
-        mutants={"without the fencing token": report_writer(compares=False)},
     ),
 )

@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import late_release, lock_contended
 from lockcourse.bugs.workers import (
     KEY,
@@ -19,6 +20,7 @@ from lockcourse.bugs.workers import (
     without_owner_check,
 )
 from locklab.engine.invariants.builtin import mutual_exclusion, only_the_owner_releases
+from locklab.engine.runtime.handles import Me
 from locklab.locks import Acquired, CompareAndDelete
 
 LEASE_S, WORK_S = 10, 5
@@ -27,7 +29,7 @@ LEASE_S, WORK_S = 10, 5
 def five_second_worker(lease_ms: int, *, nx: bool = True) -> Worker:
     """Build a worker that works for five seconds under a lease of `lease_ms`."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         token = me.token()
         if not me.redis.set(KEY, token, nx=nx, px=lease_ms):
             return "busy"
@@ -39,7 +41,7 @@ def five_second_worker(lease_ms: int, *, nx: bool = True) -> Worker:
     return worker
 
 
-def work_with_explicit_unit(me: Any) -> str:
+def work_with_explicit_unit(me: Me) -> str:
     """Work for five seconds under a lock whose `ttl_ms` parameter names its unit."""
     lock = CompareAndDelete(me.redis, KEY, ttl_ms=LEASE_S * 1000, token=me.token)
     acquisition = lock.acquire()
@@ -68,7 +70,7 @@ def scheduled_job(*, at_least_s: int, at_most_s: int, ttl_from: str = "at most")
     """
     lease_s = at_most_s if ttl_from == "at most" else at_least_s
 
-    def job(me: Any) -> str:
+    def job(me: Me) -> str:
         token = me.token()
         if not me.redis.set(KEY, token, nx=True, px=lease_s * 1000):
             return "busy"
@@ -88,7 +90,7 @@ def scheduled_job(*, at_least_s: int, at_most_s: int, ttl_from: str = "at most")
 def redis_py_worker(**options: Any) -> Worker:
     """Build a worker with redis-py's lock: `timeout` is the TTL, `blocking_timeout` the wait."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = me.redis.lock(KEY, **options)
         if not lock.acquire():
             return "gave up"
@@ -107,7 +109,7 @@ def deadline_guarded_worker(*, clock_scale: int) -> Worker:
     The deadline is in milliseconds and the clock in seconds, so `clock_scale` should be 1000.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         deadline_ms = me.now() * 1000 + TTL_MS
         if not me.redis.set(KEY, me.token(), nx=True, px=TTL_MS):
             return "busy"
@@ -121,60 +123,49 @@ def deadline_guarded_worker(*, clock_scale: int) -> Worker:
 
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "seconds-for-milliseconds",
         "F47",
         "a TTL of 10 seconds is passed as PX 10, which means 10 milliseconds",
+        title="TTL in seconds passed as milliseconds",
         buggy=five_second_worker(LEASE_S),
         fixed=work_with_explicit_unit,
         check=mutual_exclusion,
         danger=lock_contended,
-        counterexample="A t B",
-        violation_counts=(2, 4),
-        coverage_counts=(8, 14),
-        mutants={
-            "without NX": five_second_worker(LEASE_S * 1000, nx=False),
-            "TTL in seconds": five_second_worker(LEASE_S),
-        },
+        mutants={"without NX": five_second_worker(LEASE_S * 1000, nx=False)},
     ),
     Case(
         "at-least-for-at-most",
         "F47",
         "the minimum hold time of 45 s is used as the TTL of a job that takes 300 s",
+        title="Minimum hold time used as the TTL",
         buggy=scheduled_job(at_least_s=45, at_most_s=600, ttl_from="at least"),
         fixed=scheduled_job(at_least_s=45, at_most_s=600),
         check=mutual_exclusion,
         danger=lock_contended,
-        counterexample="A t B",
-        violation_counts=(2, 4),
-        coverage_counts=(6, 8),
         mutants={"maximum shorter than the job": scheduled_job(at_least_s=45, at_most_s=60)},
     ),
     Case(
         "wait-for-lease",
         "F47",
         "timeout=0.1 is meant to limit the wait, but in redis-py it sets the TTL",
+        title="Wait timeout confused with the TTL",
         buggy=redis_py_worker(timeout=0.1),
         fixed=redis_py_worker(timeout=10, blocking_timeout=0.1),
         check=mutual_exclusion,
         danger=lock_contended,
-        counterexample="A t B",
-        violation_counts=(8, 12),
-        coverage_counts=(22, 30),
         mutants={"TTL and wait timeout swapped": redis_py_worker(timeout=0.1, blocking_timeout=10)},
     ),
     Case(
         "guard-in-the-wrong-unit",
         "F47",
         "a deadline in milliseconds is compared with a clock in seconds",
+        title="Deadline and clock in different units",
         buggy=deadline_guarded_worker(clock_scale=1),
         fixed=correct_worker,
         check=only_the_owner_releases.on(KEY),
         danger=late_release,
-        counterexample="A A t B A",
-        violation_counts=(32, 84),
-        coverage_counts=(78, 84),
         mutants={
             "a local guard in the right unit": deadline_guarded_worker(clock_scale=1000),
             "without the owner check": without_owner_check,

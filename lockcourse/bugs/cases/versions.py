@@ -5,20 +5,19 @@ The cases run on SQLite. Those in which two workers edit a page share their setu
 
 from __future__ import annotations
 
-from typing import Any
-
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases.database import editor, no_edit_is_lost, setup_page, version_conflict
 from lockcourse.bugs.cases.transactions import execute_with_retry, with_transaction_retry
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import event_occurred
 from lockcourse.bugs.workers import Worker
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import sqlite
 
 # -- F33: choosing a version, and retrying after a conflict ---------------------------------------
 
 
-def edit_with_timestamp_version(me: Any) -> str:
+def edit_with_timestamp_version(me: Me) -> str:
     """Use a timestamp in whole seconds as the version, so that two edits can share a version."""
     db = me.shared.db
     old_text, version = db.execute("SELECT text, version FROM page WHERE id = 1").rows[0]
@@ -34,7 +33,7 @@ def edit_with_timestamp_version(me: Any) -> str:
 def retrying_editor(*, rereads: bool, tries: int = 2) -> Worker:
     """Build an editor that makes up to `tries` attempts, and reloads the page only if `rereads`."""
 
-    def edit(me: Any) -> str:
+    def edit(me: Me) -> str:
         db = me.shared.db
         for attempt in range(tries):
             if rereads or not attempt:
@@ -81,7 +80,7 @@ COUNT_ON_CALL = "SELECT sum(on_call) FROM doctor"
 LEAVE = "UPDATE doctor SET on_call = 0, version = version + 1 WHERE id = ?"
 
 
-def count_then_leave(me: Any) -> str:
+def count_then_leave(me: Me) -> str:
     if me.shared.bank.execute(COUNT_ON_CALL).value < 2:
         return "stays"
     me.shared.bank.execute(LEAVE, me.name)
@@ -93,7 +92,7 @@ def count_then_leave(me: Any) -> str:
 leave_in_transaction = with_transaction_retry(count_then_leave)
 
 
-def compare_own_row(me: Any) -> str:
+def compare_own_row(me: Me) -> str:
     """Check only the version of the doctor's own row, which misses a change to the other row."""
     own_version = "SELECT version FROM doctor WHERE id = ?"
     version, on_call = me.shared.bank.execute(
@@ -105,7 +104,7 @@ def compare_own_row(me: Any) -> str:
     return "leaves" if affected else "conflict"
 
 
-def compare_ward_version(me: Any) -> str:
+def compare_ward_version(me: Me) -> str:
     """Check and increment one version for the whole ward, so that any two changes conflict."""
     query = f"SELECT version, ({COUNT_ON_CALL}) FROM ward"
     version, on_call = me.shared.bank.execute(query).rows[0]
@@ -124,65 +123,57 @@ def compare_ward_version(me: Any) -> str:
 transaction_retried = event_occurred("a transaction was retried after a conflict", "again")
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "version-is-a-second",
         "F33",
         "the version is a timestamp in seconds, so two edits in one second do not conflict",
+        title="Timestamp as the version",
         buggy=edit_with_timestamp_version,
         fixed=editor(),
         setup=setup_page,
         pauses=0,
         check=no_edit_is_lost,
         danger=version_conflict,
-        counterexample="A B B A",
-        violation_counts=(4, 6),
-        coverage_counts=(4, 6),
         mutants={"without the version check": editor(checks_version=False)},
     ),
     Case(
         "old-version-again",
         "F33",
         "a rejected write is retried with the same outdated version",
+        title="Retry with an outdated version",
         buggy=retrying_editor(rereads=False),
         fixed=retrying_editor(rereads=True),
         setup=setup_page,
         pauses=0,
         check=all_edits_saved,
         danger=version_conflict,
-        counterexample="A B B A A",
-        violation_counts=(4, 6),
-        coverage_counts=(4, 6),
         mutants={"without a retry": retrying_editor(rereads=True, tries=1)},
     ),
     Case(
         "version-for-each-row",
         "F33",
         "each worker checks only its own row's version, but the invariant spans both rows",
+        title="Write skew despite row versions",
         buggy=compare_own_row,
         fixed=compare_ward_version,
         setup=setup_ward,
         pauses=0,
         check=doctor_stays_on_call,
         danger=version_conflict,
-        counterexample="A B B A",
-        violation_counts=(4, 6),
-        coverage_counts=(34, 36),
         mutants={"without a version": count_then_leave},
     ),
     Case(
         "count-then-leave",
         "F28",
         "two doctors each see that the other is on call, and both go off call",
+        title="Check-then-act on a row count",
         buggy=count_then_leave,
         fixed=leave_in_transaction,
         setup=setup_ward,
         pauses=0,
         check=doctor_stays_on_call,
         danger=transaction_retried,
-        counterexample="A B B A",
-        violation_counts=(4, 6),
-        coverage_counts=(180, 190),
         mutants={"a separate version for each row": compare_own_row},
     ),
 )

@@ -14,23 +14,24 @@ from typing import Any
 import redis
 
 from lockcourse.bugs.case import Case
+from lockcourse.bugs.results import with_results
 from lockcourse.bugs.rules import crashed_holding, late_release, lock_contended, reported_events
 from lockcourse.bugs.workers import KEY, TTL_MS, Worker, lease_lock, lock_worker
 from locklab.engine.invariants.builtin import Danger, Invariant, every_waiter_ends
 from locklab.engine.model import resp, schedule
 from locklab.engine.model.commands import CRASHED
 from locklab.engine.model.transitions import Transition, found_lock_held
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import Acquired, Acquisition, Busy, NotOwner
 from locklab.locks.retries import tries
 
 # -- F18: counting contention and errors separately -----------------------------------------------
 
 
-def metered_worker(acquire: Callable[[Any], str]) -> Worker:
+def metered_worker(acquire: Callable[[Me], str]) -> Worker:
     """Build a worker that records the result of `acquire(me)` as a metric, in a "counted" event."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         result = acquire(me)
         me.event("counted", result=result)
         if result == "acquired":
@@ -41,14 +42,14 @@ def metered_worker(acquire: Callable[[Any], str]) -> Worker:
     return worker
 
 
-def distinguish_busy_from_error(me: Any) -> str:
+def distinguish_busy_from_error(me: Me) -> str:
     result: Acquisition = lease_lock(me).acquire()
     if isinstance(result, Acquired):
         return "acquired"
     return "busy" if isinstance(result, Busy) else "error"
 
 
-def treat_error_as_busy(me: Any) -> str:
+def treat_error_as_busy(me: Me) -> str:
     try:
         acquired = me.redis.set(KEY, me.token(), nx=True, px=TTL_MS)
     except redis.RedisError:
@@ -56,7 +57,7 @@ def treat_error_as_busy(me: Any) -> str:
     return "acquired" if acquired else "busy"
 
 
-def treat_busy_as_error(me: Any) -> str:
+def treat_busy_as_error(me: Me) -> str:
     try:
         if not me.redis.set(KEY, me.token(), nx=True, px=TTL_MS):
             raise RuntimeError("could not get the lock")
@@ -68,7 +69,7 @@ def treat_busy_as_error(me: Any) -> str:
 def release_metered_worker(*, checks_release: bool) -> Worker:
     """Build a worker that records "done", or "lost" if `checks_release` and the release fails."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = lease_lock(me)
         acquisition = lock.acquire()
         if not isinstance(acquisition, Acquired):
@@ -122,7 +123,7 @@ error_counted = Danger(
 def signalled_worker(wait_s: float) -> Worker:
     """Build a worker that waits up to `wait_s` for the holder's release signal. 0 means forever."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = lease_lock(me)
         acquisition = lock.acquire()
         if isinstance(acquisition, Busy):
@@ -142,7 +143,7 @@ def signalled_worker(wait_s: float) -> Worker:
 def retrying_worker(retry_policy: Callable[[], Iterator[int]]) -> Worker:
     """Build a worker that tries once for each attempt number that `retry_policy()` yields."""
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = lease_lock(me)
         for attempt in retry_policy():
             me.event("attempt", is_retry=attempt > 1)
@@ -205,7 +206,7 @@ long_job = lock_worker(lease_lock, lambda me: me.work(0.08))
 def short_wait_job(*, requeues: bool) -> Worker:
     """Build a job that tries three times in 60 ms, and is then dropped unless it `requeues`."""
 
-    def run(me: Any) -> str:
+    def run(me: Me) -> str:
         lock = lease_lock(me)
         for _ in range(3):
             acquisition = lock.acquire()
@@ -235,7 +236,7 @@ def limited_attempts_job(*, busy_is_failure: bool) -> Worker:
     With `busy_is_failure`, finding the lock busy counts as a failure.
     """
 
-    def run(me: Any) -> str:
+    def run(me: Me) -> str:
         lock, failures, deadline = lease_lock(me), 0, me.now() + 0.2
         while failures < 3 and me.now() < deadline:
             acquisition = lock.acquire()
@@ -268,7 +269,7 @@ def wait_list_worker(sleeps: str, *, work_s: float = 0) -> Worker:
     the sleep to the lock's remaining TTL. In the first two modes, it sleeps for up to one second.
     """
 
-    def sleep(me: Any) -> None:
+    def sleep(me: Me) -> None:
         me.redis.rpush("waiters", me.name)
         remaining_ms = 0 if sleeps == "at once" else me.redis.pttl(KEY)
         if remaining_ms < 0:  # The key no longer exists, so the lock is free.
@@ -278,7 +279,7 @@ def wait_list_worker(sleeps: str, *, work_s: float = 0) -> Worker:
         me.redis.blpop(f"wake {me.name}", timeout=timeout_ms / 1000)
         me.event("awake")
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         lock = lease_lock(me)
         acquisition = lock.acquire()
         if isinstance(acquisition, Busy):
@@ -296,7 +297,7 @@ def wait_list_worker(sleeps: str, *, work_s: float = 0) -> Worker:
     return worker
 
 
-def abandon_wait(me: Any) -> str:
+def abandon_wait(me: Me) -> str:
     """Join the wait list, and give up after 20 ms without leaving the list."""
     me.redis.rpush("waiters", me.name)
     me.redis.blpop(f"wake {me.name}", timeout=0.02)
@@ -345,7 +346,7 @@ def fair_lock_worker(*, skips_expired: bool) -> Worker:
     waiters remove a head entry whose ticket has expired.
     """
 
-    def worker(me: Any) -> str:
+    def worker(me: Me) -> str:
         me.redis.set(f"ticket {me.name}", "here", px=TTL_MS)
         me.redis.rpush("queue", me.name)
         for _ in range(4):
@@ -380,180 +381,142 @@ crashed_in_queue = Danger(
 )
 
 # `Case` documents the fields, and docs/schedules.md the notation of schedules and faults.
-CASES = (
+CASES = with_results(
     Case(
         "outage-counted-as-busy",
         "F18",
         "a timeout is counted as a busy lock, so an outage looks like contention",
+        title="Outage counted as contention",
         buggy=metered_worker(treat_error_as_busy),
         fixed=metered_worker(distinguish_busy_from_error),
         faults="~",
         pauses=0,
         check=metrics_are_accurate,
         danger=error_counted,
-        counterexample="A~",
-        violation_counts=(4, 6),
-        coverage_counts=(4, 6),
-        mutants={"one result for busy and error": metered_worker(treat_error_as_busy)},
     ),
     Case(
         "busy-counted-as-error",
         "F18",
         "a busy lock is counted as an error, so normal contention triggers alerts",
+        title="Contention counted as an error",
         buggy=metered_worker(treat_busy_as_error),
         fixed=metered_worker(distinguish_busy_from_error),
         pauses=0,
         check=metrics_are_accurate,
         danger=lock_contended,
-        counterexample="A B",
-        violation_counts=(2, 2),
-        coverage_counts=(2, 2),
-        mutants={"one result for busy and error": metered_worker(treat_busy_as_error)},
     ),
     Case(
         "lost-lease-counted-as-done",
         "F18",
         "the result of the release is ignored, so a lost lease is counted as a success",
+        title="Lost lease counted as a success",
         buggy=release_metered_worker(checks_release=False),
         fixed=release_metered_worker(checks_release=True),
         check=metrics_are_accurate,
         danger=late_release,
-        counterexample="A A t A",
-        violation_counts=(78, 84),
-        coverage_counts=(78, 84),
-        mutants={"ignores the result of the release": release_metered_worker(checks_release=False)},
     ),
     Case(
         "waits-without-end",
         "F42",
         "a worker that waits for a release signal blocks forever if the holder crashes",
+        title="Waiting without a timeout",
         buggy=signalled_worker(0),
         fixed=signalled_worker(0.12),
         faults="!",
         pauses=0,
         check=every_waiter_ends,
         danger=crashed_holding,
-        counterexample="A A! B B t",
-        violation_counts=(32, 188),
-        coverage_counts=(60, 188),
-        mutants={"without a timeout": signalled_worker(0)},
     ),
     Case(
         "asks-without-a-pause",
         "F42",
         "a worker retries a busy lock in a tight loop, without backoff",
+        title="Retrying without backoff",
         buggy=retrying_worker(no_delay),
         fixed=retrying_worker(with_jitter),
         pauses=0,
         check=retries_are_spread_out,
         danger=lock_contended,
-        counterexample="A B",
-        violation_counts=(2, 2),
-        coverage_counts=(2, 2),
-        mutants={"without backoff": retrying_worker(no_delay)},
     ),
     Case(
         "all-ask-at-once",
         "F42",
         "all workers use the same retry delay, so they all retry at the same instant",
+        title="Thundering herd: retrying without jitter",
         buggy=retrying_worker(fixed_delay),
         fixed=retrying_worker(with_jitter),
         workers="ABCD",
         pauses=0,
         check=retries_are_spread_out,
         danger=lock_contended,
-        counterexample="A B C D t",
-        violation_counts=(864, 864),
-        coverage_counts=(24, 24),
-        mutants={"without jitter": retrying_worker(fixed_delay)},
     ),
     Case(
         "gave-up-and-forgot",
         "F44",
         "a job retries for 60 ms while the lock is held for 80 ms, and is then dropped",
+        title="Job dropped after too short a wait",
         buggy={"A": long_job, "B": short_wait_job(requeues=False)},
         fixed={"A": long_job, "B": short_wait_job(requeues=True)},
         pauses=0,
         check=no_job_is_dropped,
         danger=lock_contended,
-        counterexample="A B t B t B t t A",
-        violation_counts=(1, 4),
-        coverage_counts=(3, 4),
-        mutants={"without requeuing": {"A": long_job, "B": short_wait_job(requeues=False)}},
     ),
     Case(
         "busy-uses-up-the-tries",
         "F44",
         "a busy lock counts as a failed attempt, so a job fails without ever running",
+        title="Busy lock uses up a job's attempts",
         buggy={"A": long_job, "B": limited_attempts_job(busy_is_failure=True)},
         fixed={"A": long_job, "B": limited_attempts_job(busy_is_failure=False)},
         pauses=0,
         check=no_failure_without_running,
         danger=lock_contended,
-        counterexample="A B t B t B t t A",
-        violation_counts=(1, 4),
-        coverage_counts=(4, 5),
-        mutants={
-            "busy is a failure": {"A": long_job, "B": limited_attempts_job(busy_is_failure=True)}
-        },
     ),
     Case(
         "signal-before-the-wait",
         "F45",
         "the holder releases the lock just before B joins the wait list, so B is never woken",
+        title="Wakeup sent before the wait begins",
         buggy=wait_list_worker("at once"),
         fixed=wait_list_worker("while leased"),
         pauses=0,
         check=no_lost_wakeup,
         danger=lock_contended,
-        counterexample="A B A A B B t",
-        violation_counts=(2, 24),
-        coverage_counts=(74, 82),
-        mutants={"without rechecking the lock": wait_list_worker("at once")},
     ),
     Case(
         "no-signal-after-a-crash",
         "F45",
         "the holder crashes, so the waiting worker is never woken",
+        title="No wakeup after the holder crashes",
         buggy=wait_list_worker("if still busy"),
         fixed=wait_list_worker("while leased"),
         faults="!",
         pauses=0,
         check=no_lost_wakeup,
         danger=crashed_holding,
-        counterexample="A B B B B A A! t",
-        violation_counts=(24, 424),
-        coverage_counts=(66, 424),
-        mutants={"sleep not limited to the TTL": wait_list_worker("if still busy")},
     ),
     Case(
         "woke-one-who-had-left",
         "F45",
         "the wakeup goes to B, which has already given up, so C keeps sleeping",
+        title="Wakeup sent to a waiter that gave up",
         buggy=with_abandoned_wait("if still busy"),
         fixed=with_abandoned_wait("while leased"),
         workers="ABC",
         pauses=0,
         check=no_lost_wakeup,
         danger=lock_contended,
-        counterexample="A B B C C C C t t A A A t",
-        violation_counts=(30, 42),
-        coverage_counts=(42, 42),
-        mutants={"sleep not limited to the TTL": with_abandoned_wait("if still busy")},
     ),
     Case(
         "dead-waiter-in-front",
         "F45",
         "a crashed worker at the head of a fair lock's queue blocks every worker behind it",
+        title="Crashed waiter blocks a fair lock's queue",
         buggy=fair_lock_worker(skips_expired=False),
         fixed=fair_lock_worker(skips_expired=True),
         faults="!",
         pauses=0,
         check=crashed_waiter_does_not_block,
         danger=crashed_in_queue,
-        counterexample="A A A! B B B t B t t B t B t",
-        violation_counts=(144, 676),
-        coverage_counts=(1100, 1274),
-        mutants={"tickets never expire": fair_lock_worker(skips_expired=False)},
     ),
 )

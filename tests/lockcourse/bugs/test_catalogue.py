@@ -1,35 +1,43 @@
 """Check each catalogue case: the bug and its mutants fail, the fix holds, and the counts match."""
 
+import ast
 import re
 import subprocess
 import sys
 import textwrap
 import time
+from dataclasses import replace
 
 import pytest
 
 from lockcourse import bugs as faults
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases import releasing
+from lockcourse.bugs.results import RESULTS_FILE, read_results
 from lockcourse.bugs.rules import lock_contended
 from lockcourse.bugs.workers import correct_worker, raw_lock_worker
 from locklab import LabkitError, mutual_exclusion, replay
 from locklab.__main__ import main
+from tests.lockcourse.bugs.marks import marks_for
 from tests.project.source import ROOT
 
 CASES = {case.name: case for case in faults.every()}
+NAMES = [pytest.param(name, marks=marks_for(case)) for name, case in CASES.items()]
+MUTANTS = [
+    pytest.param(name, mutant, marks=marks_for(case))
+    for name, case in CASES.items()
+    for mutant in case.mutants
+]
 
 
-@pytest.mark.needs("mariadb")
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", NAMES)
 def test_buggy_worker_has_the_recorded_counts_and_counterexample(name):
     result = CASES[name].explore(CASES[name].buggy)
-    assert (result.violating, result.schedules) == CASES[name].broken
+    assert (result.violating, result.schedules) == CASES[name].violation_counts
     assert str(result.counterexample.schedule) == CASES[name].counterexample
 
 
-@pytest.mark.needs("mariadb")
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", NAMES)
 def test_fixed_worker_holds_without_vacuity(name):
     result = CASES[name].explore(CASES[name].fixed)
     assert result.verdict == "holds within bounds"
@@ -38,18 +46,42 @@ def test_fixed_worker_holds_without_vacuity(name):
     assert result.worked > 0
 
 
-@pytest.mark.needs("mariadb")
-@pytest.mark.parametrize(
-    ("name", "mutant"), [(name, mutant) for name, case in CASES.items() for mutant in case.mutants]
-)
+@pytest.mark.parametrize(("name", "mutant"), MUTANTS)
 def test_every_mutant_is_caught_by_its_case(name, mutant):
     assert CASES[name].explore(CASES[name].mutants[mutant]).verdict == "violated"
 
 
-def test_every_class_has_cases_and_every_case_has_mutants():
+def test_every_class_has_cases():
     assert {case.fault for case in CASES.values()} == set(faults.FAULTS)
     assert len(CASES) == sum(len(faults.of(fault)) for fault in faults.FAULTS)
-    assert all(case.mutants for case in CASES.values())
+
+
+def test_every_case_has_its_own_title():
+    assert len({case.title for case in CASES.values()} - {""}) == len(CASES)
+
+
+def test_every_case_has_recorded_results():
+    assert list(read_results(RESULTS_FILE)) == list(CASES), "run python -m lockcourse.bugs.record"
+
+
+def test_no_mutant_repeats_the_buggy_worker_or_another_mutant():
+    declarations = [
+        node
+        for path in (ROOT / "lockcourse/bugs/cases").glob("*.py")
+        for node in ast.walk(ast.parse(path.read_text("utf-8")))
+        if isinstance(node, ast.Call) and ast.unparse(node.func) == "Case"
+    ]
+    assert declarations
+    for declaration in declarations:
+        fields = {keyword.arg: keyword.value for keyword in declaration.keywords}
+        mutants = fields["mutants"].values if "mutants" in fields else []
+        workers = [ast.unparse(worker) for worker in (fields["buggy"], *mutants)]
+        assert len(set(workers)) == len(workers), ast.unparse(declaration.args[0])
+
+
+def test_a_modified_case_keeps_its_own_results():
+    case = replace(CASES["late-delete"], violation_counts=(1, 2))
+    assert (case.violation_counts, case.coverage_counts) == ((1, 2), (78, 84))
 
 
 def test_raw_command_worker_matches_the_lock_class_worker():
@@ -139,17 +171,24 @@ def test_classes_and_cases_are_looked_up_by_name():
 def test_case_command_shows_the_bug_and_the_fix(capsys):
     assert main(["case", "look-then-take"]) == 0
     wrong, correct_worker = capsys.readouterr().out.split("With the fix:")
+    assert wrong.startswith("Check-then-act acquire with GET and SET (F01): GET followed by")
     assert "FAILED: A and B are both in the critical section." in wrong
     assert "Shortest failing schedule: A B B A\n" in wrong
     assert "holds within bounds" in correct_worker
     assert main(["case", "look-then"]) == 1
-    assert "Known cases: look-then-take" in capsys.readouterr().out
+    assert re.search("with GET and SET +look-then-take", capsys.readouterr().out)
+
+
+def test_case_command_lists_every_title_with_its_id(capsys):
+    assert main(["case"]) == 0
+    rows = re.findall(r"(?m)^  (.+?)  +(\S+)$", capsys.readouterr().out)
+    assert rows == [(case.title, case.name) for case in CASES.values()]
 
 
 def test_unknown_class_or_case_error_lists_the_valid_names():
     with pytest.raises(LabkitError, match=r'no cases for "F99".*F01 \(non-atomic acquire\)'):
         faults.of("F99")
-    with pytest.raises(LabkitError, match='no case "late-del".*late-delete'):
+    with pytest.raises(LabkitError, match='(?s)no case "late-del".*late-delete'):
         faults.named("late-del")
     with pytest.raises(AttributeError, match="lockcourse.bugs has no 'all'"):
         faults.all  # noqa: B018

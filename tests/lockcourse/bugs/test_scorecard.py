@@ -124,8 +124,8 @@ def test_a_holders_crash_is_counted_for_any_token_format():
         assert "in 14 of them a worker crashed while it held the lock" in card.results[0].details
 
 
-def test_an_unknown_case_lists_the_known_cases():
-    with pytest.raises(LabkitError, match='There is no case "late-delet". Known cases: look-then-'):
+def test_an_unknown_case_suggests_a_similar_one():
+    with pytest.raises(LabkitError, match='(?s)no case "late-delet".*an owner check +late-delete'):
         score(correct_worker, ["late-delet"])
 
 

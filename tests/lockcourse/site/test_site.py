@@ -1,5 +1,6 @@
 """The website without a browser: completeness and links."""
 
+import html
 import re
 from html.parser import HTMLParser
 from urllib.parse import unquote
@@ -84,6 +85,19 @@ def test_the_front_page_links_to_the_repository(monkeypatch):
 def test_every_case_has_searchable_symptoms():
     assert set(SYMPTOMS) == {case.name for case in faults.every()}
     assert all(SYMPTOMS.values())
+
+
+def test_pages_show_titles_and_an_id_only_in_a_command():
+    def visible_text(page):
+        return html.unescape(re.sub(r"(?s)<(script|style).*?</\1>|<.*?>", " ", page))
+
+    catalogue = visible_text(pages.catalogue())
+    for case in faults.of("F17"):
+        class_page = visible_text(pages.bug_class("F17", {case.name: {}}))
+        assert case.title in catalogue
+        assert case.title in class_page
+        assert case.name not in catalogue
+        assert class_page.count(case.name) == class_page.count(f"locklab case {case.name}") == 1
 
 
 def test_the_quiz_has_one_change_that_can_be_merged():

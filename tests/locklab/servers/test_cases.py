@@ -8,13 +8,15 @@ from lockcourse import bugs as faults
 from locklab import replay
 from locklab.servers import race, replay_on
 from locklab.stores import sqlite
+from tests.lockcourse.bugs.marks import marks_for
 
-pytestmark = pytest.mark.needs("mariadb")
+pytestmark = pytest.mark.slow
 
 CASES = {case.name: case for case in faults.every()}
+NAMES = [pytest.param(name, marks=marks_for(case)) for name, case in CASES.items()]
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", NAMES)
 def test_the_counterexample_of_a_case_reproduces_on_a_real_server(server, name):
     case = CASES[name]
     program = {"workers": case.workers, "setup": case.setup, "check": case.check, "partial": True}
