@@ -8,12 +8,9 @@ import pytest
 from locklab.sql import MYSQL, POSTGRESQL, SQLITE, parse
 from locklab.sql.script import split
 from locklab.stores.atomicity import needs_read_step
-from locklab.stores.postgresql.dialect import (
-    in_transaction_after,
-    is_plain_read,
-)
 from locklab.stores.postgresql.settings import uses_one_snapshot
 from locklab.stores.sql_commands import command
+from locklab.stores.transactions import in_transaction_after, is_plain_read
 
 # Tokens are separated by spaces. Lower-case words are names, and % is a string.
 COMMON = [
