@@ -1,11 +1,11 @@
 """The alias tables, expanded from `aliases.toml`. Add entries there; `moved` applies them."""
 
 import os  # pathlib is slow to import, and every command loads this module
-import tomllib
 from collections.abc import Iterator
 
-with open(os.path.join(os.path.dirname(__file__), "aliases.toml"), "rb") as _file:
-    _DATA = tomllib.load(_file)
+from locklab.compat.cached_toml import read_toml
+
+_DATA = read_toml(os.path.join(os.path.dirname(__file__), "aliases.toml"))
 
 
 def _modules() -> Iterator[tuple[str, str]]:
