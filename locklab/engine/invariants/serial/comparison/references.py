@@ -4,6 +4,45 @@ In a nearly empty database, an order ID, an invoice ID and a quantity are all 1.
 serially once more, after every ID generator has skipped ahead by a different amount. The IDs of
 these runs are *markers*: a number refers to an ID only where a marker shows up. This needs neither
 foreign keys nor a naming convention. A number that the experiment does not explain is not renamed.
+
+Terms:
+    position     a number in the *name* of a record, such as the "#" in "order:#"
+    place        a number anywhere in a record, as (index of the cell, index of the atom)
+    domain       what an ID identifies, as the table and the text before the number, joined by "#".
+                 Order 1 and invoice 1 are in different domains, so they are renamed separately.
+    context      what the same place in similar records has in common: the table or key template,
+                 and the text around the number. It links a marked run to the ordinary runs.
+    tentative    a position whose number equalled a cell that the worker had incremented. That cell
+                 may be an ID counter, or a quantity that happened to have the same value.
+    confirmed    a position in which a marker showed up. A tentative one counts only if confirmed.
+    refuted      a position that kept an ordinary number although every counter had skipped ahead
+
+For example, a worker takes an order ID from a counter, and stores a shipment that names the order
+and a quantity. In an ordinary run, both numbers are 1:
+
+>>> from locklab.engine.invariants.serial.comparison.records import Cell, Kind
+>>> def key(name, value):
+...     return Record(Kind.VALUE, "", name, (Cell("", value),), location=(name, ""))
+>>> order, shipment = key("order:1", "paid"), key("shipment", "order=1 quantity=1")
+
+`IdTracker` has seen that the number in the order's name came from a counter:
+
+>>> ids = GeneratedIds()
+>>> ids.record(Position("", "order:#", 0), "1", generated=True)
+
+After the counter has skipped ahead, the same worker writes the marker 7104, which confirms that
+position. The marker also shows up after "order=", but not after "quantity=":
+
+>>> marked = [key("order:7104", "paid"), key("shipment", "order=7104 quantity=1")]
+>>> references = References(ids, {}, marked)
+
+So the order's name defines an ID, and only the first number in the shipment's value refers to it.
+The comparison may rename these two together, but the quantity must match exactly.
+
+>>> references.defined_by(order)
+{('#order:', '1')}
+>>> references.ids_in(shipment)
+{(1, 0): ('#order:', '1')}
 """
 
 from __future__ import annotations
