@@ -14,7 +14,7 @@ from locklab.command.report.advice import Advice
 from locklab.command.report.races import Operation, Race, find_races, operations
 from locklab.engine.invariants.builtin import only_the_owner_releases
 from locklab.engine.invariants.data_access import writes_if_absent
-from locklab.engine.invariants.serial.comparison.bookkeeping import LEASE_NAMES, is_queue_name
+from locklab.engine.invariants.name_guesses import is_lock_name, is_queue_name
 from locklab.engine.invariants.serial.outcome.conflicts import DEADLOCK, failure_in, is_refusal
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import READ_STEP_DONE
@@ -25,7 +25,6 @@ from locklab.engine.model.trace import Trace
 
 #: How many steps of each worker to show for a violation without a recognized cause.
 _STEPS_PER_WORKER = 4
-_LOCK_NAME = re.compile(f"(?i)(?<![a-z])({'|'.join(sorted(LEASE_NAMES))})")
 
 
 @dataclass(frozen=True)
@@ -91,7 +90,7 @@ def _expired_lease(
             if each.is_write and each.target == first.target
             if each.target not in each.exchange.sent.transition.after
         ]
-        is_lock = releases or _steps_with(trace, "enter") or _LOCK_NAME.search(first.target)
+        is_lock = releases or _steps_with(trace, "enter") or is_lock_name(first.target)
         turns = (turn for step in trace.steps[:expiry] for turn in step.transition.turns)
         if not is_lock or any(turn.ended and turn.worker == first.worker for turn in turns):
             continue

@@ -4,6 +4,7 @@ builtin          the `Invariant` type and the built-in invariants
 checks           evaluates the invariants of one program
 vacuity          detects invariants that hold only because nothing exercised them
 data_access      records which data the workers read and changed
+name_guesses     the guesses from English names, and the verdicts that each may change
 incidental       cache fills, heartbeats and errors, which are no evidence of work
 business_data    requires that the workers reached the data that an invariant is about
 ownership        infers which worker owns each lock in Redis

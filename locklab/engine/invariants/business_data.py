@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from locklab.engine.invariants.data_access import Write
 from locklab.engine.invariants.incidental import printed_error, substantial_writes
-from locklab.engine.invariants.serial.comparison.bookkeeping import is_bookkeeping, is_failed_job
+from locklab.engine.invariants.name_guesses import is_bookkeeping, is_failed_job
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
 from locklab.engine.invariants.serial.exclusions import SerialCheck

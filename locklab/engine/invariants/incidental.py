@@ -5,23 +5,17 @@ These are guesses, so they only withhold evidence for "holds". The data is still
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 
 from locklab.engine.invariants.data_access import DataAccess, Write
+from locklab.engine.invariants.name_guesses import is_cache, is_error_message, is_failed_status
 from locklab.engine.invariants.serial.comparison.atoms import DAY_MS, split
-from locklab.engine.invariants.serial.comparison.bookkeeping import is_cache
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
-
-_ERROR_MESSAGE = re.compile(
-    r"\w(Exception|Error): |SQLSTATE\[|\bERROR[:\]]|(?i:^(\w+ )?(error|exception|failed): +[a-z])"
-)
-_FAILED_STATUS = re.compile(r"fail(ed|ure)?|error(ed)?", re.IGNORECASE)
 
 
 def printed_error(data: DataAccess) -> str | None:
     """Return an error message if every worker prints one when it runs alone."""
-    errors = [next(filter(_ERROR_MESSAGE.search, lines), None) for lines in data.solo_output]
+    errors = [next(filter(is_error_message, lines), None) for lines in data.solo_output]
     return errors[0] if errors and all(errors) else None
 
 
@@ -53,7 +47,7 @@ def _is_cached(record: Record, data: DataAccess) -> bool:
 def _records_failure(write: Write) -> bool:
     old_cells = write.old.cells if write.old else ()
     texts = (cell.text or "" for cell in write.record.cells if cell not in old_cells)
-    return any(_FAILED_STATUS.fullmatch(text) or _ERROR_MESSAGE.search(text) for text in texts)
+    return any(is_failed_status(text) or is_error_message(text) for text in texts)
 
 
 def _is_heartbeat(write: Write, data: DataAccess) -> bool:

@@ -14,7 +14,7 @@ from collections.abc import Iterable
 
 from locklab.engine.invariants.data_access import Write, writes_between
 from locklab.engine.invariants.incidental import moves_timestamp
-from locklab.engine.invariants.serial.comparison.bookkeeping import is_bookkeeping, is_cache
+from locklab.engine.invariants.name_guesses import is_bookkeeping, is_cache
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.errors import LabkitError

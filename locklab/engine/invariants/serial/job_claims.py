@@ -15,7 +15,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from locklab.engine.invariants.serial.comparison.bookkeeping import is_queue
+from locklab.engine.invariants.name_guesses import is_queue
 from locklab.engine.invariants.serial.comparison.records import Record, delta
 from locklab.engine.model.commands import Command
 from locklab.engine.model.transitions import Transition, key_of

@@ -14,56 +14,16 @@ kind of difference must be harmless too:
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Sequence
 
+from locklab.engine.invariants.name_guesses import is_cache, is_history, is_log, is_queue
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.atoms import split
 from locklab.engine.invariants.serial.comparison.differences import Difference
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.comparison.matching import Item
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
-
-_LOGS = {"log", "logs", "audit", "audits", "telescope", "watchdog"}
-_HISTORIES = {"history", "histories", "activity", "activities"}
-_QUEUES = {"queue", "queues", "jobs", "messenger", "delayed"}
-_CACHES = {"cache", "caches"}
-_LOCKS = {"lock", "locks", "mutex", "semaphore"}
-#: Names of locks that are known to expire. Otherwise, a lease may be a rental contract.
-LEASE_NAMES = _LOCKS | {"lease", "leases"}
-_FAILURES = {"failed", "failure", "failures", "error", "errors", "exceptions"}
-
-
-def is_bookkeeping(record: Record) -> bool:
-    """Whether the name suggests that a job can write this record without doing its work."""
-    collections = set() if record.kind is Kind.VALUE else _LOGS | _QUEUES
-    return not (_LOCKS | _FAILURES | collections).isdisjoint(record.words)
-
-
-def is_queue(record: Record) -> bool:
-    """Whether this is a row or a collection that is named like a queue."""
-    return record.kind is not Kind.VALUE and is_queue_name(" ".join(record.words))
-
-
-def is_queue_name(name: str) -> bool:
-    """Whether a table or key is named like a queue."""
-    return not _QUEUES.isdisjoint(re.findall("[a-z]+", name.lower()))
-
-
-def is_cache(record: Record) -> bool:
-    """Whether the name is that of a cache."""
-    return not _CACHES.isdisjoint(record.words)
-
-
-def is_log(record: Record) -> bool:
-    """Whether the name is that of a log or a history."""
-    return record.kind is not Kind.VALUE and not (_LOGS | _HISTORIES).isdisjoint(record.words)
-
-
-def is_failed_job(record: Record) -> bool:
-    """Whether the name is that of a framework's list of failed jobs."""
-    return "failed" in record.words and not {"job", *_QUEUES}.isdisjoint(record.words)
 
 
 class Bookkeeping:
@@ -93,16 +53,14 @@ class Bookkeeping:
     def _is_harmless(self, difference: Difference) -> bool:
         if difference.actual and difference.expected and not difference.cells:
             return False  # a lost TTL
-        words = set(difference.record.words)
-        if difference.record.kind is not Kind.VALUE:
-            if words & _LOGS:
-                return self._is_log_entry(difference)
-            if words & _HISTORIES:
-                return self._is_log_entry(difference) and (
-                    self._only_adds_unusual_entries(difference) or self._is_reworded(difference)
-                )
-            if words & _QUEUES:
-                return self._only_adds_unusual_entries(difference)
+        if is_history(difference.record):
+            return self._is_log_entry(difference) and (
+                self._only_adds_unusual_entries(difference) or self._is_reworded(difference)
+            )
+        if is_log(difference.record):
+            return self._is_log_entry(difference)
+        if is_queue(difference.record):
+            return self._only_adds_unusual_entries(difference)
         return is_cache(difference.record) and self._is_cache_fill(difference)
 
     def _is_log_entry(self, difference: Difference) -> bool:

@@ -15,9 +15,10 @@ import functools
 from collections.abc import Collection, Container, Hashable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
+from locklab.engine.invariants.name_guesses import is_lease_row, is_log
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.atoms import DAY, NUMBER, TOKEN, Atom, split
-from locklab.engine.invariants.serial.comparison.bookkeeping import LEASE_NAMES, Bookkeeping, is_log
+from locklab.engine.invariants.serial.comparison.bookkeeping import Bookkeeping
 from locklab.engine.invariants.serial.comparison.differences import Difference, explain
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.serial.comparison.matching import (
@@ -349,11 +350,4 @@ def _unix_times_by_field(records: Iterable[Record]) -> dict[_Field, list[str]]:
 
 def _will_expire(lock: Record) -> bool:
     """Whether a lock has a TTL, or is a row of a lock table with an expiry column."""
-    if lock.kind is not Kind.ROW:
-        return lock.expires_at_ms is not None
-    return not LEASE_NAMES.isdisjoint(lock.words) and any(
-        atom.timestamp
-        for column, text in lock.cells
-        if "expir" in column.lower() or "until" in column.lower()
-        for atom in split(text or "").atoms
-    )
+    return is_lease_row(lock) if lock.kind is Kind.ROW else lock.expires_at_ms is not None

@@ -1,0 +1,110 @@
+"""Each program runs under an English and a Spanish name, to show what the guess changes."""
+
+import datetime
+
+import pytest
+
+from locklab import explore, serializable, serializable_outcome
+from locklab.engine.model.verdict import Verdict
+from locklab.stores import sqlite
+
+
+def database(*statements):
+    def setup(lab):
+        lab.shared.db = sqlite(*statements)
+
+    return setup
+
+
+def interleaved_entries(name):
+    def worker(me):
+        me.redis.rpush(name, f"{me.name} starts")
+        me.redis.incr("balance")
+        me.redis.rpush(name, f"{me.name} ends")
+
+    return explore(worker, check=serializable_outcome, pauses=0)
+
+
+def only_write(name):
+    def worker(me):
+        me.redis.incr(name)
+
+    return explore(worker, check=serializable_outcome, pauses=0)
+
+
+def another_job_order(name):
+    def worker(me):
+        me.redis.append("served", me.redis.lpop(name))
+
+    def enqueue(lab):
+        lab.redis.rpush(name, "Ana", "Ben")
+
+    return explore(worker, check=serializable_outcome.ignoring(name), setup=enqueue, pauses=0)
+
+
+def row_left_behind(name):
+    """A worker that sees the other's row does not delete its own."""
+
+    def worker(me):
+        db = me.shared.db
+        db.execute(f"INSERT INTO {name} VALUES ('{me.name}', '2037-01-01 00:00:00')")
+        if len(db.execute(f"SELECT * FROM {name}").rows) == 1:
+            db.execute(f"DELETE FROM {name} WHERE owner = '{me.name}'")
+        me.redis.incr("balance")
+
+    setup = database(f"CREATE TABLE {name} (owner TEXT PRIMARY KEY, expires_at TEXT)")
+    return explore(worker, check=serializable, setup=setup, pauses=0)
+
+
+def empty_table(name):
+    """The lost update is never reached, because the table has no row."""
+
+    def worker(me):
+        me.redis.incr("runs")
+        if me.shared.db.execute(f"SELECT * FROM {name}").rows:
+            me.redis.set("balance", int(me.redis.get("balance") or 0) + 1)
+
+    setup = database(f"CREATE TABLE {name} (id INT)")
+    return explore(worker, check=serializable_outcome, setup=setup, pauses=0)
+
+
+def work_not_due(name):
+    """The lost update is never reached, because the search starts too early."""
+
+    def worker(me):
+        me.redis.incr("runs")
+        if datetime.date.today().isoformat() >= me.redis.get("fecha"):
+            me.redis.set(name, int(me.redis.get(name) or 0) + 1)
+
+    def setup(lab):
+        lab.redis.set("fecha", "2036-01-01")
+
+    return explore(worker, check=serializable_outcome, setup=setup, pauses=0)
+
+
+@pytest.mark.parametrize(
+    ("program", "english", "spanish", "without_guess"),
+    [
+        (interleaved_entries, "audit_log", "registro", Verdict.VIOLATED),
+        (only_write, "errors", "errores", Verdict.HOLDS),
+    ],
+)
+def test_a_guess_turns_a_verdict_into_undecided(program, english, spanish, without_guess):
+    assert (program(spanish).verdict, program(english).verdict) == (
+        without_guess,
+        Verdict.UNDECIDED,
+    )
+
+
+@pytest.mark.parametrize(
+    ("program", "english", "spanish", "without_guess"),
+    [
+        (row_left_behind, "leases", "alquileres", Verdict.VIOLATED),
+        (another_job_order, "jobs", "tareas", Verdict.VIOLATED),
+        (empty_table, "jobs", "tareas", Verdict.UNDECIDED),
+        (work_not_due, "failures", "fallos", Verdict.UNDECIDED),
+    ],
+)
+def test_the_documented_exceptions_lead_to_holds(program, english, spanish, without_guess):
+    """If one of these is fixed, remove it here and from the docstring of `name_guesses`."""
+    assert (program(spanish).verdict, program(english).verdict) == (without_guess, Verdict.HOLDS)
