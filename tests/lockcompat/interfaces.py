@@ -70,7 +70,7 @@ def worker_environment(folder: Path) -> list[str]:
 
 def database_environment() -> dict[str, list[str]]:
     """List the variables in which a worker finds its database, by protocol."""
-    from locklab.programs import database_env
+    from locklab.programs.proxies import database_env
 
     return {
         name: sorted(database_env.database_environment(name, "shop", 1))
@@ -80,8 +80,8 @@ def database_environment() -> dict[str, list[str]]:
 
 def site_addresses(folder: Path) -> list[str]:
     """List the entry pages, their anchors, and the addresses of the cases."""
-    from locklab import faults
-    from locklab.command.build_site import write_top_pages
+    from lockcourse import bugs
+    from lockcourse.site.build_site import write_top_pages
 
     write_top_pages(folder)
     addresses = set()
@@ -90,5 +90,5 @@ def site_addresses(folder: Path) -> list[str]:
         addresses.add(page.name)
         addresses.update(f"{page.name}#{anchor}" for anchor in re.findall(r'id="([Fq]\d+)"', html))
         for link, fault in set(re.findall(r'href="(cases/(F\d+)\.html)"', html)):
-            addresses.update([link, *(f"{link}#{case.name}" for case in faults.of(fault))])
+            addresses.update([link, *(f"{link}#{case.name}" for case in bugs.of(fault))])
     return sorted(addresses)

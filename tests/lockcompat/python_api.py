@@ -9,10 +9,13 @@ import importlib
 import inspect
 import re
 from collections.abc import Iterable, Iterator
-from pathlib import Path
 from typing import Any
 
+from locklab.compat.aliases import RENAMED_MEMBERS
+
 PACKAGES = ("labkit", "lockcourse", "locklab", "lockcompat")
+#: The packages whose `__all__` is public. Other names are public only if a document uses them.
+EXPORTING_PACKAGES = ("labkit", "locklab")
 Description = str | dict[str, str]
 _PACKAGE = "(?:labkit|lockcourse|locklab)"
 _IMPORT = re.compile(rf"from {_PACKAGE}[\w.]* import (?:\([\w\s,]+\)|\w+(?:, \w+)*)")
@@ -24,9 +27,13 @@ def resolve(module: str, name: str) -> Any:
     return getattr(__import__(module, fromlist=[name]), name)
 
 
-def public_api(root: Path, documents: Iterable[str]) -> dict[str, dict[str, Description]]:
-    """Describe what the packages export and what the documents use, by module and name."""
-    names = set(_exported(root))
+def public_api(documents: Iterable[str]) -> dict[str, dict[str, Description]]:
+    """Describe the top-level exports and the names that the documents use, by module and name."""
+    names = {
+        (package, name)
+        for package in EXPORTING_PACKAGES
+        for name in importlib.import_module(package).__all__
+    }
     for text in documents:
         names.update(_used(text))
     api: dict[str, dict[str, Description]] = {}
@@ -37,17 +44,6 @@ def public_api(root: Path, documents: Iterable[str]) -> dict[str, dict[str, Desc
             continue
         api.setdefault(module, {})[name] = describe(value)
     return api
-
-
-def _exported(root: Path) -> Iterator[tuple[str, str]]:
-    for package in PACKAGES:
-        for path in (root / package).rglob("__init__.py"):
-            module = importlib.import_module(".".join(path.parent.relative_to(root).parts))
-            for name in getattr(module, "__all__", ()):
-                yield module.__name__, name
-                value = getattr(module, name)
-                if inspect.isfunction(value) or inspect.isclass(value):
-                    yield value.__module__, name  # the path that an editor's auto-import writes
 
 
 def _used(text: str) -> Iterator[tuple[str, str]]:
@@ -112,8 +108,6 @@ def incompatibilities(module: str, recorded: dict[str, Description]) -> Iterator
 
 def _keyword_aliases(function: Any) -> dict[str, str]:
     """Return the old keywords that a constructor translates; see test_renamed_members.py."""
-    from locklab.compat.aliases import RENAMED_MEMBERS  # not present when recording old commits
-
     if not inspect.isclass(function):
         return {}
     return RENAMED_MEMBERS.get(function.__module__, {}).get(function.__name__, {})

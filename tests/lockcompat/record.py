@@ -7,32 +7,25 @@ import sys
 import tempfile
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlencode
 
 import interfaces
 import python_api
 from recordings import notebooks
+
+#: Documents that name internal modules, or the paths of earlier releases.
+NOT_THE_MANUAL = ("CHANGELOG.md", "CONTRIBUTING.md", "docs/architecture.md", "docs/upgrading.md")
 
 
 def documents(root: Path) -> list[str]:
     """Return the texts from which users copy code."""
     paths = [*root.glob("*.md"), *root.glob("docs/*.md")]
     paths += [*root.glob("examples/**/*.md"), *root.glob("examples/**/*.py")]
-    texts = [path.read_text("utf-8") for path in paths]
+    excluded = {root / name for name in NOT_THE_MANUAL}
+    texts = [path.read_text("utf-8") for path in paths if path not in excluded]
     for path in root.glob("notebooks/*.ipynb"):
         cells = json.loads(path.read_text("utf-8"))["cells"]
         texts.append("\n".join("".join(cell["source"]) for cell in cells))
     return texts
-
-
-def modules(root: Path) -> list[str]:
-    """Return the import path of every module except the `python -m` entry points."""
-    return sorted(
-        ".".join(path.relative_to(root).with_suffix("").parts).removesuffix(".__init__")
-        for package in python_api.PACKAGES
-        for path in (root / package).rglob("*.py")
-        if path.stem != "__main__"
-    )
 
 
 def external_interfaces(root: Path, scratch: Path) -> dict[str, Any]:
@@ -40,13 +33,13 @@ def external_interfaces(root: Path, scratch: Path) -> dict[str, Any]:
     from locklab.command.invariants import INVARIANTS
     from locklab.programs.markers import EVENTS
 
-    commands = [f"{package} {name}" for package in python_api.PACKAGES for name in COMMANDS]
-    commands += [f"labkit.workbook {name}" for name in ("open", "copy", "reset", "regenerate")]
+    commands = [f"{package} {name}" for package in ("labkit", "locklab") for name in COMMANDS]
+    commands += [f"lockcourse.workbook {name}" for name in ("open", "copy", "reset", "regenerate")]
     paths = [path for package in python_api.PACKAGES for path in (root / package).rglob("*.py")]
     source = "\n".join(path.read_text("utf-8") for path in paths)
     return {
         "flags": {command: interfaces.flags(command) for command in commands},
-        "python -m": ["labkit", "labkit.site", "labkit.workbook", "locklab"],
+        "python -m": ["labkit", "lockcourse.workbook", "locklab"],
         "lab.py": sorted(runpy.run_path(str(root / "lab.py"))["COMMANDS"]),
         "invariants": sorted(INVARIANTS),
         "worker events": sorted(EVENTS),
@@ -63,17 +56,19 @@ def external_interfaces(root: Path, scratch: Path) -> dict[str, Any]:
 
 def checklist() -> dict[str, Any]:
     """Return every possible answer, one saved record, and the link with the same answers."""
-    from locklab.decision import Page
-    from locklab.decision.migration.vocabulary import vocabulary
-    from locklab.decision.model import catalogue
+    from lockcourse.checklist import decide, record
+    from lockcourse.checklist.migration.vocabulary import vocabulary
+    from lockcourse.checklist.model import catalogue
+    from lockcourse.checklist.view.document import link
 
-    record = json.loads(Page("S03").record().json)
+    answers = {"problem": "oversell", "writes": "database", "stack_framework": "laravel"}
+    name = "The last item in stock"
     return {
         "choices": vocabulary()["choices"]
         | {key: list(fact.choices) for key, fact in catalogue().facts.items()},
         "numbers": list(vocabulary()["numbers"]),
-        "record": record,
-        "link": "decide.html#" + urlencode({**record["answers"], "name": record["name"]}),
+        "record": json.loads(record(decide(answers), name=name).json),
+        "link": link(answers | {"name": name}),
     }
 
 
@@ -88,8 +83,7 @@ def main(destination: Path) -> None:
     if not Path(locklab.__file__).resolve().is_relative_to(root):
         sys.exit(f"locklab was imported from {locklab.__file__}. Set PYTHONPATH to {root}.")
     destination.mkdir(exist_ok=True)
-    write(destination / "python.json", python_api.public_api(root, documents(root)))
-    write(destination / "modules.json", modules(root))
+    write(destination / "python.json", python_api.public_api(documents(root)))
     write(destination / "notebooks.json", notebooks(root))
     write(destination / "checklist.json", checklist())
     with tempfile.TemporaryDirectory() as scratch:
