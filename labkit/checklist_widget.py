@@ -9,9 +9,9 @@ import anywidget
 import ipywidgets
 import traitlets
 
+from lockcompat.checklist.page import OWN, Page
+from lockcompat.checklist.result import Decision
 from lockcourse.checklist import panel
-from lockcourse.checklist.decided import Decision
-from lockcourse.checklist.page import OWN, Page
 from lockcourse.checklist.records import Record
 from lockcourse.checklist.saved import Saved
 from lockcourse.checklist.web.building import bundle, file
@@ -63,13 +63,7 @@ class Checklist(ipywidgets.VBox):
         return {**formats, "text/plain": repr(self), "text/html": panel.static_html(self.page)}, {}
 
     def _update_page(self, change: Any) -> None:
-        page = self.page
-        stores: dict[str, Any] = {
-            "answers": page.sheets,
-            "typed": page.names,
-            "history": page.histories,
-        }
-        stores[change["name"]][page.scenario] = deepcopy(change["new"])
+        setattr(self.page, change["name"], deepcopy(change["new"]))
 
     @property
     def decision(self) -> Decision:

@@ -13,7 +13,7 @@ from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.view.strings import design_name
 
 if TYPE_CHECKING:
-    from lockcompat.checklist.result import Change, ReleasedDecision
+    from lockcompat.checklist.result import Change, Decision
 
 #: Failure -> words that mark the guarantees and limits which concern it.
 FAILURES = {
@@ -40,7 +40,7 @@ class Finding:
 class Explanation:
     """A decision in words."""
 
-    def __init__(self, decision: ReleasedDecision) -> None:
+    def __init__(self, decision: Decision) -> None:
         self.decision = decision
         view = decision.view
         self.name: str = view["title"]

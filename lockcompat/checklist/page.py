@@ -1,27 +1,40 @@
-"""The released members of Page."""
+"""The released Page: a Draft that can switch between worked scenarios."""
 
-from abc import ABC, abstractmethod
+from collections import defaultdict
 from pathlib import Path
 from typing import Any
 
 from lockcompat.checklist.parameters import applicable
 from lockcompat.checklist.questions import DETAILS
-from lockcompat.checklist.result import Check, control_state
-from lockcourse.checklist.decided import Decision
+from lockcompat.checklist.result import Check, Decision, control_state
+from lockcourse.checklist.draft import Draft
 from lockcourse.checklist.evidence import EvidenceItem, Progress, gather
-from lockcourse.checklist.migration.vocabulary import vocabulary
+from lockcourse.checklist.migration.vocabulary import check, vocabulary
 from lockcourse.checklist.model.loading import read
+from lockcourse.checklist.records import Record
+from lockcourse.checklist.saved import Saved, load
+from lockcourse.ttl.files.typed import parse_duration, parse_number
 
 OWN = "own"  #: the user's own scenario, which starts empty
 
 
-class LegacyPage(ABC):
-    """One set of answers for each worked scenario, and the setters of models 2 and 3.
+def _entry_in(table: str) -> Any:
+    """An attribute that is stored in one of the page's tables, under the current scenario."""
+    return property(
+        lambda page: getattr(page, table)[page.scenario],
+        lambda page, value: getattr(page, table).update({page.scenario: value}),
+    )
 
-    Attributes:
-        sheets: the answers, by scenario.
-        names: the free-text fields of the record, by scenario.
+
+class Page(Draft):
+    """A draft for each worked scenario, with the setters of models 2 and 3.
+
+    `sheets`, `names` and `histories` hold the draft's attributes by scenario.
     """
+
+    answers = _entry_in("sheets")
+    typed = _entry_in("names")
+    history = _entry_in("histories")
 
     def __init__(self, scenario: str = "S03", *, lang: str = "en") -> None:
         self.lang = lang
@@ -29,16 +42,29 @@ class LegacyPage(ABC):
         self.names: dict[str, dict[str, str]] = {OWN: {}}
         for key, entry in read(Path(__file__).with_name("scenarios.toml")).items():
             self.sheets[key], self.names[key] = entry["answers"], {"name": entry["name"]}
-        self.histories: dict[str, list[dict[str, Any]]] = {}
+        self.histories: dict[str, list[dict[str, Any]]] = defaultdict(list)
         self._evidence: dict[str, tuple[EvidenceItem, ...]] = {}
         self.show(scenario)
 
     @property
-    @abstractmethod
-    def decision(self) -> Decision: ...
+    def decision(self) -> Decision:
+        return Decision.of(check(self.answers)[0], lang=self.lang, history=self.history)
 
-    @abstractmethod
-    def set(self, key: str, value: Any) -> None: ...
+    def set(self, key: str, value: Any) -> None:
+        if isinstance(value, str) and (number := vocabulary()["numbers"].get(key)):
+            value = parse_duration(value) if number["unit"] == "ms" else parse_number(value)
+        super().set(key, value)
+
+    def record(self, form: str = "adr", **more: Any) -> Record:
+        return super().record(form, **{"evidence": self.shown, **more})
+
+    def load(self, source: str) -> Saved:
+        """Open a saved record as the user's own scenario. An unreadable one changes nothing."""
+        saved = load(source, lang=self.lang)
+        if saved.decision is not None:
+            self.show(OWN)
+        self.restore(saved)
+        return saved
 
     def show(self, scenario: str) -> None:
         """Switch to another sheet. The current one keeps its contents."""
@@ -85,7 +111,7 @@ class LegacyPage(ABC):
 
     @property
     def built(self) -> Decision:
-        chosen = self.names[self.scenario].get("chosen")
+        chosen = self.typed.get("chosen")
         return self.decision.instead(chosen) if chosen else self.decision
 
     @property

@@ -1,4 +1,4 @@
-"""The released members of Decision."""
+"""The released Decision: Advice with the design IDs and question keys of models 2 and 3."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
@@ -11,6 +11,7 @@ from lockcompat.checklist.explanation import Explanation
 from lockcompat.checklist.identifiers import listed_ids, matching, tables
 from lockcompat.checklist.parameters import Parameter, parameters
 from lockcourse.checklist.advice import Advice
+from lockcourse.checklist.evidence import Evidence, gather
 from lockcourse.checklist.migration import migrate
 from lockcourse.checklist.migration.numbers import mean_ms
 from lockcourse.checklist.migration.vocabulary import check
@@ -18,7 +19,7 @@ from lockcourse.checklist.model import MODEL_VERSION, UNKNOWN, Recommendation, c
 from lockcourse.checklist.model.schema import Answers, Use
 from lockcourse.checklist.model.selection import candidates, established
 from lockcourse.checklist.view.document import History, stored_rule
-from lockcourse.checklist.view.result import record_fields
+from lockcourse.checklist.view.result import View, record_fields
 from lockcourse.checklist.view.strings import design_id, strings
 from locklab.engine.model.errors import LabkitError
 
@@ -64,8 +65,8 @@ def control_state(answers: Answers, name: str) -> str:
 
 
 @dataclass(frozen=True, repr=False)
-class ReleasedDecision(Advice):
-    """Advice with the constructor and members of models 2 and 3."""
+class Decision(Advice):
+    """A recommendation. Print it for the one-screen result; see `Advice` for its parts."""
 
     answers: Answers
     used: questions.Used
@@ -126,6 +127,14 @@ class ReleasedDecision(Advice):
             history=tuple(history),
             override=result,
         )
+
+    def __repr__(self) -> str:
+        return f"<Decision {self.design}{self.mode and ' ' + self.mode}, rule {self.rule}>"
+
+    @cached_property
+    def evidence(self) -> Evidence:
+        """The bug and its fix, run through the model checker on first use."""
+        return gather(self)
 
     @cached_property
     def recommendation(self) -> Recommendation:
@@ -268,6 +277,19 @@ class ReleasedDecision(Advice):
         if not questions.is_released(self.answers):
             return {}
         return {"blockers": list(self.blockers), "to_build": list(self.to_build)}
+
+    @property
+    def stored_result(self) -> View:
+        return super().stored_result | self.record_fields | {"answers_used": dict(self.used.values)}
+
+    def chosen_instead(self, design: str) -> str:
+        if not design or (other := self.instead(design)) is self:
+            return ""
+        return (
+            f"\n## Chosen instead\n\nRecommended: {self.title}.\n\n"
+            f"Chosen: {other.title}. {self.explanation.why_not[other.design]}\n\n"
+            f"With it, these risks remain: {other.explanation.not_ensured}\n"
+        )
 
     def changed_controls(self, stored: Answers) -> list[str]:
         """The controls that were ticked or unticked after this result was stored."""

@@ -12,14 +12,16 @@ Modules:
     migration         translates the answers of checklist versions 2 and 3
     code              renders a pattern's code and timeline
     view              the result as data, text, Markdown and JSON
-    advice, decided   `decide` and its result
+    advice, decided   the result for a set of answers, and `decide`
     evidence          runs the bug and the fix through the model checker
     records, saved    write and open decision records
     search, review    the search box, and the review of an existing lock
-    page, terminal    a checklist being filled in, and its terminal interface
+    draft, terminal   a checklist being filled in, and its terminal interface
     web, panel        the browser page, and its static form for stored notebooks
     files             reads durations and other user input
     lease_length      the TTL for measured durations; `sample_limits` gives its confidence limits
+
+`Decision` and `Page` are subclasses of `Advice` and `Draft` that add the API of earlier releases.
 """
 
 from __future__ import annotations
@@ -35,7 +37,7 @@ _WHERE = {
     "load": ".saved",
     "check_file": ".saved",
     "gather": ".evidence",
-    "Page": ".page",
+    "Page": "lockcompat.checklist.page",
 }
 
 __all__ = sorted(_WHERE)

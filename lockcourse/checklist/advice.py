@@ -12,10 +12,10 @@ from lockcourse.checklist.view.text import printable, result_text, wrapped
 
 
 class Advice:
-    """The base of Decision. `answers` are as given, and `history` holds earlier records."""
+    """A recommendation. `answers` are as given, and `history` holds earlier records."""
 
-    answers: Answers
-    history: History
+    def __init__(self, answers: Answers, history: History = ()) -> None:
+        self.answers, self.history = answers, history
 
     def __str__(self) -> str:
         if not self.answers:
@@ -76,3 +76,12 @@ class Advice:
     def changed_advice(self) -> str:
         """The old and the new advice, if a saved record recommended something else."""
         return changed_advice(record_fields(self.recommendation), self.history)
+
+    @property
+    def stored_result(self) -> View:
+        """The `result` field of a record: the advice, and the value that each fact had."""
+        return {**self.view["result"], "answers_used": dict(self.recommendation.facts)}
+
+    def chosen_instead(self, design: str) -> str:
+        """The record's section on an override. Only the released `Decision` compares designs."""
+        return ""

@@ -3,14 +3,14 @@
 from collections.abc import Iterable
 from html import escape
 
+from lockcourse.checklist.draft import Draft
 from lockcourse.checklist.model import catalogue
-from lockcourse.checklist.page import Page
 from lockcourse.checklist.web.data import DESCRIPTION, TITLE
 
 _STYLE = "color:var(--jp-ui-font-color1,CanvasText);line-height:1.45"
 
 
-def static_html(page: Page) -> str:
+def static_html(page: Draft) -> str:
     """The answers and their result, or the problem families if there are no answers yet."""
     if page.answers:
         decision = page.decision

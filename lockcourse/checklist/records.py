@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from lockcourse.checklist.decided import Decision
+from lockcourse.checklist.advice import Advice
 from lockcourse.checklist.evidence import EvidenceItem
 from lockcourse.checklist.view import document, markdown
 from lockcourse.checklist.view.strings import design_id
@@ -53,7 +53,7 @@ class Record:
 
 
 def record(
-    decision: Decision,
+    decision: Advice,
     *,
     form: str = "adr",
     name: str = "",
@@ -89,9 +89,8 @@ def record(
     if form == "adr":
         answered = (f"{question} \u2014 {answer}" for question, answer in decision.answered)
         appendix = markdown.appendix(view, answered, map(str, evidence))
-        text = "\n".join([_front_matter(typed), text, appendix + _override(decision, chosen)])
-    result = view["result"] | decision.record_fields | {"answers_used": dict(decision.used.values)}
-    data = document.document(result, answers, typed, unused or {}, decision.history)
+        text = "\n".join([_front_matter(typed), text, appendix + decision.chosen_instead(chosen)])
+    data = document.document(decision.stored_result, answers, typed, unused or {}, decision.history)
     source = json.dumps(data, indent=1, ensure_ascii=False, default=_plain)
     return Record(replace_surrogates(text), replace_surrogates(source) + "\n")
 
@@ -100,17 +99,6 @@ def _front_matter(typed: Mapping[str, str]) -> str:
     fields = {"status": "proposed", "date": typed["date"], "decision-makers": typed["decided_by"]}
     lines = [f"{key}: {json.dumps(printable(fields[key]), ensure_ascii=False)}" for key in fields]
     return "\n".join(["---", *lines, "---\n"]).replace("<", r"\u003c").replace("[", r"\u005b")
-
-
-def _override(decision: Decision, chosen: str) -> str:
-    """What the team accepts by choosing another design."""
-    if not chosen or (other := decision.instead(chosen)) is decision:
-        return ""
-    return (
-        f"\n## Chosen instead\n\nRecommended: {decision.title}.\n\n"
-        f"Chosen: {other.title}. {decision.explanation.why_not[other.design]}\n\n"
-        f"With it, these risks remain: {other.explanation.not_ensured}\n"
-    )
 
 
 def _plain(value: Any) -> Any:

@@ -9,7 +9,8 @@ from itertools import chain
 from pathlib import Path
 from typing import Any
 
-from lockcourse.checklist.decided import Decision, decide
+from lockcompat.checklist.result import Decision
+from lockcourse.checklist.advice import Advice
 from lockcourse.checklist.migration.vocabulary import check
 from lockcourse.checklist.model import MODEL_VERSION, catalogue
 from lockcourse.checklist.view.document import (
@@ -74,7 +75,7 @@ def load(source: str, *, lang: str = "en") -> Saved:
         except LabkitError as error:
             saved.problems.append(f"Kept but not used: {error}")
             saved.unused[key] = data[key]
-    history = history_of(data, record_fields(decide(saved.answers).recommendation))
+    history = history_of(data, record_fields(Advice(saved.answers).recommendation))
     malformed = any(not isinstance(data.get(key, {}), dict) for key in ("result", "unused"))
     if malformed and history == data.get("history", []):
         history = [*history, data]

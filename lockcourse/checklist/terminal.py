@@ -6,11 +6,12 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
+from lockcompat.checklist.page import OWN, Page
 from lockcourse.checklist import review
+from lockcourse.checklist.draft import Draft
 from lockcourse.checklist.model import UNKNOWN, catalogue
 from lockcourse.checklist.model.schema import Fact
 from lockcourse.checklist.model.selection import completed
-from lockcourse.checklist.page import OWN, Page
 from lockcourse.checklist.saved import UNREADABLE, check_file, load_file
 from lockcourse.checklist.search import problems_of, search
 from lockcourse.checklist.view.result import pattern_view
@@ -19,7 +20,7 @@ from locklab.engine.model.errors import LabkitError
 
 Ask = Callable[[str], str]
 Say = Callable[[str], None]
-Save = Callable[[Page, str], tuple[Path, ...]]
+Save = Callable[[Draft, str], tuple[Path, ...]]
 
 HELP = "Type a number. b goes back, s saves, q quits, ? shows this help."
 DONT_KNOW = {UNKNOWN: "I don't know"}
@@ -35,7 +36,7 @@ def run(
     ask: Ask = input,
     say: Say = print,
     *,
-    page: Page | None = None,
+    page: Draft | None = None,
     save: Save | None = None,
     date: str = "",
     start: str = "",
@@ -69,7 +70,7 @@ def reopen(path: str, ask: Ask = input, say: Say = print) -> int:
         say(problem)
     if saved.decision is None:
         return UNREADABLE
-    page.load(saved.source)
+    page.restore(saved)
     return run(ask, say, page=page)
 
 
@@ -81,14 +82,14 @@ def recheck(path: str, say: Say = print) -> int:
     return code
 
 
-def _save(page: Page, path: str) -> tuple[Path, ...]:
+def _save(page: Draft, path: str) -> tuple[Path, ...]:
     return page.record("pr").save(
         path, plan=page.record().markdown if page.decision.pattern else ""
     )
 
 
 class _Dialogue:
-    def __init__(self, page: Page, ask: Ask, say: Say, save: Save) -> None:
+    def __init__(self, page: Draft, ask: Ask, say: Say, save: Save) -> None:
         self.page, self.ask, self.say, self.write = page, ask, say, save
         self.finished = False
 
@@ -107,7 +108,7 @@ class _Dialogue:
                 if str(command) == "s":
                     self.save()
                 else:
-                    self.page.sheets[self.page.scenario] = undo.pop() if undo else before
+                    self.page.answers = undo.pop() if undo else before
             start = ""
         return self.finished
 

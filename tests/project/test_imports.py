@@ -41,10 +41,12 @@ ENTRY_POINTS = {"__init__", "__main__", "compat"}
 #: These modules offer released names, and so may import `lockcompat` or `locklab.compat`.
 USE_COMPAT = {
     "labkit/__init__.py",
+    "labkit/checklist_widget.py",
     "labkit/contention/__init__.py",
     "labkit/predicting.py",
     "lockcourse/checklist/decided.py",
-    "lockcourse/checklist/page.py",
+    "lockcourse/checklist/saved.py",
+    "lockcourse/checklist/terminal.py",
     "locklab/command/invariants.py",
     "locklab/command/explore.py",
     "locklab/engine/invariants/vacuity.py",
@@ -92,6 +94,25 @@ def test_a_package_imports_only_the_packages_below_it(package):
             allowed.add("lockcourse")  # another test checks that this is lazy
         if name[0] not in allowed:
             wrong.append(f"{path} imports {'.'.join(name)}")
+    assert wrong == []
+
+
+def test_no_current_class_inherits_from_compatibility_code():
+    def in_compat(module):
+        return module.startswith(("lockcompat", "locklab.compat"))
+
+    wrong = []
+    for path in modules():
+        name = ".".join(path.relative_to(ROOT).with_suffix("").parts).removesuffix(".__init__")
+        if in_compat(name) or not re.search(r"(?m)^class \w+\(", path.read_text("utf-8")):
+            continue
+        wrong += [
+            f"{name}.{cls.__name__} inherits from {base.__module__}.{base.__name__}"
+            for cls in vars(importlib.import_module(name)).values()
+            if isinstance(cls, type) and cls.__module__ == name
+            for base in cls.__bases__
+            if in_compat(base.__module__)
+        ]
     assert wrong == []
 
 

@@ -3,50 +3,38 @@
 from pathlib import Path
 from typing import Any
 
-from lockcompat.checklist.page import OWN, LegacyPage
-from lockcourse.checklist.decided import Decision
-from lockcourse.checklist.migration.vocabulary import check, vocabulary
+from lockcourse.checklist.advice import Advice
+from lockcourse.checklist.migration.vocabulary import check
 from lockcourse.checklist.model import deny
 from lockcourse.checklist.model.schema import Fact
 from lockcourse.checklist.records import Record, record
-from lockcourse.checklist.saved import Saved, load
+from lockcourse.checklist.saved import Saved
 from lockcourse.checklist.view.document import FREE_TEXT_FIELDS
-from lockcourse.ttl.files.typed import parse_duration, parse_number
-
-__all__ = ["OWN", "Page"]
 
 
-class Page(LegacyPage):
-    """Answers, free text and the decision that follows. `Page("own")` starts empty.
+class Draft:
+    """Answers, free text and the advice that follows.
 
-    The base class keeps the answers (`sheets`) and the free text (`names`) of each example
-    scenario and of the user's own (`OWN`), and the evidence that was last displayed (`shown`).
+    Attributes:
+        answers: the answers as given, including invalid ones.
+        typed: the record's free-text fields, such as `name`.
+        history: the earlier records of this decision.
 
-    >>> page = Page("own")
-    >>> page.set("problem", "oversell")
-    >>> page.decision.pattern
+    >>> draft = Draft()
+    >>> draft.set("problem", "oversell")
+    >>> draft.decision.pattern
     'conditional_update'
     """
 
-    @property
-    def answers(self) -> dict[str, Any]:
-        """The answers as given, including invalid ones."""
-        return self.sheets[self.scenario]
+    def __init__(self) -> None:
+        self.answers: dict[str, Any] = {}
+        self.typed: dict[str, str] = {}
+        self.history: list[dict[str, Any]] = []
 
     @property
-    def typed(self) -> dict[str, str]:
-        """The record's free-text fields, such as `name`."""
-        return self.names[self.scenario]
-
-    @property
-    def history(self) -> list[dict[str, Any]]:
-        """The earlier records of this decision."""
-        return self.histories.setdefault(self.scenario, [])
-
-    @property
-    def decision(self) -> Decision:
-        """The decision for the valid answers."""
-        return Decision.of(check(self.answers)[0], lang=self.lang, history=self.history)
+    def decision(self) -> Advice:
+        """The advice for the valid answers."""
+        return Advice(check(self.answers)[0], self.history)
 
     @property
     def questions(self) -> tuple[Fact, ...]:
@@ -60,8 +48,6 @@ class Page(LegacyPage):
 
     def set(self, key: str, value: Any) -> None:
         """Set an answer or a free-text field. An empty string clears it."""
-        if isinstance(value, str) and (number := vocabulary()["numbers"].get(key)):
-            value = parse_duration(value) if number["unit"] == "ms" else parse_number(value)
         if key in FREE_TEXT_FIELDS:
             self.typed[key] = value
         elif value in ("", None):
@@ -79,19 +65,16 @@ class Page(LegacyPage):
         """The decision record. Its JSON also keeps the invalid answers."""
         decision = self.decision
         unused = {key: value for key, value in self.answers.items() if key not in decision.answers}
-        more = {**self.typed, "evidence": self.shown, **more}
+        more = {**self.typed, **more}
         return record(decision, form=form, unused=unused, **more)
 
     def save(self, path: str | Path, form: str = "adr", **more: Any) -> tuple[Path, ...]:
         """Write the record as Markdown and JSON. Existing files are never overwritten."""
         return self.record(form, **more).save(path)
 
-    def load(self, source: str) -> Saved:
-        """Open a saved record. An unreadable one changes nothing."""
-        saved = load(source, lang=self.lang)
+    def restore(self, saved: Saved) -> None:
+        """Continue from a saved record. An unreadable one changes nothing."""
         if saved.decision is not None:
-            self.sheets[OWN] = saved.answers | saved.unused
-            self.names[OWN] = dict(saved.typed)
-            self.histories[OWN] = [dict(entry) for entry in saved.decision.history]
-            self.show(OWN)
-        return saved
+            self.answers = saved.answers | saved.unused
+            self.typed = dict(saved.typed)
+            self.history = [dict(entry) for entry in saved.decision.history]
