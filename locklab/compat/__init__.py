@@ -4,5 +4,4 @@ aliases      maps old import paths and names to the current ones; the entries ar
 cached_toml  reads that file quickly
 moved        the import hook that applies `aliases`
 options      abbreviated command-line options
-evidence     the released attribute names that `needs=` functions read
 """

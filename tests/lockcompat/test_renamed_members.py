@@ -2,6 +2,7 @@
 
 import importlib
 import inspect
+import re
 from dataclasses import replace
 from types import SimpleNamespace
 
@@ -25,9 +26,8 @@ def test_old_member_forwards_to_the_new_one(module, class_name, old, new):
     if callable(getattr(cls, new, None)):
         assert getattr(cls, old) is getattr(cls, new)
         return
-    assert (
-        hasattr(cls, new) or new in cls.__annotations__ or f"self.{new} =" in inspect.getsource(cls)
-    )
+    declared = hasattr(cls, new) or new in cls.__annotations__
+    assert declared or re.search(rf"self\.{new}( =|: )", inspect.getsource(cls))
     alias, instance = getattr(cls, old), SimpleNamespace(**{new: 1})
     assert alias.fget(instance) == 1
     alias.fset(instance, 2)

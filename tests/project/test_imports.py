@@ -49,7 +49,6 @@ USE_COMPAT = {
     "lockcourse/checklist/terminal.py",
     "locklab/command/invariants.py",
     "locklab/command/explore.py",
-    "locklab/engine/invariants/vacuity.py",
 }
 #: The engine's packages, lowest first.
 ENGINE_LAYERS = ["model", "redis", "runtime", "reduction", "search", "invariants", "soundness"]

@@ -13,7 +13,6 @@ from collections.abc import Callable, Container, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol, TypeVar
 
-from locklab.compat.evidence import ReleasedEvidence
 from locklab.engine.invariants.data_access import DataAccess
 from locklab.engine.invariants.ownership import COUNTER_COMMANDS, released
 from locklab.engine.model import resp
@@ -54,7 +53,7 @@ Need = Callable[[KeyScope, "Evidence"], Iterator[Doubt | str]]
 FinalCheck = TypeVar("FinalCheck", bound=Callable[..., Any])
 
 
-class Evidence(ReleasedEvidence):
+class Evidence:
     """A monitor that accumulates what happened across all schedules of a search.
 
     It never reports a violation. Its memory in each state is the set of threads that are in the
