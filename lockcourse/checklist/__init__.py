@@ -18,8 +18,6 @@ Modules:
     search, review    the search box, and the review of an existing lock
     draft, terminal   a checklist being filled in, and its terminal interface
     web, panel        the browser page, and its static form for stored notebooks
-    files             reads durations and other user input
-    lease_length      the TTL for measured durations; `sample_limits` gives its confidence limits
 
 `Decision` and `Page` are subclasses of `Advice` and `Draft` that add the API of earlier releases.
 """

@@ -13,11 +13,8 @@ replay_line      the command line that replays a schedule
 report_files     the report files of --save and --html
 signals          termination signals and the timer for --seconds
 streams          output to a pipe that may be closed
-build_site       `locklab site`: builds the static website
-previews         link preview images for the website
 checkup          `locklab check`: reports installed and missing dependencies
 install_hints    the command that installs an optional dependency group
-serve_page       `locklab decide --page`: serves the checklist locally
 php              checking a PHP script from Python
 screen           detection of a graphical display
 """

@@ -27,6 +27,7 @@ Database support:
     dump_limits       limits on the files and databases to load
     rows              row names and values for traces and invariants
     seed_rows         sharing the initial rows between states
+    transactions      transaction boundaries and plain reads
     write_scope       which tables a statement can change
     atomicity         which statements need separate read and write steps
     server_store      snapshot and restore on a real server

@@ -10,13 +10,14 @@ from lockcompat.bugs.nightly_report import nights
 from lockcompat.notebooks.questions.question import Question, invariant_holds
 from lockcourse.bugs.cases import enforcement
 from locklab.engine.explore import explore
+from locklab.engine.runtime.handles import Me
 
 
 def _double_click_outcome() -> str:
     """Classify the outcome of redeeming a voucher in two concurrent SQLite transactions."""
 
-    def redeem_in_transaction(me: object) -> object:
-        db = me.shared.db  # type: ignore[attr-defined]
+    def redeem_in_transaction(me: Me) -> object:
+        db = me.shared.db
         db.execute("BEGIN")
         answer = enforcement.check_then_pay(me)
         db.execute("COMMIT")

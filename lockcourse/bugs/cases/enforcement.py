@@ -42,7 +42,7 @@ def paid_once(lab: Lab) -> str | None:
     return None if paid == 1 else f"the voucher was paid out {paid} times"
 
 
-def check_then_pay(me: Any) -> str:
+def check_then_pay(me: Me) -> str:
     """Check, then pay. Without further protection, this is a check-then-act race."""
     if me.shared.db.execute("SELECT paid FROM voucher WHERE id = 7").value:
         return "paid before"
