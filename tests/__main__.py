@@ -1,5 +1,6 @@
 """`python3 lab.py test`: translate its flags into one parallel pytest run."""
 
+import os
 import subprocess
 import sys
 
@@ -20,7 +21,10 @@ SUITES = {
 def main(arguments: list[str]) -> int:
     """Expand the name of a suite, and pass all other arguments to pytest unchanged."""
     expanded = [word for given in arguments or ["--default"] for word in SUITES.get(given, [given])]
-    return subprocess.call([sys.executable, "-m", "pytest", *expanded], cwd=ROOT)
+    # Many container images turn the bytecode cache off. The tests start hundreds of interpreters,
+    # and each would then compile the same libraries again.
+    environment = os.environ | {"PYTHONDONTWRITEBYTECODE": ""}
+    return subprocess.call([sys.executable, "-m", "pytest", *expanded], cwd=ROOT, env=environment)
 
 
 if __name__ == "__main__":
