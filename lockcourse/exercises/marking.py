@@ -52,15 +52,19 @@ class Mark:
     Attributes:
         sentence: the feedback, which may have several lines.
         trace: the learner's own schedule, or a counterexample to the learner's code.
+        source: a preformatted listing of the lines of the answer that the feedback is about.
     """
 
     solved: bool
     sentence: str
     trace: Trace | None = None
+    source: str = ""
 
     def __repr__(self) -> str:
         status = _SOLVED if self.solved else _NOT_SOLVED
         lines = [fill(line) for line in f"{status.word}. {self.sentence}".split("\n")]
+        if self.source:
+            lines.append(self.source)
         if self.trace is not None:
             lines.append(self._trace_text())
         return "\n".join(lines)
