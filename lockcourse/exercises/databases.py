@@ -1,0 +1,139 @@
+"""The databases on which an exercise can be graded, and hints about their dialects."""
+
+from __future__ import annotations
+
+import difflib
+import os
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from typing import Any
+
+from lockcourse.exercises.marking import Mark
+from locklab.engine.model.errors import LabkitError, NoServer
+from locklab.sql import MYSQL, POSTGRESQL, SQLITE, Dialect
+from locklab.stores import mariadb, postgres, sqlite
+from locklab.stores.mysql import installation
+from locklab.stores.mysql import server as mysql_server
+from locklab.stores.mysql.resource import mysql
+from locklab.stores.postgresql import server as postgresql_server
+
+#: Where the learner selects another database.
+SETTING = (
+    "To change the database, run choose_database() from labkit, "
+    "and pass database=my_database() to the grader."
+)
+#: How the servers report syntax, a function or a type that they do not have.
+_NOT_UNDERSTOOD = re.compile(
+    r"syntax error|error in your SQL syntax|no such function|unrecognized token"
+    r"|\b(function|operator|type)\b.*\bdoes not exist|is of type|must be type|cannot be matched"
+    r"|of relation .* does not exist|can't specify target table|is not allowed with"
+    r"|(?-i:\b[A-Z]+) is not modelled",
+    re.IGNORECASE,
+)
+_UNKNOWN_VERB = re.compile(r"\b([A-Z]+) is not modelled\.")
+_COMMON_VERBS = ("SELECT", "INSERT", "UPDATE", "DELETE", "BEGIN", "COMMIT", "ROLLBACK")
+#: How the servers and drivers report the placeholder `%s`, which they read as "modulo s".
+_PERCENT_PLACEHOLDER = re.compile(r"""%s\b|column:? ["']?s\b|near "%\"""", re.IGNORECASE)
+
+
+@dataclass(frozen=True)
+class Database:
+    """A database product.
+
+    Attributes:
+        key: the value of a grader's `database` argument.
+        name: the product's name, for messages.
+    """
+
+    key: str
+    name: str
+    dialect: Dialect
+    _resource: Callable[..., Any]
+
+    def declare(self, *statements: str) -> Any:
+        """Return the resource for a setup, as in `lab.shared.db = database.declare(...)`.
+
+        Raises:
+            NoServer: if the product is missing. MySQL and MariaDB do not stand in for each other.
+        """
+        if advice := self.how_to_install():
+            raise NoServer(f"{self.name} is not available. {advice} {SETTING}")
+        return self._resource(*statements)
+
+    def how_to_install(self) -> str:
+        """Say how to get the server, or return "" if it is available."""
+        if self.dialect == MYSQL:
+            return _how_to_install_mysql(self.name)
+        if self.dialect == POSTGRESQL and not postgresql_server.databases():
+            return f"To install it, run {postgresql_server.INSTALL_HINT}."
+        return ""
+
+    def explain(self, error_text: str) -> str:
+        """Return a hint to show after an error message, or "" if there is none."""
+        if _PERCENT_PLACEHOLDER.search(error_text):
+            return f"The SQL ran on {self.name}. Write each placeholder as ?, not as %s."
+        if _NOT_UNDERSTOOD.search(error_text):
+            return (
+                f"The SQL ran on {self.name}, so it must be in {self.name}'s dialect, "
+                f"even if another database accepts it. {SETTING}"
+            )
+        return ""
+
+    def with_hint(self, mark: Mark) -> Mark:
+        """Add a hint to a mark that reports an SQL error."""
+        if mark.solved or SETTING in mark.sentence:
+            return mark
+        if unknown := _UNKNOWN_VERB.search(mark.sentence):
+            verb = unknown[1]
+            if intended := difflib.get_close_matches(verb, _COMMON_VERBS, n=1, cutoff=0.7):
+                typo = f"{self.name} has no {verb} statement. Did you mean {intended[0]}?"
+                return replace(mark, sentence=mark.sentence.replace(unknown[0], typo))
+        hint = self.explain(mark.sentence)
+        return replace(mark, sentence=f"{mark.sentence}\n{hint}") if hint else mark
+
+
+#: The databases that the learner can choose. The first is the default.
+CHOICES = {
+    "postgresql": Database("postgresql", "PostgreSQL", POSTGRESQL, postgres),
+    "mysql": Database("mysql", installation.MYSQL, MYSQL, mysql),
+    "mariadb": Database("mariadb", installation.MARIADB, MYSQL, mariadb),
+}
+_DATABASES = {**CHOICES, "sqlite": Database("sqlite", "SQLite", SQLITE, sqlite)}
+
+
+def resolve(database: str | None, default: str) -> Database:
+    """Look up a grader's `database` argument.
+
+    Args:
+        default: the database for None, which cells in earlier copies of the workbook rely on.
+            This is the only way to get SQLite.
+    """
+    if database is None:
+        return _DATABASES[default]
+    if not isinstance(database, str) or database.lower() not in CHOICES:
+        names = ", ".join(f'"{key}"' for key in CHOICES)
+        raise LabkitError(f"database={database!r}: pass my_database(), or one of {names}.")
+    return CHOICES[database.lower()]
+
+
+def _how_to_install_mysql(product: str) -> str:
+    if os.name != "posix" and not os.environ.get(mysql_server.URL):
+        return f"On Windows, use WSL, or set {mysql_server.URL} to a running {product} server."
+    try:
+        if mysql_server.server_source(product):
+            if mysql_server.available_product(product) == product:
+                return ""
+        elif installation.find(product) or os.environ.get(mysql_server.URL):
+            return "Its driver is missing. Run: pip install PyMySQL"
+    except LabkitError as error:
+        return str(error)
+    for variable in (mysql_server.URL, installation.PROGRAM):
+        if os.environ.get(variable):
+            return f"Point {variable} at a {product} server, or unset it and restart the kernel."
+    if product == installation.MYSQL:
+        return f"To install it without root, run `{installation.INSTALL_COMMAND}`."
+    return (
+        "To install it, run `sudo apt-get install --no-remove mariadb-server-core` "
+        "on Debian or Ubuntu, or `brew install mariadb` on macOS."
+    )
