@@ -5,11 +5,13 @@
     recorded          recorded results for cells that need PHP or MariaDB
     merging           the code review quiz: which pull requests are safe to merge?
     checklist_widget  the checklist
+    database_setting  the reader's choice of database for the exercises
     sliders, ttl      lease expiry and choosing a TTL
     contention        charts and sliders for a busy lock
     charts            duration charts
     stored_widget     widgets that also have a static form
     fold              collapsible output
+    answer_magic      collapses the output of an answer in a reader's copy
 
 The content comes from `lockcourse`, and the checker from `locklab`. Each exported name is imported
 on first use.
@@ -32,6 +34,8 @@ if TYPE_CHECKING:
     from labkit.contention.chart import contention_chart as contention_chart
     from labkit.contention.sliders import contention_picture as contention_picture
     from labkit.contention.sliders import contention_sliders as contention_sliders
+    from labkit.database_setting import choose_database as choose_database
+    from labkit.database_setting import my_database as my_database
     from labkit.fold import Folded as Folded
     from labkit.merging import merge_or_not as merge_or_not
     from labkit.predicting import predict as predict
@@ -124,6 +128,8 @@ _EXPORTS = locklab.EXPORTS | {
     "final_table": "lockcompat.notebooks.final",
     "merge_or_not": "labkit.merging",
     "checklist": "labkit.checklist_widget",
+    "choose_database": "labkit.database_setting",
+    "my_database": "labkit.database_setting",
     "exercises": "lockcourse",
     "shop": "lockcourse",
     "never_oversold": "lockcourse.shop",
@@ -143,6 +149,11 @@ __getattr__ = _lazy(__name__, _EXPORTS)
 def __dir__() -> list[str]:
     return [*globals(), *__all__]
 
+
+if "IPython" in sys.modules and (_shell := sys.modules["IPython"].get_ipython()):
+    from labkit.answer_magic import answer as _answer
+
+    _shell.register_magic_function(_answer, "cell", "answer")
 
 # The import hook cannot do this, because it is installed while this package loads.
 moved.restore_old_names(sys.modules[__name__])

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import difflib
+import importlib.util
 import os
 import re
 from collections.abc import Callable
@@ -23,14 +24,23 @@ SETTING = (
     "To change the database, run choose_database() from labkit, "
     "and pass database=my_database() to the grader."
 )
+_INSTALL_ADVICE = {
+    installation.MYSQL: f"To install it without root, run `{installation.INSTALL_COMMAND}`.",
+    installation.MARIADB: (
+        "To install it, run `sudo apt-get install --no-remove mariadb-server-core` "
+        "on Debian or Ubuntu, or `brew install mariadb` on macOS."
+    ),
+}
 #: How the servers report syntax, a function or a type that they do not have.
 _NOT_UNDERSTOOD = re.compile(
     r"syntax error|error in your SQL syntax|no such function|unrecognized token"
     r"|\b(function|operator|type)\b.*\bdoes not exist|is of type|must be type|cannot be matched"
     r"|of relation .* does not exist|can't specify target table|is not allowed with"
+    r"|without a key length|truncated incorrect|is ambiguous|FROM-clause entry"
     r"|(?-i:\b[A-Z]+) is not modelled",
     re.IGNORECASE,
 )
+_UNKNOWN_COLUMN = re.compile(r'column "[^"]*" does not exist')
 _UNKNOWN_VERB = re.compile(r"\b([A-Z]+) is not modelled\.")
 _COMMON_VERBS = ("SELECT", "INSERT", "UPDATE", "DELETE", "BEGIN", "COMMIT", "ROLLBACK")
 #: How the servers and drivers report the placeholder `%s`, which they read as "modulo s".
@@ -78,10 +88,15 @@ class Database:
                 f"The SQL ran on {self.name}, so it must be in {self.name}'s dialect, "
                 f"even if another database accepts it. {SETTING}"
             )
+        if _UNKNOWN_COLUMN.search(error_text):
+            return (
+                f"The SQL ran on {self.name}. Unlike in MySQL, double quotes mean a column there, "
+                f"so a string needs single quotes. {SETTING}"
+            )
         return ""
 
     def with_hint(self, mark: Mark) -> Mark:
-        """Add a hint to a mark that reports an SQL error."""
+        """Add a hint to a failed mark that has an SQL error in its feedback or in its trace."""
         if mark.solved or SETTING in mark.sentence:
             return mark
         if unknown := _UNKNOWN_VERB.search(mark.sentence):
@@ -89,8 +104,14 @@ class Database:
             if intended := difflib.get_close_matches(verb, _COMMON_VERBS, n=1, cutoff=0.7):
                 typo = f"{self.name} has no {verb} statement. Did you mean {intended[0]}?"
                 return replace(mark, sentence=mark.sentence.replace(unknown[0], typo))
-        hint = self.explain(mark.sentence)
-        return replace(mark, sentence=f"{mark.sentence}\n{hint}") if hint else mark
+        if hint := self.explain(mark.sentence):
+            return replace(mark, sentence=f"{mark.sentence}\n{hint}")
+        for step in mark.trace.steps if mark.trace else ():  # the answer may have caught the error
+            reply = step.transition.reply or b""
+            if reply.startswith(b"-") and (hint := self.explain(reply.decode(errors="replace"))):
+                error = f"Step {step.number} failed with an SQL error."
+                return replace(mark, sentence=f"{mark.sentence}\n{error} {hint}")
+        return mark
 
 
 #: The databases that the learner can choose. The first is the default.
@@ -118,22 +139,19 @@ def resolve(database: str | None, default: str) -> Database:
 
 
 def _how_to_install_mysql(product: str) -> str:
-    if os.name != "posix" and not os.environ.get(mysql_server.URL):
-        return f"On Windows, use WSL, or set {mysql_server.URL} to a running {product} server."
+    if not importlib.util.find_spec("pymysql"):
+        return "Its driver is missing. Run: pip install PyMySQL"
     try:
-        if mysql_server.server_source(product):
-            if mysql_server.available_product(product) == product:
-                return ""
-        elif installation.find(product) or os.environ.get(mysql_server.URL):
-            return "Its driver is missing. Run: pip install PyMySQL"
+        if (
+            mysql_server.server_source(product)
+            and mysql_server.available_product(product) == product
+        ):
+            return ""
     except LabkitError as error:
         return str(error)
     for variable in (mysql_server.URL, installation.PROGRAM):
         if os.environ.get(variable):
             return f"Point {variable} at a {product} server, or unset it and restart the kernel."
-    if product == installation.MYSQL:
-        return f"To install it without root, run `{installation.INSTALL_COMMAND}`."
-    return (
-        "To install it, run `sudo apt-get install --no-remove mariadb-server-core` "
-        "on Debian or Ubuntu, or `brew install mariadb` on macOS."
-    )
+    if os.name != "posix":
+        return f"On Windows, use WSL, or set {mysql_server.URL} to a running {product} server."
+    return _INSTALL_ADVICE[product]
