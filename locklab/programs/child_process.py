@@ -39,6 +39,7 @@ from locklab.programs.proxies.http_proxy import stub_environment
 from locklab.stores.http_stub import HttpStub
 
 _TAIL_LINES, _SUMMARY_LINES = 8, 3
+_LINES_PER_STEP = 40  # enough for a var_dump
 _QUOTED_LINE_LENGTH = 2000
 _ERROR_PATTERNS = "rror: ", "xception: "  # no first letter, so that either case matches
 #: Text that may be an event or an error. A colour code can hide either.
@@ -338,7 +339,7 @@ class ChildProcess:
         return (line for batch in batches for line in batch.splitlines())
 
     def take_last_lines(self) -> tuple[str, ...]:
-        """Return those of `last_lines` that were parsed since the previous call."""
+        """Return the last non-blank lines that were parsed since the previous call."""
         lines, self._unread_tail = self._unread_tail, []
         return tuple(lines)
 
@@ -391,9 +392,10 @@ class ChildProcess:
     def _record(self, batch: list[str]) -> None:
         """Keep only the events, the last lines and the first error."""
         visible = filter(str.strip, map(strip_terminal_codes, filter(str.strip, reversed(batch))))
-        quoted = [line[:_QUOTED_LINE_LENGTH] for line in islice(visible, self.tail_lines)]
+        count = max(self.tail_lines, _LINES_PER_STEP)
+        quoted = [line[:_QUOTED_LINE_LENGTH] for line in islice(visible, count)]
         self._tail = [*self._tail, *reversed(quoted)][-self.tail_lines :]
-        self._unread_tail = [*self._unread_tail, *reversed(quoted)][-_TAIL_LINES:]
+        self._unread_tail = [*self._unread_tail, *reversed(quoted)][-_LINES_PER_STEP:]
         if not _NEEDS_PARSING.search("\n".join(batch)):
             return
         lines = list(map(strip_terminal_codes, filter(_NEEDS_PARSING.search, batch)))

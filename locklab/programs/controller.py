@@ -184,6 +184,8 @@ class Controller:
         reset_on_loss: whether a lost reply resets the connection instead of causing a timeout.
         make_sql_proxy: creates the proxy for a new SQL connection.
         http_timeouts: shared by all runs; see `_advance_clock_for_http`.
+        may_stay_idle: whether the program may end without connecting, as a scheduler does that
+            starts after its task was due.
     """
 
     def __init__(
@@ -195,10 +197,10 @@ class Controller:
         make_sql_proxy: Callable[[SendCommand, str], ConnectionProxy] | None = None,
         redis_version: str = REDIS_7,
         http_timeouts: set[tuple[str, int]] | None = None,
-        starts_late: bool = False,
+        may_stay_idle: bool = False,
     ) -> None:
         self.name = name
-        self._starts_late = starts_late
+        self._may_stay_idle = may_stay_idle
         self._http_timeouts = set() if http_timeouts is None else http_timeouts
         self.run = run
         self.value_map = value_map
@@ -560,8 +562,7 @@ class Controller:
     def _exit_outcome(self, code: int) -> Ended:
         exit_code = str(code) if code >= 0 else signal.Signals(-code).name
         error = self.run.error
-        # A scheduler that starts after its task was due has no reason to connect.
-        if not self._proxies and (code or not self._starts_late):
+        if not self._proxies and (code or not self._may_stay_idle):
             reason = f"{exit_code}, {error}" if error else exit_code
             outcome = f"has failed (exit code {reason})" if code else "has ended"
             suggest_address = not code or any(

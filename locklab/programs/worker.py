@@ -63,8 +63,10 @@ class ExternalWorker(ExternalProgram):
 
     Attributes:
         has_sent_sql: whether the program has sent an SQL statement in any schedule.
+        may_stay_idle: whether it may end without connecting. Usually that means a wrong address.
     """
 
+    may_stay_idle = False
     section = (
         'Print the lines "labkit: enter" and "labkit: leave" around the critical section, and '
         "flush the output after each."
@@ -190,6 +192,16 @@ class ExternalWorker(ExternalProgram):
 
     def __call__(self, me: Me) -> Any:
         """Perform the program's actions. Return the value of its "labkit: returned" marker."""
+        returned, output = None, ClosingOutput()
+        for action in self.actions(me, output):
+            if (value := emit_events(me, action)) is not None:
+                returned = value
+        raise_if_failed(action)
+        me.process.output = output.lines if returned is None else ()
+        return returned
+
+    def actions(self, me: Me, output: ClosingOutput) -> Iterator[Action]:
+        """Yield each of the program's actions, and then perform its command or sleep."""
         key = me.name, me.process.now_ms
         server = me.simulated_server or FakeRedis()
         self._select_redis(server.dialect.name)
@@ -200,26 +212,21 @@ class ExternalWorker(ExternalProgram):
             start = partial(self._start, *key)
             self._trees[key] = ReplyTree(start, key[1], undelayed=undelayed)
         tree = self._trees[key]
-        node, returned, output = tree.first, None, ClosingOutput()
+        node = tree.first
         while True:
             action = self._action_at(tree, node)
             server.channels.subscribe(action.subscriptions)
             self._parallel_reads.pairs.update(action.parallel_reads)
             self._listed_clients |= action.listed_clients
             output.add_lines(action.output)
-            if (value := _emit_events(me, action)) is not None:
-                returned = value
+            yield action
             if isinstance(action.pending, Ended):
-                break
+                return
             if isinstance(action.pending, Command):
                 self._record(action.pending)
             node = node.child(_perform(me, action), me.process.now_ms)
             self._parallel_reads.record(action.pending, node.reply)
             output.add_reply(action.pending, node.reply)
-        if action.pending.how == RAISED:
-            raise ExitCode(action.pending.reason)
-        me.process.output = output.lines if returned is None else ()
-        return returned
 
     def _select_redis(self, version: str) -> None:
         """Discard the actions recorded for another version, whose INFO and HELLO differ."""
@@ -291,7 +298,7 @@ class ExternalWorker(ExternalProgram):
             make_sql_proxy,
             redis_version=self._redis_version,
             http_timeouts=self._http_timeouts,
-            starts_late=now_ms > 0,
+            may_stay_idle=self.may_stay_idle or now_ms > 0,
         )
 
     def _make_sql_proxy(self, ask: SendCommand, session: str) -> ConnectionProxy:
@@ -306,7 +313,13 @@ class ExternalWorker(ExternalProgram):
         return proxy
 
 
-def _emit_events(me: Me, action: Action) -> Any:
+def raise_if_failed(action: Action) -> None:
+    """Raise `ExitCode` if the action is an exit with a non-zero status."""
+    if isinstance(action.pending, Ended) and action.pending.how == RAISED:
+        raise ExitCode(action.pending.reason)
+
+
+def emit_events(me: Me, action: Action) -> Any:
     """Pass an action's events to the checker. Return the value of a "returned" event, if any."""
     if action.clock_read:  # the program's behaviour may now depend on the exact time
         me.process.read_clock()
