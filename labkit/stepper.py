@@ -7,6 +7,7 @@ ipywidgets controls and runs the search for hints in the kernel's event loop.
 from __future__ import annotations
 
 import asyncio
+import random
 import time
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -15,11 +16,13 @@ import ipywidgets as widgets
 
 from labkit.stored_widget import StoredWidget
 from lockcourse.bugs.case import Case
+from locklab.drawing.stepper import challenge as challenges
 from locklab.drawing.stepper import page
-from locklab.drawing.stepper.model import Stepper
+from locklab.drawing.stepper.challenge import Challenge
+from locklab.drawing.stepper.model import NO_PAUSES_LEFT, Stepper
 from locklab.drawing.stepper.options import HINT, Keys, Option, visible_options
 from locklab.drawing.stepper.page import hidden_lanes
-from locklab.drawing.stepper.panels import report, static, status, stylesheet
+from locklab.drawing.stepper.panels import goal_banner, report, static, status, stylesheet
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.schedule import Move
 from locklab.engine.search.reply_tree import Worker
@@ -29,12 +32,15 @@ _SEARCH_SLICE_S = 0.010
 _YIELD_S = 0.002
 _PROGRESS_INTERVAL_S = 0.3
 _CASE_SETTINGS = ("setup", "workers", "pauses", "faults", "lag", "evict")
+_DEFAULT_GOAL = "Violate the invariant."
 
 
 def be_the_scheduler(
     worker: Worker | Mapping[str, Worker] | Case,
-    schedule: str = "",
+    schedule: str | list[str] = "",
     *,
+    goal: str = "",
+    fix: Worker | Mapping[str, Worker] | None = None,
     instead: Worker | Mapping[str, Worker] | None = None,
     hide: str = "",
     present: bool = False,
@@ -46,12 +52,18 @@ def be_the_scheduler(
     Args:
         worker: a worker function, a mapping from name to function, or a catalogue case, which
             supplies its buggy worker, invariant and bounds.
-        schedule: the steps to start with.
+        schedule: the steps to start with. With `hide`, it can be a list of schedules that look
+            the same to the reader, one of which is chosen at random.
+        goal: poses a challenge, which the reader wins by making `check` fail. In a challenge,
+            `pauses` and `faults` limit the reader as well as the search.
+        fix: a proposed fix, on which the reader can repeat their attack. It runs with the same
+            settings, and the search reports whether it can still be broken.
         instead: a worker to use in place of the case's buggy one.
         hide: lanes to hide until the reader reveals them, such as "server" or "server B".
             The buttons that inject failures are hidden with them.
         present: presenter mode, with larger text and a keyboard shortcut for each step.
-        hint: text for the Hint button, replacing the shortest path to a violation.
+        hint: text for the Hint button, replacing the shortest path to a violation. In a
+            challenge, this is the first hint, and each later one gives the next step.
         settings: workers, setup, check, pauses and faults, as for `labkit.explore`.
 
     Raises:
@@ -64,13 +76,18 @@ def be_the_scheduler(
         }
         case_settings["check"] = case.checks
         worker, settings = instead or case.buggy, case_settings | settings
-    stepper = Stepper(worker, schedule, **settings)
+    if isinstance(schedule, list):
+        schedule = random.choice(schedule or [""])
+    goal = goal or (_DEFAULT_GOAL if fix else "")
+    stepper = Stepper(worker, schedule, bounded=bool(goal), **settings)
+    fixed = Stepper(fix, bounded=True, **settings) if fix else None
+    challenge = Challenge(goal, stepper, fixed) if goal else None
     hidden = hidden_lanes(hide, stepper.trace.worker_names)
     state = "" if hidden else f"{stepper.schedule or 'no steps yet'}; {stepper.trace.about_to}"
     widget = StoredWidget(
-        _View(stepper, hidden, present, hint).controls,
-        plain=f"be the scheduler: {state or 'hidden: ' + hide}",
-        static=static(stepper, hidden),
+        _View(stepper, challenge, hidden, present, hint).controls,
+        plain=f"be the scheduler: {goal or state or 'hidden: ' + hide}",
+        static=static(stepper, hidden, goal),
     )
     widget.add_class("ll-stepper")
     if present:
@@ -81,29 +98,40 @@ def be_the_scheduler(
 class _View:
     """The stepper's controls, refreshed from the model after every action."""
 
-    def __init__(self, stepper: Stepper, hidden: frozenset[str], present: bool, hint: str) -> None:
-        self._stepper, self._hidden, self._hideable = stepper, hidden, hidden
-        self._hint_text: Callable[[Stepper], str] = (lambda _: hint) if hint else page.hint
+    def __init__(
+        self,
+        stepper: Stepper,
+        challenge: Challenge | None,
+        hidden: frozenset[str],
+        present: bool,
+        hint: str,
+    ) -> None:
+        self._stepper, self._challenge = stepper, challenge
+        self._hidden, self._hideable = hidden, hidden
+        self._written_hint, self._hints_given = hint, 0
         self._present, self._keys = present, Keys()
-        self._requested: set[Callable[[Stepper], str]] = set()
+        self._requested: set[Callable[[], str]] = set()
         self._task: asyncio.Task[None] | None = None
         self._buttons: dict[Move, Any] = {}
         self._columns: dict[str, Any] = {}
         self._step_panel = widgets.Box(layout={"flex_flow": "row wrap"})
-        self._messages, self._report = widgets.HTML(), widgets.HTML()
+        self._goal, self._messages, self._report = widgets.HTML(), widgets.HTML(), widgets.HTML()
         self._schedule_field = self._field(
             "Schedule", "for example, A B A B", self._on_schedule_edited
         )
         self._keys_field = self._field("Keys", "click here, then type a or b", self._on_keys_edited)
         self._keys_field.continuous_update = True
-        self._undo = self._button("Undo", "Undo the last step", stepper.undo)
-        self._redo = self._button("Redo", "Repeat the step you undid", stepper.redo)
-        self._restart = self._button("Restart", "Undo all steps", stepper.restart)
-        self._hint = self._button(
-            "Hint", "Suggest what to try", lambda: self._request(self._hint_text)
-        )
+        self._undo = self._button("Undo", "Undo the last step", lambda: self._stepper.undo())
+        self._redo = self._button("Redo", "Repeat the step you undid", lambda: self._stepper.redo())
+        self._restart = self._button("Restart", "Undo all steps", lambda: self._stepper.restart())
+        self._hint = self._button("Hint", "Suggest what to try", self._request_hint)
         self._counts = self._button(
-            "Counts", "Count the failing schedules", lambda: self._request(page.counts)
+            "Count schedules",
+            "Let the checker try every schedule, and count those that violate the invariant",
+            lambda: self._requested.add(self._counts_text),
+        )
+        self._switch = self._button(
+            "", "Switch between the original and the fix", self._switch_code
         )
         self._reveal = self._button("Reveal", "Show or hide the hidden lanes", self._toggle_lanes)
         self._show()
@@ -114,9 +142,13 @@ class _View:
         fields = (
             [self._keys_field, self._schedule_field] if self._present else [self._schedule_field]
         )
-        row = _row([*fields, *buttons, *[self._reveal] * bool(self._hideable)])
+        if self._hideable:
+            buttons.append(self._reveal)
+        if self._challenge and self._challenge.fix:
+            buttons.append(self._switch)
         style = widgets.HTML(stylesheet(), layout={"display": "none"})
-        return [row, self._step_panel, self._messages, self._report, style]
+        parts = [_row([*fields, *buttons]), self._step_panel, self._messages, self._report, style]
+        return [self._goal, *parts] if self._challenge else parts
 
     # -- creating controls -------------------------------------------------------------------------
 
@@ -127,7 +159,7 @@ class _View:
 
     def _field(self, name: str, placeholder: str, changed: Callable[[Any], None]) -> Any:
         field = widgets.Text(description=name, placeholder=placeholder, continuous_update=False)
-        field.layout.width = "270px" if self._present else "420px"
+        field.layout.width = "270px" if self._present else "380px"
         field.style.description_width = "initial"
         field.observe(changed, "value")
         return field
@@ -143,7 +175,9 @@ class _View:
         button.tooltip = (
             label if is_command or not option.enabled else moves.MEANING[option.move.kind]
         )
-        if option.move.kind == moves.TIME and not option.enabled:
+        if option.text == NO_PAUSES_LEFT:
+            button.tooltip = f"This challenge is limited to {self._stepper.bounds}."
+        elif option.move.kind == moves.TIME and not option.enabled:
             label = "t: nothing to wait for"
         elif not option.enabled:
             label = label.replace(f": {option.move} ", " ", 1)  # "A: A sleeps" -> "A sleeps"
@@ -173,7 +207,7 @@ class _View:
     def _press(self, key: str) -> None:
         move = self._keys.move(key)
         if key.lower() == HINT:
-            self._request(self._hint_text)
+            self._request_hint()
         elif move is not None:
             self._play(move)
         elif not key.isspace():
@@ -185,8 +219,14 @@ class _View:
         if possible or not self._hidden:
             self._stepper.play(move)
 
-    def _request(self, message_for: Callable[[Stepper], str]) -> None:
-        self._requested.add(message_for)
+    def _request_hint(self) -> None:
+        self._hints_given += 1
+        self._requested.add(self._hint_text)
+
+    def _switch_code(self) -> None:
+        assert self._challenge is not None
+        self._challenge.switch()
+        self._stepper = self._challenge.stepper
 
     def _toggle_lanes(self) -> None:
         self._hidden = frozenset() if self._hidden else self._hideable
@@ -205,6 +245,8 @@ class _View:
     def _show(self) -> None:
         stepper = self._stepper
         self._show_step_buttons()
+        if self._challenge:
+            self._show_challenge(self._challenge)
         self._undo.disabled = self._restart.disabled = not stepper.schedule
         self._redo.disabled = not stepper.can_redo
         self._hint.disabled = self._counts.disabled = bool(self._hidden)
@@ -213,8 +255,20 @@ class _View:
             self._schedule_field.value = self._shown_schedule()
         self._report.value = report(stepper, self._hidden, self._present)
         self._show_messages()
-        if not stepper.searched and (self._requested or stepper.trace.broken is not None):
+        on_fix = self._challenge is not None and self._challenge.on_fix
+        if not stepper.searched and (self._requested or on_fix or stepper.trace.broken is not None):
             self._start_search()
+
+    def _show_challenge(self, challenge: Challenge) -> None:
+        if not self._hidden:
+            challenge.record_win()
+        self._goal.value = goal_banner(challenge)
+        self._switch.description = "Back to the original" if challenge.on_fix else "Try the fix"
+        self._switch.disabled = bool(self._hidden)
+        if challenge.solved and not challenge.on_fix:
+            self._switch.add_class("ll-suggested")
+        else:
+            self._switch.remove_class("ll-suggested")
 
     def _shown_schedule(self) -> str:
         return "" if self._hidden else self._stepper.schedule
@@ -232,8 +286,9 @@ class _View:
             column = self._columns[lane]
             if list(column.children) != buttons:
                 column.children = buttons
-        if len(self._step_panel.children) != len(self._columns):
-            self._step_panel.children = list(self._columns.values())
+        columns = [self._columns[lane] for lane in buttons_by_lane]
+        if list(self._step_panel.children) != columns:
+            self._step_panel.children = columns
 
     def _show_messages(self) -> None:
         stepper = self._stepper
@@ -241,18 +296,23 @@ class _View:
             lanes = ", ".join(sorted(self._hidden))
             lines = [("Hidden:", f"{lanes}. Click Reveal to see what really happened.")]
         else:
-            steps = len(stepper.trace.steps)
-            lines = [
-                (f"Step {steps}:" if steps else "Start:", page.describe_last_step(stepper)),
-                (page.VIOLATED, page.score(stepper)),
-                ("Finished:", page.finished(stepper)),
-            ]
+            lines = self._challenge.messages() if self._challenge else page.messages(stepper)
         if stepper.error:
             lines.insert(0, ("Error:", stepper.error))
-        for heading, message_for in (("Hint:", self._hint_text), ("Counts:", page.counts)):
-            if message_for in self._requested and not self._hidden:
-                lines.append((heading, message_for(stepper)))
+        for heading, message in (("Hint:", self._hint_text), ("Count:", self._counts_text)):
+            if message in self._requested and not self._hidden:
+                lines.append((heading, message()))
         self._messages.value = status(lines)
+
+    def _hint_text(self) -> str:
+        if self._challenge is None:
+            return self._written_hint or page.hint(self._stepper)
+        if self._written_hint and self._hints_given == 1 and not self._challenge.on_fix:
+            return f"{self._written_hint} Click Hint again for the next step."
+        return challenges.hint(self._stepper)
+
+    def _counts_text(self) -> str:
+        return (challenges.counts if self._challenge else page.counts)(self._stepper)
 
     # -- background search -------------------------------------------------------------------------
 

@@ -27,13 +27,13 @@ def pages(path: Path, repository: str) -> dict[str, str]:
     notebook.cells[0].source = f"{title}\n\n{_how_to_run(path.stem, repository)}\n{introduction}"
     cells = [cell for cell in notebook.cells if cell.cell_type == "code"]
     files: dict[str, str] = {}
+    exported = steppers.load_all(path.stem, [cell.source for cell in cells])
     for index, cell in enumerate(cells):
         function = steppers.displayed_call(cell.source)
         link = _EQUIVALENTS.get(function)
-        if function == steppers.FUNCTION:
-            name = f"steppers/{path.stem}-{len(files) + 1}.html"
-            anchor = f"stepper-{len(files) + 1}"
-            stepper = steppers.load(path.stem, [cell.source for cell in cells[: index + 1]])
+        if stepper := exported.get(index):
+            number = list(exported).index(index) + 1
+            name, anchor = f"steppers/{path.stem}-{number}.html", f"stepper-{number}"
             files[name] = stepper.page(title.lstrip("# "), anchor)
             link = (f"{name}#{stepper.fragment}", stepper.link_text)
             data = cell.outputs[-1].data

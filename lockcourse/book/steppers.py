@@ -19,17 +19,30 @@ from locklab.engine.model.errors import LabkitError
 from locklab.engine.program import Program
 
 FUNCTION = "be_the_scheduler"
+#: The stepper that each of these chapters has published as number 1: its function, its workers
+#: and its hidden lanes. It keeps that address even if the chapter gains an earlier stepper.
+_PUBLISHED_FIRST = {
+    "00-start-here": ("buy", "ABC", ""),
+    "01-break-a-naive-lock": ("buy", "AB", ""),
+    "02-acquire-and-release": ("buy_with_token", "AB", ""),
+    "07-handle-an-unknown-answer": ("pay", "A", "server"),
+}
 
 
 class ExportedStepper:
-    """Takes the place of `be_the_scheduler`. All arguments after `chapter` are that function's."""
+    """Takes the place of `be_the_scheduler`. All arguments after `chapter` are that function's.
+
+    The page has no "Try the fix" button, and starts with the last of several schedules.
+    """
 
     def __init__(
         self,
         chapter: str,
         worker: Callable[[Any], Any],
-        schedule: str = "",
+        schedule: str | list[str] = "",
         *,
+        goal: str = "",
+        fix: Callable[[Any], Any] | None = None,
         hide: str = "",
         hint: str = "",
         workers: str | None = None,
@@ -41,19 +54,24 @@ class ExportedStepper:
         graph = program_graph(Program(worker, workers, setup, check), pauses, faults)
         if not graph["complete"]:
             raise LabkitError(f"The stepper in {chapter} has too many states. Reduce its bounds.")
-        self._graph = graph | {"hint": hint, "undecided": "Run explore() to get a verdict."}
-        self._chapter, self._source = chapter, inspect.getsource(worker)
+        undecided = "Run explore() to get a verdict."
+        self._graph = graph | {"goal": goal, "hint": hint, "undecided": undecided}
+        self._chapter, self._goal, self._source = chapter, goal, _source_with_helpers(worker)
+        identity = (worker.__name__, "".join(graph["workers"]), hide)
+        self.is_published_first = _PUBLISHED_FIRST.get(chapter) == identity
+        schedule = schedule[-1] if isinstance(schedule, list) else schedule
         self.fragment = quote(schedule.replace(" ", ""))
         self.link_text = f"Reveal the {hide} in the stepper" if hide else "Open the stepper"
 
     def page(self, chapter_title: str, anchor: str) -> str:
         """Render the page, with a link back to `anchor` in the chapter."""
         title = f"Stepper for chapter {chapter_title}"
+        heading = f"Goal: {self._goal}" if self._goal else title
         content = (
             '<link rel="stylesheet" href="../_static/stepper.css">'
             f'<p class="kind"><a href="../notebooks/{self._chapter}.html#{anchor}">'
             "Back to the chapter</a></p>"
-            f'<h1 class="what" data-case="{self._chapter}">{escape(title)}</h1>'
+            f'<h1 class="what" data-case="{self._chapter}">{escape(heading)}</h1>'
             f'<pre class="scroll" tabindex="0">{escape(self._source)}</pre>'
             f"{frame.read_asset('stepper.html')}"
         )
@@ -62,12 +80,33 @@ class ExportedStepper:
         return frame.page(title, content, about=about, root="..", scripts=scripts, book=True)
 
 
+def _source_with_helpers(worker: Callable[[Any], Any]) -> str:
+    """The source of a worker, followed by that of the chapter's functions that it uses."""
+    functions = [worker]
+    for function in functions:  # the list grows as helpers are found
+        for value in inspect.getclosurevars(function).globals.values():
+            is_helper = inspect.isfunction(value) and value.__module__ == worker.__module__
+            if is_helper and value not in functions:
+                functions.append(value)
+    return "\n".join(map(inspect.getsource, functions))
+
+
 def displayed_call(cell: str) -> str:
     """Return the name of the function whose result a cell displays, or ""."""
     match ast.parse(cell).body:
         case [*_, ast.Expr(ast.Call(ast.Name(name)))]:
             return name
     return ""
+
+
+def load_all(chapter: str, cells: Sequence[str]) -> dict[int, ExportedStepper]:
+    """Export a chapter's steppers by the index of their cell, in the order of their numbers."""
+    steppers = [
+        (index, load(chapter, cells[: index + 1]))
+        for index, cell in enumerate(cells)
+        if displayed_call(cell) == FUNCTION
+    ]
+    return dict(sorted(steppers, key=lambda item: not item[1].is_published_first))
 
 
 def load(chapter: str, cells: Sequence[str]) -> ExportedStepper:

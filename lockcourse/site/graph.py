@@ -8,6 +8,7 @@ The graph has these fields:
     bounds     a description of the search bounds
     complete   false if the graph contains only the shortest counterexample
     undecided  why finding no violation is inconclusive, or ""
+    goal       optional text that presents a violation as a win
     hint       optional text that replaces the computed hint
     strings    the string table
     moves      [notation, worker, is_fault, description], in the checker's tie-breaking order

@@ -4,6 +4,7 @@
    constants. */
 
 const NO_VIOLATION = -1;
+const STATUS_CLASSES = { "Invariant violated:": "alarm", "Goal reached:": "reached" };
 const count = (steps) => (steps === 1 ? "1 step" : `${steps} steps`);
 
 /* A path through one case's state graph, with undo and redo. It does not touch the DOM. `history`
@@ -114,7 +115,8 @@ class Walk {
     if (!violation) return "";
     const result = `${violation.sentence}. That took ${count(violation.at)}`;
     const best = this.shortest.length;
-    return violation.at > best ? `${result}; the shortest failing schedule has ${best}.` : `${result}, the fewest possible.`;
+    const adjective = this.graph.goal ? "winning" : "failing";
+    return violation.at > best ? `${result}; the shortest ${adjective} schedule has ${best}.` : `${result}, the fewest possible.`;
   }
 }
 
@@ -262,11 +264,15 @@ class Page {
     this.byId("undo").disabled = this.byId("restart").disabled = !walk.history.length;
     this.byId("redo").disabled = !walk.undone.length;
     this.byId("shortest").hidden = !walk.shortest || Boolean(walk.violation);
+    const goal = walk.graph.goal, ended = !walk.violation && walk.options.every((option) => option.length === 2);
+    if (goal) this.byId("shortest").textContent = "Show a solution";
+    this.byId("shortest").classList.toggle("main", !goal);
     this.showStatus([
       ["Error:", problem],
-      ["Invariant violated:", walk.score],
+      [goal ? "Goal reached:" : "Invariant violated:", walk.score],
       last ? [`Step ${walk.history.length}:`, last[5]] : ["Start:", "Choose which worker runs first."],
-      ["Finished:", !walk.violation && walk.options.every((option) => option.length === 2) && "No steps are left. This schedule does not violate the invariant."],
+      goal ? ["Goal not reached:", ended && "The run has ended with no damage. Undo or restart, and try another schedule."]
+        : ["Finished:", ended && "No steps are left. This schedule does not violate the invariant."],
     ]);
     const rows = walk.steps.map(([move, at, command, reply, notes], index) => [index + 1, move, at, command, reply, notes]);
     this.draw();
@@ -328,7 +334,7 @@ class Page {
 
   showStatus(lines) {
     this.byId("status").replaceChildren(...lines.filter(([, text]) => text).map(([head, text]) => {
-      const line = createElement("p", ` ${text}`, { class: head === "Invariant violated:" ? "alarm" : "" });
+      const line = createElement("p", ` ${text}`, { class: STATUS_CLASSES[head] ?? "" });
       line.prepend(createElement("b", head));
       return line;
     }));

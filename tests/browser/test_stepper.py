@@ -87,7 +87,7 @@ def test_click_undo_paste_hint(scheduler):
     expect_text(opened, 'Step 4, "t", is not possible after A A t: no key has a TTL')
     button(opened, "B: ").click()
     shows(opened, "A A t B A B")
-    button(opened, "Counts").click()
+    button(opened, "Count schedules").click()
     expect_text(opened, "schedules violate the invariant (2 workers, 1 pause, 1 lost reply")
     button(opened, "Restart").click()
     shows(opened, "")

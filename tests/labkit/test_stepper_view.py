@@ -129,14 +129,14 @@ def test_an_invalid_schedule_stays_editable_and_keeps_the_state():
 
 def test_hints_and_counts_are_shown_on_request():
     s = screen()
-    assert not s.shows("Hint:") and not s.shows("Counts:")
+    assert not s.shows("Hint:") and not s.shows("Count:")
     s.click("Hint")
     assert s.shows("A violation is 4 steps away: A B B A. Start with A: GET lock.")
-    s.click("Counts")
+    s.click("Count schedules")
     assert s.shows("schedules violate the invariant (2 workers, 1 pause, no injected failures)")
     assert not s.shows("Hint:"), "the hint was for the click before"
     s.click("A")
-    assert s.shows("Counts:"), "counts are the same everywhere"
+    assert s.shows("Count:"), "counts are the same everywhere"
 
 
 def test_the_search_runs_between_two_clicks(monkeypatch):
@@ -145,7 +145,7 @@ def test_the_search_runs_between_two_clicks(monkeypatch):
 
     async def play():
         s = screen(pauses=2)
-        s.click("Counts")
+        s.click("Count schedules")
         assert s.shows("Searching: 0 states so far. You can keep stepping.")
         s.click("A")
         s.click("Hint")
@@ -272,7 +272,7 @@ def test_a_hidden_workers_command_is_not_shown():
     assert s.lines[1] == ["B: (hidden)"]
     s.click("B")
     assert "<td" in s.report.value and ">B<" not in s.report.value
-    assert s.named["Hint"].disabled and s.named["Counts"].disabled
+    assert s.named["Hint"].disabled and s.named["Count schedules"].disabled
 
 
 def test_invalid_lanes_settings_and_workers_are_rejected():

@@ -3,8 +3,10 @@
 options        the possible next steps, and why the others are disabled
 bounded_space  the state space, in which a reader may exceed the bounds of the search
 source         the source lines at which a worker is suspended
+variables      a worker's local variables
 model          the current schedule, undo history and search
 page           messages and table rows
+challenge      a goal, a fix to attack, and their messages
 listing        source listings with markers
 strip          the compact timeline
 panels         HTML for the widget and for its static form

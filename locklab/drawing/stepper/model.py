@@ -5,17 +5,18 @@ from __future__ import annotations
 import inspect
 import time
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from functools import cached_property, partial
 from typing import Any
 
 from locklab.drawing.stepper import source
 from locklab.drawing.stepper.bounded_space import BoundedSpace, Node
-from locklab.drawing.stepper.options import options
+from locklab.drawing.stepper.options import Option, options
+from locklab.drawing.stepper.variables import Variables
 from locklab.engine.explore import explore
 from locklab.engine.invariants.checks import Check
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.errors import LabkitBug, LabkitError
+from locklab.engine.model.errors import LabkitBug, LabkitError, ScheduleError
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Trace
@@ -23,12 +24,14 @@ from locklab.engine.program import Program, Setup, fault_budget
 from locklab.engine.replay import Execution
 from locklab.engine.report import Bounds
 from locklab.engine.search.breadth_first import Search
+from locklab.engine.search.reply_tree import Node as ReplyNode
 from locklab.engine.search.reply_tree import Worker
-from locklab.engine.search.state_space import WORKERS
+from locklab.engine.search.state_space import WORKERS, StateSpace
 
 #: Search limits. Use `explore` for larger state spaces.
 MOVES_MAX, STATES_MAX = 200, 100_000
-_VACUITY_CHECK_S = 5  # time limit of the `explore` call in `Stepper.doubt`
+NO_PAUSES_LEFT = "no pauses left"
+_VACUITY_CHECK_S = 5  # time limit of the `explore` call in `Stepper.undecided_reason`
 
 
 class Stepper:
@@ -37,7 +40,7 @@ class Stepper:
     Args:
         schedule: the initial steps.
         pauses, faults: the bounds of the search, as for `explore`. The user may take the same kinds
-            of step any number of times.
+            of step any number of times, unless `bounded` is true.
         workers, setup, check, more: as for `replay`.
 
     Attributes:
@@ -58,6 +61,7 @@ class Stepper:
         check: Check | Iterable[Check] | None = None,
         pauses: int = 1,
         faults: str | Mapping[str, int] = "",
+        bounded: bool = False,
         **more: Any,
     ) -> None:
         _reject_unknown_settings(more)
@@ -89,7 +93,8 @@ class Stepper:
         self.full_search = self._search_from(self._bounded_space.start)
         self._extra_searches: dict[Node, Search[Node]] = {}
         self._undone: tuple[Move, ...] = ()
-        self._positions: dict[int, list[source.Position]] = {}
+        self._bounded = bounded
+        self._stacks: dict[ReplyNode, list[source.Position]] = {}
         self._replay(())
         self.error = ""
         self.set_schedule(schedule)
@@ -111,23 +116,46 @@ class Stepper:
         return steps[-1].transition.after if steps else self.trace.start
 
     def positions(self, worker: str) -> list[source.Position]:
-        """A worker's own function, followed by the calls in which it is currently suspended.
-
-        The worker is rerun on demand, so searches record nothing for this. Merged states have equal
-        call stacks, so it does not matter which of them is rerun.
-        """
+        """A worker's own function, followed by the calls in which it is currently suspended."""
         tree = self._space.reply_tree
         if tree.is_external(worker):
             return []
+        stack = self._stack(worker) if self._is_running(worker) else []
+        return source.entry_point(tree.workers[worker]) + stack
+
+    def variables(self, worker: str) -> Variables:
+        """The variables of a worker and its helpers; once it has ended, before its last step."""
+        pairs = (pair for position in self._stack(worker) for pair in position.variables)
+        return tuple(dict.fromkeys(pairs))  # an argument that is passed on appears only once
+
+    def _is_running(self, worker: str) -> bool:
         node_id = self._node[0][WORKERS + self._space.worker_names.index(worker)]
-        if node_id not in self._positions:
-            node, stack = tree.nodes[node_id], source.entry_point(tree.workers[worker])
-            if not node.ended:
-                # A worker that cannot be rerun has no marker. Its next step reports the reason.
-                with suppress(LabkitError), self._virtual_time(), tree.rerun(node) as process:
-                    stack += source.positions(process)
-            self._positions[node_id] = stack
-        return self._positions[node_id]
+        return not self._space.reply_tree.nodes[node_id].ended
+
+    def _stack(self, worker: str) -> list[source.Position]:
+        """Rerun a worker to where it was last suspended, so that searches need record nothing."""
+        if self._space.reply_tree.is_external(worker):
+            return []
+        # Merged states can differ in variables that are no longer used, but which we display.
+        space = self._unmerged_space if self._space.reply_tree.reductions.applied else self._space
+        tree, index = space.reply_tree, WORKERS + space.worker_names.index(worker)
+        # A worker that cannot be rerun has no marker. Its next step reports the reason.
+        with suppress(LabkitError), self._virtual_time(), closing(tree):
+            states = [space.start]
+            for move in self.trace.schedule:
+                states.append(dict(space.successors(states[-1]))[move])
+            for node in (tree.nodes[state[index]] for state in reversed(states)):
+                if not node.ended:
+                    if node not in self._stacks:
+                        with tree.rerun(node) as process:
+                            self._stacks[node] = source.positions(process)
+                    return self._stacks[node]
+        return []
+
+    @cached_property
+    def _unmerged_space(self) -> StateSpace:
+        with self._program.virtual():
+            return self._program.space(faults=list(self.bounds.faults), reductions="off")
 
     def set_schedule(self, text: str) -> None:
         """Replace the schedule. If the text is invalid, set `error` and change nothing else."""
@@ -136,6 +164,18 @@ class Stepper:
     def play(self, move: Move) -> None:
         """Append a step, or set `error` if it is not enabled."""
         self._try_replay(lambda: (*self.trace.schedule, move))
+
+    def follow(self, schedule: Schedule) -> str:
+        """Start again and take as many of these steps as possible. Return why it stopped, or ""."""
+        self._try_replay(lambda: ())
+        for move in schedule:
+            option = next((option for option in self.options if option.move == move), None)
+            if option is None or not option.enabled:
+                return option.text if option else f"{move} cannot happen here"
+            self.play(move)
+            if self.error:
+                return "it raised an error"
+        return ""
 
     def undo(self) -> None:
         """Remove the last step."""
@@ -169,11 +209,26 @@ class Stepper:
             execution, node = Execution(self._program, self._space), self._bounded_space.start
             for move in schedule:
                 execution.make(move)
+                if self._exceeds_bounds(node, move):
+                    number = len(execution.steps)
+                    raise ScheduleError(
+                        f'Step {number}, "{move}", is not possible: {_limit_reached(move)}.',
+                        move_number=number,
+                        enabled=tuple(str(move) for move, _ in self._bounded_space.edges(node)),
+                    )
                 node = self._bounded_space.follow(node, move)
             trace = execution.trace(partial=bool(execution.enabled()))
-            self.options = options(self._space, execution.state)
+            self.options = [
+                Option(option.move, _limit_reached(option.move), False)
+                if option.enabled and self._exceeds_bounds(node, option.move)
+                else option
+                for option in options(self._space, execution.state)
+            ]
         self.trace: Trace = trace
         self._node = node
+
+    def _exceeds_bounds(self, node: Node, move: Move) -> bool:
+        return self._bounded and move not in dict(self._bounded_space.edges(node))
 
     @contextmanager
     def _virtual_time(self) -> Iterator[None]:
@@ -222,6 +277,8 @@ class Stepper:
         result = self._explore()
         if result.stopped:
             return f"The check stopped early ({result.stopped}). Use explore() for a full verdict."
+        if result.counterexample:  # with long pauses, which this search does not try
+            return "explore() finds a violation with a longer pause."
         return result.undecided
 
     def search(self, seconds: float) -> bool:
@@ -256,13 +313,17 @@ class Stepper:
         )
 
 
+def _limit_reached(move: Move) -> str:
+    return NO_PAUSES_LEFT if move.kind == moves.TIME else "no such failures left"
+
+
 def _ignore_progress(line: str) -> None:
     """Discard the progress output of `explore`, because the stepper displays its own."""
 
 
 def _reject_unknown_settings(more: Mapping[str, Any]) -> None:
     known = {*inspect.signature(Stepper).parameters, *inspect.signature(Program).parameters}
-    known -= {"worker", "schedule", "more"}
+    known -= {"worker", "schedule", "bounded", "more"}
     unknown = sorted(set(more) - known)
     if unknown:
         raise LabkitError(

@@ -62,7 +62,18 @@ def _visible_row(step: Step, hidden: Collection[str]) -> Iterator[Row]:
 # -- status messages ------------------------------------------------------------------------------
 
 NO_INVARIANT = "There is no invariant to check. Pass one with check=..."
-VIOLATED = "Invariant violated:"
+VIOLATED, REACHED = "Invariant violated:", "Goal reached:"
+
+
+def messages(stepper: Stepper) -> list[tuple[str, str]]:
+    """Headings and sentences for the status area of a stepper that has no goal."""
+    return [last_step(stepper), (VIOLATED, score(stepper)), ("Finished:", finished(stepper))]
+
+
+def last_step(stepper: Stepper) -> tuple[str, str]:
+    """The last step's number as a heading, and its description."""
+    steps = len(stepper.trace.steps)
+    return f"Step {steps}:" if steps else "Start:", describe_last_step(stepper)
 
 
 def describe_last_step(stepper: Stepper) -> str:
@@ -78,13 +89,13 @@ def describe_step(step: Step) -> str:
     return f"{step.spoken}{reply}{notes}."
 
 
-def score(stepper: Stepper) -> str:
+def score(stepper: Stepper, adjective: str = "failing") -> str:
     """Describe the violation, if any, and compare its schedule with the shortest one."""
     trace = stepper.trace
     if trace.broken is None:
         return ""
     steps = trace.broken_at or 0
-    result = f"{trace.broken}. That took {_count(steps)}"
+    result = f"{trace.broken}. That took {count_steps(steps)}"
     best = stepper.shortest
     if best is None and not stepper.full_search.finished:
         return f"{result}; searching for a shorter schedule."
@@ -94,7 +105,7 @@ def score(stepper: Stepper) -> str:
         )
         return f"{result}; the search ({stepper.bounds}) found nothing that short{limit}."
     if steps > len(best):
-        return f"{result}; the shortest failing schedule has {len(best)}."
+        return f"{result}; the shortest {adjective} schedule has {len(best)}."
     return f"{result}, the fewest possible."
 
 
@@ -106,14 +117,14 @@ def finished(stepper: Stepper) -> str:
     return f"No steps are left.{verdict}"
 
 
-def counts(stepper: Stepper) -> str:
+def counts(stepper: Stepper, outcome: str = "violate the invariant") -> str:
     """How many schedules there are, and how many of them violate the invariant."""
     if not stepper.has_invariant:
         return NO_INVARIANT
     if not stepper.full_search.finished:
         return progress(stepper)
     whole = stepper.full_search
-    total = f"{whole.schedules:,} schedules violate the invariant ({stepper.bounds})."
+    total = f"{whole.schedules:,} schedules {outcome} ({stepper.bounds})."
     if whole.stopped:
         limit = f"The search stopped at {whole.stopped}."
         return f"At least {whole.violating:,} of at least {total} {limit}"
@@ -128,8 +139,8 @@ def hint(stepper: Stepper) -> str:
         return "The invariant is already violated. Undo or restart to try another schedule."
     path, stopped = stepper.path_to_violation
     if path:
-        first = _option_label(stepper, path[0])
-        return f"A violation is {_count(len(path))} away: {path}. Start with {first}."
+        first = option_label(stepper, path[0])
+        return f"A violation is {count_steps(len(path))} away: {path}. Start with {first}."
     if not stepper.searched:
         return progress(stepper)
     if stopped:
@@ -137,7 +148,7 @@ def hint(stepper: Stepper) -> str:
     if stepper.shortest is not None:
         return (
             f"No violation is reachable from here ({stepper.bounds}). Undo or restart: "
-            f"the shortest failing schedule has {_count(len(stepper.shortest))}."
+            f"the shortest failing schedule has {count_steps(len(stepper.shortest))}."
         )
     if stepper.undecided_reason:
         return f"No violation was found, but the result is inconclusive. {stepper.undecided_reason}"
@@ -147,18 +158,18 @@ def hint(stepper: Stepper) -> str:
     )
 
 
-def progress(stepper: Stepper) -> str:
-    """The progress of the search, with the shortest failing schedule if it is known."""
+def progress(stepper: Stepper, *, reveal: bool = True) -> str:
+    """The progress of the search and, if `reveal`, the shortest failing schedule once known."""
     best = stepper.shortest
-    known = f" The shortest failing schedule is {best}." if best else ""
+    known = f" The shortest failing schedule is {best}." if best and reveal else ""
     return f"Searching: {stepper.states:,} states so far. You can keep stepping.{known}"
 
 
-def _option_label(stepper: Stepper, move: Move) -> str:
+def option_label(stepper: Stepper, move: Move) -> str:
     return next((str(option) for option in stepper.options if option.move == move), str(move))
 
 
-def _count(steps: int) -> str:
+def count_steps(steps: int) -> str:
     return "1 step" if steps == 1 else f"{steps} steps"
 
 

@@ -4,19 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
+from locklab.drawing.stepper.challenge import Challenge
 from locklab.drawing.stepper.listing import CALLER, CURRENT, Line, excerpt, listing
 from locklab.drawing.stepper.model import Stepper
-from locklab.drawing.stepper.page import SERVER, TITLES, VIOLATED, rows, store_rows
+from locklab.drawing.stepper.page import REACHED, SERVER, TITLES, VIOLATED, rows, store_rows
 from locklab.drawing.stepper.source import Function, Position
 from locklab.drawing.stepper.strip import strip
 from locklab.drawing.svg import escape, read_asset, without_math
 from locklab.drawing.vocabulary import COLOURS
-from locklab.engine.model.commands import Ended
+from locklab.engine.model.commands import Ended, Waiting
 
 NO_SOURCE = "The source code is not available."
 #: Rows of source code, and characters across all listings, that fit JupyterLab at 1440 x 900.
 _SOURCE_SIZE, _PRESENTER_SOURCE_SIZE = (14, 116), (10, 82)
 _GUTTER = 8
+_VARIABLES_WIDTH = 22  # characters that the variables take from a listing beside them
+_MESSAGE_CLASSES = {VIOLATED: "ll-violated", REACHED: "ll-reached"}
 _Group = dict[str, list[Position]]
 
 
@@ -27,7 +30,7 @@ def stylesheet() -> str:
 def status(messages: Sequence[tuple[str, str]]) -> str:
     """Pairs of heading and sentence, in a region that screen readers announce."""
     paragraphs = "".join(
-        f'<p class="{"ll-violated" if heading == VIOLATED else "ll-message"}">'
+        f'<p class="{_MESSAGE_CLASSES.get(heading, "ll-message")}">'
         f"<b>{escape(heading)}</b> {escape(text)}</p>"
         for heading, text in messages
         if text
@@ -35,10 +38,19 @@ def status(messages: Sequence[tuple[str, str]]) -> str:
     return f'<div role="status">{paragraphs}</div>'
 
 
+def goal_banner(challenge: Challenge) -> str:
+    """The goal, which code it applies to, and whether the reader has reached it."""
+    label = "Same goal, against the fix:" if challenge.on_fix else "Goal:"
+    solved = '<b class="ll-solved">✓ Solved</b>' if challenge.solved else ""
+    return f'<p class="ll-goal"><span><b>{label}</b> {escape(challenge.goal)}</span>{solved}</p>'
+
+
 def report(stepper: Stepper, hidden: Collection[str] = (), present: bool = False) -> str:
-    """Source and data side by side, above the timeline (or the trace, if a lane is hidden)."""
+    """Source, variables and data, above the timeline (or the trace, if a lane is hidden)."""
     groups = _groups(stepper, hidden, shared=present or not _fits_side_by_side(stepper))
     height, width = _PRESENTER_SOURCE_SIZE if present else _SOURCE_SIZE
+    if len(groups) == 1:  # otherwise, the variables are below each listing
+        width -= _VARIABLES_WIDTH
     panes = [
         _pane(
             stepper, group, excerpt(listing(group), height, max(20, width // len(groups) - _GUTTER))
@@ -54,10 +66,11 @@ def report(stepper: Stepper, hidden: Collection[str] = (), present: bool = False
     return f'<div class="ll-panes">{"".join(panes)}</div>{history}'
 
 
-def static(stepper: Stepper, hidden: Collection[str] = ()) -> str:
+def static(stepper: Stepper, hidden: Collection[str] = (), goal: str = "") -> str:
     """HTML for viewers without a kernel. It avoids CSS and inline SVG, which they may strip."""
+    title = f"Goal: {escape(goal)}" if goal else "Be the scheduler."
     parts = [
-        "<p><b>Be the scheduler.</b> Run this cell to choose each step yourself. "
+        f"<p><b>{title}</b> Run this cell to choose each step yourself. "
         f"{CURRENT} marks each worker's current line.</p>"
     ]
     for group in _groups(stepper, hidden, shared=True):
@@ -67,6 +80,10 @@ def static(stepper: Stepper, hidden: Collection[str] = ()) -> str:
     if rows(stepper.trace, hidden):
         parts.append(_trace(stepper, hidden))
     messages = [("Error:", stepper.error)]
+    for worker in stepper.trace.worker_names:
+        if worker not in hidden:
+            values = "; ".join(f"{name} = {value}" for name, value in stepper.variables(worker))
+            messages.append((f"{worker}'s variables:", values))
     if SERVER not in hidden:
         values = "; ".join(f"{key} = {value}" for key, value, _ in store_rows(stepper.contents))
         messages.append(("Stored data:", values))
@@ -74,7 +91,7 @@ def static(stepper: Stepper, hidden: Collection[str] = ()) -> str:
         steps = [
             str(option) for option in stepper.options if option.enabled and not option.move.is_fault
         ]
-        messages.append((VIOLATED, stepper.trace.broken or ""))
+        messages.append((REACHED if goal else VIOLATED, stepper.trace.broken or ""))
         messages.append(("Possible next steps:", " · ".join(steps)))
     return without_math("\n".join([*parts, status(messages)]))
 
@@ -123,18 +140,41 @@ def _pane(stepper: Stepper, group: _Group, lines: Sequence[Line]) -> str:
     meanings = {CURRENT: "current line", CALLER: "caller"}
     legend = " ".join(f"{marker} {text}" for marker, text in meanings.items() if marker in markers)
     code = "".join(_line(line, stepper.trace.worker_names) for line in lines) or NO_SOURCE
+    variables = "".join(_variables(stepper, worker) for worker, stack in group.items() if stack)
     return (
-        f'<div class="ll-source" style="--gutter:{3 * len(group)}ch">'
+        f'<div class="ll-source" style="--gutter:{3 * len(group)}ch"><div class="ll-listing">'
         f'<div class="ll-heading"><span>{_heading(stepper, group)}</span>'
         f"<small>{legend}</small></div>"
         f"{_scrollable('ll-code', 'Source code of ' + ', '.join(group), code)}</div>"
+        f"{_scrollable('ll-variables', 'Variables of ' + ', '.join(group), variables)}</div>"
     )
+
+
+def _variables(stepper: Stepper, worker: str) -> str:
+    """A worker's variables, and what it is waiting for if it is blocked."""
+    pending = stepper.trace.pending[worker]
+    title = f"{worker}'s last variables" if isinstance(pending, Ended) else f"{worker}'s variables"
+    values = " ".join(
+        f"<code>{escape(name)} = <b>{escape(value)}</b></code>"
+        for name, value in stepper.variables(worker)
+    )
+    wait = ""
+    if isinstance(pending, Waiting) and pending.until:
+        wait = f"<em>{worker} is blocked until {escape(pending.until)}.</em>"
+    return (
+        f'<div style="--worker:{_colour(worker, stepper.trace.worker_names)}">'
+        f"<small>{title}</small> {values or '<code>(none)</code>'} {wait}</div>"
+    )
+
+
+def _colour(worker: str, worker_names: Sequence[str]) -> str:
+    return COLOURS[worker_names.index(worker) % len(COLOURS)]
 
 
 def _line(line: Line, worker_names: Sequence[str]) -> str:
     current = ""
     if line.workers:
-        colour = COLOURS[worker_names.index(line.workers[0]) % len(COLOURS)]
+        colour = _colour(line.workers[0], worker_names)
         current = f' aria-current="step" style="--worker:{colour}"'
     indent = len(line.text) - len(line.text.lstrip()) + 2  # of continuation rows
     text = f'<span style="--indent:{min(indent, 18)}ch">{escape(line.text)}</span>'

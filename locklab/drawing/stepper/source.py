@@ -17,6 +17,7 @@ from functools import lru_cache, partial
 from types import CodeType, FrameType
 from typing import Any
 
+from locklab.drawing.stepper.variables import Variables, variables
 from locklab.engine.runtime.process import Process
 
 #: The course's example workers are listed like the user's code, even when they are installed.
@@ -43,11 +44,13 @@ class Position:
 
     Attributes:
         innermost: False if the statement is a call to another function that has a position.
+        variables: the function's local variables.
     """
 
     function: Function
     statement: range = range(0)
     innermost: bool = False
+    variables: Variables = ()
 
 
 def entry_point(worker: Any) -> list[Position]:
@@ -63,11 +66,13 @@ def positions(process: Process) -> list[Position]:
     result: list[Position] = []
     for stack in _stacks(process):
         calls = [
-            (function, _statement(function, frame.f_lineno))
+            (function, frame)
             for frame in stack
             if _is_user_code(frame, entry) and (function := _function(frame.f_code))
         ]
-        result += [Position(*call, innermost=call is calls[-1]) for call in calls]
+        for function, frame in calls:
+            statement = _statement(function, frame.f_lineno)
+            result.append(Position(function, statement, frame is calls[-1][1], variables(frame)))
     return result
 
 
