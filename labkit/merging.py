@@ -4,19 +4,22 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 import ipywidgets as widgets
 
 from labkit.fold import fold
 from labkit.stored_widget import StoredWidget
-from lockcourse.bugs.snippets import CLOSING, OPENING, Snippet
-from lockcourse.site.quiz import explanation
+from lockcourse.bugs.snippets import CLOSING, OPENING, RETIRED, Snippet
+from lockcourse.site.quiz import explanation, numbered_code
 from locklab.drawing.svg import escape
 from locklab.engine.model.writing import write_atomically
 
-#: Maps each title of the opening round to YES or NO. Readers keep this file across upgrades.
+#: Maps each title of the opening round to YES or NO, and `_LINES` to the line blamed for each NO.
+#: Readers keep this file across upgrades, so it may lack the lines and have retired titles.
 FILE = Path("my-review.json")
+_LINES = "faulty lines"
 YES, NO = "merge it", "do not merge it"
 
 _CODE_STYLE = (
@@ -25,25 +28,67 @@ _CODE_STYLE = (
 )
 
 
+@dataclass(frozen=True)
+class _Answer:
+    """A verdict on one pull request. `line` is None for YES, and if no line was asked for."""
+
+    verdict: str
+    line: int | None = None
+
+    def has_right_verdict(self, snippet: Snippet) -> bool:
+        return self.verdict == (YES if snippet.safe else NO)
+
+    def is_correct(self, snippet: Snippet) -> bool:
+        return self.has_right_verdict(snippet) and self.line in (None, *snippet.faulty_lines)
+
+
+_Answers = Mapping[Snippet, _Answer]
+
+
+class _Ballot(widgets.VBox):
+    """The controls for one pull request. Rejecting it reveals the choice of a line."""
+
+    def __init__(self, snippet: Snippet) -> None:
+        self.verdict = widgets.RadioButtons(options=[YES, NO], value=None, layout={"width": "auto"})
+        self.line = widgets.Dropdown(
+            options=[(f"{number}: {text}", number) for number, text in snippet.statements.items()],
+            value=None,
+            description="Faulty line",
+            layout={"width": "95%", "max_width": "46em", "display": "none"},
+        )
+        self.verdict.observe(self._ask_for_line, "value")
+        super().__init__([self.verdict, self.line])
+
+    @property
+    def answer(self) -> _Answer | None:
+        """The answer, once it is complete."""
+        if self.verdict.value == YES:
+            return _Answer(YES)
+        return _Answer(NO, self.line.value) if self.verdict.value and self.line.value else None
+
+    def _ask_for_line(self, _: object) -> None:
+        self.line.layout.display = "" if self.verdict.value == NO else "none"
+
+
 def merge_or_not(*, answers: bool = False) -> StoredWidget:
-    """Ask whether each of six pull requests is safe to merge.
+    """Ask whether each of six pull requests is safe to merge, and if not, which line is faulty.
 
     Args:
-        answers: show the closing round, which explains all twelve pull requests when complete.
+        answers: show the closing round, which explains both rounds when complete.
     """
     snippets = CLOSING if answers else OPENING
     file = FILE.absolute()
     first_attempt = not _load(file)
     status = widgets.HTML()
-    choices = {
-        snippet.title: widgets.RadioButtons(options=[YES, NO], value=None, layout={"width": "auto"})
-        for snippet in snippets
-    }
+    ballots = {snippet: _Ballot(snippet) for snippet in snippets}
 
     def update(_: object) -> None:
-        chosen = {title: choice.value for title, choice in choices.items() if choice.value}
+        chosen = {snippet: ballot.answer for snippet, ballot in ballots.items() if ballot.answer}
         if len(chosen) < len(snippets):
             message = f"You have answered {len(chosen)} of {len(snippets)}."
+            for number, ballot in enumerate(ballots.values(), 1):
+                if ballot.verdict.value and not ballot.answer:
+                    message += f" Choose the faulty line of pull request {number}."
         elif answers:
             message = _results(chosen, _load(file))
         elif first_attempt:
@@ -57,9 +102,10 @@ def merge_or_not(*, answers: bool = False) -> StoredWidget:
 
     questions = [_question(number, snippet) for number, snippet in enumerate(snippets, 1)]
     controls = []
-    for question, choice in zip(questions, choices.values(), strict=True):
-        choice.observe(update, "value")
-        controls += [widgets.HTML(question), choice]
+    for question, ballot in zip(questions, ballots.values(), strict=True):
+        ballot.verdict.observe(update, "value")
+        ballot.line.observe(update, "value")
+        controls += [widgets.HTML(question), ballot]
     return StoredWidget(
         [*controls, status],
         plain=f"Code review quiz: would you merge these {len(snippets)} pull requests?",
@@ -67,7 +113,7 @@ def merge_or_not(*, answers: bool = False) -> StoredWidget:
     )
 
 
-def _load(file: Path) -> dict[str, str]:
+def _load(file: Path) -> _Answers:
     """Read the opening answers, ignoring anything missing or damaged."""
     try:
         saved = json.loads(file.read_text("utf-8"))
@@ -75,14 +121,23 @@ def _load(file: Path) -> dict[str, str]:
         return {}
     if not isinstance(saved, dict):
         return {}
-    titles = (snippet.title for snippet in OPENING)
-    return {title: saved[title] for title in titles if saved.get(title) in (YES, NO)}
+    lines = saved[_LINES] if isinstance(saved.get(_LINES), dict) else {}
+    known = {snippet.title: snippet for snippet in OPENING + RETIRED}
+    answers = {}
+    for title, verdict in saved.items():
+        if title in known and verdict in (YES, NO):
+            line = lines.get(title)
+            has_line = verdict == NO and isinstance(line, int)
+            answers[known[title]] = _Answer(verdict, line if has_line else None)
+    return answers
 
 
-def _save(file: Path, chosen: Mapping[str, str]) -> str:
+def _save(file: Path, chosen: _Answers) -> str:
     """Write the opening answers and return a message for the reader."""
+    verdicts = {snippet.title: answer.verdict for snippet, answer in chosen.items()}
+    lines = {snippet.title: answer.line for snippet, answer in chosen.items() if answer.line}
     try:
-        write_atomically(file, json.dumps(chosen, indent=1) + "\n")
+        write_atomically(file, json.dumps({**verdicts, _LINES: lines}, indent=1) + "\n")
     except OSError as error:
         return escape(
             f"Could not save your answers to {file}: {error.strerror}. "
@@ -99,43 +154,52 @@ def _question(number: int, snippet: Snippet) -> str:
 
 
 def _code(snippet: Snippet) -> str:
-    return f'<pre style="{_CODE_STYLE}">{escape(snippet.code)}</pre>'
+    return f'<pre style="{_CODE_STYLE}">{numbered_code(snippet)}</pre>'
 
 
-def _is_correct(snippet: Snippet, chosen: Mapping[str, str]) -> bool:
-    return chosen.get(snippet.title) == (YES if snippet.safe else NO)
+def _score(chosen: _Answers) -> str:
+    return (
+        f"{sum(answer.is_correct(snippet) for snippet, answer in chosen.items())} of {len(chosen)}"
+    )
 
 
-def _score(snippets: Sequence[Snippet], chosen: Mapping[str, str]) -> str:
-    return f"{sum(_is_correct(snippet, chosen) for snippet in snippets)} of {len(snippets)}"
-
-
-def _review(snippet: Snippet, chosen: Mapping[str, str]) -> str:
+def _review(snippet: Snippet, answer: _Answer | None) -> str:
     heading = escape(snippet.title)
-    if snippet.title in chosen:
-        mark = "✓" if _is_correct(snippet, chosen) else "✗"
-        heading = f"{mark} {heading}. You said: {chosen[snippet.title]}."
+    if answer is not None:
+        correct = answer.is_correct(snippet)
+        line = f", because of line {answer.line}" if answer.line else ""
+        heading = f"{'✓' if correct else '✗'} {heading}. You said: {answer.verdict}{line}."
+        if answer.has_right_verdict(snippet) and not correct:
+            heading += " That is the right verdict, but the wrong line."
     # The opening round's code is in another notebook, so repeat it.
-    code = _code(snippet) if snippet in OPENING else "<br>"
+    code = "<br>" if snippet in CLOSING else _code(snippet)
     return f'<li style="margin-bottom:.8em">{heading}{code}{explanation(snippet)}</li>'
 
 
-def _answer_key(snippets: Sequence[Snippet], chosen: Mapping[str, str]) -> str:
-    return f"<ol>{''.join(_review(snippet, chosen) for snippet in snippets)}</ol>"
+def _answer_key(snippets: Sequence[Snippet], chosen: _Answers) -> str:
+    return f"<ol>{''.join(_review(snippet, chosen.get(snippet)) for snippet in snippets)}</ol>"
 
 
-def _opening_answer_key(saved: Mapping[str, str]) -> str:
-    return fold("Show the answers to the quiz in chapter 00", _answer_key(OPENING, saved))
+def _opening_answer_key(saved: _Answers) -> str:
+    """Explain the pull requests that the reader answered, and then any that were added since."""
+    snippets = list(dict.fromkeys([*saved, *OPENING]))
+    return fold("Show the answers to the quiz in chapter 00", _answer_key(snippets, saved))
 
 
-def _results(chosen: Mapping[str, str], saved: Mapping[str, str]) -> str:
-    score = f"You scored {_score(CLOSING, chosen)}."
+def _results(chosen: _Answers, saved: _Answers) -> str:
+    score = f"You scored {_score(chosen)}."
     if saved:
-        score += f" In chapter 00, you scored {_score(OPENING, saved)}."
-    return f"<p><b>{score}</b></p>{_answer_key(CLOSING, chosen)}{_opening_answer_key(saved)}"
+        score += f" In chapter 00, you scored {_score(saved)}."
+    html = f"<p><b>{score}</b></p>"
+    if _Answer(NO) in saved.values():
+        html += "<p>Your first round did not ask for the faulty line, so it was easier.</p>"
+    return html + _answer_key(CLOSING, chosen) + _opening_answer_key(saved)
 
 
 def _static_footer(closing: bool) -> str:
     if closing:
         return fold("Show the answers", _answer_key(CLOSING, {})) + _opening_answer_key({})
-    return "<p>Run this cell to vote, or write your choices down. Chapter 10 has the answers.</p>"
+    return (
+        "<p>Run this cell to vote, or write down your choices and the faulty lines. "
+        "Chapter 10 has the answers.</p>"
+    )

@@ -1,7 +1,8 @@
 """The pull requests of the code review quiz: six to open the course and six to close it.
 
 Both rounds cover similar topics with different code, so learners cannot answer from memory.
-The snippets are not executed. Each has a written review and names a related catalogue case.
+Each round has three safe and three unsafe pull requests, so a fixed answer scores three at best.
+The tests run a model of each one through the checker to confirm its label.
 """
 
 from __future__ import annotations
@@ -22,6 +23,8 @@ class Snippet:
         concept: the standard name of the bug, or of the pattern if the code is safe.
         reason: why the requirement is or is not met. Backticks mark code, here and in `fix`.
         fix: what to change; empty if the code is safe.
+        faulty_lines: the lines, counted from 1, that a reviewer may blame for the bug. A race
+            between a read and a write has several.
         chapter: where the course explains it.
         related_case: a catalogue case with the bug that this code has or avoids.
     """
@@ -33,12 +36,23 @@ class Snippet:
     concept: str
     reason: str
     fix: str = ""
+    faulty_lines: tuple[int, ...] = ()
     chapter: str
     related_case: str
 
     @property
     def safe(self) -> bool:
         return not self.fix
+
+    @property
+    def statements(self) -> dict[int, str]:
+        """The lines that a learner can blame, by number: all but comments and closing brackets."""
+        lines = enumerate(map(str.strip, self.code.splitlines()), 1)
+        return {
+            number: line
+            for number, line in lines
+            if line.strip("});") and not line.startswith(("//", "#"))
+        }
 
     @property
     def case(self) -> Case:
@@ -60,9 +74,211 @@ if ($lock->get()) {
         reason="Without a second argument, `Cache::lock()` creates a Redis key that never expires. "
         "If `ship()` throws or the process dies, no worker can acquire the lock again.",
         fix="Pass a TTL in seconds as the second argument, and release in a `finally` block.",
+        faulty_lines=(1,),
         chapter="01",
         related_case="no-expiry",
     ),
+    Snippet(
+        title="Book a seat",
+        requirement="A seat must never be booked twice.",
+        language="PHP",
+        code="""\
+// bookings.seat_id has a unique index. The lock expires after 2 s.
+Cache::lock("lock:seat:$seatId", 2)->block(5, function () use ($seatId, $userId) {
+    if (Booking::where('seat_id', $seatId)->doesntExist()) {
+        Booking::create(['seat_id' => $seatId, 'user_id' => $userId]);
+    }
+});""",
+        concept="unique constraint",
+        reason="The lock can expire between the check and the insert, but the unique index then "
+        "rejects the second booking with an exception. The lock only makes that rare.",
+        chapter="05",
+        related_case="look-then-insert",
+    ),
+    Snippet(
+        title="Sell the last item",
+        requirement="The shop must not sell more than it has in stock.",
+        language="PHP",
+        code="""\
+$rows = $db->exec('UPDATE products SET stock = stock - 1 WHERE id = 1 AND stock >= 1');
+return $rows === 1 ? 'sold' : 'sold out';""",
+        concept="conditional update",
+        reason="The database checks and decrements the stock in one atomic statement. The second "
+        "buyer's update affects no rows, and the code reports that. It needs no Redis lock.",
+        chapter="05",
+        related_case="look-then-sell",
+    ),
+    Snippet(
+        title="Spend store credit",
+        requirement="Every purchase must be deducted from the credit.",
+        language="PHP",
+        code="""\
+DB::transaction(function () use ($id, $price) {  // Laravel, MySQL
+    $customer = Customer::findOrFail($id);
+    abort_if($customer->credit < $price, 402);
+    $customer->credit -= $price;
+    $customer->save();
+});""",
+        concept="lost update",
+        reason="Two requests can both read a credit of 100, because a plain read locks nothing, "
+        "even in a transaction. `save()` writes the value that PHP computed, so two purchases "
+        "of 30 leave 70.",
+        fix="Read the customer with `lockForUpdate()`, or subtract the price in a conditional "
+        "`UPDATE`.",
+        faulty_lines=(2, 4, 5),
+        chapter="05",
+        related_case="transaction-without-a-lock",
+    ),
+    Snippet(
+        title="Retry a card payment",
+        requirement="The retries must not charge the card twice.",
+        language="Python",
+        code="""\
+# The provider makes at most one charge per idempotency key.
+for attempt in range(3):
+    try:
+        return provider.charge(order.total, idempotency_key=f"order-{order.id}")
+    except TimeoutError:
+        time.sleep(1)
+raise PaymentPending(order.id)""",
+        concept="idempotency key",
+        reason="A charge that timed out may have succeeded. But every attempt sends the same key, "
+        "so the provider returns the first result instead of charging again.",
+        chapter="07",
+        related_case="a-new-key-for-each-try",
+    ),
+    Snippet(
+        title="Release a lock",
+        requirement="A worker must never delete another worker's lock.",
+        language="PHP",
+        code="""\
+$token = bin2hex(random_bytes(16));
+if ($redis->set('lock:stock', $token, ['nx', 'ex' => 10])) {
+    recountStock();
+    if ($redis->get('lock:stock') === $token) {
+        $redis->del('lock:stock');
+    }
+}""",
+        concept="check-then-act race on release",
+        reason="The lock can expire between `GET` and `DEL`. If another worker acquires it in "
+        "that gap, `DEL` removes the new owner's lock.",
+        fix="Compare and delete atomically, in a Lua script.",
+        faulty_lines=(4, 5),
+        chapter="02",
+        related_case="check-then-delete",
+    ),
+)
+
+CLOSING = (
+    Snippet(
+        title="Redeem a coupon",
+        requirement="A coupon must be redeemed at most once.",
+        language="PHP",
+        code="""\
+$update = $db->prepare('UPDATE coupons SET used = 1 WHERE code = ? AND used = 0');
+$update->execute([$code]);
+return $update->rowCount() === 1 ? 'redeemed' : 'rejected';""",
+        concept="conditional update (compare-and-set)",
+        reason="Only one request can change `used` from 0 to 1. Every other request, concurrent "
+        "or later, affects no rows and is rejected.",
+        chapter="05",
+        related_case="refused-and-sold",
+    ),
+    Snippet(
+        title="Build the nightly report",
+        requirement="A crash must not block the report forever.",
+        language="PHP",
+        code="""\
+if ($redis->setnx('lock:report', $token)) {
+    $redis->expire('lock:report', 600);
+    buildReport();
+    releaseLock($redis, 'lock:report', $token);
+}""",
+        concept="non-atomic acquire",
+        reason="If the process dies between `SETNX` and `EXPIRE`, the key has no TTL. The report "
+        "is then skipped every night until an operator deletes the key.",
+        fix="Set the key and its TTL in one command, with `SET ... NX EX 600`.",
+        faulty_lines=(1, 2),
+        chapter="01",
+        related_case="take-then-expire",
+    ),
+    Snippet(
+        title="Update the price list",
+        requirement="No price change may be lost.",
+        language="PHP",
+        code="""\
+$lock = $factory->createLock('prices', 30);  // Symfony, Redis store, 30 s TTL
+$lock->acquire(blocking: true);
+$prices = $storage->read('prices.json');
+$storage->write('prices.json', applyChanges($prices));
+$lock->release();""",
+        concept="lost update after lease expiry",
+        reason="If `applyChanges()` or the upload stalls for more than 30 seconds, another worker "
+        "can save new prices. The storage knows nothing about the lock, so it then accepts the "
+        "first worker's outdated file.",
+        fix="Use a conditional write that fails if the file has changed since it was read, or "
+        "move the prices into database rows.",
+        faulty_lines=(3, 4),
+        chapter="03",
+        related_case="late-write",
+    ),
+    Snippet(
+        title="Release the import lock",
+        requirement="A worker must never delete another worker's lock.",
+        language="Python",
+        code='''\
+r.eval("""if redis.call("GET", KEYS[1]) == ARGV[1] then
+    return redis.call("DEL", KEYS[1])
+end""", 1, "lock:import", token)  # token is unique to this acquisition''',
+        concept="atomic compare-and-delete",
+        reason="Redis runs no other command during a script, so the owner cannot change between "
+        "the comparison and the delete. A worker whose lease has expired deletes nothing.",
+        chapter="02",
+        related_case="getdel-then-compare",
+    ),
+    Snippet(
+        title="Pay a supplier",
+        requirement="An invoice must be paid at most once.",
+        language="PHP",
+        code="""\
+// The bank makes at most one payment per idempotency key.
+retry(3, function () use ($bank, $invoice) {  // Laravel: up to 3 attempts if it throws
+    $key = Str::uuid();
+    $payment = $bank->pay($invoice, idempotencyKey: $key);
+    $invoice->update(['payment_id' => $payment->id]);
+});""",
+        concept="new idempotency key on every retry",
+        reason="`Str::uuid()` runs again for each attempt. If the bank pays but its reply is "
+        "lost, the retry has a different key, so the bank treats it as a new payment.",
+        fix="Derive the key from the invoice ID, so that every attempt sends the same key.",
+        faulty_lines=(3, 4),
+        chapter="07",
+        related_case="a-new-key-for-each-try",
+    ),
+    Snippet(
+        title="Grant a welcome credit",
+        requirement="A customer must receive the credit at most once.",
+        language="PHP",
+        code="""\
+DB::transaction(function () use ($id) {  // Laravel, MySQL
+    $customer = Customer::lockForUpdate()->findOrFail($id);
+    if (!$customer->welcomed) {
+        $customer->credit += 10;
+        $customer->welcomed = true;
+        $customer->save();
+    }
+});""",
+        concept="pessimistic locking",
+        reason="`lockForUpdate()` makes a second request wait until the first commits, and then "
+        "read the new row. The flag and the credit are saved together, so a later duplicate "
+        "changes nothing either.",
+        chapter="05",
+        related_case="waited-and-did-it-again",
+    ),
+)
+
+#: No longer asked, but readers have saved answers to them, which chapter 10 scores and explains.
+RETIRED = (
     Snippet(
         title="Edit a page",
         requirement="No edit may be lost.",
@@ -78,35 +294,6 @@ with r.lock("lock:page:1", timeout=10):  # redis-py; expires after 10 s
         "conditional on the version that was read.",
         chapter="03",
         related_case="late-write",
-    ),
-    Snippet(
-        title="Release a lock",
-        requirement="A worker must never delete another worker's lock.",
-        language="PHP",
-        code="""\
-// The lock expires after 10 s. $token is unique to this worker.
-if ($redis->get('lock:stock') === $token) {
-    $redis->del('lock:stock');
-}""",
-        concept="check-then-act race on release",
-        reason="The lock can expire between `GET` and `DEL`. If another worker acquires it in "
-        "that gap, `DEL` removes the new owner's lock.",
-        fix="Compare and delete atomically, in a Lua script.",
-        chapter="02",
-        related_case="check-then-delete",
-    ),
-    Snippet(
-        title="Sell the last item",
-        requirement="The shop must not sell more than it has in stock.",
-        language="PHP",
-        code="""\
-$rows = $db->exec('UPDATE products SET stock = stock - 1 WHERE id = 1 AND stock >= 1');
-return $rows === 1 ? 'sold' : 'sold out';""",
-        concept="conditional update",
-        reason="The database checks and decrements the stock in one atomic statement. The second "
-        "buyer's update affects no rows, and the code reports that. It needs no Redis lock.",
-        chapter="05",
-        related_case="look-then-sell",
     ),
     Snippet(
         title="Charge an order",
@@ -141,104 +328,5 @@ if r.set("lock:order:42", token, nx=True, ex=60):  # only if free; expires after
         "and record that the order is paid.",
         chapter="07",
         related_case="locked-and-charged-twice",
-    ),
-)
-
-CLOSING = (
-    Snippet(
-        title="Build the nightly report",
-        requirement="A crash must not block the report forever.",
-        language="PHP",
-        code="""\
-if ($redis->setnx('lock:report', $token)) {
-    $redis->expire('lock:report', 600);
-    buildReport();
-    releaseLock($redis, 'lock:report', $token);
-}""",
-        concept="non-atomic acquire",
-        reason="If the process dies between `SETNX` and `EXPIRE`, the key has no TTL. The report "
-        "is then skipped every night until an operator deletes the key.",
-        fix="Set the key and its TTL in one command, with `SET ... NX EX 600`.",
-        chapter="01",
-        related_case="take-then-expire",
-    ),
-    Snippet(
-        title="Redeem a coupon",
-        requirement="A coupon must be redeemed at most once.",
-        language="PHP",
-        code="""\
-$update = $db->prepare('UPDATE coupons SET used = 1 WHERE code = ? AND used = 0');
-$update->execute([$code]);
-return $update->rowCount() === 1 ? 'redeemed' : 'rejected';""",
-        concept="conditional update (compare-and-set)",
-        reason="Only one request can change `used` from 0 to 1. Every other request, concurrent "
-        "or later, affects no rows and is rejected.",
-        chapter="05",
-        related_case="refused-and-sold",
-    ),
-    Snippet(
-        title="Update the price list",
-        requirement="No price change may be lost.",
-        language="PHP",
-        code="""\
-$lock = $factory->createLock('prices', 30);  // Symfony, Redis store, 30 s TTL
-$lock->acquire(blocking: true);
-$prices = $storage->read('prices.json');
-$storage->write('prices.json', applyChanges($prices));
-$lock->release();""",
-        concept="lost update after lease expiry",
-        reason="If `applyChanges()` or the upload stalls for more than 30 seconds, another worker "
-        "can save new prices. The storage knows nothing about the lock, so it then accepts the "
-        "first worker's outdated file.",
-        fix="Use a conditional write that fails if the file has changed since it was read, or "
-        "move the prices into database rows.",
-        chapter="03",
-        related_case="late-write",
-    ),
-    Snippet(
-        title="Release the import lock",
-        requirement="A worker must never delete another worker's lock.",
-        language="Python",
-        code='''\
-r.eval("""if redis.call("GET", KEYS[1]) == ARGV[1] then
-    return redis.call("DEL", KEYS[1])
-end""", 1, "lock:import", token)  # token is unique to this acquisition''',
-        concept="atomic compare-and-delete",
-        reason="Redis runs no other command during a script, so the owner cannot change between "
-        "the comparison and the delete. A worker whose lease has expired deletes nothing.",
-        chapter="02",
-        related_case="getdel-then-compare",
-    ),
-    Snippet(
-        title="Pay a supplier",
-        requirement="An invoice must be paid at most once.",
-        language="PHP",
-        code="""\
-// Laravel's retry() makes up to 3 attempts if the call throws.
-// The bank makes at most one payment per idempotency key.
-retry(3, fn () => $bank->pay($invoice, idempotencyKey: Str::uuid()));""",
-        concept="new idempotency key on every retry",
-        reason="`Str::uuid()` runs again for each attempt. If the bank pays but its reply is "
-        "lost, the retry has a different key, so the bank treats it as a new payment.",
-        fix="Derive the key from the invoice ID, so that every attempt sends the same key.",
-        chapter="07",
-        related_case="a-new-key-for-each-try",
-    ),
-    Snippet(
-        title="Grant a welcome credit",
-        requirement="A customer must receive the credit at most once.",
-        language="PHP",
-        code="""\
-// Runs when the customer clicks "Claim". Waits up to 5 s for the lock.
-Cache::lock("lock:welcome:$id", 10)->block(5, function () use ($customer) {
-    $customer->increment('credit', 10);
-});""",
-        concept="non-idempotent handler",
-        reason="After a double click, the second request waits for the lock and then adds "
-        "another 10, because nothing records that the credit was already granted.",
-        fix="Insert the customer ID into a table with a unique constraint, in the same "
-        "transaction as the credit. Skip the credit on a duplicate-key error.",
-        chapter="10",
-        related_case="waited-and-did-it-again",
     ),
 )

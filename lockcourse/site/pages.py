@@ -20,7 +20,7 @@ from lockcourse.site.frame import (
     timeline_constants,
 )
 from lockcourse.site.graph import Graph
-from lockcourse.site.quiz import explanation
+from lockcourse.site.quiz import explanation, numbered_code
 from locklab.drawing import svg
 from locklab.drawing.svg import escape
 from locklab.drawing.timeline import timeline
@@ -83,7 +83,8 @@ def quiz(book: bool = False) -> str:
     title = "Would you merge it?"
     about = (
         "Review six pull requests. Does each meet its requirement when requests run "
-        "concurrently, arrive twice, stall or crash?"
+        "concurrently, arrive twice, stall or crash? A rejection counts only if you also find "
+        "the faulty line."
     )
     content = f'<h1>{title}</h1><p>{about}</p>{questions}<p id="score" role="status"></p>'
     return page(
@@ -191,12 +192,18 @@ def _question(number: int, snippet: Snippet) -> str:
     result = explanation(snippet)
     if not snippet.safe:
         result += f' <a href="{escape(address(snippet.case))}">Step through a similar example</a>.'
+    lines = "".join(
+        f'<button type="button" value="{line}">Line {line}</button>' for line in snippet.statements
+    )
+    right = "yes" if snippet.safe else " ".join(map(str, snippet.faulty_lines))
     return (
-        f'<section data-right="{"yes" if snippet.safe else "no"}" aria-labelledby="q{number}">'
+        f'<section data-right="{right}" aria-labelledby="q{number}">'
         f'<h2 id="q{number}">{number}. {escape(snippet.title)} ({snippet.language})</h2>'
-        f"<p>{escape(snippet.requirement)}</p><pre>{escape(snippet.code)}</pre>"
+        f"<p>{escape(snippet.requirement)}</p><pre>{numbered_code(snippet)}</pre>"
         f'<div class="row"><button type="button" value="yes">Merge it</button>'
         f'<button type="button" value="no">Do not merge it</button></div>'
+        f'<div class="row lines" role="group" aria-labelledby="lines{number}" hidden>'
+        f'<span id="lines{number}">Which line is faulty?</span>{lines}</div>'
         f'<div role="status"><p class="answer" hidden><b class="mark"></b> {result}</p></div>'
         f"</section>"
     )

@@ -302,6 +302,22 @@ def test_the_site_works_in_firefox_without_network_requests(site, tab):
     assert {urlsplit(url).scheme for url in tab.requests} <= {"file", "data", "blob"}
 
 
+def test_a_rejection_in_the_quiz_counts_only_with_the_faulty_line(visit):
+    page = visit("quiz.html")
+    for title, line, mark in [
+        ("Spend store credit", 5, "✓ Correct."),
+        ("Ship an order", 3, "✗ Right verdict, wrong line."),
+        ("Book a seat", 3, "✗ Not quite."),
+    ]:
+        change = page.get_by_role("region", name=title)
+        change.get_by_role("button", name="Do not merge it").press("Enter")
+        assert change.locator(".answer").is_hidden()
+        change.get_by_role("button", name=f"Line {line}").press("Enter")
+        assert change.locator(".mark").inner_text() == mark
+    assert page.locator("#score").inner_text() == "You have answered 3 of 6, with 1 correct."
+    assert complaints(page) == []
+
+
 def test_the_quiz_explains_the_bug_and_links_to_a_similar_example(visit):
     page = visit("quiz.html")
     change = page.get_by_role("region", name="Release a lock")

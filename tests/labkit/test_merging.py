@@ -1,22 +1,16 @@
 """The code review quiz: scoring, explanations and saved answers."""
 
 import json
+from pathlib import Path
 
 import pytest
 
 from labkit.merging import NO, YES, merge_or_not
-from lockcourse.bugs.snippets import CLOSING, OPENING
+from lockcourse.bugs.snippets import CLOSING, OPENING, RETIRED
 from lockcourse.site.quiz import explanation
 
-#: A perfect score, as saved by every released version.
-SAVED = {
-    "Ship an order": "do not merge it",
-    "Edit a page": "do not merge it",
-    "Release a lock": "do not merge it",
-    "Sell the last item": "merge it",
-    "Charge an order": "do not merge it",
-    "Charge an order, with a lock": "do not merge it",
-}
+#: Written by the released quiz, for a reader who missed only "Edit a page".
+RELEASED_FILE = Path(__file__).with_name("released-review.json")
 
 
 @pytest.fixture(autouse=True)
@@ -26,61 +20,84 @@ def file(tmp_path, monkeypatch):
 
 
 def vote(votes, *, closing=False):
+    """Each vote is YES, NO without a line, or the number of the line to blame."""
     quiz = merge_or_not(answers=closing)
-    choices = [child for child in quiz.children if hasattr(child, "options")]
-    for choice, value in zip(choices, votes, strict=False):
-        choice.value = value
+    for ballot, value in zip(quiz.children[1::2], votes, strict=False):
+        ballot.verdict.value = YES if value == YES else NO
+        assert (ballot.line.layout.display == "none") == (value == YES)
+        if isinstance(value, int):
+            ballot.line.value = value
     return quiz.children[-1].value
+
+
+def perfect(snippets):
+    return [YES if snippet.safe else snippet.faulty_lines[-1] for snippet in snippets]
 
 
 def static_html(*, closing):
     return merge_or_not(answers=closing)._repr_mimebundle_()["text/html"]
 
 
-def test_answers_saved_by_earlier_versions_keep_their_meaning(file):
-    file.write_text(json.dumps(SAVED), "utf-8")
-    result = vote([YES] * 6, closing=True)
-    assert "You scored 2 of 6. In chapter 00, you scored 6 of 6." in result
-    assert "✗ Build the nightly report. You said: merge it." in result
-    for title, answer in SAVED.items():
-        assert f"✓ {title}. You said: {answer}." in result
-
-
-def test_only_the_first_attempt_is_saved(file):
-    assert "are saved" in vote(SAVED.values())
+def test_answers_saved_by_earlier_versions_are_all_scored_and_explained(file):
+    file.write_bytes(RELEASED_FILE.read_bytes())
     assert "first attempt" in vote([YES] * 6)
-    vote([YES] * 6, closing=True)
-    assert json.loads(file.read_text("utf-8")) == SAVED
+    result = vote([YES] * 6, closing=True)
+    assert "You scored 3 of 6. In chapter 00, you scored 5 of 6." in result
+    assert "did not ask for the faulty line" in result
+    for title, answer in json.loads(RELEASED_FILE.read_bytes()).items():
+        assert f"{'✗' if title == 'Edit a page' else '✓'} {title}. You said: {answer}." in result
+    assert all(explanation(snippet) in result for snippet in OPENING + RETIRED)
+    assert file.read_bytes() == RELEASED_FILE.read_bytes()
+
+
+def test_only_the_first_attempt_is_saved_with_its_lines():
+    assert "are saved" in vote([3, *perfect(OPENING)[1:]])
+    assert "first attempt" in vote([YES] * 6)
+    result = vote(perfect(CLOSING), closing=True)
+    assert "You scored 6 of 6. In chapter 00, you scored 5 of 6." in result
+    assert "because of line 3. That is the right verdict, but the wrong line." in result
+    assert "did not ask" not in result
+
+
+def test_rejecting_everything_scores_three_at_best():
+    def rejections(snippets):
+        return [min(snippet.faulty_lines or snippet.statements) for snippet in snippets]
+
+    vote(rejections(OPENING))
+    result = vote(rejections(CLOSING), closing=True)
+    assert "You scored 3 of 6. In chapter 00, you scored 3 of 6." in result
 
 
 @pytest.mark.parametrize("closing", [False, True])
-def test_incomplete_round_shows_only_progress(file, closing):
-    assert ">You have answered 5 of 6.<" in vote([NO] * 5, closing=closing)
+def test_a_rejection_is_incomplete_without_a_line(file, closing):
+    status = vote([YES] * 5 + [NO], closing=closing)
+    assert ">You have answered 5 of 6. Choose the faulty line of pull request 6.<" in status
     assert not file.exists()
+
+
+@pytest.mark.parametrize("lines", [[], {"Ship an order": "<i>"}])
+def test_damaged_lines_leave_the_verdict(file, lines):
+    file.write_text(json.dumps({"Ship an order": NO, "faulty lines": lines}), "utf-8")
+    assert "✓ Ship an order. You said: do not merge it." in vote([YES] * 6, closing=True)
 
 
 @pytest.mark.parametrize("text", ["", "[]", "{", '{"Ship an order": "<b>"}', '{"x": "merge it"}'])
 def test_damaged_file_is_ignored(file, text):
     file.write_text(text, "utf-8")
-    assert "<b>You scored 6 of 6.</b>" in vote([NO, YES, NO, YES, NO, NO], closing=True)
+    assert "<b>You scored 6 of 6.</b>" in vote(perfect(CLOSING), closing=True)
 
 
 def test_failure_to_save_is_reported(file):
     file.mkdir()
-    assert "Could not save" in vote([NO] * 6)
+    assert "Could not save" in vote([YES] * 6)
 
 
 def test_only_the_closing_round_explains_all_twelve_snippets():
-    opening = static_html(closing=False) + vote([NO] * 6)
-    live, static = vote([NO] * 6, closing=True), static_html(closing=True)
+    opening = static_html(closing=False) + vote([YES] * 6)
+    live, static = vote([YES] * 6, closing=True), static_html(closing=True)
     assert len({snippet.reason for snippet in OPENING + CLOSING}) == 12
     assert "You said" not in static
     for text in map(explanation, OPENING + CLOSING):
         assert text in live
         assert text in static.partition("<details>")[2]
         assert text not in opening
-
-
-def test_related_cases_exist():
-    for snippet in OPENING + CLOSING:
-        assert snippet.case.name == snippet.related_case

@@ -100,10 +100,10 @@ def test_pages_show_titles_and_an_id_only_in_a_command():
         assert class_page.count(case.name) == class_page.count(f"locklab case {case.name}") == 1
 
 
-def test_the_quiz_has_one_change_that_can_be_merged():
+def test_half_of_the_quiz_can_be_merged():
     page = pages.quiz()
-    assert page.count('data-right="yes"') == 1
-    assert page.count('data-right="no"') == len(OPENING) - 1 == 5
+    assert page.count('data-right="yes"') == 3
+    assert page.count("Which line is faulty?") == len(OPENING) == 6
 
 
 def test_a_truncated_graph_keeps_the_shortest_counterexample():
