@@ -1,4 +1,4 @@
-"""A notebook form that recommends a TTL from measured run durations.
+"""A TTL slider on a histogram of run durations, with a folded form for the reader's own data.
 
 `Chooser` holds the input and the result, and `TtlChooser` displays them. Invalid input stays in the
 form, with an error message, so that the reader can correct it.
@@ -12,7 +12,8 @@ from typing import Any
 import ipywidgets as widgets
 
 from labkit.stored_widget import StoredWidget
-from lockcourse.ttl.calculation import TtlChoice, choose_ttl, example_durations
+from labkit.ttl.slider import TtlSlider
+from lockcourse.ttl.calculation import Row, TtlChoice, choose_ttl, example_durations
 from lockcourse.ttl.files.durations import Durations, read_durations, read_upload
 from lockcourse.ttl.files.typed import parse_duration, parse_number
 from locklab.drawing.svg import escape
@@ -73,6 +74,7 @@ class Chooser:
         self.file: tuple[str, bytes] | None = None
         self.error = ""
         self.choice: TtlChoice | None = None
+        self._numbers: dict[str, Any] = {}
         self.warnings = self._confirmed = tuple[str, ...]()
         self._recalculate()
 
@@ -108,6 +110,12 @@ class Chooser:
             return _parse_text(self.fields["text"] + "\n", **options, leave_out=skipped)
         return example_durations()
 
+    def costs(self, ttl_ms: int) -> Row:
+        """Estimate what a TTL would cost, for the input behind `choice`."""
+        assert self.choice is not None
+        rows = choose_ttl(self.choice.durations, ttls_ms=[ttl_ms], **self._numbers).rows
+        return next(row for row in rows if row.ttl_ms == ttl_ms)
+
     def _recalculate(self) -> None:
         self.warnings, self.error = (), ""
         try:
@@ -119,6 +127,7 @@ class Chooser:
                 self.warnings = durations.warnings
             if not self.warnings:
                 self.choice = choose_ttl(durations.confirmed(), harm=self.fields["harm"], **numbers)
+                self._numbers = numbers
         except LabkitError as error:
             self.error = str(error)
 
@@ -148,10 +157,11 @@ _PRE = "font-family:monospace;white-space:pre-wrap;word-break:normal"
 
 
 class TtlChooser(StoredWidget):
-    """The form's controls and report. All calculation is delegated to `chooser`."""
+    """The histogram, its slider and the folded form. All calculation is delegated to `chooser`."""
 
     def __init__(self, **initial: Any) -> None:
         self.chooser = Chooser(**initial)
+        self._slider = TtlSlider(self.chooser.costs)
         self.controls = {name: self._control(name) for name in FIELDS}
         self._upload = widgets.FileUpload(
             description="or load a CSV file", layout={"width": "15em"}
@@ -162,18 +172,19 @@ class TtlChooser(StoredWidget):
         self._output = widgets.HTML()
         self._apply(lambda: None)
         text, *others = self.controls.values()
+        notice = widgets.HTML(_UPLOAD_NOTICE)
+        form = widgets.VBox([text, self._upload, notice, *others, self._confirm, self._output])
         choice = self.chooser.choice
+        fold = widgets.Accordion(
+            [form],
+            titles=["Use your own measurements and limits"],
+            selected_index=None if choice else 0,  # unusable arguments are explained in the form
+        )
+        picture = self._slider.static() if choice else _report(self.chooser)
         super().__init__(
-            [
-                text,
-                self._upload,
-                widgets.HTML(_UPLOAD_NOTICE),
-                *others,
-                self._confirm,
-                self._output,
-            ],
+            [self._slider, fold],
             plain=f"TTL chooser: {choice.recommendation if choice else self.chooser.error}",
-            static=f"{_report(self.chooser)}\n<p>Run this cell to try your own durations.</p>",
+            static=f"{picture}\n<p>Run this cell to move the TTL or try your own durations.</p>",
         )
 
     def _control(self, name: str) -> Any:
@@ -201,10 +212,12 @@ class TtlChooser(StoredWidget):
         action(*arguments)
         self._confirm.layout.display = "" if self.chooser.warnings else "none"
         self._output.value = _report(self.chooser)
+        if self.chooser.choice is not None:
+            self._slider.show(self.chooser.choice)
 
 
 def ttl_chooser(**initial: Any) -> TtlChooser:
-    """Show the TTL form. Keywords such as `text` and `runs_per_day` preset its `FIELDS`."""
+    """Show the TTL slider. Keywords such as `text` and `runs_per_day` preset the `FIELDS`."""
     return TtlChooser(**initial)
 
 
@@ -224,6 +237,4 @@ def _report(chooser: Chooser) -> str:
     if choice:
         html += f"<p><b>{escape(choice.recommendation)}</b></p>"
         html += f'<pre style="{_PRE}">{escape(choice)}</pre>'
-        histogram = f'<pre style="{_PRE}">{escape(choice.histogram)}</pre>'
-        html += f"<details><summary>Histogram</summary>{histogram}</details>"
     return html

@@ -37,8 +37,12 @@ def test_the_chooser_keeps_invalid_input_and_loads_a_csv_file(open_notebook, tmp
     opened = open_notebook(notebook(tmp_path, CHOOSER))
     page = opened.page
     text = page.get_by_label("Durations: paste numbers or a table")
-    page.get_by_text("2,000 durations from").wait_for()
+    page.get_by_text("Leases that expire too early: about").wait_for()
+    assert text.is_hidden()
     opened.screenshot("chooser")
+    page.locator(".widget-slider .noUi-handle").press("End")
+    page.get_by_text("more than the limit of 5 s").wait_for()
+    page.get_by_text("Use your own measurements").click()
     text.fill("300 280 soon")
     text.press("Tab")
     page.get_by_text("is not a duration").wait_for()

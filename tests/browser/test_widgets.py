@@ -29,7 +29,8 @@ def answer_the_quiz(page):
     output.wait_for()
     assert output.get_by_text("You said: merge it").count() == 6
     assert output.get_by_text("✓").count() == sum(snippet.safe for snippet in CLOSING)
-    page.get_by_role("radio", name="do not merge it").first.check()
+    page.get_by_role("radio", name="do not merge it").nth(1).check()
+    page.get_by_label("Faulty line").nth(1).select_option(index=1)
     output.get_by_text("✓ Build the nightly report").wait_for()
 
 
@@ -45,6 +46,7 @@ def move_the_contention(page):
 
 def choose_a_ttl(page):
     """An answer from a list, and a number that can be read in two ways."""
+    page.get_by_text("Use your own measurements").click()
     page.get_by_text("The storage must also reject stale writes.").first.wait_for()
     page.get_by_label("Overlapping runs", exact=True).focus()
     for key in ("Space", "ArrowDown", "Enter"):

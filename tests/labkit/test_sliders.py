@@ -1,7 +1,6 @@
-"""The lease sliders and the TTL chooser, and their static output in a saved notebook."""
+"""The lease sliders and the durations chart, and their static output in a saved notebook."""
 
 import xml.etree.ElementTree as ET
-from datetime import datetime
 
 import pytest
 
@@ -16,11 +15,6 @@ VIEW = "application/vnd.jupyter.widget-view+json"
 @pytest.fixture
 def sliders():
     return labkit.lease_sliders(ttl_ms=300, pause_ms=600, work_ms=200, workers=2)
-
-
-@pytest.fixture
-def chooser():
-    return labkit.ttl_chooser(recover_ms=5000)
 
 
 def shown(widget):
@@ -84,47 +78,6 @@ def test_time_is_to_scale():
     dots = [float(n.get("cx")) for n in nodes if n.get("class", "").startswith("full")]
     b, a = sorted(set(dots))
     assert (b - 80) / (a - 80) == pytest.approx(501 / 800, abs=0.001)
-
-
-def test_the_chooser_is_saved_as_its_recommendation(chooser):
-    bundle = chooser._repr_mimebundle_()
-    assert VIEW in bundle and len(bundle["text/plain"]) <= 110
-    assert bundle["text/plain"].startswith("TTL chooser: Recommended: TTL 3,7")
-    assert "p99.9" in bundle["text/html"] and "Run this cell" in bundle["text/html"]
-
-
-def test_invalid_input_is_kept_and_valid_input_updates_the_result(chooser):
-    text, recover = chooser.controls["text"], chooser.controls["recover_ms"]
-    text.value = "300 280 <soon>"
-    assert text.value == "300 280 <soon>"
-    assert "&lt;soon&gt;" in shown(chooser) and "last valid input" in shown(chooser)
-    text.value = "300 280 310 290 305"
-    assert "Invalid input" not in shown(chooser) and "5 durations" in shown(chooser)
-    recover.value = "100"
-    assert "renewed every 33 ms" in shown(chooser)
-    chooser.controls["harm"].value = False
-    assert "Only waste" not in shown(chooser) and "No TTL rules out" not in shown(chooser)
-
-
-def test_a_file_is_loaded(chooser):
-    upload = chooser.children[1]
-    content = memoryview(b"job,took_s\na,0.3\nb,0.4\nc,0.5\nd,0.6\ne,0.7")
-    upload.value = (
-        {
-            "name": "runs.csv",
-            "type": "text/csv",
-            "size": 1,
-            "content": content,
-            "last_modified": datetime(2026, 1, 1),
-        },
-    )
-    assert "5 durations from 300 to 700 ms (column took_s of runs.csv)" in shown(chooser)
-
-
-def test_invalid_initial_input_is_reported():
-    widget = labkit.ttl_chooser(text="soon")
-    assert repr(widget).startswith('TTL chooser: Line 1, "soon"')
-    assert "Invalid input." in shown(widget)
 
 
 def test_the_chart_has_a_text_equivalent():
