@@ -6,8 +6,11 @@ import sys
 
 from tests.requirements import ROOT
 
+#: One more process than cores, because many tests wait for a real server or a browser.
+PROCESSES = min((os.cpu_count() or 1) + 1, 8)
 #: `loadfile` keeps the cells of a notebook, and the tests that share a server, in one process.
-PARALLEL = ["-q", "--numprocesses=auto", "--maxprocesses=8", "--dist=loadfile"]
+#: By default, it runs the files with the fewest tests last, and those are the slowest ones.
+PARALLEL = ["-q", f"--numprocesses={PROCESSES}", "--dist=loadfile", "--no-loadscope-reorder"]
 EVERYTHING = [*PARALLEL, "--nbval", "notebooks", "tests"]
 SUITES = {
     "--fast": [*PARALLEL, "--tier=default", "-m", "not server"],
