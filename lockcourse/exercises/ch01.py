@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from lockcourse.exercises.databases import resolve
 from lockcourse.exercises.marking import Criterion, Mark, ends_its_transaction, mark_fix
+from lockcourse.exercises.php import DB, PhpSource, WorkerFactory, grade_function
+from lockcourse.exercises.sql_answers import with_hints
+from lockcourse.exercises.sql_review import SqlReview
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.model.commands import CRASHED
 from locklab.engine.model.transitions import Transition
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.stores import postgres
 
 Spend = Callable[[Me, int, int], object]
 
 #: Initial credit by customer ID.
 CREDITS = {1: 100, 2: 45}
-
-
-def _customers(lab: Lab) -> None:
-    lab.shared.db = postgres(
-        "CREATE TABLE customers (id INT PRIMARY KEY, credit INT NOT NULL)",
-        *(f"INSERT INTO customers VALUES {row}" for row in CREDITS.items()),
-    )
+_SCHEMA = (
+    "CREATE TABLE customers (id INT PRIMARY KEY, credit INT NOT NULL)",
+    *(f"INSERT INTO customers VALUES {row}" for row in CREDITS.items()),
+)
 
 
 def _uses_redis(
@@ -80,23 +80,23 @@ class _Scenario:
             return f"your function returned False although a credit of {left} is enough"
         return None
 
-    def grade(self, spend: Spend) -> Mark:
-        def checkout(me: Me) -> object:
-            return spend(me, self.customer_id, self.price)
+    def grade(self, checkout: WorkerFactory, review: SqlReview) -> Mark:
+        def setup(lab: Lab) -> None:
+            lab.shared.db = review.database.declare(*_SCHEMA)
 
         criterion = Criterion(
             f"Your function fails {self.description} "
             f"(credit {CREDITS[self.customer_id]}, price {self.price}).",
             {
-                "setup": _customers,
-                "check": [_SQL_ONLY, ends_its_transaction, self.credit_is_correct],
+                "setup": setup,
+                "check": [_SQL_ONLY, ends_its_transaction, self.credit_is_correct, review.observer],
                 "workers": self.workers,
                 "faults": self.faults,
                 "pauses": 1 if self.faults else 0,
             },
         )
         praise = "Every purchase is deducted, and the customer cannot overspend."
-        return mark_fix(checkout, [criterion], praise)
+        return mark_fix(checkout(self.customer_id, self.price), [criterion], praise)
 
 
 _SCENARIOS = (
@@ -109,10 +109,16 @@ _SCENARIOS = (
 )
 
 
-def spend_credit(spend: Spend) -> Mark:
-    """Grade `spend(me, customer_id, price)` on PostgreSQL, from the simplest scenario up."""
-    for scenario in _SCENARIOS:
-        mark = scenario.grade(spend)
-        if not mark.solved:
-            break
-    return mark
+def spend_credit(spend: Spend | PhpSource, *, database: str | None = None) -> Mark:
+    """Grade `spend(me, customer_id, price)`, or `spendCredit($db, $customerId, $price)` in PHP."""
+    server = resolve(database, "postgresql")
+    review = SqlReview(server)
+
+    def grade(checkout: WorkerFactory) -> Mark:
+        for scenario in _SCENARIOS:  # from the simplest up
+            mark = scenario.grade(checkout, review)
+            if not mark.solved:
+                break
+        return review.applied_to(mark, must_suit_mysql=False)
+
+    return with_hints(grade_function(spend, grade, "spendCredit", DB), spend, server)

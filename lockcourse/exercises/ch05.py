@@ -3,25 +3,37 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
+from lockcourse.exercises.databases import resolve
 from lockcourse.exercises.marking import Mark
+from lockcourse.exercises.sql_answers import Answer
 from lockcourse.exercises.transactions import Scenario, State, Task
+from locklab.sql import parse
 
 _PLACEHOLDER = re.compile(r"(?<!:):([a-z_]+)")
-_COMMENT = re.compile(r"--.*")
+#: The start of an error about the schema, which names a function that the learner never called.
+_SCHEMA_ERROR = re.compile(r"^(postgres|mysql|mariadb)\(\): ")
+_ER_DUP_ENTRY, _UNIQUE_VIOLATION = 1062, "23505"  # in MySQL and in PostgreSQL
 
 
-def once_per_customer(create_table: str) -> Mark:
+def once_per_customer(create_table: str, *, database: str | None = None) -> Mark:
     """Check that the table lets each customer redeem each code exactly once."""
+    server = resolve(database, "postgresql")
+    statements = parse(create_table, server.dialect).parts if isinstance(create_table, str) else ()
+    if not statements:
+        return Mark(False, "Pass a CREATE TABLE statement as a string.")
 
     def redeem(db: Any, code: str, customer: int, order: int) -> bool:
         insert = "INSERT INTO redemptions (code, customer_id, order_id) VALUES (?, ?, ?)"
         try:
             db.execute(insert, code, customer, order)
         except db.IntegrityError as error:
-            if error.sqlstate != "23505":
+            if (
+                error.args[0] != _ER_DUP_ENTRY
+                and getattr(error, "sqlstate", "") != _UNIQUE_VIOLATION
+            ):
                 raise
             return False
         return True
@@ -33,7 +45,7 @@ def once_per_customer(create_table: str) -> Mark:
         return is_first
 
     task = Task(
-        [create_table],
+        [statement.text for statement in statements],
         "SELECT CONCAT('uses of ', code, ' by customer ', customer_id), COUNT(*) "
         "FROM redemptions GROUP BY code, customer_id",
         model,
@@ -52,10 +64,13 @@ def once_per_customer(create_table: str) -> Mark:
             ),
         ],
     )
-    return task.grade(redeem, "Each customer can use each code once, and only once.")
+    praise = "Each customer can use each code once, and only once."
+    mark = task.grade(redeem, praise, database=database)
+    sentence = _SCHEMA_ERROR.sub(f"{server.name} could not create your table: ", mark.sentence)
+    return replace(mark, sentence=sentence.replace("your function raised", "the INSERT raised"))
 
 
-def reserve_stock(update: str) -> Mark:
+def reserve_stock(update: str, *, database: str | None = None) -> Mark:
     """Check an UPDATE that reserves `:quantity` items of product `:id` if they are available."""
 
     def model(state: State, product: int, quantity: int) -> int:
@@ -90,10 +105,10 @@ def reserve_stock(update: str) -> Mark:
         ],
     )
     praise = "Every available item can be reserved, and none is reserved twice."
-    return _grade_update(task, update, ("id", "quantity"), praise)
+    return _grade_update(task, update, ("id", "quantity"), praise, database)
 
 
-def save_price(update: str) -> Mark:
+def save_price(update: str, *, database: str | None = None) -> Mark:
     """Check an UPDATE that saves `:price` only if product `:id` is still at `:revision`."""
 
     def model(state: State, product: int, price: int, revision: int) -> int:
@@ -125,10 +140,10 @@ def save_price(update: str) -> Mark:
         ],
     )
     praise = "The first save succeeds, and an outdated form cannot overwrite it."
-    return _grade_update(task, update, ("id", "price", "revision"), praise)
+    return _grade_update(task, update, ("id", "price", "revision"), praise, database)
 
 
-def cash_in_gift_card(cash_in: Callable[[Any, int, int], int]) -> Mark:
+def cash_in_gift_card(cash_in: Answer, *, database: str | None = None) -> Mark:
     """Check that `cash_in(db, card, customer)` moves a card's balance once, atomically."""
 
     def model(state: State, card: int, customer: int) -> int:
@@ -156,19 +171,29 @@ def cash_in_gift_card(cash_in: Callable[[Any, int, int], int]) -> Mark:
             Scenario("A customer who cashes in two cards must get both.", [(7, 1), (8, 1)]),
             Scenario("A crash must not leave the money half moved.", [(8, 2)], faults="!"),
         ],
+        php_function="cashIn",
     )
-    return task.grade(cash_in, "Each card is cashed in once, and a crash loses no money.")
+    praise = "Each card is cashed in once, and a crash loses no money."
+    return task.grade(cash_in, praise, database=database)
 
 
-def _grade_update(task: Task, update: str, names: tuple[str, ...], praise: str) -> Mark:
+def _grade_update(
+    task: Task, update: str, names: tuple[str, ...], praise: str, database: str | None
+) -> Mark:
     """Grade a statement with PDO-style placeholders; its result is the affected-row count."""
-    sql = _COMMENT.sub("", update).strip()
+    server = resolve(database, "postgresql")
+    statement = parse(update if isinstance(update, str) else "", server.dialect)
+    if len(statement.parts) != 1:
+        return Mark(False, "Pass a single UPDATE statement as a string.")
+    sql = statement.display(comments=False)
     used = _PLACEHOLDER.findall(sql)
-    if "?" in sql or not set(used) <= set(names):
+    if re.search(r"\?|%s\b|%\(\w+\)s", sql) or not set(used) <= set(names):
         return Mark(False, f"Use only these placeholders: :{', :'.join(names)}.")
 
     def execute(db: Any, *arguments: int) -> int:
         values = [arguments[names.index(name)] for name in used]
         return int(db.execute(_PLACEHOLDER.sub("?", sql), *values).rowcount)
 
-    return task.grade(execute, praise)
+    mark = task.grade(execute, praise, database=database)
+    sentence = mark.sentence.replace("your function raised", "your statement raised")
+    return replace(mark, sentence=sentence)

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import replace
-from typing import Any
 
 from lockcourse.exercises.marking import Mark
+from lockcourse.exercises.sql_answers import Answer
 from lockcourse.exercises.transactions import Scenario, State, Task
 
 _CUSTOMERS = (
@@ -15,7 +14,7 @@ _CUSTOMERS = (
 )
 
 
-def keep_one_card(remove_card: Callable[[Any, int, int], bool]) -> Mark:
+def keep_one_card(remove_card: Answer, *, database: str | None = None) -> Mark:
     """Check that `remove_card(db, customer, card)` never removes a customer's last card."""
 
     def model(state: State, customer: int, card: int) -> bool:
@@ -39,6 +38,7 @@ def keep_one_card(remove_card: Callable[[Any, int, int], bool]) -> Mark:
             ),
             Scenario("A customer with three cards must be able to remove two.", [(2, 7), (2, 8)]),
         ],
+        php_function="removeCard",
     )
     # Shift the IDs, to catch solutions that use a hard-coded row as a global lock.
     other_ids = replace(
@@ -56,11 +56,11 @@ def keep_one_card(remove_card: Callable[[Any, int, int], bool]) -> Mark:
         ],
     )
     praise = "The customer keeps a card in every schedule."
-    mark = task.grade(remove_card, praise)
-    return other_ids.grade(remove_card, praise) if mark.solved else mark
+    mark = task.grade(remove_card, praise, database=database)
+    return other_ids.grade(remove_card, praise, database=database) if mark.solved else mark
 
 
-def transfer_credit(transfer: Callable[[Any, int, int, int], bool]) -> Mark:
+def transfer_credit(transfer: Answer, *, database: str | None = None) -> Mark:
     """Check `transfer(db, sender, recipient, amount)` for deadlocks and lost credit."""
 
     def model(state: State, sender: int, recipient: int, amount: int) -> bool:
@@ -96,5 +96,7 @@ def transfer_credit(transfer: Callable[[Any, int, int, int], bool]) -> Mark:
             ),
             Scenario("A crash must not leave the credit half moved.", [(1, 2, 30)], faults="!"),
         ],
+        php_function="transferCredit",
     )
-    return task.grade(transfer, "No transfer fails with a deadlock, and no credit is lost.")
+    praise = "No transfer fails with a deadlock, and no credit is lost."
+    return task.grade(transfer, praise, database=database)

@@ -1,31 +1,30 @@
 """The grader for chapter 08, Redis failures.
 
-It uses PostgreSQL because SQLite serializes writers, which would make a plain SELECT inside a
+It never uses SQLite, because SQLite serializes writers, which would make a plain SELECT inside a
 transaction look safe.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any
 
+from lockcourse.exercises.databases import resolve
 from lockcourse.exercises.marking import LEFT_OPEN, Criterion, Mark, ends_its_transaction, mark_fix
-from locklab.engine.runtime.handles import Lab
-from locklab.stores import postgres
+from lockcourse.exercises.php import DB, REDIS, Worker, WorkerFactory, grade_function
+from lockcourse.exercises.sql_answers import Answer, with_hints
+from lockcourse.exercises.sql_review import SqlReview
+from locklab.engine.runtime.handles import Lab, Me
 
 STOCK = 5
+_SCHEMA = (
+    "CREATE TABLE products (id INT PRIMARY KEY, stock INT NOT NULL)",
+    "CREATE TABLE orders (id INT PRIMARY KEY, status VARCHAR(20) NOT NULL)",
+    f"INSERT INTO products VALUES (1, {STOCK}), (2, {STOCK})",
+    "INSERT INTO orders VALUES (42, 'paid'), (43, 'paid')",
+)
 
 
-def _paid_order(lab: Lab) -> None:
-    lab.shared.db = postgres(
-        "CREATE TABLE products (id INT PRIMARY KEY, stock INT NOT NULL)",
-        "CREATE TABLE orders (id INT PRIMARY KEY, status VARCHAR(20) NOT NULL)",
-        f"INSERT INTO products VALUES (1, {STOCK}), (2, {STOCK})",
-        "INSERT INTO orders VALUES (42, 'paid'), (43, 'paid')",
-    )
-
-
-def _sell_and_ship(me: Any) -> bool:
+def _sell_and_ship(me: Me) -> bool:
     """The rest of the shop, which changes the same rows without the Redis lock."""
     me.shared.db.execute("UPDATE products SET stock = stock - 1 WHERE id = 1")
     shipped = me.shared.db.execute(
@@ -71,20 +70,35 @@ def _reports_the_outcome(lab: Lab) -> str | None:
     return None
 
 
-def _criterion(message: str, check: Any, **bounds: Any) -> Criterion:
-    return Criterion(message, {"setup": _paid_order, "check": check, "pauses": 0, **bounds})
+def cancel_once(worker: Answer, *, database: str | None = None) -> Mark:
+    """Check that `worker` cancels order 42 and restocks its item once, whatever Redis does.
+
+    An answer in PHP defines `cancelOrder($db, $redis)`.
+    """
+    server = resolve(database, "postgresql")
+    review = SqlReview(server)
+
+    def grade(cancel: WorkerFactory) -> Mark:
+        return review.applied_to(_grade(cancel(), review), must_suit_mysql=False)
+
+    return with_hints(grade_function(worker, grade, "cancelOrder", DB, REDIS), worker, server)
 
 
-def cancel_once(worker: Callable[[Any], Any]) -> Mark:
-    """Check that `worker` cancels order 42 and restocks its item once, whatever Redis does."""
+def _grade(worker: Worker, review: SqlReview) -> Mark:
+    def setup(lab: Lab) -> None:
+        lab.shared.db = review.database.declare(*_SCHEMA)
+
+    def criterion(message: str, check: Any, **bounds: Any) -> Criterion:
+        return Criterion(message, {"setup": setup, "check": check, "pauses": 0, **bounds})
+
     both = [_restocked_once, _canceled_once]
     criteria = [
-        _criterion("The cancellation goes wrong even when nothing fails.", both),
-        _criterion("A Redis failover breaks the cancellation.", both, faults="f"),
-        _criterion("A pause breaks the cancellation.", both, pauses=1),
-        _criterion("The cancellation must also work while Redis is down.", both, faults="d"),
-        _criterion(LEFT_OPEN, ends_its_transaction),
-        _criterion(
+        criterion("The cancellation goes wrong even when nothing fails.", both),
+        criterion("A Redis failover breaks the cancellation.", both, faults="f"),
+        criterion("A pause breaks the cancellation.", both, pauses=1),
+        criterion("The cancellation must also work while Redis is down.", both, faults="d"),
+        criterion(LEFT_OPEN, [ends_its_transaction, review.observer]),
+        criterion(
             "A crash leaves the cancellation half done. Both rows must change together.",
             _restocked_once,
             faults="!",
@@ -94,15 +108,15 @@ def cancel_once(worker: Callable[[Any], Any]) -> Mark:
     mark = mark_fix(worker, criteria, praise)
     if not mark.solved:
         return mark
-    conflict = _criterion(
+    conflict = criterion(
         "Your code overwrites a change by worker S, which sells another item "
         "and then ships order 42 if it is still paid.",
         _restocked_once,
     )
-    wrong_result = _criterion(
+    wrong_result = criterion(
         "Your function returns the wrong result when worker S tries to ship the order.",
         _reports_the_outcome,
     )
-    criteria = [conflict, wrong_result, _criterion(LEFT_OPEN, ends_its_transaction)]
+    criteria = [conflict, wrong_result, criterion(LEFT_OPEN, ends_its_transaction)]
     with_shop = mark_fix({"A": worker, "S": _sell_and_ship}, criteria, praise)
     return mark if with_shop.solved else with_shop

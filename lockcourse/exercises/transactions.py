@@ -1,4 +1,4 @@
-"""Grade database code on PostgreSQL by comparing it with a sequential model.
+"""Grade database code by comparing it with a sequential model.
 
 An answer is correct if every schedule gives the same return values and data as running the
 model's calls one after the other. A call that crashes must take effect completely or not at all.
@@ -6,25 +6,22 @@ model's calls one after the other. A call that crashes must take effect complete
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import permutations
 from typing import Any
 
-from lockcourse.exercises.marking import LEFT_OPEN, Criterion, Mark, ends_its_transaction, mark_fix
+from lockcourse.exercises.databases import Database, resolve
+from lockcourse.exercises.marking import Criterion, Mark, ends_its_transaction, mark_fix
+from lockcourse.exercises.php import DB, WorkerFactory, grade_function
+from lockcourse.exercises.sql_answers import Answer, with_hints
+from lockcourse.exercises.sql_review import SqlReview
 from locklab.engine.report import Exploration
-from locklab.engine.runtime.handles import Lab
-from locklab.stores import postgres
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores.sql_commands import Result, verb_of
 
 #: A readable label, such as "credit of customer 1", and its value.
 State = dict[str, Any]
-
-_LOCKING_READ = re.compile(r"\bFOR\s+(NO\s+KEY\s+)?(UPDATE|SHARE)\b", re.IGNORECASE)
-_POSTGRESQL_ONLY = re.compile(r"\bpg_\w*advisory\w*|\bREPEATABLE\s+READ", re.IGNORECASE)
-_SUBQUERY = re.compile(r"\(\s*SELECT\b", re.IGNORECASE)
-_READS_TABLE = re.compile(r"\bFROM\b", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -44,36 +41,41 @@ class Task:
         schema: the statements that create and fill the tables.
         state_query: returns the relevant data as (label, value) rows.
         model: takes a state and a call's arguments, updates the state and returns the result.
+        php_function: the function that an answer in PHP defines.
     """
 
     schema: Sequence[str]
     state_query: str
     model: Callable[..., Any]
     scenarios: Sequence[Scenario]
+    php_function: str = ""
 
-    def grade(self, answer: Callable[..., Any], praise: str) -> Mark:
+    def grade(self, answer: Answer, praise: str, *, database: str | None = None) -> Mark:
         """Run `answer(db, *arguments)` in every scenario, and report the first failure."""
-        for scenario in self.scenarios:
-            mark = self._grade_scenario(answer, scenario)
-            if not mark.solved:
-                return mark
-        return Mark(True, praise)
+        server = resolve(database, "postgresql")
+        review = SqlReview(server)
 
-    def _grade_scenario(self, answer: Callable[..., Any], scenario: Scenario) -> Mark:
+        def grade_scenarios(worker: WorkerFactory) -> Mark:
+            for scenario in self.scenarios:
+                mark = self._grade_scenario(worker, scenario, server, review)
+                if not mark.solved:
+                    return mark
+            # A solved mark has a trace if the answer printed something.
+            return review.applied_to(replace(mark, sentence=praise), must_suit_mysql=True)
+
+        function = _with_connection(answer) if callable(answer) else answer
+        mark = grade_function(function, grade_scenarios, self.php_function, DB)
+        return with_hints(mark, answer, server)
+
+    def _grade_scenario(
+        self, worker: WorkerFactory, scenario: Scenario, database: Database, review: SqlReview
+    ) -> Mark:
         calls = dict(zip("ABC", scenario.calls, strict=False))
         initial: State = {}
-        problems: set[str] = set()
 
         def setup(lab: Lab) -> None:
-            lab.shared.db = postgres(*self.schema)
+            lab.shared.db = database.declare(*self.schema)
             initial.update(lab.shared.db.execute(self.state_query).rows)
-
-        def worker(me: Any) -> Any:
-            db = _PortabilityCheck(me.shared.db, problems.add)
-            result = answer(db, *calls[me.name])
-            if db.in_transaction:
-                problems.add(LEFT_OPEN)
-            return result
 
         def matches_model(lab: Lab) -> str | None:
             """The result is the same as if the calls had run one after the other."""
@@ -87,14 +89,13 @@ class Task:
             return None
 
         bounds = {
-            "check": [matches_model, ends_its_transaction],
+            "check": [matches_model, ends_its_transaction, review.observer],
             "setup": setup,
-            "workers": "".join(calls),
             "pauses": 0,
             "faults": scenario.faults,
         }
-        mark = mark_fix(worker, [_DeadlockCriterion(scenario.feedback, bounds)], "")
-        return Mark(False, min(problems)) if mark.solved and problems else mark
+        workers = {name: worker(*arguments) for name, arguments in calls.items()}
+        return mark_fix(workers, [_DeadlockCriterion(scenario.feedback, bounds)], "")
 
     def _serial_outcomes(
         self, initial: State, calls: dict[str, tuple[Any, ...]], finished: set[str]
@@ -111,15 +112,10 @@ class _DeadlockCriterion(Criterion):
 
     def failure(self, exploration: Exploration) -> Mark | None:
         counterexample = exploration.counterexample
-        if counterexample is not None and "DeadlockDetected" in counterexample.reason:
+        if counterexample is not None and "deadlock" in counterexample.reason.lower():
             evidence = f'Schedule "{counterexample.schedule}" leads to a deadlock.'
             return Mark(False, f"{self.feedback}\n{evidence}", counterexample.trace)
         return super().failure(exploration)
-
-
-def _has_plain_subquery(sql: str) -> bool:
-    """Whether a locking read has a subquery without a locking clause of its own."""
-    return len(_SUBQUERY.findall(sql)) >= len(_LOCKING_READ.findall(sql)) > 0
 
 
 def _describe(results: dict[str, Any], before: State, after: State) -> str:
@@ -132,48 +128,27 @@ def _describe(results: dict[str, Any], before: State, after: State) -> str:
     return "; ".join(returned + (changes or ["the data did not change"]))
 
 
-class _PortabilityCheck:
-    """A connection that reports code that is safe on PostgreSQL but not on MySQL.
+def _with_connection(answer: Callable[..., Any]) -> Callable[..., Any]:
+    """Adapt a function whose first parameter is the connection instead of `me`."""
 
-    The main case is "plain read, lock, plain read" within one transaction. At MySQL's default
-    level, the second read reuses the first one's snapshot and misses the previous holder's commit.
-    """
+    def call(me: Me, *arguments: Any) -> Any:
+        return answer(_Connection(me.shared.db), *arguments)
 
-    def __init__(self, connection: Any, report: Callable[[str], None]) -> None:
+    return call
+
+
+class _Connection:
+    """Adds `in_transaction`, the counterpart of PDO's `inTransaction()`, to a connection."""
+
+    def __init__(self, connection: Any) -> None:
         self._connection = connection
-        self._phase = "autocommit"
-        self._report = report
-
-    @property
-    def in_transaction(self) -> bool:
-        return self._phase != "autocommit"
+        self.in_transaction = False
 
     def execute(self, sql: str, *parameters: Any) -> Result:
         result: Result = self._connection.execute(sql, *parameters)
-        if match := _POSTGRESQL_ONLY.search(sql):
-            self._report(f"{match[0]} would not protect this code on MySQL. Use a row lock.")
-        self._track_snapshot(sql)
+        if (verb := verb_of(sql)) in ("BEGIN", "START", "COMMIT", "END", "ROLLBACK"):
+            self.in_transaction = verb in ("BEGIN", "START")
         return result
-
-    def _track_snapshot(self, sql: str) -> None:
-        verb = verb_of(sql)
-        if verb in ("BEGIN", "START"):
-            self._phase = "begun"
-        elif verb in ("COMMIT", "END", "ROLLBACK"):
-            self._phase = "autocommit"
-        elif verb in ("INSERT", "UPDATE", "DELETE", "LOCK") or _LOCKING_READ.search(sql):
-            takes_snapshot = self._phase == "begun" and _has_plain_subquery(sql)
-            if takes_snapshot or self._phase == "has snapshot":
-                self._phase = "locked after snapshot"
-        elif _READS_TABLE.search(sql):
-            if self._phase == "locked after snapshot":
-                self._report(
-                    "This works on PostgreSQL, but on MySQL a plain SELECT before the lock, even "
-                    "in a subquery, makes a plain SELECT after it return old data. "
-                    "Acquire the lock first."
-                )
-            elif self._phase == "begun":
-                self._phase = "has snapshot"
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._connection, name)

@@ -1,0 +1,134 @@
+"""Review the statements that an answer sends, for problems that no schedule would show.
+
+The review reads the engine's commands, so it is the same for answers in Python and in PHP.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field, replace
+from enum import Enum, auto
+
+from lockcourse.exercises.databases import SETTING, Database
+from lockcourse.exercises.marking import LEFT_OPEN, Mark
+from locklab.engine.invariants.builtin import Invariant
+from locklab.engine.model.commands import RETURNED, Command
+from locklab.engine.model.transitions import Transition
+from locklab.sql import POSTGRESQL, Statement
+from locklab.stores.sql_commands import decode_session_settings
+from locklab.stores.transactions import in_transaction_after
+
+_LOCKING_READ = re.compile(r"\bFOR\s+(NO\s+KEY\s+)?(UPDATE|SHARE)\b", re.IGNORECASE)
+_POSTGRESQL_ONLY = re.compile(r"\bpg_\w*advisory\w*|\bREPEATABLE\s+READ", re.IGNORECASE)
+_SUBQUERY = re.compile(r"\(\s*SELECT\b", re.IGNORECASE)
+_STALE_SNAPSHOT = (
+    "This works on PostgreSQL, but on MySQL a plain SELECT before the lock, even in a subquery, "
+    "makes a plain SELECT after it return old data. Acquire the lock first."
+)
+
+
+class _Phase(Enum):
+    """How far an open transaction has got, as MySQL's REPEATABLE READ would see it."""
+
+    BEGUN = auto()
+    HAS_SNAPSHOT = auto()
+    LOCKED_AFTER_SNAPSHOT = auto()
+
+
+#: The phase of each worker that is in a transaction.
+_Phases = frozenset[tuple[str, _Phase]]
+
+
+@dataclass
+class SqlReview:
+    """Collects findings while its `observer` is among the invariants of a search.
+
+    On PostgreSQL, it looks for code that would be unsafe on MySQL. The main case is "plain read,
+    lock, plain read" within one transaction. At MySQL's default level, the second read reuses the
+    first one's snapshot and misses the previous holder's commit. On MySQL, the search shows that.
+    """
+
+    database: Database
+    _left_open: bool = False
+    _unsafe_on_mysql: set[str] = field(default_factory=set)
+    _table_locks: set[str] = field(default_factory=set)
+
+    @property
+    def observer(self) -> Invariant:
+        """An invariant that always holds, so that a failing schedule is reported first."""
+        return Invariant("The statements are reviewed", self._observe, needs=())
+
+    def applied_to(self, mark: Mark, *, must_suit_mysql: bool) -> Mark:
+        """Add the findings to a solved mark.
+
+        Args:
+            must_suit_mysql: reject code that is safe only on PostgreSQL, instead of warning.
+        """
+        if not mark.solved:
+            return mark
+        if self._left_open:
+            return Mark(False, LEFT_OPEN)
+        remarks = []
+        if self._unsafe_on_mysql:
+            problem = f"{min(self._unsafe_on_mysql)}\nTo see it, run this on MySQL. {SETTING}"
+            if must_suit_mysql:
+                return Mark(False, problem)
+            remarks.append(problem)
+        if self._table_locks:
+            remarks.append(
+                f'However, "{min(self._table_locks)}" locks the whole table, so unrelated '
+                "requests wait for each other. Lock only the rows that you need."
+            )
+        return replace(mark, sentence="\n".join([mark.sentence, *remarks]))
+
+    def _observe(self, _: Invariant, memory: _Phases, step: Transition) -> tuple[_Phases, None]:
+        phases, worker = dict(memory), step.move.worker or ""
+        if step.command and (statement := step.command.statement):
+            self._review(step.command, statement)
+            begins = in_transaction_after(step.command.argvs[0])
+            if begins:
+                phases[worker] = _Phase.BEGUN
+            elif begins is False:
+                phases.pop(worker, None)
+            elif worker in phases and self.database.dialect == POSTGRESQL:
+                phases[worker] = self._next_phase(phases[worker], statement)
+        for turn in step.turns:
+            if turn.ended and phases.pop(turn.worker, None) and turn.ended.how == RETURNED:
+                self._left_open = True
+        return frozenset(phases.items()), None
+
+    def _review(self, command: Command, statement: Statement) -> None:
+        sql = statement.display(comments=False)
+        if _locks_whole_table(statement):
+            self._table_locks.add(sql)
+        # A PHP answer's session settings, such as its isolation level, travel with each statement.
+        settings = decode_session_settings(command.argvs[0])
+        match = _POSTGRESQL_ONLY.search(f"{sql} {settings}")
+        if match and self.database.dialect == POSTGRESQL:
+            self._unsafe_on_mysql.add(
+                f"{match[0]} would not protect this code on MySQL. Use a row lock."
+            )
+
+    def _next_phase(self, phase: _Phase, statement: Statement) -> _Phase:
+        sql = statement.display(comments=False)
+        if statement.verb in ("INSERT", "UPDATE", "DELETE", "LOCK") or _LOCKING_READ.search(sql):
+            has_snapshot = phase is not _Phase.BEGUN or _has_plain_subquery(sql)
+            return _Phase.LOCKED_AFTER_SNAPSHOT if has_snapshot else phase
+        if not statement.contains("from"):
+            return phase
+        if phase is _Phase.LOCKED_AFTER_SNAPSHOT:
+            self._unsafe_on_mysql.add(_STALE_SNAPSHOT)
+            return phase
+        return _Phase.HAS_SNAPSHOT
+
+
+def _has_plain_subquery(sql: str) -> bool:
+    """Whether a locking read has a subquery without a locking clause of its own."""
+    return len(_SUBQUERY.findall(sql)) >= len(_LOCKING_READ.findall(sql)) > 0
+
+
+def _locks_whole_table(statement: Statement) -> bool:
+    if statement.verb == "LOCK":
+        return True
+    takes_locks = statement.verb == "UPDATE" or statement.access.locks
+    return bool(takes_locks) and not statement.contains("where", "limit", "join")
