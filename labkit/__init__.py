@@ -2,7 +2,8 @@
 
     predicting        the prediction widget
     stepper           step through a schedule by hand
-    recorded          recorded results for cells that need PHP or MariaDB
+    real_run          run the workers as real processes on a real server
+    recorded          recorded results for cells that need PHP, MariaDB or Valkey
     merging           the code review quiz: which pull requests are safe to merge?
     checklist_widget  the checklist
     database_setting  the reader's choice of database for the exercises
@@ -40,6 +41,7 @@ if TYPE_CHECKING:
     from labkit.merging import merge_or_not as merge_or_not
     from labkit.predicting import predict as predict
     from labkit.predicting import predictions as predictions
+    from labkit.real_run import run_for_real as run_for_real
     from labkit.recorded import live_or_recorded as live_or_recorded
     from labkit.sliders import lease_sliders as lease_sliders
     from labkit.stepper import be_the_scheduler as be_the_scheduler
@@ -101,6 +103,7 @@ if TYPE_CHECKING:
 #: The module that defines each lazily imported name.
 _EXPORTS = locklab.EXPORTS | {
     "timeline": "locklab.drawing.timeline",
+    "run_for_real": "labkit.real_run",
     "live_or_recorded": "labkit.recorded",
     "predict": "labkit.predicting",
     "predictions": "labkit.predicting",

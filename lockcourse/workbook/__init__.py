@@ -5,4 +5,6 @@ files       locate the original notebooks
 manual      copy the documentation for readers who have no clone
 opening     launch Jupyter
 regenerate  run the originals and save reproducible outputs
+spoilers    show the questions and fold the answers in the reader's copies
+starters    copy the PHP exercises without overwriting the reader's answers
 """

@@ -1,9 +1,9 @@
 """Maintain the reader's working copies of the notebooks, in a folder that Git ignores.
 
-The copies have no outputs, which would reveal the answers, and editing them cannot cause a merge
-conflict. Unedited copies are updated automatically. A copy with edits or outputs is never
-lost: it is either left in place or saved as a backup. Nothing is written if nothing has changed, so
-an up-to-date folder may be read-only.
+The copies do not reveal the answers (see `spoilers`), and editing them cannot cause a merge
+conflict. Unedited copies are updated automatically. A copy that the reader has edited or run is
+never lost: it is either left in place or saved as a backup. Nothing is written if nothing has
+changed, so an up-to-date folder may be read-only.
 """
 
 import contextlib
@@ -12,7 +12,7 @@ import json
 from collections.abc import Iterator
 from pathlib import Path
 
-from lockcourse.workbook import manual
+from lockcourse.workbook import manual, spoilers, starters
 from lockcourse.workbook.files import (
     WorkbookError,
     chapter_number,
@@ -32,6 +32,7 @@ def update(source: Path, copies: Path) -> list[str]:
     with folder.changing():
         for original in notebooks:
             folder.update(original)
+        folder.copy_starters()
         folder.retire_old_folder()
     return folder.messages
 
@@ -41,6 +42,7 @@ def reset(number: str, source: Path, copies: Path) -> list[str]:
     original, folder = find_by_number(number, originals(source)), _WorkingCopies(source, copies)
     with folder.changing():
         folder.install(original, f"{copies.name}/{original.name} was reset.")
+        folder.copy_starters(resetting=chapter_number(original))
     return folder.messages
 
 
@@ -75,7 +77,7 @@ class _WorkingCopies:
     """The reader's folder and the record of which versions were copied into it."""
 
     def __init__(self, source: Path, folder: Path) -> None:
-        self._project, self._folder, self._record = source.parent, folder, _read_record(folder)
+        self._source, self._folder, self._record = source, folder, _read_record(folder)
         self._in_clone = source.parent.resolve() == folder.parent.resolve()
         self.messages: list[str] = []
 
@@ -90,7 +92,7 @@ class _WorkingCopies:
             make_folder(self._folder)
             try:
                 if not self._in_clone:
-                    manual.copy(self._project, self._folder, self._record)
+                    manual.copy(self._source.parent, self._folder, self._record)
                 yield
             finally:
                 self._save_record()
@@ -101,6 +103,10 @@ class _WorkingCopies:
                 "that the disk has free space, then try again."
             )
             raise WorkbookError(" ".join([problem, *self.messages])) from error
+
+    def copy_starters(self, resetting: str | None = None) -> None:
+        """Copy the PHP files of all chapters, or of the one that is being reset."""
+        self.messages += starters.copy(self._source, self._folder, self._record, resetting)
 
     def retire_old_folder(self) -> None:
         """Stop tracking the notebooks in the old subfolder. The files stay as they are."""
@@ -133,8 +139,7 @@ class _WorkingCopies:
 
     def install(self, original: Path, *notices: str) -> None:
         """Write a clean copy, first backing up the existing one if it has edits or outputs."""
-        name, text = original.name, self._text(original)
-        clean = strip_outputs(text)
+        name, clean = original.name, self._text(original)
 
         def needs_backup(content: bytes) -> bool:
             old = content.decode("utf-8", "replace")
@@ -142,7 +147,7 @@ class _WorkingCopies:
             return old != clean and _has_reader_changes(old, self._record.get(name))
 
         backup = write_with_backup(self._folder / name, clean, needs_backup)
-        self._record[name] = fingerprint(text)
+        self._record[name] = fingerprint(clean)
         self.messages += notices
         if backup:
             self.messages.append(f"Your previous copy is saved as {backup.name}.")
@@ -153,15 +158,17 @@ class _WorkingCopies:
             write_atomically(self._folder / RECORD, text + "\n")
 
     def _text(self, original: Path) -> str:
-        """The notebook, with links that work from the reader's folder."""
-        text = _read(original)
+        """The reader's edition of the notebook, with links that work from their folder."""
+        text = spoilers.readers_edition(_read(original))
         return text if self._in_clone else manual.redirect_links(text)
 
 
 def _has_reader_changes(notebook: str, recorded: str | None) -> bool:
-    """Whether the notebook has outputs, or differs from the version that was copied."""
+    """Whether the reader has run the notebook, or it differs from the version that was copied."""
     return fingerprint(notebook) != recorded or any(
-        cell.get("outputs") for cell in json.loads(notebook)["cells"]
+        not spoilers.is_preview(output)
+        for cell in json.loads(notebook)["cells"]
+        for output in cell.get("outputs") or ()
     )
 
 

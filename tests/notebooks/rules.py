@@ -152,7 +152,7 @@ RULES: tuple[Callable[[Notebook], Findings], ...] = (
 def live_links(notebook: Notebook, folder: Path) -> Findings:
     """Relative links lead somewhere, from the originals and from the readers' copy alike.
 
-    The copy holds notebooks only, so a link leads to another notebook or out of the folder.
+    The copy holds only the notebooks and php/, so a link leads to those or out of the folder.
     """
     for where, cell in prose_cells(notebook):
         for target in re.findall(r"\]\(([^)\s]+)", without_code(source(cell))):
@@ -161,7 +161,7 @@ def live_links(notebook: Notebook, folder: Path) -> Findings:
                 continue
             if not (folder / path).exists():
                 yield f"{where} links to {target}, which does not exist"
-            elif not path.startswith("../") and not path.endswith(".ipynb"):
+            elif not path.startswith(("../", "php/")) and not path.endswith(".ipynb"):
                 yield f"{where} links to {target}, which the readers' copy does not have"
 
 
