@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Callable
 
 from lockcourse.exercises.marking import Mark
+from lockcourse.exercises.running import supervised
 
 INITIAL_TTL_S = 10
 DURATION_S = {"load": 4, "render": 25, "upload": 4}
 MAX_TTL_S = {"load": 10, "render": 60, "upload": 10}
 MAX_RENEWALS = 100
+#: A solved mark points out a lease that outlasts its stage by less than this.
+THIN_MARGIN_S = 1
 
 
 class _Mistake(BaseException):
@@ -21,6 +25,8 @@ class Job:
 
     def __init__(self, paused_stage: str | None) -> None:
         self.completed: list[str] = []
+        #: For each completed stage, the seconds that the lease had left at its end.
+        self.margins: dict[str, float] = {}
         self._paused_stage = paused_stage
         self._ttl: float = INITIAL_TTL_S
         self._renewals = 0
@@ -64,21 +70,52 @@ class Job:
             raise _Mistake(
                 f"A crash during {stage}() would block other workers for up to {self._ttl:g} "
                 f"seconds, but the limit is {MAX_TTL_S[stage]}. Set a shorter TTL for this stage."
+                + _why_the_rule_of_thumb_fails(stage, self._ttl)
             )
+        self.margins[stage] = self._ttl - DURATION_S[stage]
         self._ttl = 0 if stage == self._paused_stage else self._ttl - DURATION_S[stage]
         self.completed.append(stage)
 
 
+def _why_the_rule_of_thumb_fails(stage: str, ttl: float) -> str:
+    """Answer a learner who chose about three times the stage's duration, as the chapter advises."""
+    duration, limit = DURATION_S[stage], MAX_TTL_S[stage]
+    if ttl > 4 * duration:
+        return ""
+    return (
+        f"\nA TTL of three times the work ({3 * duration} seconds) is a good default, but here it "
+        "conflicts with the wait that the shop can accept after a crash. The stage cannot be "
+        f"split, so use the largest TTL that the limit allows. {limit} seconds still leave "
+        f"{limit - duration} for a slow run."
+    )
+
+
+def _thin_margin_warning(margins: dict[str, float]) -> str:
+    stage = min(margins, key=margins.__getitem__)
+    if margins[stage] >= THIN_MARGIN_S:
+        return ""
+    return (
+        f"\nHowever, the lease has only {margins[stage]:.3g} seconds to spare in {stage}(), so a "
+        f"slightly slower run would lose it. In production, use the {MAX_TTL_S[stage]} seconds "
+        "that the limit allows."
+    )
+
+
 def renew_between_stages(build_report: Callable[[Job], object]) -> Mark:
     """Run the report normally, then with a pause in each stage that has a successor."""
+    if inspect.isgeneratorfunction(build_report):
+        return Mark(False, "Your function contains yield, so its body never runs. Use return.")
+    return supervised(lambda: _grade(build_report), "Your function")
+
+
+def _grade(build_report: Callable[[Job], object]) -> Mark:
+    warning = ""
     for paused_stage in (None, "load", "render"):
         job = Job(paused_stage)
         try:
             result = build_report(job)
         except _Mistake as mistake:
             return Mark(False, str(mistake))
-        except Exception as error:
-            return Mark(False, f"Your function raised {type(error).__name__}: {error}")
         if paused_stage is None and (job.completed != list(DURATION_S) or not result):
             return Mark(
                 False, "A normal run must call load(), render() and upload(), then return True."
@@ -89,8 +126,10 @@ def renew_between_stages(build_report: Callable[[Job], object]) -> Mark:
                 f"The lease expired during {paused_stage}(), but your function reported success. "
                 "Return False when a renewal fails.",
             )
+        if paused_stage is None:
+            warning = _thin_margin_warning(job.margins)
     return Mark(
         True,
         "The lease covers every stage, a crash frees the lock in time, "
-        "and the job stops when a renewal fails.",
+        f"and the job stops when a renewal fails.{warning}",
     )

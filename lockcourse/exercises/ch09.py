@@ -7,11 +7,15 @@ from typing import Any
 
 from lockcourse import shop
 from lockcourse.exercises.marking import Mark
-from locklab.engine.runtime.handles import Lab
+from lockcourse.exercises.running import supervised
+from locklab.engine.runtime import time_limit
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import sqlite
 
 LOCK = "lock:credit"
+#: The time that the searches of one test may take for one worker.
+TEST_LIMIT_S = 120
 
 
 def customer(lab: Lab) -> None:
@@ -36,10 +40,10 @@ def checkout(
     check_owner: bool = True,
     ttl: int | None = 10,
     minimum_credit: int = shop.PRICE,
-) -> Callable[[Any], bool]:
+) -> Callable[[Me], bool]:
     """Build the chapter's fixed worker. Changing any argument introduces one bug."""
 
-    def buy(me: Any) -> bool:
+    def buy(me: Me) -> bool:
         token, db = me.token(), me.shared.db
         if not me.redis.set(LOCK, token, nx=True, ex=ttl):
             return False
@@ -87,21 +91,27 @@ MUTANTS = [
 
 def catch_the_mutants(test: Callable[[Any], Any]) -> Mark:
     """Check that `test(worker)` passes for the correct worker and fails for every mutant."""
-    try:
-        if (failure := _failure(test, checkout())) is not None:
-            return Mark(False, f"Your test fails for the correct worker.\n{failure}")
-        for mutant, feedback in MUTANTS:
-            if _failure(test, mutant) is None:
-                return Mark(False, feedback)
-    except Exception as error:
-        return Mark(False, f"Your test raised {type(error).__name__}: {error}")
+    return supervised(lambda: _grade(test), "Your test")
+
+
+def _grade(test: Callable[[Any], Any]) -> Mark:
+    if (failure := _failure(test, checkout())) is not None:
+        return Mark(False, f"Your test fails for the correct worker.\n{failure}")
+    for mutant, feedback in MUTANTS:
+        if _failure(test, mutant) is None:
+            return Mark(False, feedback)
     return Mark(True, f"Your test accepts the correct worker and catches all {len(MUTANTS)} bugs.")
 
 
-def _failure(test: Callable[[Any], Any], worker: Any) -> str | None:
+def _failure(test: Callable[[Any], Any], worker: Callable[[Me], bool]) -> str | None:
     """Return the first line of the failed assertion, or None if the test passes."""
-    try:
-        test(worker)
-    except AssertionError as error:
-        return str(error).strip().partition("\n")[0]
+    # After the limit, searches return at once, so the watchdog also ends a loop of searches.
+    with time_limit.within(TEST_LIMIT_S):
+        try:
+            test(worker)
+        except AssertionError as error:
+            time_limit.check(
+                f"the test took more than {TEST_LIMIT_S} s. Try fewer workers, pauses or faults."
+            )
+            return str(error).strip().partition("\n")[0]
     return None

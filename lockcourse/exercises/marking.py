@@ -2,24 +2,29 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import Any
 
 from lockcourse.bugs.scorecard import LIMITS
+from lockcourse.exercises import mark_html, source_lines
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.vacuity import REMOVED
-from locklab.engine.model.commands import RETURNED
+from locklab.engine.model.commands import RAISED, RETURNED
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.external import external_programs
 from locklab.engine.model.formatting import fill
 from locklab.engine.model.trace import Trace
 from locklab.engine.model.transitions import Transition
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.program import Program
 from locklab.engine.replay import replay, simulate
 from locklab.engine.report import HOLDS, Exploration
 from locklab.engine.result_html import FAILED, PASSED, result_html
+from locklab.engine.runtime import interrupts
 from locklab.engine.runtime.handles import Lab
 from locklab.stores.sql_commands import verb_of
 
@@ -41,6 +46,8 @@ _UNDECIDED_HINTS = {
         "that block."
     ),
 }
+#: The maximum length of a run that is shown only for what it prints.
+_EXAMPLE_STEPS = 16
 _SOLVED = PASSED._replace(word="Solved")
 _NOT_SOLVED = FAILED._replace(word="Not solved yet")
 
@@ -60,6 +67,9 @@ class Mark:
     trace: Trace | None = None
     source: str = ""
 
+    def __post_init__(self) -> None:
+        interrupts.raise_if_cell_interrupted()  # an incomplete search must not lead to a mark
+
     def __repr__(self) -> str:
         status = _SOLVED if self.solved else _NOT_SOLVED
         lines = [fill(line) for line in f"{status.word}. {self.sentence}".split("\n")]
@@ -71,13 +81,25 @@ class Mark:
 
     def _repr_html_(self) -> str:
         status = _SOLVED if self.solved else _NOT_SOLVED
-        return result_html(status, self.sentence, trace=self._trace_text(), folded=not self.solved)
+        evidence, picture = mark_html.listing(self.source), ""
+        if self.trace is not None and self.trace.steps and not self.solved:
+            evidence += mark_html.listing(self.trace.output)
+            picture = mark_html.picture(self.trace)
+        return result_html(
+            status,
+            self.sentence,
+            trace=self._trace_text(),
+            folded=bool(picture),
+            evidence=evidence + picture,
+        )
 
     def _trace_text(self) -> str:
         """The trace, without the violation if the feedback already states it."""
         trace = self.trace
         if trace is None:
             return ""
+        if not trace.steps and not trace.about_to:
+            return trace.output
         if trace.broken is None or trace.broken not in self.sentence:
             return str(trace)
         if trace.broken_at == len(trace.steps):
@@ -103,14 +125,12 @@ class Criterion:
 
     def explore(self, worker: Any) -> Exploration:
         """Check every schedule of the worker within the bounds."""
-        return explore(worker, **{**LIMITS, **self.bounds})
+        with interrupts.propagating():
+            return explore(worker, **{**LIMITS, **self.bounds})
 
     def failure(self, exploration: Exploration) -> Mark | None:
         """Return a failing mark, or None if the exploration meets the criterion."""
-        normal_run = not exploration.bounds.pauses and not any(exploration.bounds.faults.values())
-        errors = [reason for reason in exploration.raised if BUSY not in reason]
-        if normal_run and errors:
-            error = errors[0].rstrip(".")
+        if error := _error_in_normal_run(exploration).rstrip("."):
             hints = "".join(f" {hint}" for text, hint in _SQLITE_HINTS.items() if text in error)
             return Mark(
                 False,
@@ -141,6 +161,48 @@ class Criterion:
         return None
 
 
+def _error_in_normal_run(exploration: Exploration) -> str:
+    """Return the first exception that a worker raised although nothing was injected, or ""."""
+    if exploration.bounds.pauses or any(exploration.bounds.faults.values()):
+        return ""
+    return next((reason for reason in exploration.raised if BUSY not in reason), "")
+
+
+def _with_evidence(mark: Mark, criterion: Criterion, worker: Any, exploration: Exploration) -> Mark:
+    """Add what helps to debug a Python answer: a trace with its output, and its source lines."""
+    option = criterion.bounds.get
+    workers, setup = option("workers"), option("setup")
+    program = Program(
+        worker, workers, setup, None, option("lag", 1), option("evict"), option("deadline")
+    )
+    if external_programs(program.functions):
+        return mark  # `php_feedback` does this for PHP
+    # The mark stands even if the answer cannot be run again, as when it is not deterministic.
+    with contextlib.suppress(LabkitError):
+        if mark.trace is None and (error := _error_in_normal_run(exploration)):
+            mark = replace(mark, trace=_steps_before(error, criterion, worker))
+        if mark.trace is None and exploration.printed:
+            example = simulate(worker, workers=workers, setup=setup, moves_max=_EXAMPLE_STEPS)
+            mark = replace(mark, trace=example)
+        if mark.trace is not None and not mark.solved and not mark.source:
+            mark = replace(mark, source=source_lines.of_trace(program, mark.trace))
+    return mark
+
+
+def _steps_before(error: str, criterion: Criterion, worker: Any) -> Trace | None:
+    """Find a shortest schedule in which a worker raises this error."""
+
+    def observe(invariant: Invariant, memory: Any, transition: Transition) -> Any:
+        outcomes = (turn.ended for turn in transition.turns if turn.ended)
+        raised = any(outcome.how == RAISED and outcome.reason == error for outcome in outcomes)
+        return memory, error if raised else None
+
+    bounds = criterion.bounds | {"check": Invariant("No worker raises", observe), "counting_s": 0}
+    failure = Criterion("", bounds).explore(worker).counterexample
+    # The exception is not an invariant of the exercise, so the trace does not present it as one.
+    return replace(failure.trace, broken=None, broken_at=None, rule=None) if failure else None
+
+
 def _hint_for(doubt: Doubt) -> str | None:
     """Explain an undecided search in terms of the learner's function, if possible."""
     if doubt.reason is Reason.KEY_OPERATION_MISSING and doubt.details["operation"] == REMOVED:
@@ -156,6 +218,7 @@ def mark_fix(worker: Any, criteria: Iterable[Criterion], praise: str) -> Mark:
             than one implementation, because there are many correct answers.
     """
     count = 0
+    printing: tuple[Criterion, Exploration] | None = None
     for criterion in criteria:
         try:
             exploration = criterion.explore(worker)
@@ -163,10 +226,13 @@ def mark_fix(worker: Any, criteria: Iterable[Criterion], praise: str) -> Mark:
             return Mark(False, str(error))
         missed = criterion.failure(exploration)
         if missed is not None:
-            return missed
+            return _with_evidence(missed, criterion, worker, exploration)
+        if exploration.printed and not printing:
+            printing = criterion, exploration
         count += exploration.schedules
     schedules = "the only possible schedule" if count == 1 else f"all {count:,} schedules"
-    return Mark(True, f"{praise} The invariant holds in {schedules}.")
+    mark = Mark(True, f"{praise} The invariant holds in {schedules}.")
+    return _with_evidence(mark, printing[0], worker, printing[1]) if printing else mark
 
 
 def with_command_count(mark: Mark, worker: Any, setup: Any, cheapest: str, others: str) -> Mark:

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from lockcourse.questions import Choice, Question
 from locklab.engine.replay import replay
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import postgres
 
 _READ = "SELECT credit FROM customers WHERE id = 1"
@@ -19,7 +17,7 @@ def _setup(lab: Lab) -> None:
     )
 
 
-def _buy(me: Any) -> None:
+def _buy(me: Me) -> None:
     db = me.shared.db
     db.execute("BEGIN")
     credit = db.execute(_READ).value
@@ -40,7 +38,7 @@ def _final_credit() -> int | str:
 def _read_before_commit() -> str:
     values: list[int] = []
 
-    def read(me: Any) -> None:
+    def read(me: Me) -> None:
         values.append(me.shared.db.execute(_READ).value)
 
     replay({"A": _buy, "B": read}, "A A A B", setup=_setup, partial=True)

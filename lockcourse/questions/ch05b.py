@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
 
 from lockcourse.questions import Choice, Question
 from locklab.engine.replay import replay
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import postgres
 
 
@@ -20,7 +19,7 @@ def _setup(lab: Lab) -> None:
     )
 
 
-def _pay_later(me: Any) -> bool:
+def _pay_later(me: Me) -> bool:
     db = me.shared.db
     db.execute("BEGIN ISOLATION LEVEL REPEATABLE READ")
     debt: int = db.execute("SELECT SUM(due) FROM invoices WHERE customer_id = 1").value
@@ -31,7 +30,7 @@ def _pay_later(me: Any) -> bool:
     return allowed
 
 
-def _check_out(me: Any) -> bool:
+def _check_out(me: Me) -> bool:
     db = me.shared.db
     db.execute("BEGIN")
     for product in {"A": [1, 2], "B": [2, 1]}[me.name]:
@@ -40,7 +39,7 @@ def _check_out(me: Any) -> bool:
     return True
 
 
-def _successes(worker: Callable[[Any], bool], schedule: str) -> int:
+def _successes(worker: Callable[[Me], bool], schedule: str) -> int:
     counts: list[int] = []
 
     def record(lab: Lab) -> None:

@@ -7,12 +7,12 @@ from typing import Any
 from lockcourse import shop
 from lockcourse.questions import Choice, Question
 from locklab.engine.replay import replay
-from locklab.engine.runtime.handles import Lab
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import redis_server, sqlite
 
 
-def _buy(me: Any) -> bool:
+def _buy(me: Me) -> bool:
     token = me.token()
     if not me.redis.set("lock:stock", token, nx=True, ex=10):
         return False
@@ -47,7 +47,7 @@ def _three_servers(lab: Lab) -> None:
     lab.shared.redis2, lab.shared.redis3 = redis_server(), redis_server()
 
 
-def _collect_votes(me: Any) -> int:
+def _collect_votes(me: Me) -> int:
     token = me.token()
     servers = [me.redis, me.shared.redis2, me.shared.redis3]
     return sum(bool(server.set("lock:stock", token, nx=True, ex=10)) for server in servers)

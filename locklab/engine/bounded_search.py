@@ -30,7 +30,7 @@ from locklab.engine.program import Program
 from locklab.engine.progress import INITIAL_DELAY_S, ProgressDisplay, cpu_clock, plain_preview
 from locklab.engine.replay import Execution
 from locklab.engine.report import Bounds, Counterexample, Exploration
-from locklab.engine.runtime import time_limit
+from locklab.engine.runtime import interrupts, time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.breadth_first import Layers, best_schedule
 from locklab.engine.search.constant_reads import ConstantReads
@@ -144,7 +144,8 @@ class BoundedSearch:
                 raise error
             if self._failing_schedule is None and not (self._stop or self._truncated):
                 self._assess()
-        except KeyboardInterrupt:
+        except KeyboardInterrupt as interrupt:
+            interrupts.absorb(interrupt)
             self._stop = Stop(StopReason.INTERRUPTED)
             self._record_shortest(layers.depth, layers.layer)
         except _ABORTS:
@@ -276,6 +277,7 @@ class BoundedSearch:
             stop=stop,
             coverage=self._coverage if stop and counterexample is None else None,
             reads_reduced=self._reads_reduced,
+            printed=any(event.printed for node in space.reply_tree.nodes for event in node.events),
             retry_loop=retry_loop,
             rejected=find_rejected_command(space.store_states, program.functions),
             compared=self._probes().compared(),

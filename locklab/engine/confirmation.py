@@ -14,6 +14,7 @@ from locklab.engine.model.trace import Trace
 from locklab.engine.program import Program
 from locklab.engine.replay import Execution, executing
 from locklab.engine.report import Counterexample
+from locklab.engine.runtime import interrupts
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import STORE_STATE, StateSpace
 
@@ -36,7 +37,9 @@ def confirm(program: Program, space: StateSpace, schedule: Schedule) -> Countere
             second = _repeat(execution, searched, first)
     except ScheduleError as error:
         raise _nondeterminism(f"The second time: {error}") from error
-    except (OutOfTime, KeyboardInterrupt):
+    except (OutOfTime, KeyboardInterrupt) as error:
+        if isinstance(error, KeyboardInterrupt):
+            interrupts.absorb(error)
         return Counterexample(schedule, first, first.broken, confirmed=False)
     for step, repeat in zip(first.steps, second.steps, strict=True):
         if step != repeat:

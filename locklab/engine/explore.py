@@ -26,7 +26,7 @@ from locklab.engine.program import Program, Setup, fault_budget
 from locklab.engine.progress import ProgressDisplay
 from locklab.engine.reduction import policy
 from locklab.engine.report import Bounds, Exploration
-from locklab.engine.runtime import time_limit
+from locklab.engine.runtime import interrupts, time_limit
 from locklab.engine.runtime.patching import as_internal_error
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.reply_tree import Worker
@@ -106,7 +106,10 @@ def explore(
 
     Raises:
         LabkitError: if an argument is invalid, a check raises, or a worker cannot be run.
+        KeyboardInterrupt: if an earlier search of the same notebook cell was interrupted. The
+            interrupted search itself returns an incomplete result.
     """
+    interrupts.raise_if_cell_interrupted()
     _require_count("pauses", pauses)
     _require_count("moves_max", moves_max)
     _require_count("states_max", states_max)
@@ -118,7 +121,11 @@ def explore(
     if seconds_max is not None and not isinstance(seconds_max, int | float):
         raise LabkitError(f"seconds_max={seconds_max!r}: it must be a number of seconds, or None.")
     bounds = Bounds(tuple(program.workers), pauses, budget, moves_max, states_max, seconds_max, lag)
-    with closing(ProgressDisplay()) as display, time_limit.within(seconds_max):
+    with (
+        interrupts.without_traceback(),
+        closing(ProgressDisplay()) as display,
+        time_limit.within(seconds_max),
+    ):
         strategy = Strategy(counting_s, first, reduce_reads=reductions != "off")
         return _search(program, bounds, progress or display, strategy, symmetry, reductions)
 
@@ -207,8 +214,10 @@ def assert_holds(
 
     Raises:
         AssertionError: if the verdict is "violated", "gave up" or "undecided".
+        KeyboardInterrupt: if the search is interrupted, so that the test run stops.
     """
-    exploration = explore(worker, check=check, **bounds)
+    with interrupts.propagating():
+        exploration = explore(worker, check=check, **bounds)
     if exploration.verdict is not Verdict.HOLDS:
         raise AssertionError(f"\n{exploration}")
     return exploration

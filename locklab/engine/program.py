@@ -28,6 +28,7 @@ from locklab.engine.model.start_time import (
     parse_start,
 )
 from locklab.engine.model.timestamps import EPOCH_S, starting_at
+from locklab.engine.runtime import interrupts, watchdog
 from locklab.engine.runtime.connection import plain_template
 from locklab.engine.runtime.handles import Lab
 from locklab.engine.runtime.virtual_time import virtual_environment
@@ -147,7 +148,7 @@ class Program:
         plain_template(redis)
         plain_template(redis.asyncio)
         functions = self.functions
-        with contextlib.ExitStack() as stack:
+        with interrupts.without_traceback(), watchdog.paused(), contextlib.ExitStack() as stack:
             stack.enter_context(starting_at(self.start_s))
             for external in filter(is_external, functions):
                 stack.enter_context(external)

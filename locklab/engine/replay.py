@@ -91,6 +91,12 @@ class Execution:
             complete=complete,
             start_time_s=program.start_s,
             start=self.space.store_states.contents(self.space.start[STORE_STATE]),
+            early_output=tuple(
+                (worker, event["text"])
+                for worker, local in self.space.reply_tree.start.items()
+                for event in self.space.reply_tree.nodes[local].events
+                if event.printed
+            ),
         )
 
     def is_complete(self) -> bool:

@@ -158,6 +158,7 @@ class Exploration:
         coverage: what a search that gave up has nevertheless checked.
         reads_reduced: whether reads of data that no worker writes were tried in only one order.
         program_runs: how many processes of external programs were started, for any purpose.
+        printed: whether a Python worker called `print`. Only a trace shows what it printed.
     """
 
     program: str
@@ -197,6 +198,7 @@ class Exploration:
     coverage: Coverage | None = None
     reads_reduced: bool = False
     program_runs: int = field(default=0, compare=False)  # a repeated search needs fewer
+    printed: bool = False
 
     @property
     def worked(self) -> int:

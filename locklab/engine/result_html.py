@@ -31,8 +31,13 @@ def result_html(
     trace: str = "",
     *,
     folded: bool = False,
+    evidence: str = "",
 ) -> str:
-    """Return the status and headline, further lines and an optional trace, all escaped."""
+    """Return the status and headline, further lines and an optional trace, all escaped.
+
+    Args:
+        evidence: HTML to show above the trace. It is not escaped.
+    """
     label = f"<strong>{status.symbol} {escape(status.word)}:</strong>"
     body = "<br>".join(escape(line).replace("\n", "<br>") for line in (headline, *lines))
     details = ""
@@ -48,5 +53,5 @@ def result_html(
     return (
         '<div class="tex2jax_ignore mathjax_ignore" style="padding:.5em .8em;line-height:1.5;'
         f'border-left:4px solid {status.color};background:{status.color}1a">'
-        f'<div style="white-space:pre-wrap">{label} {body}</div>{details}</div>'
+        f'<div style="white-space:pre-wrap">{label} {body}</div>{evidence}{details}</div>'
     )

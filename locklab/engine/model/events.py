@@ -10,13 +10,15 @@ from locklab.engine.model.errors import LabkitError
 class Event:
     """A worker action other than a command, such as entering a critical section or logging.
 
-    An `implied` event follows from the step's command, so traces do not repeat it.
+    An `implied` event follows from the step's command, so traces do not repeat it. A `printed`
+    event is a note that comes from a call of `print`.
     """
 
     name: str
     details: tuple[tuple[str, Any], ...] = ()
     thread: int = 1
     implied: bool = field(default=False, repr=False)
+    printed: bool = field(default=False, repr=False)
 
     def __getitem__(self, detail: str) -> Any:
         for name, value in self.details:

@@ -99,6 +99,7 @@ class Trace:
         start: the initial contents of the stores.
         start_time_s: the Unix time at which the virtual clock started.
         doubt: why `replay` could neither accept nor reject the final state, or None.
+        early_output: the worker and the text of each `print` before that worker's first command.
     """
 
     worker: str
@@ -113,6 +114,20 @@ class Trace:
     start: Contents = field(compare=False, repr=False)
     start_time_s: int = EPOCH_S
     doubt: Doubt | None = field(default=None, compare=False)
+    early_output: tuple[tuple[str, str], ...] = field(default=(), compare=False)
+
+    @property
+    def output(self) -> str:
+        """What the Python workers printed, with a line for each call of `print`."""
+        lines = self._early_output_lines()
+        for step in self.steps:
+            for turn in step.transition.turns:
+                prefix = f"{turn.worker} printed after step {step.number}"
+                lines += [f"{prefix}: {event['text']}" for event in turn.events if event.printed]
+        return "\n".join(lines)
+
+    def _early_output_lines(self) -> list[str]:
+        return [f"{worker} printed at its start: {text}" for worker, text in self.early_output]
 
     @property
     def schedule(self) -> Schedule:
@@ -135,7 +150,8 @@ class Trace:
     @property
     def steps_text(self) -> str:
         """The table of steps and the pending commands, without the verdict."""
-        lines = _format_table(
+        lines = self._early_output_lines()
+        lines += _format_table(
             [
                 ("#", "step", "time", "command", "reply", ""),
                 *(

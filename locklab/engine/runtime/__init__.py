@@ -9,5 +9,6 @@ dates         replacements for the `datetime` classes
 threads       replacements for `threading`
 tasks         the asyncio event loop for workers
 patching      distinguishes bugs in these replacements from errors in worker code
+interrupts    what Ctrl-C does to a search
 time_limit    the wall-clock limit for a search
 """

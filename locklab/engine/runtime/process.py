@@ -15,6 +15,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import gc
+import inspect
 import random
 import sys
 import threading
@@ -63,6 +64,8 @@ BUSY_LOOP_LIMIT_S = 5.0
 MAX_COMMANDS_AFTER_CRASH = 100
 #: The pending action of a task that is neither sleeping nor awaiting a reply.
 IDLE = Waiting(None, "waits for a task")
+#: The thread through which a Jupyter kernel sends all output to the notebook.
+_KERNEL_OUTPUT_THREAD = "IOPub"
 
 
 class ClockComparison(Protocol):
@@ -359,6 +362,12 @@ class Process:
         for thread in self.threads:
             if thread.python_thread is python_thread:
                 return thread
+        if python_thread.name == _KERNEL_OUTPUT_THREAD:
+            self.refuse(
+                "uses the notebook's input or output, as display(), input() and the debugger do. "
+                "They are not available in a worker, because the checker runs it many times. "
+                "Use print() instead: its output is shown with the steps"
+            )
         self.refuse(f'uses the thread "{python_thread.name}", which it did not start')
 
     def read_clock(self) -> int:
@@ -381,10 +390,10 @@ class Process:
         self._count_clock_read()
         return reading
 
-    def note(self, text: str) -> None:
+    def note(self, text: str, *, printed: bool = False) -> None:
         """Add a message to the trace, without identifying the calling thread."""
         if not self._closed:
-            self.events.append(Event("note", (("text", text),)))
+            self.events.append(Event("note", (("text", text),), printed=printed))
 
     def event(self, name: str, **details: Any) -> None:
         if self._closed:
@@ -480,6 +489,13 @@ def call(function: Callable[[Me], Any], me: Me) -> Any:
         if error.__traceback__ and error.__traceback__.tb_next is None:
             raise TypeError(str(error)) from None
         raise
+    if inspect.isgenerator(value) and not inspect.isawaitable(value):
+        if value.__name__ == "<genexpr>":
+            return value
+        raise LabkitError(
+            f"{value.__name__} contains yield, which makes it a generator, so calling it does not "
+            "run its body. Use return instead of yield."
+        )
     return asyncio.run(value) if asyncio.iscoroutine(value) else value
 
 

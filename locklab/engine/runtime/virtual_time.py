@@ -82,7 +82,7 @@ def _uuid1(process: Process, *_: Any, **__: Any) -> uuid.UUID:
 
 def _print(process: Process, *values: Any, sep: str | None = " ", **_: Any) -> None:
     """Redirect `print` to the trace, because a search runs each worker many times."""
-    process.note((" " if sep is None else sep).join(map(str, values)))
+    process.note((" " if sep is None else sep).join(map(str, values)), printed=True)
 
 
 def _log(process: Process, logger: logging.Logger, record: logging.LogRecord) -> None:

@@ -23,24 +23,45 @@ _thread: threading.Thread | None = None
 
 
 class _Interrupt(BaseException):
-    """Raised inside the stuck worker. `guard` converts it to an error with an explanation."""
+    """Raised inside the stuck worker. `limit` converts it to an error with an explanation."""
+
+
+def guard(worker: str, limit_s: float) -> contextlib.AbstractContextManager[None]:
+    """Apply `limit` to the code that a worker runs between two commands."""
+    return limit(
+        limit_s,
+        f"Worker {worker} ran for {limit_s:g} s without sending a command or sleeping. "
+        "If it has a busy-wait loop, call me.sleep(seconds) in that loop.",
+    )
 
 
 @contextlib.contextmanager
-def guard(worker: str, limit_s: float) -> Iterator[None]:
+def limit(limit_s: float, message: str) -> Iterator[None]:
     """Raise `WorkerStuckInPython` if the block takes more than `limit_s` seconds of CPU time."""
     _ensure_started()
     ident = threading.get_ident()
+    outer = _deadlines.get(ident)
     _deadlines[ident] = _cpu_s() + limit_s
     try:
         yield
     except _Interrupt:
-        raise WorkerStuckInPython(
-            f"Worker {worker} ran for {limit_s:g} s without sending a command or sleeping. "
-            "If it has a busy-wait loop, call me.sleep(seconds) in that loop."
-        ) from None
+        raise WorkerStuckInPython(message) from None
     finally:
         _deadlines.pop(ident, None)
+        if outer is not None:
+            _deadlines[ident] = outer
+
+
+@contextlib.contextmanager
+def paused() -> Iterator[None]:
+    """Do not count the block towards an enclosing `limit`."""
+    ident, start = threading.get_ident(), _cpu_s()
+    deadline = _deadlines.pop(ident, None)
+    try:
+        yield
+    finally:
+        if deadline is not None:
+            _deadlines[ident] = deadline + _cpu_s() - start
 
 
 def _ensure_started() -> None:

@@ -13,6 +13,7 @@ from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.generated_ids import cells_of
 from locklab.engine.model.commands import Command, SqlText
 from locklab.engine.model.store import DATABASE_SEPARATOR, Key
+from locklab.engine.runtime.handles import Me
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.search.store_states import StoreStates
 from locklab.sql import Dialect, parse
@@ -65,6 +66,6 @@ def reseeded(worker: Worker) -> Worker:
     return [functools.partial(_call_reseeded, function) for function in functions]
 
 
-def _call_reseeded(function: Callable[[Any], Any], me: Any) -> Any:
+def _call_reseeded(function: Callable[[Me], Any], me: Me) -> Any:
     random.seed(random.random())  # inside a worker, these use its own generator
     return function(me)
