@@ -1,4 +1,4 @@
-"""Run a cell's experiment live, or show a labelled recording if PHP or MariaDB is missing.
+"""Run a cell's experiment live, or show a labelled recording if a program is missing.
 
 Each recording in `recordings/` stores a fingerprint of the code that produced it. If the reader
 edits that code, the recording no longer applies and is not shown.
@@ -8,6 +8,10 @@ The environment variable LABKIT_RECORDINGS overrides the choice:
     show    always show the recording, so that nbval sees the same output on every machine
     update  run live and save the recording (`lab.py notebooks`)
     verify  run live and fail if the recording differs (the `--full` tests)
+
+Valkey comes with Lock Lab, so in its cells `show` acts like `verify` wherever it is installed. In
+all three modes the label is that of a recording, which is what a saved notebook holds. That is how
+nbval runs these cells live on Linux and macOS, and still sees the same output on Windows.
 """
 
 from __future__ import annotations
@@ -30,6 +34,7 @@ from lockcourse.workbook.files import MODE_VARIABLE
 from locklab.command.php import has_php
 from locklab.drawing.svg import escape
 from locklab.engine.model.errors import LabkitError, NoServer
+from locklab.servers.launcher import available
 from locklab.stores.mysql.server import available_product, server_source
 
 FOLDER = Path(__file__).with_name("recordings")
@@ -38,7 +43,7 @@ FOLDER = Path(__file__).with_name("recordings")
 class Program(NamedTuple):
     name: str
     is_installed: Callable[[], object]
-    packages: str
+    packages: str = ""  #: the Debian packages, unless the program comes with Lock Lab
 
 
 def _can_check_php() -> bool:
@@ -54,6 +59,7 @@ PROGRAMS = {
         "PHP on Linux", _can_check_php, "php-cli php-redis php-mysql libfaketime strace"
     ),
     "mariadb": Program("MariaDB", server_source, "mariadb-server-core"),
+    "valkey": Program("Valkey", lambda: os.name == "posix" and "valkey" in available()),
 }
 
 
@@ -78,19 +84,39 @@ def live_or_recorded(experiment: Callable[[], object], *, needs: str) -> Labelle
 
     Args:
         experiment: a function without arguments. Its name identifies the recording.
-        needs: "php", "mariadb" or "php mariadb".
+        needs: one or more of "php", "mariadb" and "valkey", separated by spaces.
+    """
+    return run_or_replay(
+        experiment,
+        needs=needs,
+        name=getattr(experiment, "__name__", ""),
+        inputs=experiment,
+        notebook=experiment.__module__,
+    )
+
+
+def run_or_replay(
+    experiment: Callable[[], object], *, needs: str, name: str, inputs: object, notebook: str
+) -> LabelledOutput:
+    """Implement `live_or_recorded`, also for an experiment that the notebook does not define.
+
+    Args:
+        name: identifies the recording.
+        inputs: the functions and values that determine the result.
+        notebook: the name of the module whose code the reader can edit.
     """
     if not needs.split() or not PROGRAMS.keys() >= set(needs.split()):
-        raise LabkitError(f'live_or_recorded(needs={needs!r}): use "php", "mariadb" or both.')
-    programs = [PROGRAMS[name] for name in needs.split()]
+        raise LabkitError(
+            f'live_or_recorded(needs={needs!r}): use one or more of "php", "mariadb" and "valkey".'
+        )
+    programs = [PROGRAMS[need] for need in needs.split()]
     names = " and ".join(program.name for program in programs)
-    packages = " ".join(program.packages for program in programs)
-    advice = (
-        f"To run this cell live, you need {names} (on Debian or Ubuntu: "
-        f"sudo apt-get install --no-remove {packages}; then restart the kernel)."
-    )
+    packages = " ".join(program.packages for program in programs if program.packages)
+    advice = _advice(names, packages)
     mode = os.environ.get(MODE_VARIABLE, "")
-    can_run = mode != "show" and all(program.is_installed() for program in programs)
+    can_run = not (mode == "show" and packages) and all(
+        program.is_installed() for program in programs
+    )
     if can_run and not mode:
         try:
             note = _mysql_note() if "mariadb" in needs.split() else ""
@@ -98,21 +124,35 @@ def live_or_recorded(experiment: Callable[[], object], *, needs: str) -> Labelle
         except NoServer as error:  # for example, MySQL lacks a setting of MariaDB
             can_run, advice = False, f"This cell cannot run here: {error}"
 
-    path = FOLDER / f"{experiment.__name__}.json"
-    fingerprint = _fingerprint(experiment)
+    path = FOLDER / f"{name}.json"
+    fingerprint = _fingerprint(inputs, notebook)
     live = {"fingerprint": fingerprint, **_run(experiment)} if can_run else None
     if live and mode == "update":
         path.write_text(json.dumps(live, indent=1) + "\n", "utf-8", newline="\n")
     saved = json.loads(path.read_text("utf-8")) if path.is_file() else {}
     is_current = saved.get("fingerprint") == fingerprint
-    if (mode == "verify" and live != saved) or (mode == "update" and not is_current):
+    must_match = mode == "verify" or live is not None
+    if (must_match and live != saved) or (mode == "update" and not is_current):
         raise LabkitError(
             f"The recording {path.name} does not match a live run. "
             f"Run `python3 lab.py notebooks` on a machine with {names}."
+            + (f" The live result was:\n{live['text']}" if live else "")
         )
     if not is_current:
         return LabelledOutput("Not run: this version of the code has no recorded result.", advice)
     return LabelledOutput("Recorded result.", advice, saved["text"], saved["html"])
+
+
+def _advice(names: str, packages: str) -> str:
+    if not packages:
+        return (
+            f"Run this cell to see it live. It needs {names}, which Lock Lab installs on Linux "
+            "and macOS (on Windows, use WSL)."
+        )
+    return (
+        f"To run this cell live, you need {names} (on Debian or Ubuntu: "
+        f"sudo apt-get install --no-remove {packages}; then restart the kernel)."
+    )
 
 
 def _mysql_note() -> str:
@@ -131,9 +171,9 @@ def _run(experiment: Callable[[], Any]) -> dict[str, str]:
     return {"text": text.rstrip(), "html": html}
 
 
-def _fingerprint(experiment: Callable[[], object]) -> str:
-    """Hash the experiment's source, and the notebook's functions and values that it refers to."""
-    parts = _describe(experiment, experiment.__module__, seen=set())
+def _fingerprint(inputs: object, notebook: str) -> str:
+    """Hash the inputs' source, and the notebook's functions and values that they refer to."""
+    parts = _describe(inputs, notebook, seen=set())
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 

@@ -8,6 +8,7 @@ failover        injects failovers and outages
 real_resources  the SQL databases and other shared resources of a live run
 conformance     replays many programs on all available servers
 stress          runs workers as real threads, without a schedule
+real_run        runs workers as real processes, with real pauses, failovers and evictions
 lossy_proxy     a TCP proxy that drops one reply
 lock_loss       demonstrates losing a lock to a failover, a crash or eviction
 process_pause   demonstrates a stale write by pausing a process until its lease expires

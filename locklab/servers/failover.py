@@ -18,7 +18,7 @@ from locklab.engine.model.errors import NotModelled
 from locklab.servers.server import RawConnection, Server, wait_until
 
 SendCommand = Callable[[Argv], bytes]
-UNREACHABLE_PRIMARY = (b"127.0.0.1", b"1")  # a closed port
+UNREACHABLE_PRIMARY = (b"127.0.0.1", b"0")  # nothing can listen on port 0
 #: These settings reduce a full sync from 1 to 5 seconds to about 10 ms.
 CONFIGURE_FAST_SYNC = (
     b"CONFIG",
