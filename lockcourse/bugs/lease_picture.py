@@ -127,15 +127,17 @@ class _TimeSheet(Sheet):
         self.y = y + 30
 
     def count(self, run: Run) -> None:
-        """Draw each write, labelled with the values read and written."""
+        """Draw each write, labelled with the count that it replaces and the one that it stores."""
         self.lane_name("count", self.y)
         # Labels alternate between two rows, and are omitted if they would collide.
         next_free_x = [0.0, 0.0]
+        count = 0
         for index, section in enumerate(sorted(run.sections, key=lambda section: section.leave_ms)):
             self.front.append(self.dot(section, self.y))
             x, row = self.x(section.leave_ms), index % 2
             if x >= next_free_x[row]:
-                label = f"{section.worker}: {section.read} → {section.wrote}"
+                label = f"{section.worker}: {count} → {section.wrote}"
                 self.draw_text(label, min(x, self.width - 44), self.y + 22 + 15 * row, "code")
                 next_free_x[row] = x + 75
+            count = section.wrote
         self.y += 44

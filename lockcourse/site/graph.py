@@ -261,5 +261,7 @@ class _GraphEncoder:
                 writes,
                 effects.connection,
                 effects.sql,
+                effects.locks,
+                effects.accesses,
             )
         )

@@ -4,7 +4,13 @@ vocabulary   dimensions, colours and labels
 svg          helpers for SVG markup and text wrapping
 sheet        the canvas: layout and drawing primitives
 story        the content of a timeline's lanes, extracted from a trace
+statements   the rows that an SQL statement selects or returns
 assignments  the values that an SQL UPDATE assigns
+row_locks    the database locks that are held and awaited
+accesses     the data that a step reads and writes
+damage       the step that does the damage
+captions     the wording of commands, replies and times
+columns      the width of each step
 timeline     the timeline renderer (timeline.js is its port to the browser)
 sequence     Mermaid sequence diagrams
 saving       export to SVG, HTML and Markdown files

@@ -30,6 +30,7 @@ from locklab.drawing.vocabulary import (
     LINE_HEIGHT,
     MARGIN,
     MONO_EM,
+    PAGE_HEIGHT,
     PAGE_WIDTH,
     SANS_EM,
     SCALE_MAX,
@@ -114,9 +115,11 @@ class Sheet:
     ) -> str:
         return element("rect", x=x, y=y, width=width, height=height, rx=rx, class_=class_)
 
-    def warning_label(self, label: str, x: float, y: float, width: float) -> None:
+    def warning_label(
+        self, label: str, x: float, y: float, width: float, class_: str = "alarm"
+    ) -> None:
         """Draw a label in inverse colours, to highlight a problem."""
-        self.front.append(self.rect(x, y, width, 20, "alarm", 4))
+        self.front.append(self.rect(x, y, width, 20, class_, 4))
         self.draw_text(label, x + width / 2, y + 14.5, "strong said")
 
     def horizontal_line(self, start: float, end: float | None, y: float, class_: str) -> None:
@@ -171,7 +174,7 @@ class Sheet:
     def svg(self, title: str, description: str, theme: str) -> str:
         """Serialize the canvas. Its ID is a content hash, so that the output is reproducible."""
         height = int(self.y) + 4
-        scale = min(SCALE_MAX, max(1, PAGE_WIDTH / self.width))
+        scale = min(SCALE_MAX, max(1, min(PAGE_WIDTH / self.width, PAGE_HEIGHT / height)))
         body = "".join(
             [
                 self.rect(0.5, 0.5, self.width - 1, height - 1, "card", 8),

@@ -8,15 +8,20 @@ at 1. timeline.js has a port of `Story`, which must give the same results.
 from __future__ import annotations
 
 import fnmatch
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from locklab.drawing import vocabulary
+from locklab.drawing.accesses import DataAccess, data_accesses
 from locklab.drawing.assignments import SqlEvent, connection_of, sql_events
+from locklab.drawing.captions import describe_reply, duration
+from locklab.drawing.row_locks import Interval, LockEvent, RowLocks, lock_events
+from locklab.drawing.statements import wrote_rows
 from locklab.drawing.vocabulary import DELETED_BY, ENDINGS, NO_TTL, NONE, PAUSE, TIMED, WAITS
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.commands import REDIS_READS, Command, Waiting
+from locklab.engine.model.commands import REDIS_READS, RETURNED, Command, Ended, Waiting
 from locklab.engine.model.contents import differences
 from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Step, Trace, describe_delay
@@ -52,6 +57,11 @@ class Mark:
     reply: str
     notes: tuple[str, ...]
     fencing_token: str
+
+    @property
+    def exception(self) -> str:
+        """The note about the exception that ended the worker in this step, or ""."""
+        return next((note for note in self.notes if re.match("worker . raised ", note)), "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,6 +140,8 @@ class StepEffects:
         sets: the keys that a SET command wrote.
         connection: the connection of the step's own command.
         sql: transaction boundaries and assignments.
+        locks: what the step does to database locks.
+        accesses: the data that it reads and writes.
     """
 
     marks: tuple[tuple[str, Mark], ...]
@@ -140,6 +152,8 @@ class StepEffects:
     sets: tuple[str, ...]
     connection: str
     sql: tuple[SqlEvent, ...]
+    locks: tuple[LockEvent, ...] = ()
+    accesses: tuple[DataAccess, ...] = ()
 
 
 def step_effects(step: Step) -> StepEffects:
@@ -155,6 +169,8 @@ def step_effects(step: Step) -> StepEffects:
         sets=tuple(key for key in keys if _sets_key(step.transition, key)),
         connection=connection_of(step.transition.command),
         sql=tuple(sql_events(step.transition)),
+        locks=tuple(lock_events(step.transition)),
+        accesses=tuple(data_accesses(step.transition)),
     )
 
 
@@ -172,6 +188,8 @@ class Story:
         leases: for each lock key, the spans in which it exists.
         writes: the writes to each of the other keys.
         initial_values: the values of those keys before the first step, or "".
+        row_locks, lock_waits: for each database lock, the spans in which it is held and awaited.
+        accesses: every read and write, with its step number.
     """
 
     def __init__(self, trace: Trace, lock: str) -> None:
@@ -201,6 +219,13 @@ class Story:
             if not fnmatch.fnmatchcase(assignment.key, lock):
                 self._add_if_unchanged(step, assignment)
         self.initial_values = {key: _text(trace.start, key) for key in self.writes}
+        database = RowLocks((effects.locks, effects.ended) for effects in self.effects)
+        self.row_locks, self.lock_waits = _by_key(database.held), _by_key(database.waits)
+        self.accesses = [
+            (number, access)
+            for number, effects in enumerate(self.effects, 1)
+            for access in effects.accesses
+        ]
 
     def _committed_assignments(self) -> Iterator[tuple[Step, SqlEvent]]:
         """Each assignment, with the step in which its own connection commits it."""
@@ -304,11 +329,18 @@ class Story:
                 expires_at_ms = after.expires_at_ms
                 value = after.text if after.text.startswith(owner) else f"{owner}: {after.text}"
                 text = f"{value} · " + (
-                    NO_TTL if expires_at_ms is None else f"{expires_at_ms - step.at_ms} ms"
+                    NO_TTL if expires_at_ms is None else duration(expires_at_ms - step.at_ms)
                 )
             current, since = after, step.number
         if current is not None:
             yield Span(since, None, owner, text)
+
+
+def _by_key(intervals: list[Interval]) -> dict[str, list[Span]]:
+    spans: dict[str, list[Span]] = {}
+    for key, worker, start, end in intervals:
+        spans.setdefault(key, []).append(Span(start, end, worker))
+    return spans
 
 
 def _text(contents: Contents, key: str) -> str:
@@ -337,13 +369,16 @@ def _marks(step: Step) -> Iterator[tuple[str, Mark]]:
         if step.move.kind == moves.LATE_START:
             own, notes = False, [describe_delay(step.transition), *notes]
         if turn.ended is not None and step.move.kind != moves.CRASH:
-            notes.append(f"worker {turn.worker} {turn.ended}")
+            notes += _outcome_notes(turn.worker, turn.ended)
         tokens = [str(event["number"]) for event in turn.events if event.name == "granted"]
-        command, reply = (step.command, step.reply) if own else ("", "")
+        command, reply = (step.command, _own_reply(step)) if own else ("", "")
         kind = kind_of(step.transition) if own else WAKE
         if not own and turn.unblocked and isinstance(turn.unblocked.reply, bytes):
-            command, reply = "(resumes)", resp.show(turn.unblocked.reply)
-            kind = _kind(turn.unblocked.command, reply, reply not in ("(nil)", "0"))
+            blocked, received = turn.unblocked.command, turn.unblocked.reply
+            command, reply = "(resumes)", describe_reply(blocked, received, step.transition)
+            text = resp.show(received)
+            had_effect = text not in ("(nil)", "0") or wrote_rows(received)
+            kind = _kind(blocked, text, had_effect)
         yield (
             turn.worker,
             Mark(
@@ -356,6 +391,20 @@ def _marks(step: Step) -> Iterator[tuple[str, Mark]]:
                 "".join(tokens),
             ),
         )
+
+
+def _outcome_notes(worker: str, ended: Ended) -> list[str]:
+    """The end of the lifeline already shows that a worker returned, so only its value is news."""
+    if ended.how == RETURNED:
+        return [] if ended.value is None else [str(ended)]
+    return [f"worker {worker} {ended}"]
+
+
+def _own_reply(step: Step) -> str:
+    command, reply = step.transition.command, step.transition.reply
+    if command is None or reply is None or step.move.kind != moves.RUN:
+        return step.reply
+    return describe_reply(command, reply, step.transition)
 
 
 def _wait_state(transition: Transition, turn: Turn) -> str:
@@ -394,6 +443,8 @@ def accepted(transition: Transition) -> bool:
         return True
     if transition.command.name == "SEND":  # a service also confirms a duplicate that it ignores
         return False
+    if transition.command.statement and wrote_rows(transition.reply):
+        return True
     reply = resp.show(transition.reply)
     if transition.command.name == "SET":  # a rejected SET ... GET returns the old value
         return reply == "OK"

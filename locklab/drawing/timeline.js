@@ -60,6 +60,131 @@ function breakLines(content, characters, lines) {
   return wrapped.length > lines ? [...wrapped.slice(0, lines - 1), `${wrapped[lines - 1].slice(0, characters - 1).trimEnd()}…`] : wrapped;
 }
 
+/* --- wording, as in captions.py --------------------------------------------------------------- */
+
+const duration = (ms) => (ms > 0 && ms < 1000 ? `${ms} ms` : `${Math.floor((ms + 5) / 10) / 100} s`);
+
+function routineLabel(command) {
+  for (const [pattern, suffix] of CONSTANTS.ROUTINE_COMMANDS) {
+    const match = new RegExp(`^(?:${pattern})$`, "i").exec(command);
+    if (match) return [...match.slice(1), suffix].filter(Boolean).join(" ");
+  }
+  return "";
+}
+
+const clauses = (command) => (CONSTANTS.SQL_VERBS.includes(command.split(" ")[0].toUpperCase()) ?
+  command.split(new RegExp(CONSTANTS.CLAUSE_START, "i")) : [command]);
+
+/* --- column widths, as in columns.py. A phrase is [text, CSS class]. -------------------------- */
+
+const sum = (numbers) => numbers.reduce((total, value) => total + value, 0);
+
+function font(kind) {
+  const [size, em] = kind.includes("code") ? [13, MONO_EM] : [12, SANS_EM];
+  return [kind.includes("small") ? 11 : size, em];
+}
+
+function wrapPhrases(phrases, column, lines) {
+  return phrases.flatMap(([text, kind]) => {
+    const [size, em] = font(kind);
+    return wrap(text, column - CONSTANTS.COLUMN_GAP, size, lines, em).map((line) => [line, kind]);
+  });
+}
+
+function widthLimits(phrases) {
+  const { COLUMN_GAP, COLUMN_NARROWEST, WORD_MAX, PHRASE_MAX } = CONSTANTS;
+  let least = COLUMN_NARROWEST, best = COLUMN_NARROWEST;
+  for (const [text, kind] of phrases) {
+    const [size, em] = font(kind);
+    const longestWord = Math.max(...text.replace(/[:/_]/g, "$& ").split(" ").map((word) => word.length));
+    const needed = Math.max(Math.min(longestWord, WORD_MAX), Math.min(Math.floor(text.length / 4), PHRASE_MAX));
+    const wanted = Math.max(needed, Math.min(text.length, kind.includes("small") ? WORD_MAX : PHRASE_MAX));
+    least = Math.max(least, Math.trunc(needed * em * size) + 1 + COLUMN_GAP);
+    best = Math.max(best, Math.trunc(wanted * em * size) + 1 + COLUMN_GAP);
+  }
+  return [least, best];
+}
+
+function share(limits, available) {
+  const spare = Math.max(0, available - sum(limits.map(([least]) => least)));
+  const wanted = sum(limits.map(([least, best]) => best - least));
+  if (wanted > spare) return limits.map(([least, best]) => least + Math.floor((best - least) * spare / wanted));
+  const padding = Math.min(CONSTANTS.COLUMN_PADDING, Math.floor((spare - wanted) / limits.length));
+  return limits.map(([, best]) => best + padding);
+}
+
+function fitColumns(texts, available) {
+  const limits = texts.map(widthLimits);
+  let rows;
+  for (let rowCount = 1; rowCount <= limits.length; rowCount += 1) {
+    const perRow = Math.ceil(limits.length / rowCount);
+    rows = [];
+    for (let first = 0; first < limits.length; first += perRow) rows.push(limits.slice(first, first + perRow));
+    if (rows.every((row) => sum(row.map(([least]) => least)) <= available)) break;
+  }
+  return rows.map((row) => share(row, available));
+}
+
+/* --- database locks, as in row_locks.py ------------------------------------------------------- */
+
+class RowLocks {
+  constructor(steps) {
+    [this.held, this.waits] = [[], []];
+    [this.transactions, this.holders, this.inserts, this.connections] = [new Map(), new Map(), new Map(), new Map()];
+    steps.forEach((step, index) => {
+      for (const event of step.locks) this.follow(event, index + 1);
+      for (const worker of step.ended) {
+        this.end(worker, this.connections.get(worker), index + 1);
+        this.resume(worker, index + 1);
+      }
+    });
+  }
+
+  follow([worker, connection, action, key, holder], at) {
+    const state = this.transactions.get(connection);
+    if (action === "begin" || (action === "savepoint" && state)) {
+      this.transactions.set(connection, action);
+      this.connections.set(worker, connection);
+    } else if (action === "end" || (action === "abort" && state === "begin")) this.end(worker, connection, at);
+    else if (action === "lock" && state === "begin") this.hold(key, worker, connection, at);
+    else if (action === "insert" && state === "begin") this.inserts.set(worker + key, at);
+    else if (action === "resume") this.resume(worker, at);
+    else if (action === "wait") {
+      this.waits.push({ key, workers: worker, start: at, end: null });
+      const blocker = this.connections.get(holder);
+      if (!this.holders.has(key) && this.transactions.has(blocker)) this.hold(key, holder, blocker, this.inserts.get(holder + key) ?? at);
+    }
+  }
+
+  hold(key, worker, connection, at) {
+    if (this.holders.get(key)?.connection === connection) return;
+    if (this.holders.has(key)) this.release(key, at);
+    this.held.push({ key, workers: worker, start: at, end: null, connection });
+    this.holders.set(key, this.held.at(-1));
+  }
+
+  release(key, at) {
+    this.holders.get(key).end = at;
+    this.holders.delete(key);
+  }
+
+  end(worker, connection, at) {
+    this.transactions.delete(connection);
+    for (const name of this.inserts.keys()) if (name[0] === worker) this.inserts.delete(name);
+    for (const [key, span] of this.holders) if (span.connection === connection) this.release(key, at);
+  }
+
+  resume(worker, at) {
+    for (const wait of this.waits) if (wait.workers === worker) wait.end ??= at;
+  }
+}
+
+function byKey(spans) {
+  const groups = new Map();
+  for (const span of spans) groups.set(span.key, [...groups.get(span.key) ?? [], span]);
+  return groups;
+}
+
 /* --- the events, grouped by lane, as in story.py --------------------------------------------- */
 
 const textOf = (store, key) => (store.has(key) ? store.get(key).text || CONSTANTS.EXISTS : "");
@@ -85,6 +210,9 @@ class Story {
     for (const [at, assignment] of this.committedAssignments()) {
       if (!isLock(assignment[0])) this.addIfUnchanged(at, assignment);
     }
+    const database = new RowLocks(this.steps);
+    [this.rowLocks, this.lockWaits] = [byKey(database.held), byKey(database.waits)];
+    this.accesses = this.steps.flatMap((step, index) => step.accesses.map((access) => [index + 1, ...access]));
   }
 
   /* Each assignment, with the step in which its own connection commits it. */
@@ -123,8 +251,8 @@ class Story {
   }
 
   stepEffects(walk, option) {
-    const [marks, ended, sections, waitStates, keys, sets, writes, connection, sql] = walk.decode(walk.graph.steps[option[3]][6]);
-    return { marks, ended, sections, waitStates: new Map(waitStates), keys, sets, writes, connection, sql };
+    const [marks, ended, sections, waitStates, keys, sets, writes, connection, sql, locks, accesses] = walk.decode(walk.graph.steps[option[3]][6]);
+    return { marks, ended, sections, waitStates: new Map(waitStates), keys, sets, writes, connection, sql, locks, accesses };
   }
 
   lanes() {
@@ -135,7 +263,8 @@ class Story {
         const delayed = fault === "^" && this.marks.get(letter)
           .findLast((mark) => mark.fault === "~" && mark.reply !== CONSTANTS.DELAYED && mark.command === command);
         if (delayed) delayed.reply = CONSTANTS.DELAYED;
-        this.marks.get(letter).push({ at: index + 1, kind, fault, command, reply, notes, token });
+        const exception = notes.find((note) => /^worker . raised /.test(note)) ?? "";
+        this.marks.get(letter).push({ at: index + 1, kind, fault, command, reply, notes, token, exception });
       }
       for (const letter of step.ended) this.ended.set(letter, index + 1);
     });
@@ -195,7 +324,7 @@ class Story {
         if (!current || after.text !== current.text || sets) worker = step.worker;
         const value = after.text.startsWith(worker) ? after.text : `${worker}: ${after.text}`;
         const expiry = /^after (\d+) ms$/.exec(after.expires);
-        text = `${value} · ${expiry ? `${expiry[1] - step.at} ms` : CONSTANTS.NO_TTL}`;
+        text = `${value} · ${expiry ? duration(expiry[1] - step.at) : CONSTANTS.NO_TTL}`;
       }
       current = after;
       start = index + 1;
@@ -230,6 +359,63 @@ function changes({ worker, accepted, before, after, rewritten = [] }) {
   return [`${before || CONSTANTS.NONE} → ${after || CONSTANTS.NONE}`];
 }
 
+/* --- the step that does the damage, as in damage.py ------------------------------------------- */
+
+function findDamage(story, violation) {
+  if (!violation?.at) return null;
+  const suspects = [...staleWrites(story), ...repeatedRequests(story), ...deletedLocks(story), ...interruptions(story)];
+  if (violation.at < story.steps.length || story.pending.some(([, kind]) => kind === "command")) {
+    return suspects.find(({ at }) => at === violation.at) ?? { at: violation.at, label: "violates the invariant" };
+  }
+  return suspects[0] ?? null;
+}
+
+function* staleWrites(story) {
+  const lastRead = new Map();
+  for (const [at, worker, action, key, column] of story.accesses) {
+    const name = `${worker} ${key} ${column}`;
+    if (action === "read") lastRead.set(name, at);
+    const readAt = lastRead.get(name);
+    if (!["overwrite", "insert"].includes(action) || readAt === undefined) continue;
+    const commits = story.writes.filter(([lane]) => `${lane} `.startsWith(`${key} `)).flatMap(([, writes]) => writes)
+      .filter((write) => write.worker === worker && write.accepted && write.at >= at).map((write) => write.at);
+    const committedAt = commits.length ? Math.min(...commits) : 0;
+    const change = story.accesses.find((other) => other[2] === "change" && other[3] === key && other[4] === column &&
+      other[1] !== worker && readAt < other[0] && other[0] < committedAt);
+    if (!change) continue;
+    const [changedAt, other] = change, subject = column || key.split(".").at(-1);
+    yield {
+      at: story.steps.slice(0, at).findLastIndex((step) => step.worker === worker) + 1,
+      label: action === "overwrite" ? `overwrites ${other}'s write` : "acts on a stale read",
+      reason: `${worker} read ${subject} in step ${readAt}, before ${other}'s change took effect in step ${changedAt}.`,
+    };
+  }
+}
+
+function* repeatedRequests(story) {
+  const firstAt = new Map();
+  for (const [at, , action, request] of story.accesses) {
+    if (action !== "send") continue;
+    if (!firstAt.has(request)) firstAt.set(request, at);
+    else yield { at, label: "takes effect a second time", reason: `The service already carried out this request in step ${firstAt.get(request)}.` };
+  }
+}
+
+function* deletedLocks(story) {
+  for (const { end, workers, ending } of story.leases.flatMap(([, spans]) => spans)) {
+    if (end && workers && ending.startsWith(CONSTANTS.DELETED_BY)) yield { at: end, label: `deletes ${workers}'s lock` };
+  }
+}
+
+function* interruptions(story) {
+  for (const marks of story.marks.values()) {
+    if (!marks.slice(0, -1).some((mark) => mark.kind === "write")) continue;
+    const { at, fault, kind, reply, exception } = marks.at(-1);
+    if (fault === "!") yield { at, label: "crashes halfway" };
+    else if (kind === "refused" && reply.startsWith("(error) ") && exception) yield { at, label: "fails with an error" };
+  }
+}
+
 /* --- the picture, as in sheet.py and timeline.py ---------------------------------------------- */
 
 class Timeline {
@@ -240,10 +426,11 @@ class Timeline {
     this.stepCount = story.steps.length;
     this.hasNextColumn = story.pending.length > 0 && !this.violation;
     this.steps = Math.max(1, this.stepCount + this.hasNextColumn);
-    const available = width - LABEL_WIDTH - MARGIN, rows = Math.ceil(this.steps / Math.floor(available / CONSTANTS.COLUMN_MIN));
-    this.perRow = Math.ceil(this.steps / rows);
-    this.column = Math.min(CONSTANTS.COLUMN_MAX, Math.floor(available / this.perRow));
-    this.width = Math.max(Math.min(CONSTANTS.WIDTH_MIN, width), LABEL_WIDTH + this.perRow * this.column + MARGIN);
+    this.damage = findDamage(story, this.violation);
+    const texts = Array.from({ length: this.steps }, (_, index) => this.columnText(index + 1));
+    const rows = fitColumns(texts, width - LABEL_WIDTH - MARGIN);
+    [this.perRow, this.columns] = [rows[0].length, rows.flat()];
+    this.width = Math.max(Math.min(CONSTANTS.WIDTH_MIN, width), LABEL_WIDTH + Math.max(...rows.map(sum)) + MARGIN);
     this.y = 12;
     [this.under, this.back, this.front, this.guideGaps] = [[], [], [], new Map()];
     this.symbols = new Set();
@@ -255,10 +442,23 @@ class Timeline {
     }
     this.legend();
     if (this.violation) this.verdict(`${this.violation.sentence}.`);
+    if (this.damage?.reason) this.paragraph(this.damageSentence, "reason", 13);
     for (const line of foot) this.paragraph(line, "code", 13);
   }
 
-  x(at) { return LABEL_WIDTH + (at - this.first + 0.5) * this.column; }
+  columnText(at) {
+    const { steps, marks, pending } = this.story;
+    if (at > this.stepCount) return pending.flatMap(([, , text]) => this.command(text, at));
+    const captions = [...marks.values()].flat().filter((mark) => mark.at === at)
+      .flatMap((mark) => [...this.command(mark.command, at), ...this.result(mark)]);
+    return [[CONSTANTS.SERVER_STEPS[steps[at - 1].move] ?? "", ""], ...captions];
+  }
+
+  x(at) {
+    const step = Math.min(Math.trunc(at + 0.5), this.last);
+    return LABEL_WIDTH + sum(this.columns.slice(this.first - 1, step - 1)) + (at - step + 0.5) * this.columns[step - 1];
+  }
+
   inRow(at) { return at !== null && at !== undefined && this.first <= at && at <= this.last; }
 
   xRange(start, end) {
@@ -270,8 +470,8 @@ class Timeline {
   lines(lines, x, y) { lines.forEach(([line, kind], index) => this.drawText(line, x, y + index * LINE_HEIGHT, kind)); }
   rect(x, y, width, height, kind, rx = null) { return element("rect", { x, y, width, height, rx, class: kind }); }
 
-  warningLabel(words, x, y, width) {
-    this.front.push(this.rect(x, y, width, 20, "alarm", 4));
+  warningLabel(words, x, y, width, kind = "alarm") {
+    this.front.push(this.rect(x, y, width, 20, kind, 4));
     this.drawText(words, x + width / 2, y + 14.5, "strong said");
   }
 
@@ -317,14 +517,15 @@ class Timeline {
   row(first, last) {
     Object.assign(this, { first, last });
     const { story } = this, top = this.y, lines = new Map();
-    this.labelHeight = story.overlaps.some(({ start, end }) => this.xRange(start, end)) ? 20 : 0;
+    this.labelHeight = story.overlaps.some(({ start, end }) => this.xRange(start, end)) ? 28 : 0;
     this.header();
     for (const letter of this.workerNames) lines.set(letter, this.worker(letter));
     for (const span of story.overlaps) this.overlap(span, lines);
     for (const [key, spans] of story.leases) this.lock(key, spans);
-    for (const [key, writes] of story.writes.slice(0, CONSTANTS.VALUE_LANES_MAX)) this.value(key, writes);
-    if (story.writes.length > CONSTANTS.VALUE_LANES_MAX) {
-      this.drawText(`and ${story.writes.length - CONSTANTS.VALUE_LANES_MAX} more keys`, LABEL_WIDTH, this.y + 8, "quiet start");
+    const keys = [...new Set([...story.rowLocks.keys(), ...story.writes.map(([key]) => key)])];
+    for (const key of keys.slice(0, CONSTANTS.VALUE_LANES_MAX)) this.value(key);
+    if (keys.length > CONSTANTS.VALUE_LANES_MAX) {
+      this.drawText(`and ${keys.length - CONSTANTS.VALUE_LANES_MAX} more keys`, LABEL_WIDTH, this.y + 8, "quiet start");
       this.y += LINE_HEIGHT;
     }
     story.steps.slice(first - 1, last).forEach(({ move }, index) => {
@@ -332,7 +533,7 @@ class Timeline {
       const [line, below] = this.guideGaps.get(first + index) ?? [end, end];
       (isTime ? this.back : this.under).push(path(`M${x} ${number(top + 40)}V${line}M${x} ${below}V${end}`, isTime ? "time" : "guide"));
     });
-    this.y += 10;
+    this.y += 8;
     this.listAbbreviated();
   }
 
@@ -383,17 +584,17 @@ class Timeline {
   }
 
   header() {
-    const { steps, pending } = this.story, atEnd = this.violation?.at === this.stepCount && !pending.length;
+    const { steps } = this.story;
     this.drawText("step", LABEL_WIDTH - 8, this.y + 17, "quiet end");
-    this.drawText(`${this.first > 1 ? steps[this.first - 2].at : 0} ms`, LABEL_WIDTH - 8, this.y + 35, "quiet end");
+    this.drawText(duration(this.first > 1 ? steps[this.first - 2].at : 0), LABEL_WIDTH - 8, this.y + 35, "quiet end");
     steps.slice(this.first - 1, this.last).forEach(({ move, at }, index) => {
-      const step = this.first + index, x = this.x(step), inverse = step === this.violation?.at && !atEnd ? " said" : "";
-      if (inverse) this.front.push(this.rect(x - 24, this.y - 2, 30 + 13 * move.length, 25, "alarm", 5));
+      const step = this.first + index, x = this.x(step), inverse = step === this.damage?.at ? " said" : "";
+      if (inverse) this.front.push(this.rect(x - 24, this.y - 2, 30 + 13 * move.length, 25, "damage", 5));
       this.drawText(step, x - 4, this.y + 17, `step code end${inverse}`);
       this.drawText(move, x, this.y + 17, `move start${inverse}`);
       if (move === "t") {
         this.symbols.add("time");
-        this.drawText(`${at} ms`, x, this.y + 35, "quiet");
+        this.drawText(duration(at), x, this.y + 35, "quiet");
       } else if (move in CONSTANTS.SERVER_STEPS) this.drawText(CONSTANTS.SERVER_STEPS[move], x, this.y + 35);
     });
     if (this.hasNextColumn && this.last === this.steps) this.drawText(CONSTANTS.NEXT, this.x(this.last), this.y + 16, "quiet");
@@ -411,12 +612,24 @@ class Timeline {
     const heights = story.marks.get(letter).filter((mark) => this.inRow(mark.at)).map((mark) => this.mark(mark, letter, y));
     const next = story.pending.find(([worker]) => worker === letter);
     if (this.hasNextColumn && this.last === this.steps && next) {
-      const textLines = this.command(next[2], this.last);
-      this.lines(textLines.map((line) => [line, "code quiet"]), this.x(this.last), y + 26);
+      const textLines = this.wrapCommand(next[2], this.last);
+      this.lines(textLines.map(([line, kind]) => [line, `${kind} quiet`]), this.x(this.last), y + 26);
       heights.push(textLines.length);
     }
-    this.y = y + 24 + LINE_HEIGHT * Math.max(0, ...heights) + (this.labelHeight || 4);
+    this.y = y + 16 + LINE_HEIGHT * Math.max(0, ...heights);
+    if (this.inRow(this.damage?.at)) this.frameDamage(this.damage, letter, y);
+    this.y += this.labelHeight || 4;
     return y;
+  }
+
+  /* If the step is this worker's, frame it and put the label below the lane's captions. */
+  frameDamage({ at, label }, letter, y) {
+    if (letter !== (this.story.steps[at - 1].worker || this.workerNames.at(-1))) return;
+    const x = this.x(at), column = this.columns[at - 1], bottom = this.y + 3;
+    this.back.push(this.rect(x - column / 2, y - 14, column, bottom - y + 16, "frame", 5));
+    const width = Math.max(column + 2, Math.trunc(label.length * 13 * SANS_EM) + 22);
+    this.warningLabel(label, Math.max(MARGIN, Math.min(x - width / 2, this.width - MARGIN + 1 - width)), bottom, width, "damage");
+    this.y += 24;
   }
 
   /* A worker's line, from its first step to its last. */
@@ -441,43 +654,55 @@ class Timeline {
     let label = text;
     if (text === TIMED) {
       this.symbols.add(TIMED);
-      label = `${this.story.steps[end - 1].at - this.story.steps[start - 1].at} ms`;
+      label = duration(this.story.steps[end - 1].at - this.story.steps[start - 1].at);
     }
     if (right - left >= 50) this.drawText(label, (left + right) / 2, y + 4);
   }
 
-  /* Wrap a command to fit its column, or abbreviate it and list it below the lanes. */
+  /* The text of a command: brief and in small print if it is routine. */
   command(command, at) {
-    const [verb] = command.split(" ");
-    const limit = CONSTANTS.SQL_VERBS.includes(verb.toUpperCase()) ? CONSTANTS.SQL_LINES : CONSTANTS.COMMAND_LINES;
-    const lines = wrap(command, this.column - 6, 13, limit + 1);
-    if (lines.length <= limit) return lines;
+    const label = at === this.damage?.at ? "" : routineLabel(command);
+    return label ? [[label, "code small"]] : clauses(command).map((part) => [part, "code"]);
+  }
+
+  /* The text of a step's reply and notes. */
+  result(mark) {
+    const isRoutine = Boolean(routineLabel(mark.command));
+    let { reply } = mark;
+    if (mark.fault === "!" || (isRoutine && reply === "OK")) reply = "";
+    else if (reply.startsWith("(error) ")) reply = "error";
+    else if (reply.startsWith("(waits until ")) reply = "waits";
+    const phrase = isRoutine ? [reply, "code quiet small"] : [`→ ${reply}`, "code quiet"];
+    return [...(reply ? [phrase] : []), ...mark.notes.map((note) => [note === mark.exception ? "raises an error" : note, "small"])];
+  }
+
+  /* Wrap a command to fit its column, or abbreviate it and list it below the lanes. */
+  wrapCommand(command, at) {
+    const lines = wrapPhrases(this.command(command, at), this.columns[at - 1], CONSTANTS.COMMAND_LINES + 1);
+    if (lines.length <= CONSTANTS.COMMAND_LINES) return lines;
     this.abbreviated.push([at, command]);
-    const script = /^EVAL <[A-Za-z -]+>/.exec(command);
-    if (script) return wrap(script[0], this.column - 6, 13, limit);
-    return [...wrap(`${verb} …`, this.column - 6, 13), ...(command.includes(" FOR UPDATE") ? ["FOR UPDATE"] : [])];
+    return [...lines.slice(0, 2), ["…", "code"]];
+  }
+
+  /* The lines of text below a marker, each with its CSS class. */
+  caption(mark) {
+    const { rowLocks, lockWaits } = this.story, column = this.columns[mark.at - 1], lines = this.wrapCommand(mark.command, mark.at);
+    if (mark.fault === "!") lines.unshift(...wrapPhrases([[mark.command ? CONSTANTS.CRASHES_BEFORE : CONSTANTS.CRASHES, ""]], column, 2));
+    const isDrawn = [...rowLocks.keys()].slice(0, CONSTANTS.VALUE_LANES_MAX)
+      .some((key) => lockWaits.get(key)?.some((wait) => wait.start === mark.at));
+    if (mark.reply.startsWith("(error) ") || (mark.reply.startsWith("(waits until ") && !isDrawn)) {
+      this.abbreviated.push([mark.at, `→ ${mark.reply}`]);
+    } else if (mark.exception) this.abbreviated.push([mark.at, mark.exception]);
+    return [...lines, ...wrapPhrases(this.result(mark), column, 6)];
   }
 
   /* Draw one step of a worker. Return the number of lines of text below it. */
   mark(mark, letter, y) {
-    const x = this.x(mark.at), width = this.column - 6;
+    const x = this.x(mark.at);
     const tooltip = element("title", {}, escaped(`${mark.command} → ${mark.reply}`));
     this.front.push(element("g", {}, tooltip + this.marker(mark, letter, x, y)));
     for (const symbol of mark.fault === "!" ? ["crash"] : [mark.kind, mark.fault]) this.symbols.add(symbol);
-    const lines = this.command(mark.command, mark.at).map((line) => [line, "code"]);
-    if (mark.fault === "!") lines.unshift([mark.command ? CONSTANTS.CRASHES_BEFORE : CONSTANTS.CRASHES, ""]);
-    else if (mark.reply.startsWith("(error) ")) {
-      this.abbreviated.push([mark.at, `→ ${mark.reply}`]);
-      lines.push(["→ error", "code quiet"]);
-    } else if (mark.reply.startsWith("(waits until ")) {
-      this.abbreviated.push([mark.at, `→ ${mark.reply}`]);
-      lines.push(["→ (waits)", "code quiet"]);
-    } else if (mark.reply) lines.push(...wrap(`→ ${mark.reply}`, width, 13, 4).map((line) => [line, "code quiet"]));
-    for (const note of mark.notes) {
-      const raised = /^worker . raised /.exec(note);
-      if (raised) this.abbreviated.push([mark.at, note]);
-      lines.push(...wrap(raised ? `${raised[0]}an exception` : note, width, 12, 3, SANS_EM).map((line) => [line, ""]));
-    }
+    const lines = this.caption(mark);
     if (mark.token) this.drawText(`token ${mark.token}`, x, y - 14, "number");
     this.lines(lines, x, y + 26);
     const own = letter === this.story.steps[mark.at - 1].worker;
@@ -523,40 +748,73 @@ class Timeline {
       const extent = this.bar(span, y, 12, true);
       if (!extent) continue;
       this.symbols.add("lease");
-      for (const label of [span.text, span.text.split(" · ")[0], span.workers]) {
-        const width = label.length * MONO_EM * 13 + 8;
-        if (label && width + 6 <= extent[1] - extent[0]) {
-          this.back.push(this.rect(extent[0] + 4, y - 8.5, width, 17, "ground", 3));
-          this.drawText(label, extent[0] + 8, y + 4.5, "code start");
-          break;
-        }
-      }
+      this.barLabel([span.text, span.text.split(" · ")[0], span.workers], ...extent, y);
       if (span.ending && this.inRow(span.end)) this.drawText(span.ending, extent[1], y + 26);
     }
     this.y = y + 32;
   }
 
-  value(key, writes) {
-    const y = this.y + 10, inRow = writes.filter((write) => this.inRow(write.at));
+  /* Write the first of the labels that fits into a bar. */
+  barLabel(labels, left, right, y) {
+    const widthOf = (text) => text.length * MONO_EM * 13 + 8, label = labels.find((text) => text && widthOf(text) + 6 <= right - left);
+    if (!label) return;
+    this.back.push(this.rect(left + 4, y - 8.5, widthOf(label), 17, "ground", 3));
+    this.drawText(label, left + 8, y + 4.5, "code start");
+  }
+
+  /* Draw a database lock's holders, with the waits inside their bars. Return the first x. */
+  rowLocks(key, y) {
+    const waits = this.story.lockWaits.get(key) ?? [];
+    let firstX = this.width;
+    for (const span of this.story.rowLocks.get(key) ?? []) {
+      const extent = this.bar(span, y, 12, true);
+      if (!extent) continue;
+      this.symbols.add("row lock");
+      const starts = waits.filter((wait) => this.inRow(wait.start)).map((wait) => this.x(wait.start));
+      this.barLabel([`locked by ${span.workers}`, span.workers], extent[0] + 6, Math.min(extent[1], ...starts.filter((x) => x >= extent[0])), y);
+      firstX = Math.min(firstX, extent[0]);
+    }
+    for (const { start, end, workers } of waits) {
+      const extent = this.xRange(start, end === null ? null : end - 0.15);
+      if (!extent) continue;
+      const [left, right] = extent;
+      this.front.push(this.rect(left, y - 8, right - left, 16, `stall wait w${workers}`, 8));
+      if (right - left >= 50) this.drawText(`${workers} waits`, (left + right) / 2, y + 4);
+    }
+    return firstX;
+  }
+
+  /* Draw the lane of a key or row: its writes and, for a row, its lock. */
+  value(key) {
+    const padding = this.story.rowLocks.has(key) ? 5 : 0, y = this.y + 10 + padding;
     this.laneName(key, y);
     this.horizontalLine(0, null, y, "guide");
+    const firstX = this.rowLocks(key, y), writes = this.story.writes.find(([name]) => name === key)?.[1];
+    if (!writes) {
+      this.y = y + 28;
+      return;
+    }
+    const inRow = writes.filter((write) => this.inRow(write.at));
     const value = writes.filter((write) => write.at < this.first).at(-1)?.after ?? textOf(this.story.start, key);
-    const space = (inRow.length ? this.x(inRow[0].at) : this.width) - LABEL_WIDTH - 14;
+    const space = Math.min(firstX, ...inRow.map((write) => this.x(write.at))) - LABEL_WIDTH - 14;
     const width = (value || CONSTANTS.NONE).length * MONO_EM * 13 + 8;
     if (width < space) {
       this.front.push(this.rect(LABEL_WIDTH + 4, y - 8, width, 16, "ground"));
       this.drawText(value || CONSTANTS.NONE, LABEL_WIDTH + 8, y + 4.5, "code quiet start");
     }
-    this.y = y + 17 + LINE_HEIGHT * (inRow.length ? Math.max(...inRow.map((write) => this.write(write, y))) : 1);
+    this.y = y + 17 + padding + LINE_HEIGHT * (inRow.length ? Math.max(...inRow.map((write) => this.write(write, inRow, y, padding))) : 1);
   }
 
-  write(write, y) {
-    const x = this.x(write.at), textLines = changes(write).flatMap((change) => wrap(change, this.column, 13));
+  write(write, lane, y, padding) {
+    const x = this.x(write.at), gaps = lane.filter((other) => other !== write).map((other) => Math.abs(this.x(other.at) - x));
+    const room = Math.min(CONSTANTS.WRITE_LABEL_MAX, 2 * (x - LABEL_WIDTH), 2 * (this.width - x), ...gaps);
+    const text = changes(write).join(", ").replaceAll(`${CONSTANTS.CREATED}, `, `${CONSTANTS.CREATED} `);
+    const textLines = wrapPhrases([[text, "code small"]], Math.trunc(room), 6);
     const effect = write.before && !write.after ? "removed" : "write";
     const kind = write.accepted ? effect : "refused";
     this.symbols.add(kind);
     this.front.push(this.shape(kind, write.worker, x, y));
-    this.lines(textLines.map((line) => [line, "code"]), x, y + 21);
+    this.lines(textLines, x, y + 21 + padding);
     if (write.token) this.drawText(write.token, x - 10, y - 6, "number end");
     return textLines.length;
   }
@@ -568,11 +826,13 @@ class Timeline {
     return `timeline of ${this.stepCount ? `schedule ${this.walk.schedule}` : "an empty schedule"}: ${outcome}`;
   }
 
-  get spoken() { return `${this.walk.spoken.join("; ")}.`; }
+  get damageSentence() { return this.damage ? `Step ${this.damage.at} ${this.damage.label}. ${this.damage.reason ?? ""}`.trimEnd() : ""; }
+
+  get spoken() { return `${this.walk.spoken.join("; ")}. ${this.damageSentence}`.trimEnd(); }
 
   get svg() {
     const height = Math.trunc(this.y) + 4, { name, width } = this;
-    const scale = Math.min(CONSTANTS.SCALE_MAX, Math.max(1, CONSTANTS.PAGE_WIDTH / width));
+    const scale = Math.min(CONSTANTS.SCALE_MAX, Math.max(1, Math.min(CONSTANTS.PAGE_WIDTH / width, CONSTANTS.PAGE_HEIGHT / height)));
     const head = [
       element("title", { id: `${name}-t` }, escaped(this.alt)), element("desc", { id: `${name}-d` }, escaped(this.spoken)),
       element("style", {}, this.style), element("defs", {}, this.workerNames.map((letter, index) => this.hatch(letter, index)).join("")),

@@ -1,21 +1,23 @@
 """Draw a trace as a timeline, with one lane per worker, lock and value.
 
-Steps are evenly spaced, and the clock is shown where it advances. `vocabulary.LEGEND` lists the
-symbols. `timeline.js` must produce the same SVG, character for character.
+Each step is as wide as its text needs, and the clock is shown where it advances. The symbols are
+in `vocabulary.LEGEND`. `timeline.js` must produce the same SVG, character for character.
 """
 
 from __future__ import annotations
 
-import re
-
 from locklab.drawing import story as lanes
+from locklab.drawing.captions import clauses, duration, routine_label
+from locklab.drawing.columns import Phrase, fit_columns, wrap_phrases
+from locklab.drawing.damage import Damage, chosen_damage, find_damage
 from locklab.drawing.sheet import Picture, Sheet
 from locklab.drawing.story import Mark, Span, Story, Write
-from locklab.drawing.svg import element, escape, number, path, wrap
+from locklab.drawing.svg import element, escape, number, path
 from locklab.drawing.vocabulary import (
     COMMAND_LINES,
     CRASHES,
     CRASHES_BEFORE,
+    CREATED,
     LABEL_WIDTH,
     LEGEND,
     LINE_HEIGHT,
@@ -27,11 +29,11 @@ from locklab.drawing.vocabulary import (
     PAUSE,
     SANS_EM,
     SERVER_STEPS,
-    SQL_LINES,
-    SQL_VERBS,
     TIMED,
     VALUE_LANES_MAX,
     VIOLATED,
+    WIDTH_MIN,
+    WRITE_LABEL_MAX,
 )
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Ended
@@ -46,6 +48,7 @@ def timeline(
     theme: str = "card",
     foot: tuple[str, ...] = (),
     width: int = PAGE_WIDTH,
+    damage: int | tuple[int, str] | None = None,
 ) -> Picture:
     """Draw a trace.
 
@@ -55,8 +58,15 @@ def timeline(
         theme: "card" has an opaque, light background; "live" inherits the page's colours.
         foot: lines of code to print below the timeline.
         width: the maximum width. 360 is legible on a phone.
+        damage: the number of the step to mark as doing the damage, optionally with a label, as in
+            `(7, "credits it again")`, or 0 for no mark. By default, a step is marked if the trace
+            violates an invariant and shows which step is to blame.
     """
-    sheet = Timeline(Story(trace, lock), width)
+    story = Story(trace, lock)
+    sheet = Timeline(story, width)
+    if damage is not None:
+        sheet.damage = chosen_damage(story, damage)
+    sheet.fit_to_text(width)
     if caption:
         sheet.paragraph(caption, "head", 15)
     for first in range(1, sheet.steps + 1, sheet.per_row):
@@ -66,6 +76,8 @@ def timeline(
     sheet.legend()
     if trace.broken is not None:
         sheet.verdict(f"{trace.broken}.")
+    if sheet.damage and sheet.damage.reason:
+        sheet.paragraph(sheet.damage_sentence, "reason", 13)
     for line in foot:
         sheet.paragraph(line, "code", 13)
     return sheet.picture(theme)
@@ -87,10 +99,12 @@ class Timeline(Sheet):
         symbols: the keys of `LEGEND` that have been drawn.
         abbreviated: step number and full text of the commands that are shortened in this row.
         guide_gaps: for each step, the y range in which its caption interrupts the grid line.
+        damage: the step to mark as doing the damage, if any.
+        columns: the width of each step. If it is empty, all steps have the width `column`.
     """
 
     #: Space above and below a worker's line, excluding text.
-    above, below = 20, 24
+    above, below = 20, 16
     show_overlap_labels = True
 
     def __init__(self, story: Story, width: int) -> None:
@@ -103,22 +117,53 @@ class Timeline(Sheet):
         self.abbreviated: list[tuple[int, str]] = []
         self.label_height = 0  # beneath a worker, for the label of an overlap
         super().__init__(self.step_count + self.has_next_column, self.trace.worker_names, width)
+        self.damage: Damage | None = find_damage(story)
+        self.columns: list[int] = []
+
+    # -- layout -----------------------------------------------------------------------------------
+
+    def fit_to_text(self, width: int) -> None:
+        """Give each step the width that its text needs, in as few rows as possible."""
+        texts = [self._column_text(at) for at in range(1, self.steps + 1)]
+        rows = fit_columns(texts, width - LABEL_WIDTH - MARGIN)
+        self.per_row, self.columns = len(rows[0]), [column for row in rows for column in row]
+        self.width = max(min(WIDTH_MIN, width), LABEL_WIDTH + max(map(sum, rows)) + MARGIN)
+
+    def _column_text(self, at: int) -> list[Phrase]:
+        if at > self.step_count:
+            waiting = [one for one in self.trace.pending.values() if not isinstance(one, Ended)]
+            return [phrase for one in waiting for phrase in self._command(str(one), at)]
+        phrases = [(SERVER_STEPS.get(self.trace.steps[at - 1].move.kind, ""), "")]
+        for marks in self.story.marks.values():
+            for mark in (mark for mark in marks if mark.at == at):
+                phrases += self._command(mark.command, at) + self._result(mark)
+        return phrases
+
+    def column_width(self, at: int) -> int:
+        return self.columns[at - 1] if self.columns else self.column
+
+    def x(self, at: float) -> float:
+        step = min(int(at + 0.5), self.last)
+        left = LABEL_WIDTH + sum(map(self.column_width, range(self.first, step)))
+        return left + (at - step + 0.5) * self.column_width(step)
+
+    # -- rows -------------------------------------------------------------------------------------
 
     def row(self, first: int, last: int) -> None:
         """Draw all lanes for the steps from `first` to `last`."""
         self.first, self.last = first, last
         top = self.y
         has_overlap = any(self.x_range(span.start, span.end) for span in self.story.overlaps)
-        self.label_height = 20 * (has_overlap and self.show_overlap_labels)
+        self.label_height = 28 * (has_overlap and self.show_overlap_labels)
         self._header()
         lane_y = {worker: self._worker(worker) for worker in self.worker_names}
         for span in self.story.overlaps:
             self._overlap(span, lane_y)
         for key, leases in self.story.leases.items():
             self._lock(key, leases)
-        keys = list(self.story.writes)
+        keys = list({**self.story.row_locks, **self.story.writes})
         for key in keys[:VALUE_LANES_MAX]:
-            self._value(key, self.story.writes[key])
+            self._value(key)
         if len(keys) > VALUE_LANES_MAX:
             self.draw_text(
                 f"and {len(keys) - VALUE_LANES_MAX} more keys",
@@ -135,7 +180,7 @@ class Timeline(Sheet):
             (self.back if is_time else self.under).append(
                 path(guide, "time" if is_time else "guide")
             )
-        self.y += 10
+        self.y += 8
         self._list_abbreviated()
 
     def _list_abbreviated(self) -> None:
@@ -184,27 +229,35 @@ class Timeline(Sheet):
     def picture(self, theme: str) -> Picture:
         schedule = f"schedule {self.trace.schedule}" if self.step_count else "an empty schedule"
         alt = f"timeline of {schedule}: {outcome(self.trace)}"
-        return Picture(self.svg(alt, self.trace.spoken, theme), alt)
+        description = f"{self.trace.spoken} {self.damage_sentence}".rstrip()
+        return Picture(self.svg(alt, description, theme), alt)
+
+    @property
+    def damage_sentence(self) -> str:
+        if self.damage is None:
+            return ""
+        return f"Step {self.damage.at} {self.damage.label}. {self.damage.reason}".rstrip()
+
+    def _is_damage(self, at: int) -> bool:
+        return self.damage is not None and self.damage.at == at
 
     def _header(self) -> None:
         """Step numbers, the schedule and the clock."""
         start_ms = self.trace.steps[self.first - 2].at_ms if self.first > 1 else 0
         self.draw_text("step", LABEL_WIDTH - 8, self.y + 17, "quiet end")
-        self.draw_text(f"{start_ms} ms", LABEL_WIDTH - 8, self.y + 35, "quiet end")
-        # Many invariants are checked only at the end, when the last step is rarely the cause.
-        at_end = self.trace.broken_at == self.step_count and not self.trace.about_to
+        self.draw_text(duration(start_ms), LABEL_WIDTH - 8, self.y + 35, "quiet end")
         for step in self.trace.steps[self.first - 1 : self.last]:
             x = self.x(step.number)
             # The CSS class "said" draws text in inverse colours.
-            inverse = " said" * (step.number == self.trace.broken_at and not at_end)
+            inverse = " said" * self._is_damage(step.number)
             if inverse:
                 width = 30 + 13 * len(str(step.move))
-                self.front.append(self.rect(x - 24, self.y - 2, width, 25, "alarm", 5))
+                self.front.append(self.rect(x - 24, self.y - 2, width, 25, "damage", 5))
             self.draw_text(step.number, x - 4, self.y + 17, f"step code end{inverse}")
             self.draw_text(step.move, x, self.y + 17, f"move start{inverse}")
             if step.move.kind == moves.TIME:
                 self.symbols.add("time")
-                self.draw_text(f"{step.at_ms} ms", x, self.y + 35, "quiet")
+                self.draw_text(duration(step.at_ms), x, self.y + 35, "quiet")
             elif step.move.kind in SERVER_STEPS:
                 self.draw_text(SERVER_STEPS[step.move.kind], x, self.y + 35)
         if self.has_next_column and self.last == self.steps:
@@ -227,11 +280,26 @@ class Timeline(Sheet):
         heights = [self._mark(mark, worker, y) for mark in marks]
         pending = self.trace.pending[worker]
         if self.has_next_column and self.last == self.steps and not isinstance(pending, Ended):
-            text_lines = self._command(str(pending), self.last)
-            self.lines([(line, "code quiet") for line in text_lines], self.x(self.last), y + 26)
+            text_lines = self._wrap_command(str(pending), self.last)
+            quiet = [(line, f"{class_} quiet") for line, class_ in text_lines]
+            self.lines(quiet, self.x(self.last), y + 26)
             heights.append(len(text_lines))
-        self.y = y + self.below + LINE_HEIGHT * max(heights, default=0) + (self.label_height or 4)
+        self.y = y + self.below + LINE_HEIGHT * max(heights, default=0)
+        if self.damage and self.in_row(self.damage.at):
+            self._frame_damage(self.damage, worker, y)
+        self.y += self.label_height or 4
         return y
+
+    def _frame_damage(self, damage: Damage, worker: str, y: float) -> None:
+        """If the step is this worker's, frame it and put the label below the lane's captions."""
+        if worker != (self.trace.steps[damage.at - 1].move.worker or self.worker_names[-1]):
+            return
+        x, column, bottom = self.x(damage.at), self.column_width(damage.at), self.y + 3
+        self.back.append(self.rect(x - column / 2, y - 14, column, bottom - y + 16, "frame", 5))
+        width = max(column + 2, int(len(damage.label) * 13 * SANS_EM) + 22)
+        left = max(MARGIN, min(x - width / 2, self.width - MARGIN + 1 - width))
+        self.warning_label(damage.label, left, bottom, width, "damage")
+        self.y += 24
 
     def _lifeline(self, worker: str, y: float) -> None:
         """The worker's line, from its first step to its last."""
@@ -262,44 +330,56 @@ class Timeline(Sheet):
         if label == TIMED and span.end is not None:
             self.symbols.add(TIMED)
             steps = self.trace.steps
-            label = f"{steps[span.end - 1].at_ms - steps[span.start - 1].at_ms} ms"
+            label = duration(steps[span.end - 1].at_ms - steps[span.start - 1].at_ms)
         if right - left >= 50:
             self.draw_text(label, (left + right) / 2, y + 4)
 
-    def _command(self, command: str, at: int) -> tuple[str, ...]:
+    def _command(self, command: str, at: int) -> list[Phrase]:
+        """The text of a command: brief and in small print if it is routine."""
+        label = "" if self._is_damage(at) else routine_label(command)
+        return [(label, "code small")] if label else [(part, "code") for part in clauses(command)]
+
+    def _result(self, mark: Mark) -> list[Phrase]:
+        """The text of a step's reply and notes. `_caption` lists long messages below the lanes."""
+        is_routine = bool(routine_label(mark.command))
+        reply = mark.reply
+        if mark.fault == moves.CRASH or (is_routine and reply == "OK"):
+            reply = ""
+        elif reply.startswith("(error) "):
+            reply = "error"
+        elif reply.startswith("(waits until "):
+            reply = "waits"
+        phrases = [(reply, "code quiet small") if is_routine else (f"→ {reply}", "code quiet")]
+        phrases = phrases if reply else []
+        notes = ["raises an error" if note == mark.exception else note for note in mark.notes]
+        return phrases + [(note, "small") for note in notes]
+
+    def _wrap_command(self, command: str, at: int) -> list[Phrase]:
         """Wrap a command to fit its column, or abbreviate it and list it below the lanes."""
-        verb = command.partition(" ")[0]
-        limit = SQL_LINES if verb.upper() in SQL_VERBS else COMMAND_LINES
-        lines = wrap(command, self.column - 6, 13, lines=limit + 1)
-        if len(lines) <= limit:
+        lines = wrap_phrases(self._command(command, at), self.column_width(at), COMMAND_LINES + 1)
+        if len(lines) <= COMMAND_LINES:
             return lines
         self.abbreviated.append((at, command))
-        if script := re.match(r"EVAL <[A-Za-z -]+>", command):
-            return wrap(script[0], self.column - 6, 13, lines=limit)
-        locking = ("FOR UPDATE",) if " FOR UPDATE" in command else ()
-        return (*wrap(f"{verb} …", self.column - 6, 13), *locking)
+        return [*lines[:2], ("…", "code")]
 
     def _caption(self, mark: Mark) -> list[tuple[str, str]]:
         """The lines of text below a marker, each with its CSS class."""
-        width = self.column - 6
-        lines = [(line, "code") for line in self._command(mark.command, mark.at)]
+        lines = self._wrap_command(mark.command, mark.at)
         if mark.fault == moves.CRASH:
-            lines.insert(0, (CRASHES_BEFORE if mark.command else CRASHES, ""))
-        elif mark.reply.startswith("(error) "):
+            crash = CRASHES_BEFORE if mark.command else CRASHES
+            lines = wrap_phrases([(crash, "")], self.column_width(mark.at), 2) + lines
+        is_drawn = any(wait.start == mark.at for wait in self._drawn_waits())
+        if mark.reply.startswith("(error) ") or (
+            mark.reply.startswith("(waits until ") and not is_drawn
+        ):
             self.abbreviated.append((mark.at, f"→ {mark.reply}"))
-            lines.append(("→ error", "code quiet"))
-        elif mark.reply.startswith("(waits until "):
-            self.abbreviated.append((mark.at, f"→ {mark.reply}"))
-            lines.append(("→ (waits)", "code quiet"))
-        elif mark.reply:
-            lines += [(line, "code quiet") for line in wrap(f"→ {mark.reply}", width, 13, lines=4)]
-        for note in mark.notes:
-            raised = re.match("worker . raised ", note)
-            if raised:
-                self.abbreviated.append((mark.at, note))
-            short = f"{raised[0]}an exception" if raised else note
-            lines += [(line, "") for line in wrap(short, width, 12, em=SANS_EM)]
-        return lines
+        elif mark.exception:
+            self.abbreviated.append((mark.at, mark.exception))
+        return lines + wrap_phrases(self._result(mark), self.column_width(mark.at), 6)
+
+    def _drawn_waits(self) -> list[Span]:
+        keys = list(self.story.row_locks)[:VALUE_LANES_MAX]
+        return [wait for key in keys for wait in self.story.lock_waits.get(key, [])]
 
     def _mark(self, mark: Mark, worker: str, y: float) -> int:
         """Draw one step of a worker. Return the number of lines of text below it."""
@@ -346,36 +426,74 @@ class Timeline(Sheet):
         if extent is None:
             return
         self.symbols.add("lease")
-        for label in (span.text, span.text.split(" · ")[0], span.workers):
-            width = len(label) * MONO_EM * 13 + 8
-            if label and width + 6 <= extent[1] - extent[0]:
-                self.back.append(self.rect(extent[0] + 4, y - 8.5, width, 17, "ground", 3))
-                self.draw_text(label, extent[0] + 8, y + 4.5, "code start")
-                break
+        self._bar_label((span.text, span.text.split(" · ")[0], span.workers), *extent, y)
         if span.ending and self.in_row(span.end):
             self.draw_text(span.ending, extent[1], y + 26)
 
-    def _value(self, key: str, writes: list[Write]) -> None:
-        y = self.y + 10
+    def _bar_label(self, labels: tuple[str, ...], left: float, right: float, y: float) -> None:
+        """Write the first of the labels that fits into a bar."""
+        for label in labels:
+            width = len(label) * MONO_EM * 13 + 8
+            if label and width + 6 <= right - left:
+                self.back.append(self.rect(left + 4, y - 8.5, width, 17, "ground", 3))
+                self.draw_text(label, left + 8, y + 4.5, "code start")
+                return
+
+    def _row_locks(self, key: str, y: float) -> float:
+        """Draw a database lock's holders, with the waits inside their bars. Return the first x."""
+        waits = self.story.lock_waits.get(key, [])
+        first_x: float = self.width
+        for span in self.story.row_locks.get(key, []):
+            if extent := self.bar(span, y, 12, plain=True):
+                self.symbols.add("row lock")
+                starts = [self.x(wait.start) for wait in waits if self.in_row(wait.start)]
+                right = min([extent[1], *(x for x in starts if x >= extent[0])])
+                labels = (f"locked by {span.workers}", span.workers)
+                self._bar_label(labels, extent[0] + 6, right, y)
+                first_x = min(first_x, extent[0])
+        for wait in waits:
+            end = None if wait.end is None else wait.end - 0.15
+            if extent := self.x_range(wait.start, end):
+                left, right = extent
+                class_ = f"stall wait w{wait.workers}"
+                self.front.append(self.rect(left, y - 8, right - left, 16, class_, 8))
+                if right - left >= 50:
+                    self.draw_text(f"{wait.workers} waits", (left + right) / 2, y + 4)
+        return first_x
+
+    def _value(self, key: str) -> None:
+        """Draw the lane of a key or row: its writes and, for a row, its lock."""
+        padding = 5 * (key in self.story.row_locks)
+        y = self.y + 10 + padding
         self.lane_name(key, y)
         self.horizontal_line(lanes.START, None, y, "guide")
+        first_x = self._row_locks(key, y)
+        if key not in self.story.writes:
+            self.y = y + 28
+            return
+        writes = self.story.writes[key]
         earlier = [write.after for write in writes if write.at < self.first]
         value = [self.story.initial_values[key], *earlier][-1]
         visible = [write for write in writes if self.in_row(write.at)]
-        space = (self.x(visible[0].at) if visible else self.width) - LABEL_WIDTH - 14
+        space = min([first_x, *(self.x(write.at) for write in visible)]) - LABEL_WIDTH - 14
         width = len(value or NONE) * MONO_EM * 13 + 8
         if width < space:  # otherwise, rely on the caption of the first write
             self.front.append(self.rect(LABEL_WIDTH + 4, y - 8, width, 16, "ground"))
             self.draw_text(value or NONE, LABEL_WIDTH + 8, y + 4.5, "code quiet start")
-        self.y = y + 17 + LINE_HEIGHT * max((self._write(write, y) for write in visible), default=1)
+        heights = [self._write(write, visible, y, padding) for write in visible]
+        self.y = y + 17 + padding + LINE_HEIGHT * max(heights, default=1)
 
-    def _write(self, write: Write, y: float) -> int:
+    def _write(self, write: Write, lane: list[Write], y: float, padding: int) -> int:
         """Draw a write. Return the number of lines of text below it."""
         x = self.x(write.at)
         self.symbols.add(write.kind)
         self.front.append(_shape(write.kind, write.worker, x, y))
-        text_lines = [line for change in write.changes for line in wrap(change, self.column, 13)]
-        self.lines([(line, "code") for line in text_lines], x, y + 21)
+        # The text may extend into the neighbouring columns, up to halfway to the next write.
+        gaps = [abs(self.x(other.at) - x) for other in lane if other.at != write.at]
+        room = min(WRITE_LABEL_MAX, 2 * (x - LABEL_WIDTH), 2 * (self.width - x), *gaps)
+        changes = ", ".join(write.changes).replace(f"{CREATED}, ", f"{CREATED} ")
+        text_lines = wrap_phrases([(changes, "code small")], int(room), 6)
+        self.lines(text_lines, x, y + 21 + padding)
         if write.fencing_token:
             self.draw_text(write.fencing_token, x - 10, y - 6, "number end")
         return len(text_lines)

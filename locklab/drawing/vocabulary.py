@@ -10,11 +10,18 @@ from __future__ import annotations
 LABEL_WIDTH = 80  # width of the lane labels on the left
 MARGIN = 10
 WIDTH_MIN, DEFAULT_WIDTH = 440, 600
-COLUMN_MIN, COLUMN_MAX = 85, 150  # width of one step
-LINE_HEIGHT = 15
+COLUMN_MIN, COLUMN_MAX = 85, 150  # width of one step, if all steps are equally wide
+#: A timeline fits each column to its text. It keeps words of up to WORD_MAX characters whole, and
+#: if there is room, it keeps phrases of up to PHRASE_MAX characters on one line, unless they are
+#: in small print.
+WORD_MAX, PHRASE_MAX = 12, 24
+COLUMN_NARROWEST, COLUMN_GAP, COLUMN_PADDING = 44, 7, 36
+LINE_HEIGHT = 14
 SCALE_MAX = 1.35  # narrow pictures are enlarged by up to this factor
-PAGE_WIDTH = 940  # ten steps per row; no picture is enlarged beyond this width
+#: The room for a cell's output in a 1440 x 900 window. No picture is enlarged beyond it.
+PAGE_WIDTH, PAGE_HEIGHT = 980, 640
 VALUE_LANES_MAX = 4
+WRITE_LABEL_MAX = 240  # width of the text below a write
 #: Width of a character in units of the font size: exact for monospace, ample for sans-serif.
 MONO_EM, SANS_EM = 0.602, 0.56
 
@@ -32,15 +39,23 @@ HATCHES = (
     "M0 4H8M4 0V8",
     "M1 1h2v2h-2zM5 5h2v2h-2z",
 )
-#: Colours of text (ink), secondary text (quiet), grid lines (hair) and background (ground). "card"
-#: is fixed, and "live" follows the theme of JupyterLab or the website.
+#: Colours of text (ink), secondary text (quiet), grid lines (hair), background (ground) and the
+#: damaging step. "card" is fixed, and "live" follows the theme of JupyterLab or the website.
 THEMES = {
-    "card": {"ink": "#1b1b1b", "quiet": "#595959", "hair": "#d4d4d4", "ground": "#ffffff"},
+    "card": {
+        "ink": "#1b1b1b",
+        "quiet": "#595959",
+        "hair": "#d4d4d4",
+        "ground": "#ffffff",
+        "damage": "#b3261e",
+    },
     "live": {
         "ink": "var(--jp-ui-font-color1, #1b1b1b)",
         "quiet": "var(--jp-ui-font-color2, #595959)",
         "hair": "var(--jp-border-color2, #d4d4d4)",
         "ground": "var(--jp-layout-color0, #ffffff)",
+        # Mixing in the text colour darkens the red on a light page and lightens it on a dark one.
+        "damage": "color-mix(in srgb, #e5352b 70%, var(--jp-ui-font-color1, #1b1b1b))",
     },
 }
 
@@ -57,8 +72,20 @@ SERVER_STEPS = {"f": "failover", "e": "eviction", "d": "Redis down", "u": "Redis
 ENDINGS = {"t": "expires", "f": "lost in a failover", "e": "evicted"}
 
 #: A command that needs more lines than this is abbreviated in its lane and listed below the lanes.
-COMMAND_LINES, SQL_LINES = 4, 2
+COMMAND_LINES = 12
 SQL_VERBS = ("SELECT", "INSERT", "UPDATE", "DELETE", "REPLACE", "WITH")
+#: The spaces at which an SQL statement starts a new line.
+CLAUSE_START = (
+    r" (?=(?:FROM|JOIN|SET|WHERE|AND|OR|VALUES|ORDER|GROUP|LIMIT|FOR|SKIP|ON|RETURNING) )"
+    r"|(?<=,) (?=\S+ = )"
+)
+#: Routine commands, as (pattern, suffix). Their label is the pattern's groups and the suffix, in
+#: small print. It leaves out the owner token, which the lock's bar shows.
+ROUTINE_COMMANDS = (
+    (r"(BEGIN|START TRANSACTION|COMMIT|ROLLBACK)(?: ISOLATION LEVEL ([A-Z ]+))?", ""),
+    (r"EVAL <([A-Za-z -]+)>.*", "script"),
+    (r"((?:\w+: )?SET \S+) \S+ (NX [EP]X \d+|[EP]X \d+ NX)", ""),
+)
 
 # -- legend ---------------------------------------------------------------------------------------
 
@@ -79,6 +106,7 @@ LEGEND = {
     "section": ("critical section", [(_bar, "h@"), (_bar + "m0 6h22", "thin w@")]),
     "overlap": ("overlap", [(_bar, "clash")]),
     "lease": ("lock held (value · TTL)", [(_bar, "tint w@"), (_bar, "thin w@")]),
+    "row lock": ("database lock held", [(_bar, "tint w@"), (_bar, "thin w@")]),
     TIMED: ("working or waiting", [(_bar, "thin wait w@")]),
     "time": ("time passes", [("m0-8v16", "time")]),
     "end": ("finished", [("m-8 0h12m0-6v12", "line w@")]),

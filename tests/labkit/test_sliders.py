@@ -72,6 +72,11 @@ def test_the_picture_is_labelled_described_and_within_its_viewbox(workers, work_
     assert all(0 <= float(node.get("x", 0)) <= right for node in root.iter())
 
 
+def test_a_stale_write_is_labelled_with_the_count_that_it_replaces():
+    svg = labkit.lease_picture(lease_run(ttl_ms=300, pause_ms=600, work_ms=200)).svg
+    assert ">B: 0 → 1<" in svg and ">A: 1 → 1<" in svg
+
+
 def test_time_is_to_scale():
     run = lease_run(ttl_ms=300, pause_ms=600, work_ms=200)
     nodes = ET.fromstring(labkit.lease_picture(run).svg).iter()

@@ -53,7 +53,6 @@ def test_a_long_table_name_is_not_wrapped():
 def test_a_violation_at_the_end_does_not_highlight_the_last_step():
     svg = timeline(run([SUBSCRIBE], check=lambda lab: "the total is wrong")).svg
     assert "Invariant violated" in svg and "move start said" not in svg
-    assert "worker A returned" in svg
 
 
 @pytest.mark.slow
@@ -72,3 +71,29 @@ def test_a_deduplicated_request_has_no_effect():
     case = named("retry-charges-again")
     trace = replay(case.fixed, "A? A", workers="A", setup=case.setup)
     assert [mark.kind for mark in Story(trace, "*lock*").marks["A"]] == ["write", "refused"]
+
+
+def test_sql_replies_are_worded():
+    select = "SELECT credit, version FROM accounts WHERE id = "
+    trace = run([SAME_VALUE, f"{SAME_VALUE} AND version = 9", f"{select}1", f"{select}9"])
+    replies = [mark.reply for mark in Story(trace, "*lock*").marks["A"]]
+    assert replies == ["1 row", "0 rows", "credit = 70, version = 0", "0 rows"]
+
+
+def test_a_redis_reply_of_1_says_what_happened():
+    acquire = 'redis.call("SET", "lock", "A", "EX", 10) return redis.call("INCR", "fence")'
+
+    def worker(me):
+        me.redis.eval(acquire, 0)
+        for call in ('"EXPIRE", "lock", 20', '"DEL", "lock"', '"DEL", "lock"'):
+            me.redis.eval(f"return redis.call({call})", 0)
+        me.redis.delete("fence")
+
+    marks = Story(replay(worker, "A A A A A", workers="A"), "*lock*").marks["A"]
+    assert [mark.reply for mark in marks] == [
+        "token 1",
+        "renewed",
+        "deleted",
+        "0 (no effect)",
+        "1 key",
+    ]

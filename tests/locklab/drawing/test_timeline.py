@@ -43,7 +43,7 @@ def test_the_svg_has_an_accessible_name_and_description(trace):
     title, description = root.get("aria-labelledby").split()
     assert root.get("role") == "img"
     assert named[title] == picture.alt == repr(picture)
-    assert trace.spoken.replace("\x01", "\\x01") == named[description]
+    assert named[description].startswith(trace.spoken.replace("\x01", "\\x01"))
 
 
 def test_every_step_shows_its_label_and_command(trace):
@@ -121,7 +121,7 @@ def test_a_row_shows_changes_and_rejected_writes():
     case = named("number-ignored")
     trace = replay(case.fixed, "A t B B A", setup=case.setup, partial=True)
     output = words(ET.fromstring(timeline(trace).svg))
-    assert {"value B", "fence 2", "rejected"} <= set(output)
+    assert {"value B, fence 2", "rejected"} <= set(output)
     assert "id = 1 AND fence < 1" in " ".join(output), "the condition is what the picture is about"
 
 
@@ -166,7 +166,7 @@ def test_fencing_tokens_are_shown_where_issued_and_accepted():
 
 def test_the_time_is_labeled_only_where_it_advances():
     output = words(drawn("expiry"))
-    assert output.count("0 ms") == 1 and output.count("101 ms") == 1
+    assert output.count("0 s") == 1 and output.count("101 ms") == 1
 
 
 def test_a_partial_trace_shows_the_pending_commands():
@@ -295,7 +295,7 @@ def test_a_pause_lasts_until_the_worker_runs_again():
     (pause,) = with_class(root, "stall")
     assert steps_under(pause, root) == [3, 4]
     assert [text.text for text in with_class(root, "step")] == list("12345")
-    assert len(with_class(drawn("expiry", width=360), "stall")) == 2, "it continues in row two"
+    assert len(with_class(drawn("expiry", width=300), "stall")) == 2, "it continues in row two"
 
 
 def test_a_blocked_worker_is_waiting_until_its_reply_arrives():
@@ -310,10 +310,33 @@ def test_a_blocked_worker_is_waiting_until_its_reply_arrives():
     assert "(resumes)" in words(root) and "paused" not in words(root)
 
 
-def test_long_sql_is_listed_once_on_a_single_line():
+def test_sql_is_shown_in_full_at_its_step_and_an_error_below_the_lanes():
     case = named("read-then-upgrade")
     trace = replay(case.buggy, case.counterexample, setup=case.setup, partial=True)
     texts = words(ET.fromstring(timeline(trace).svg))
-    assert texts.count("SELECT …") == 2
-    assert texts[texts.index("step 2, 5") + 1] == "SELECT balance FROM account WHERE id = 1"
+    assert " ".join(texts).count("SELECT balance FROM account WHERE id = 1 → balance = ") == 2
     assert any("SQLITE_BUSY" in text for text in texts)
+
+
+def test_a_command_that_is_too_long_for_its_column_is_listed_below_the_lanes():
+    trace = replay(lambda me: me.redis.rpush("jobs", *range(1000, 1100)), "A", workers="A")
+    texts = words(ET.fromstring(timeline(trace).svg))
+    assert "…" in texts and texts[texts.index("step 1") + 1].startswith("RPUSH jobs 1000")
+
+
+def test_routine_steps_are_brief_and_in_small_print():
+    small = " ".join(text.text for text in with_class(drawn("token"), "code", "small"))
+    assert "SET stock:42:lock NX PX 100" in small.replace(": ", ":")
+    assert "compare and delete script" in small
+
+
+def test_thirteen_steps_of_three_workers_fit_in_one_row_on_a_laptop():
+    def buy(me):
+        me.redis.set("lock:credit", "locked", nx=True, ex=10)
+        me.redis.set("credit", int(me.redis.get("credit") or 100) - 30)
+        me.redis.delete("lock:credit")
+
+    root = ET.fromstring(timeline(replay(buy, "A A A t B B A C C C C B B", workers="ABC")).svg)
+    assert int(root.get("width")) <= 1000 and int(root.get("height")) <= 700
+    assert words(root).count("step") == 1
+    assert {"10 s", "A: locked · 10 s"} <= set(words(root))
