@@ -6,20 +6,19 @@ invariant compares those notes with what really happened to the lock key.
 
 from __future__ import annotations
 
-import os
-import tempfile
 from collections.abc import Callable
-from importlib import resources
-from pathlib import Path
+from dataclasses import replace
+from functools import partial
 from typing import Any, NamedTuple
 
 from lockcourse.bugs.rules import no_worker_raises, reported_events
 from lockcourse.exercises.marking import Criterion, Mark, mark_fix
 from lockcourse.exercises.owner_tokens import review_tokens
-from locklab.command.php import has_php
+from lockcourse.exercises.php import REDIS, PhpAnswer, PhpSource, grade_php, is_php
+from lockcourse.exercises.php_worker import PHP_CODE
 from locklab.engine.invariants.builtin import Invariant
-from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.transitions import Transition
+from locklab.engine.redis.versions import REDIS_7
 from locklab.engine.replay import simulate
 from locklab.engine.runtime.handles import Lab, Me
 
@@ -29,24 +28,8 @@ Release = Callable[[Me, str, Any], object]
 # Both differ from the chapter's values, so that an answer has to use its arguments.
 KEY = "lock:order:42"
 TTL_MS = 2500
-
-PHP_DRIVER = """<?php
-require __DIR__ . '/answer.php';
-if (!function_exists('callRedis')) {
-    require __DIR__ . '/call_redis.php';
-}
-$redis = new Redis();
-$redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));
-[, $key, $ttlMs, $rounds] = $argv;
-for ($round = 0; $round < $rounds; $round++) {
-    $token = acquireLock($redis, $key, (int) $ttlMs);
-    echo "\\nlabkit: note ", $token === null ? 'busy' : 'acquired', "\\n";
-    if ($token !== null) {
-        $released = releaseLock($redis, $key, $token);
-        echo "\\nlabkit: note ", $released ? 'released' : 'lost', "\\n";
-    }
-}
-"""
+#: The commands that compare and delete without Lua, and the first server to have each.
+_NEWER_SERVERS = {"DELEX": "redis 8.4", "DELIFEQ": "valkey 9"}
 
 
 class _History(NamedTuple):
@@ -88,6 +71,11 @@ def _wrong_change(history: _History, transition: Transition) -> str | None:
 
 
 def _wrong_result(history: _History, worker: str, result: str) -> str | None:
+    if result == "no token":
+        return (
+            f"{worker}'s acquire returned False or an empty string. For a busy lock, return None "
+            "(null in PHP), because callers take anything else for a token"
+        )
     if result == "acquired" and worker not in history.created:
         return (
             f"{worker}'s acquire did not create {KEY}, the key that it was given, "
@@ -137,12 +125,17 @@ _SPECIFICATION_WHEN_HELD = Invariant(
 )
 
 
-def _held_by_b(lab: Lab) -> None:
+def _no_lock(server: str, lab: Lab) -> None:
+    lab.server = server
+
+
+def _held_by_b(server: str, lab: Lab) -> None:
     """Start with part of B's TTL used up, so that resetting the TTL is a visible change."""
+    lab.server = server
     lab.redis.set(KEY, "B-1", px=TTL_MS // 2)
 
 
-def _stored_tokens(worker: Any) -> list[bytes]:
+def _stored_tokens(worker: Any, setup: Callable[[Lab], None]) -> list[bytes]:
     """Run one worker alone, and return the distinct values that it stores in the lock."""
     tokens: list[Any] = []
 
@@ -151,13 +144,25 @@ def _stored_tokens(worker: Any) -> list[bytes]:
             tokens.append(entry.value)
         return state, None
 
-    simulate(worker, workers="A", check=Invariant("The tokens are recorded", collect))
+    simulate(worker, workers="A", setup=setup, check=Invariant("The tokens are recorded", collect))
     return [token if isinstance(token, bytes) else str(token).encode() for token in tokens]
 
 
 def _grade(driver: Callable[[int], Any]) -> Mark:
     """Grade the workers that `driver` builds from a number of acquire-and-release rounds."""
-    bounds = {"check": [_SPECIFICATION, no_worker_raises], "pauses": 0}
+    mark = _grade_on(REDIS_7, driver)
+    for command, server in _NEWER_SERVERS.items():
+        if not mark.solved and command in mark.sentence.upper():
+            mark = _grade_on(server, driver)
+            if mark.solved:
+                remark = f"{command} needs {server.capitalize()} or later."
+                return replace(mark, sentence=f"{mark.sentence}\n{remark}")
+    return mark
+
+
+def _grade_on(server: str, driver: Callable[[int], Any]) -> Mark:
+    setup = partial(_no_lock, server)
+    bounds = {"setup": setup, "check": [_SPECIFICATION, no_worker_raises], "pauses": 0}
     alone = Criterion("Your lock fails with a single worker.", {**bounds, "workers": "A"})
     mark = mark_fix(driver(2), [alone], "")
     if not mark.solved:
@@ -173,20 +178,25 @@ def _grade(driver: Callable[[int], Any]) -> Mark:
     held = Criterion(
         "Your lock fails when B already holds it.",
         {
-            "setup": _held_by_b,
+            "setup": partial(_held_by_b, server),
             "check": [_SPECIFICATION_WHEN_HELD, no_worker_raises],
             "workers": "A",
             "pauses": 1,  # B's lock may expire, so that A also gets to acquire it.
         },
     )
     late_arrival = mark_fix(driver(1), [held], praise)
-    return review_tokens(mark, _stored_tokens(driver(3))) if late_arrival.solved else late_arrival
+    if not late_arrival.solved:
+        return late_arrival
+    return review_tokens(mark, _stored_tokens(driver(3), setup))
 
 
 def _python_driver(acquire: Acquire, release: Release, rounds: int) -> Callable[[Me], None]:
     def use_lock(me: Me) -> None:
         for _ in range(rounds):
             token = acquire(me, KEY, TTL_MS)
+            if token is False or token == "":
+                me.note("no token")
+                return
             me.note("busy" if token is None else "acquired")
             if token is not None:
                 me.note("released" if release(me, KEY, token) else "lost")
@@ -194,35 +204,16 @@ def _python_driver(acquire: Acquire, release: Release, rounds: int) -> Callable[
     return use_lock
 
 
-def _grade_php(source: str) -> Mark:
-    if os.name != "posix":
-        return Mark(False, "On Windows, PHP answers need WSL. Answer in Python instead.")
-    if not has_php():
-        return Mark(
-            False,
-            "Your code was not run, because PHP with phpredis is not installed. Answer in Python, "
-            "or install it (on Debian or Ubuntu: sudo apt-get install php-cli php-redis).",
-        )
-    from locklab import process
-
-    with tempfile.TemporaryDirectory() as folder:
-        answer = "<?php " + source.lstrip().removeprefix("<?php")
-        Path(folder, "answer.php").write_text(answer, "utf-8")
-        call_redis = resources.files("lockcourse.checklist") / "code/includes/call_redis.php"
-        Path(folder, "call_redis.php").write_bytes(call_redis.read_bytes())
-        driver = Path(folder, "driver.php")
-        driver.write_text(PHP_DRIVER, "utf-8")
-        command = ["php", str(driver), KEY, str(TTL_MS)]
-        try:
-            return _grade(lambda rounds: process([*command, str(rounds)]))
-        except LabkitError as error:
-            return Mark(False, str(error))
+def _grade_php(answer: PhpAnswer) -> Mark:
+    return _grade(partial(answer.function("labkitUseLock", REDIS), KEY, TTL_MS))
 
 
-def lock(acquire: Acquire | str, release: Release | None = None) -> Mark:
-    """Grade two Python functions, or PHP source that defines `acquireLock` and `releaseLock`."""
-    if isinstance(acquire, str) and release is None:
-        return _grade_php(acquire)
+def lock(acquire: Acquire | PhpSource, release: Release | None = None) -> Mark:
+    """Grade two Python functions, or PHP that defines `acquireLock` and `releaseLock`."""
+    if is_php(acquire) and release is None:
+        return grade_php(acquire, _grade_php, [PHP_CODE / "use_lock.php"])
     if not callable(acquire) or not callable(release):
-        return Mark(False, "Pass two functions, as in lock(acquire, release), or one PHP string.")
+        return Mark(
+            False, "Pass two functions, as in lock(acquire, release), or the path of a .php file."
+        )
     return _grade(lambda rounds: _python_driver(acquire, release, rounds))

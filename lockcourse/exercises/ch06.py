@@ -6,12 +6,15 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from lockcourse.exercises.marking import Criterion, Mark, mark_fix
+from lockcourse.exercises.databases import Database
+from lockcourse.exercises.marking import LEFT_OPEN, Criterion, Mark
+from lockcourse.exercises.php import DB, REDIS, PhpSource, WorkerFactory, grade_function
+from lockcourse.exercises.php_worker import PHP_CODE
+from lockcourse.exercises.queue_jobs import database_for, mark_job, no_open_transaction
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.model.transitions import Transition
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import COMPARE_AND_DELETE
-from locklab.stores import sqlite
 
 STOCK = 5
 MIN_TTL_S, MAX_TTL_S = 1, 60
@@ -19,8 +22,8 @@ CHECKOUT, CHECKOUT_KEY = "S", "lock:stock:1"
 CHECKOUT_HOLD_S = 120
 
 
-def _products(lab: Lab) -> None:
-    lab.shared.db = sqlite(
+def _products(database: Database, lab: Lab) -> None:
+    lab.shared.db = database.declare(
         "CREATE TABLE products (id INT PRIMARY KEY, stock INT)",
         f"INSERT INTO products VALUES (1, {STOCK}), (2, {STOCK})",
     )
@@ -88,15 +91,22 @@ def _track_locks(rule: Invariant, owners: Any, step: Transition) -> tuple[Any, s
 _valid_locks = Invariant("A lock has a TTL, and only its owner releases it", _track_locks)
 
 
-def restock(job: Callable[[Me, int], str]) -> Mark:
-    """Grade a queue job that adds one item to a product's stock. An exception requeues the job."""
+def restock(job: Callable[[Me, int], str] | PhpSource, database: str | None = None) -> Mark:
+    """Grade a queue job that adds one item to a product's stock. An exception requeues the job.
 
-    def worker(me: Me) -> str | bool:
-        if me.name == CHECKOUT:
-            return _slow_checkout(me)
-        return job(me, _product_of(me.name))
+    In PHP, the job is `restock(PDO $db, Redis $redis, int $productId)`. It may call chapter 02's
+    `acquireLock()` and `releaseLock()` without defining them.
+    """
+    db = database_for(job, database)
+    helpers = [PHP_CODE / "lock.php"]
+    mark = grade_function(job, partial(_grade, db), "restock", DB, REDIS, helpers=helpers)
+    return db.with_hint(mark)
 
-    bounds = partial(dict[str, object], setup=_products, pauses=0, check=_stock_adds_up)
+
+def _grade(database: Database, job: WorkerFactory) -> Mark:
+    workers = {name: job(_product_of(name)) for name in "ABC"} | {CHECKOUT: _slow_checkout}
+    setup = partial(_products, database)
+    bounds = partial(dict[str, object], setup=setup, pauses=0, check=_stock_adds_up)
     uncontended = [_stock_adds_up, _finishes_at_once]
     criteria = [
         Criterion(
@@ -113,7 +123,8 @@ def restock(job: Callable[[Me, int], str]) -> Mark:
             bounds(workers="AC", check=uncontended),
         ),
         Criterion(
-            "The lock is unsafe. Use this chapter's acquire() and release().",
+            "The lock is unsafe. Use this chapter's acquire() and release(), "
+            "or acquireLock() and releaseLock() in PHP.",
             bounds(check=_valid_locks, pauses=1),
         ),
         Criterion("The stock is wrong when Redis is unavailable.", bounds(faults="d")),
@@ -129,9 +140,10 @@ def restock(job: Callable[[Me, int], str]) -> Mark:
             "A job must not be acknowledged if its update did not reach the database.",
             bounds(workers="A", faults="~"),
         ),
+        Criterion(LEFT_OPEN, bounds(check=no_open_transaction, faults="d")),
     ]
-    return mark_fix(
-        worker,
+    return mark_job(
+        workers,
         criteria,
         "Products do not block each other, and a busy or unavailable lock loses no job, "
         "as long as each job finishes within its lease.",

@@ -5,9 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from lockcourse.exercises.marking import Criterion, Mark, mark_fix
+from lockcourse.exercises.databases import Database
+from lockcourse.exercises.marking import LEFT_OPEN, Criterion, Mark
+from lockcourse.exercises.payment_api import PaymentApi
+from lockcourse.exercises.php import DB, PhpSource, Url, WorkerFactory, grade_function
+from lockcourse.exercises.queue_jobs import database_for, mark_job, no_open_transaction
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.stores import service, sqlite
+from locklab.stores import service
 
 #: A and B are concurrent deliveries of one job. R is its redelivery, and L is a rerun after the
 #: provider has forgotten the key. C is another refund for the same order.
@@ -17,16 +21,12 @@ START_DELAY_S = {"C": 1, "R": 3_600, "L": 3 * DAY_S}
 ORDER_ID = 42
 
 
-def _refunds(lab: Lab, retention_ms: int | None = None) -> None:
+def _refunds(database: Database, lab: Lab, retention_ms: int | None = None) -> None:
     lab.shared.provider = service(keys=True, lookup=True, keeps_ms=retention_ms)
-    lab.shared.db = sqlite(
+    lab.shared.db = database.declare(
         "CREATE TABLE refunds (id INT PRIMARY KEY, order_id INT, state TEXT)",
         f"INSERT INTO refunds VALUES (1, {ORDER_ID}, 'pending'), (2, {ORDER_ID}, 'pending')",
     )
-
-
-def _refunds_with_expiring_keys(lab: Lab) -> None:
-    _refunds(lab, retention_ms=1_000 * DAY_S)
 
 
 def _refunded_once(lab: Lab) -> str | None:
@@ -60,15 +60,23 @@ def _acknowledged_by(workers: str) -> Callable[[Lab], str | None]:
     return acknowledged
 
 
-def refund(job: Callable[[Me, int, int], str]) -> Mark:
-    """Grade a queue job that pays a refund. An exception or a crash requeues the job."""
+def refund(job: Callable[[Me, int, int], str] | PhpSource, database: str | None = None) -> Mark:
+    """Grade a queue job that pays a refund. An exception or a crash requeues the job.
 
-    def worker(me: Me) -> str:
-        if me.name in START_DELAY_S:
-            me.sleep(START_DELAY_S[me.name])
-        return job(me, ORDER_ID, REFUND_IDS[me.name])
+    In PHP, the job is `refund(PDO $db, string $providerUrl, int $orderId, int $refundId)`.
+    """
+    db = database_for(job, database)
+    provider = Url("provider", PaymentApi())
+    return db.with_hint(grade_function(job, partial(_grade, db), "refund", DB, provider))
 
-    bounds = partial(dict[str, object], setup=_refunds, pauses=0, check=_refunded_once)
+
+def _grade(database: Database, job: WorkerFactory) -> Mark:
+    workers = {
+        name: job(ORDER_ID, refund_id, delay_s=START_DELAY_S.get(name, 0))
+        for name, refund_id in REFUND_IDS.items()
+    }
+    setup = partial(_refunds, database)
+    bounds = partial(dict[str, object], setup=setup, pauses=0, check=_refunded_once)
     criteria = [
         Criterion(
             "A job that runs alone must pay the refund and record it.",
@@ -93,7 +101,7 @@ def refund(job: Callable[[Me, int, int], str]) -> Mark:
         Criterion(
             "A completed job is rerun three days later (worker L), when the provider has "
             "forgotten its key. Check the refund's state before sending.",
-            bounds(workers="AL", setup=_refunds_with_expiring_keys),
+            bounds(workers="AL", setup=partial(setup, retention_ms=1_000 * DAY_S)),
         ),
         Criterion(
             "If the provider keeps timing out, the job must be requeued.",
@@ -103,7 +111,8 @@ def refund(job: Callable[[Me, int, int], str]) -> Mark:
             "Concurrent deliveries of the same job must pay only once.",
             bounds(faults="?", pauses=1),
         ),
+        Criterion(LEFT_OPEN, bounds(workers="AR", faults="A~", check=no_open_transaction)),
     ]
-    return mark_fix(
-        worker, criteria, "Each refund is paid once, despite duplicate jobs, timeouts and crashes."
+    return mark_job(
+        workers, criteria, "Each refund is paid once, despite duplicate jobs, timeouts and crashes."
     )

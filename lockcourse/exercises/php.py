@@ -36,6 +36,7 @@ from lockcourse.exercises.php_feedback import AnswerFile, explained, missing_php
 from lockcourse.exercises.php_worker import PHP_CODE, PhpWorker, RunLog
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.runtime.handles import Me
+from locklab.stores.http_stub import HttpService
 
 Worker = Callable[[Me], Any]
 #: The path of a .php file, or PHP source.
@@ -53,10 +54,10 @@ REDIS, DB = Connection.REDIS, Connection.DB
 
 
 class Url(NamedTuple):
-    """An argument that stands for the URL of the `HttpService` in `lab.shared.<name>`."""
+    """An argument that stands for the URL at which `service` offers `lab.shared.<name>`."""
 
     name: str
-    service: Any
+    service: HttpService
 
 
 class WorkerFactory(Protocol):

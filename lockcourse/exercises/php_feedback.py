@@ -139,16 +139,17 @@ def _stack(failure: Failure | None, file: AnswerFile) -> list[str]:
 
 
 def _step_lines(trace: Trace, file: AnswerFile, log: RunLog) -> list[str]:
-    """Quote the innermost line of the answer behind each step. This needs PHP's pcntl."""
-    lines: dict[int, str] = {}
+    """Quote each step's innermost and outermost line of the answer. This needs PHP's pcntl."""
+    lines: dict[int, list[str]] = {}
     numbers = [step.number for step in trace.steps]
     for name in filter(log.workers.__contains__, trace.worker_names):
         with contextlib.suppress(LabkitError, OSError):  # the mark is valid without the lines
             for number, stack in capture(log.workers[name], name, trace, numbers):
                 own = [frame.line for frame in stack if frame.file == str(file.path)]
-                for line in file.listing(own[:1]):
-                    lines[number] = f"{number:>2}  {name}  {line}"
-    return [lines[number] for number in sorted(lines)]
+                if quoted := file.listing(dict.fromkeys(own[:1] + own[-1:])):
+                    callers = [f"         called from {line}" for line in quoted[1:]]
+                    lines[number] = [f"{number:>2}  {name}  {quoted[0]}", *callers]
+    return [line for number in sorted(lines) for line in lines[number]]
 
 
 def _trace_output(trace: Trace, log: RunLog) -> Iterator[tuple[str, list[str]]]:

@@ -18,6 +18,7 @@ from locklab.engine.runtime.handles import Me
 from locklab.programs.closing_output import ClosingOutput
 from locklab.programs.command_line import parse_command
 from locklab.programs.worker import ExternalWorker, emit_events, raise_if_failed
+from locklab.stores.http_stub import HttpService
 
 PHP_CODE = Path(__file__).with_name("php_code")
 #: The place in the driver or a helper from which PHP says that a function was called.
@@ -79,7 +80,7 @@ class PhpWorker(ExternalWorker):
         *,
         delay_s: float,
         database: str,
-        http: Mapping[str, Any],
+        http: Mapping[str, HttpService],
     ) -> None:
         super().__init__(
             parse_command(["php", str(PHP_CODE / "driver.php")]),

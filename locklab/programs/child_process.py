@@ -36,7 +36,7 @@ from locklab.programs.markers import MARKER_PREFIX, may_be_event
 from locklab.programs.php import php_sessions
 from locklab.programs.proxies.database_env import database_environment
 from locklab.programs.proxies.http_proxy import stub_environment
-from locklab.stores.http_stub import HttpStub
+from locklab.stores.http_stub import HttpService
 
 _TAIL_LINES, _SUMMARY_LINES = 8, 3
 _LINES_PER_STEP = 40  # enough for a var_dump
@@ -118,7 +118,7 @@ class ChildProcess:
         policy: Policy,
         limiter: OutputLimiter,
         randomness: RandomSource | None = None,
-        http: Mapping[str, HttpStub] | None = None,
+        http: Mapping[str, HttpService] | None = None,
     ) -> None:
         self.command = shlex.join(command)
         self.policy, self.randomness, self.files = policy, randomness, Run(name)

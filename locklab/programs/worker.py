@@ -44,7 +44,7 @@ from locklab.programs.php.php_settings import Opcache
 from locklab.programs.proxies.http_proxy import TimedOutInPause
 from locklab.programs.proxies.parallel_reads import ParallelReads
 from locklab.programs.reply_tree import Node, ReplyTree
-from locklab.stores.http_stub import HttpStub
+from locklab.stores.http_stub import HttpService
 
 if TYPE_CHECKING:
     from locklab.stores.mysql.metadata import MetadataConnection as MySQL
@@ -82,7 +82,7 @@ class ExternalWorker(ExternalProgram):
         allowed: Sequence[Endpoint] = (),
         seed: int | None = 0,
         ignored_files: Sequence[str] = (),
-        http: Mapping[str, HttpStub] | None = None,
+        http: Mapping[str, HttpService] | None = None,
     ) -> None:
         self.__name__ = f"process({list(command)})"
         self._command = command
@@ -350,7 +350,7 @@ def process(
     allow_connect: Sequence[str] = (),
     seed: int | None = 0,
     ignore_files: Sequence[str] = (),
-    http: Mapping[str, HttpStub] | None = None,
+    http: Mapping[str, HttpService] | None = None,
     **environment: str,
 ) -> ExternalWorker:
     """Create a worker from a program in any language that uses its own Redis client.

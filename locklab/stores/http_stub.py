@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import NamedTuple
+from typing import NamedTuple, Protocol
 
-from locklab.engine.model.commands import Command, SendCommand
+from locklab.engine.model.commands import Command, Lost, SendCommand
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.events import Event
 from locklab.engine.model.resp import ErrorReply
@@ -20,6 +20,7 @@ from locklab.stores.external_service import Request, ServiceState, ServiceStore,
 
 VERB = "HTTP"
 OK, KEY_REUSED = b"+200 OK\r\n", b"+422 idempotency key reused\r\n"
+_KEY_REUSED_BODY = b'{"error": {"message": "The idempotency key belongs to a different request."}}'
 _SAFE_METHODS = {b"GET", b"HEAD", b"OPTIONS", b"TRACE"}
 _DISPLAYED_LENGTH = 160
 _ID_SEGMENT = re.compile(r"[^/]*\d[^/]*")
@@ -62,6 +63,29 @@ class HttpRequest(NamedTuple):
         )
 
 
+class HttpResponse(NamedTuple):
+    status: int
+    reason: str
+    body: bytes
+    content_type: str = "application/json"
+
+
+KEY_REUSED_RESPONSE = HttpResponse(422, "idempotency key reused", _KEY_REUSED_BODY)
+
+
+class HttpService(Protocol):
+    """What answers a program's HTTP requests."""
+
+    def exchange(
+        self, request: HttpRequest, ask: SendCommand, receiver: str, session: str
+    ) -> HttpResponse:
+        """Perform the request as a step on the resource `lab.shared.<receiver>`.
+
+        Raises:
+            ConnectionError: if the schedule loses the request or its reply.
+        """
+
+
 def _printable(data: bytes) -> str:
     text = data.decode("utf-8", "backslashreplace")
     return "".join(char if char.isprintable() else repr(char)[1:-1] for char in text)
@@ -87,6 +111,16 @@ class HttpStub:
 
     def handle(self, ask: SendCommand, new_session: Callable[[], str], name: str) -> None:
         raise LabkitError(f"{name} serves external programs. In a Python worker, use service().")
+
+    def exchange(
+        self, request: HttpRequest, ask: SendCommand, receiver: str, session: str
+    ) -> HttpResponse:
+        reply = ask(request.command(receiver, session))
+        if isinstance(reply, Lost):
+            raise ConnectionError
+        if reply != OK:
+            return KEY_REUSED_RESPONSE
+        return HttpResponse(200, "OK", self.body, self.content_type)
 
 
 class _HiddenState(ServiceState):

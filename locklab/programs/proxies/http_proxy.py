@@ -11,13 +11,12 @@ from email.message import Message
 
 import h11
 
-from locklab.engine.model.commands import Lost, SendCommand
+from locklab.engine.model.commands import SendCommand
 from locklab.engine.model.errors import NotModelled
-from locklab.stores.http_stub import OK, HttpRequest, HttpStub
+from locklab.stores.http_stub import HttpRequest, HttpService
 
 _HOST = "127.0.0.1"
 _KEY_HEADERS = b"idempotency-key", b"x-idempotency-key"
-_KEY_REUSED_BODY = b'{"error": {"message": "The idempotency key belongs to a different request."}}'
 
 
 def stub_environment(ports: Mapping[str, int], inherited: Mapping[str, str]) -> dict[str, str]:
@@ -39,7 +38,7 @@ class HttpProxy:
     closed = False
     _head: h11.Request
 
-    def __init__(self, ask: SendCommand, session: str, receiver: str, stub: HttpStub) -> None:
+    def __init__(self, ask: SendCommand, session: str, receiver: str, stub: HttpService) -> None:
         self._ask, self.session, self._receiver, self._stub = ask, session, receiver, stub
         self._connection = h11.Connection(h11.SERVER)
         self._body = bytearray()
@@ -91,18 +90,14 @@ class HttpProxy:
         return HttpRequest(self._head.method, self._head.target, key, body)
 
     def _exchange(self) -> bytes:
-        reply = self._ask(self._request().command(self._receiver, self.session))
-        if isinstance(reply, Lost):
-            raise ConnectionError
+        status, reason, body, content_type = self._stub.exchange(
+            self._request(), self._ask, self._receiver, self.session
+        )
         self.closed = True
-        body, content_type = self._stub.body, self._stub.content_type
-        if reply != OK:
-            body, content_type = _KEY_REUSED_BODY, "application/json"
-        status, reason = reply[1:].rstrip().split(b" ", 1)
         headers = [
             ("Content-Type", content_type),
             ("Content-Length", str(len(body))),
             ("Connection", "close"),
         ]
-        head = h11.Response(status_code=int(status), reason=reason, headers=headers)
+        head = h11.Response(status_code=status, reason=reason, headers=headers)
         return self._connection.send(head) + (b"" if self._head.method == b"HEAD" else body)

@@ -62,6 +62,7 @@ def test_safe_answer_passes(answer):
         (acquire_with(nx=False), "only if it does not exist"),
         (acquire_then_reset_ttl, "changed B's lock"),
         (acquire_with(ignore_reply=True), "must return None"),
+        (lambda *args: acquire_with()(*args) or False, "For a busy lock, return None"),
         (acquire_with(lambda me: me.name), "same token"),
         (acquire_with(lambda me: str(me.now())), "same token"),
         (acquire_with(lambda me: str(time.time_ns())), "same token"),
@@ -120,11 +121,22 @@ def test_wrong_php_is_explained(old, new, feedback):
     assert feedback in mark.sentence
 
 
-def test_missing_php_suggests_python(monkeypatch):
-    monkeypatch.setattr(ch02, "has_php", lambda: False)
-    mark = ch02.lock("<?php")
+@pytest.mark.parametrize(
+    ("command", "server"), [(["DELEX", "IFEQ"], "Redis 8.4"), (["DELIFEQ"], "Valkey 9")]
+)
+def test_a_newer_servers_release_passes_and_names_the_server(command, server):
+    def release(me, key, token):
+        return me.redis.execute_command(command[0], key, *command[1:], token) == 1
+
+    mark = ch02.lock(acquire_with(), release)
+    assert mark.solved, mark
+    assert f"needs {server} or later" in mark.sentence
+
+
+def test_delex_without_a_condition_is_a_plain_delete():
+    mark = ch02.lock(acquire_with(), lambda me, key, _: me.redis.execute_command("DELEX", key))
     assert not mark.solved
-    assert "Answer in Python" in mark.sentence
+    assert "deleted B's lock" in mark.sentence
 
 
 @pytest.mark.parametrize(

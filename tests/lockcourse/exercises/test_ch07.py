@@ -63,3 +63,19 @@ def test_mistakes_are_explained(job, feedback):
     mark = ch07.refund(job)
     assert not mark.solved
     assert feedback in mark.sentence
+
+
+@pytest.mark.slow
+def test_a_row_lock_works_on_a_chosen_database_but_must_be_released():
+    def job(me, order, refund, *, commit_after=("ack", "requeue")):
+        me.shared.db.execute("BEGIN")
+        me.shared.db.execute("SELECT id FROM refunds WHERE id = ? FOR UPDATE", refund)
+        result = answer()(me, order, refund)
+        if result in commit_after:
+            me.shared.db.execute("COMMIT")
+        return result
+
+    mark = ch07.refund(job, database="postgresql")
+    assert mark.solved, mark
+    mark = ch07.refund(lambda *args: job(*args, commit_after=["ack"]), database="postgresql")
+    assert "leaves its transaction open" in mark.sentence

@@ -1,0 +1,146 @@
+"""The PHP starters and solutions of chapters 02, 06 and 07, and variations on them."""
+
+from pathlib import Path
+
+import pytest
+
+from lockcourse.exercises import ch02, ch06, ch07
+
+pytestmark = pytest.mark.needs("php")
+
+STARTERS = Path(__file__).parents[3] / "notebooks" / "php"
+GRADERS = {"02-lock": ch02.lock, "06-restock": ch06.restock, "07-refund": ch07.refund}
+MYSQL = pytest.param("mysql", marks=pytest.mark.needs("mysql"))
+MARIADB = pytest.param("mariadb", marks=pytest.mark.needs("mariadb"))
+
+
+def variation(exercise, *replacements):
+    """Return the solution in a namespace, after replacing each old text with its new one."""
+    source = (STARTERS / "solutions" / f"{exercise}.php").read_text()
+    for old, new in replacements:
+        assert old in source
+        source = source.replace(old, new, 1)
+    return source.replace("<?php", "<?php declare(strict_types=1); namespace App;")
+
+
+def assert_graded(mark, feedback):
+    """An empty `feedback` means that the answer is correct."""
+    assert mark.solved == (not feedback), mark
+    assert feedback in mark.sentence
+
+
+@pytest.mark.parametrize(
+    ("exercise", "feedback"),
+    [("02-lock", "no TTL"), ("06-restock", "lock is busy"), ("07-refund", "customer got 0")],
+)
+def test_the_starter_fails(exercise, feedback):
+    assert_graded(GRADERS[exercise](STARTERS / f"{exercise}.php"), feedback)
+
+
+@pytest.mark.parametrize("exercise", GRADERS)
+def test_the_solution_passes(exercise):
+    assert_graded(GRADERS[exercise](variation(exercise)), "")
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize("database", [MYSQL, MARIADB])
+@pytest.mark.parametrize("exercise", ["06-restock", "07-refund"])
+def test_the_solution_passes_on_the_other_databases(exercise, database):
+    assert_graded(GRADERS[exercise](variation(exercise), database=database), "")
+
+
+EVAL = "$redis->eval($script, [$key, $redis->_pack($token)], 1)"
+WATCH = """$redis->watch($key) && $redis->get($key) === $token
+    ? ($redis->multi()->del($key)->exec()[0] ?? 0) : 0"""
+LOCKS = {
+    "DELEX": ("", (EVAL, "$redis->rawCommand('DELEX', $key, 'IFEQ', $token)")),
+    "DELIFEQ": ("", (EVAL, "$redis->rawCommand('delifeq', $key, $token)")),
+    "WATCH": ("", (EVAL, WATCH)),
+    "binary token": ("", ("bin2hex(random_bytes(16))", "random_bytes(16)")),
+    "false when busy": ("return None (null in PHP)", ("$token : null", "$token : false"),
+                        ("?string", "string|false")),
+    "seconds": ("2,500,000 ms", ("'px'", "'ex'")),
+    "GET, then DEL": ("atomic", (EVAL, "$redis->get($key) === $token ? $redis->del($key) : 0")),
+    "no key count": ("left its own lock", ("_pack($token)], 1)", "_pack($token)])"),
+                     ("callRedis($redis, $release)", "$release()")),
+    "token kept for the process": ("same token", ("$token = bin", "static $token; $token ??= bin")),
+}  # fmt: skip
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize("name", LOCKS)
+def test_a_lock_is_graded(name):
+    feedback, *replacements = LOCKS[name]
+    assert_graded(ch02.lock(variation("02-lock", *replacements)), feedback)
+
+
+ACQUIRE = "$token = acquireLock($redis, $key, 10_000);"
+RETRY = """for ($i = 0; !($token = acquireLock($redis, $key, 10_000)) && $i < 2; $i++) {
+    usleep(random_int(50_000, 100_000));
+}"""
+READ_STOCK = "$select = $db->prepare('SELECT stock"
+RESTOCKS = {
+    "retries with jitter": ("", (ACQUIRE, RETRY)),
+    "lets Redis errors escape": ("", ("return 'requeue'; // Unavailable", "throw $e; //")),
+    "row lock as well": ("", (READ_STOCK, f"$db->beginTransaction(); {READ_STOCK}"),
+                         ("id = ?');", "id = ? FOR UPDATE');"),
+                         ("return 'ack';", "$db->commit(); return 'ack';")),
+    "retries forever": ("waits too long", (ACQUIRE, RETRY.replace(" && $i < 2", ""))),
+    "own key": ("slow checkout", ("lock:stock:", "lock:restock:")),
+    "key in single quotes": ("must not block", ('"lock:stock:$productId"', "'lock:$productId'")),
+    "fails open": ("Redis is unavailable", ("return 'requeue'; // Unav", "$token = 'none'; //")),
+    "TTL in seconds": ("needs a TTL", ("10_000", "10")),
+    "plain DEL": ("deleted a lock", ("releaseLock($redis, $key, $token)", "$redis->del($key)")),
+    "commits after the release": ("wrong stock",
+                                  (READ_STOCK, f"$db->beginTransaction(); {READ_STOCK}"),
+                                  ("return 'ack';", ""),
+                                  ("    }\n}\n", "    }\n$db->commit(); return 'ack'; }")),
+    "requeues in a transaction": ("transaction open", ("$key =", "$db->beginTransaction(); $key ="),
+                                  ("return 'ack';", "$db->commit(); return 'ack';")),
+    "hides database errors": ("did not reach the database",
+                              ("} finally {", "} catch (\\PDOException) { return 'ack'; } finally {")),
+}  # fmt: skip
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize("database", ["postgresql", MYSQL])
+@pytest.mark.parametrize("name", RESTOCKS)
+def test_a_restock_is_graded(name, database):
+    feedback, *replacements = RESTOCKS[name]
+    assert_graded(ch06.restock(variation("06-restock", *replacements), database), feedback)
+
+
+KEY, REQUEUE = '"refund-$refundId"', "return 'requeue';"
+IS_DONE = "$select->fetchColumn() === 'done'"
+ROW_LOCK = [
+    ("$select =", "$db->beginTransaction(); $select ="),
+    ("id = ?');", "id = ? FOR UPDATE');"),
+    ("return 'ack'; //", "$db->commit(); return 'ack'; //"),
+    ("return 'ack';\n}", "$db->commit(); return 'ack';\n}"),
+]
+ROLL_BACK = (REQUEUE, f"$db->rollBack(); {REQUEUE}")
+REFUNDS = {
+    "row lock and key": ("", *ROW_LOCK, ROLL_BACK),
+    "lookup instead of state": ("", (IS_DONE, "false"),
+                                ("sendRefund(", f"refundExists($providerUrl, {KEY}) || sendRefund(")),
+    "hashed key, form body": ("", (KEY, 'hash("sha256", "$orderId/$refundId")'),
+                              ("json_encode(", "http_build_query(")),
+    "row lock without a key": ("received 20", *ROW_LOCK, ROLL_BACK, (KEY, "null")),
+    "requeues in a transaction": ("transaction open", *ROW_LOCK),
+    "random key": ("received 20", (KEY, "bin2hex(random_bytes(16))")),
+    "key with the time": ("received 20", (KEY, f"{KEY} . time()")),
+    "key with the date": ("received 20", (KEY, f"{KEY} . date('Y-m-d')")),
+    "key of the order": ("different refunds", (KEY, '"refund-$orderId"')),
+    "key in single quotes": ("different refunds", (KEY, "'refund-$refundId'")),
+    "ignores a timeout": ("got 0", (REQUEUE, "")),
+    "never checks the state": ("three days later", (IS_DONE, "false")),
+    "wrong endpoint": ("only has POST /refunds", ('/refunds"', '/refund"')),
+}  # fmt: skip
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize("database", ["postgresql", MYSQL])
+@pytest.mark.parametrize("name", REFUNDS)
+def test_a_refund_is_graded(name, database):
+    feedback, *replacements = REFUNDS[name]
+    assert_graded(ch07.refund(variation("07-refund", *replacements), database), feedback)
