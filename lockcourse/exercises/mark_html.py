@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import re
 
 from locklab.drawing.svg import escape
 from locklab.drawing.timeline import timeline
@@ -23,7 +24,8 @@ def picture(trace: Trace) -> str:
     """Return the timeline as an image, because GitHub and Jupyter strip inline SVG from HTML."""
     drawn = timeline(trace)
     data = base64.b64encode(drawn.svg.encode()).decode()
+    width = re.findall(r'viewBox="0 0 (\d+)', drawn.svg)[0]  # a short trace is otherwise enlarged
     return (
         f'<div style="margin-top:.6em"><img src="data:image/svg+xml;base64,{data}" '
-        f'alt="{escape(drawn.alt)}" style="max-width:100%"></div>'
+        f'alt="{escape(drawn.alt)}" width="{width}" style="max-width:100%"></div>'
     )

@@ -12,6 +12,7 @@ in a Markdown cell:
 The answer begins right after the question. To begin it later, put `<!-- answer -->` there.
 """
 
+import html
 import json
 import re
 from collections.abc import Iterator
@@ -22,9 +23,9 @@ Cell = dict[str, Any]
 START, END = "<!-- answer -->", "<!-- end of answer -->"
 _QUESTION = re.compile(r"\b(?:predict|be_the_scheduler)\(")
 #: `labkit.answer_magic` folds the output. JupyterLab shows this line in place of the hidden code.
-_MAGIC = "%%answer Run this cell when you have tried it yourself. Click to see its code.\n"
-#: The metadata of an output that was handed out with the notebook, so is not the reader's work.
-_PREVIEW = {"locklab": "preview"}
+_MAGIC = "%%answer Run this cell: its result stays folded. Click here to see its code.\n"
+#: Ends a question that was handed out with the notebook, and so is not the reader's work.
+_PREVIEW_END = "Run the cell to answer.\n"
 
 
 class Passage(NamedTuple):
@@ -50,7 +51,7 @@ def readers_edition(notebook: str) -> str:
 
 def is_preview(output: dict[str, Any]) -> bool:
     """Whether an output is a question that `readers_edition` put there."""
-    return output.get("metadata") == _PREVIEW
+    return "".join(output.get("text", "")).endswith(_PREVIEW_END)
 
 
 def answers(cells: list[Cell]) -> Iterator[list[Passage]]:
@@ -88,16 +89,14 @@ def _fold(cell: Cell, passage: Passage) -> None:
 
 
 def _previews(cell: Cell) -> Iterator[dict[str, Any]]:
-    """Yield the stored form of a prediction, which running the cell replaces with the widget."""
+    """Yield a prediction's question and choices, which running the cell replaces with the widget.
+
+    They are plain text, because a single HTML output that the reader has not produced makes Jupyter
+    distrust the whole notebook, and hide its timelines when it is opened again.
+    """
     for output in cell.get("outputs", []):
         data = output.get("data", {})
         if "".join(data.get("text/plain", "")).startswith("prediction: "):
-            question = "".join(data["text/html"]).partition("<details>")[0]
-            yield {
-                "output_type": "display_data",
-                "metadata": _PREVIEW,
-                "data": {
-                    "text/plain": data["text/plain"],
-                    "text/html": f"{question}<p><i>Run the cell to answer.</i></p>",
-                },
-            }
+            markup = "".join(data["text/html"]).partition("<details>")[0]
+            question = html.unescape(re.sub("<[^>]*>", "", markup.replace("<li>", "\n  - ")))
+            yield {"output_type": "stream", "name": "stdout", "text": f"{question}\n{_PREVIEW_END}"}

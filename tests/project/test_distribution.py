@@ -252,6 +252,9 @@ def test_the_workbook_installs_from_git_and_opens_in_the_current_folder(tmp_path
     assert f"http://127.0.0.1:{port}/lab" in output, output
     copied = {path.name for path in (reader.folder / "my-notebooks").rglob("*.ipynb")}
     assert copied == {path.name for path in (ROOT / "notebooks").glob("*.ipynb")}
+    for starter in (ROOT / "notebooks").glob("php/**/*.php"):
+        copy = reader.folder / "my-notebooks" / starter.relative_to(ROOT / "notebooks")
+        assert copy.read_bytes() == starter.read_bytes()
     for notebook, target in links(reader.folder / "my-notebooks"):
         assert (notebook.parent / target).exists()
     assert reader.run("check").stdout.splitlines()[-1] == "Ready. To begin: locklab"

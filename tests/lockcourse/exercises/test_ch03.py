@@ -50,3 +50,20 @@ def test_mistakes_are_explained(answer, feedback):
     mark = renew_between_stages(answer)
     assert not mark.solved
     assert feedback in mark.sentence
+
+
+@pytest.mark.parametrize("ttls", [(75, 10), (60, 12)])
+def test_the_chapters_rule_of_thumb_gets_an_explanation(ttls):
+    mark = renew_between_stages(report(*ttls))
+    assert not mark.solved
+    assert "three times the work" in mark.sentence
+
+
+def test_a_thin_margin_passes_with_a_warning():
+    mark = renew_between_stages(report(25.001, 10))
+    assert mark.solved and "only 0.001 seconds to spare in render()" in mark.sentence
+    assert "to spare" not in renew_between_stages(report(60, 10)).sentence
+
+
+def test_an_exception_shows_its_line():
+    assert "job.renew()" in renew_between_stages(lambda job: job.renew()).source

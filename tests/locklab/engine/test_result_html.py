@@ -40,7 +40,8 @@ def test_a_failing_mark_carries_the_folded_counterexample():
     mark = mark_fix(unchecked_release, [criterion], "Correct.")
     assert str(mark.trace.schedule) == "A t B A"
     assert '"A t B A" (t = time passes)' in mark.sentence
-    assert visible_text(mark) == f"✗ Not solved yet: {mark.sentence}\n{mark.trace.steps_text}"
+    text = visible_text(mark)
+    assert text == f"✗ Not solved yet: {mark.sentence}{mark.source}\n{mark.trace.steps_text}"
     assert " ".join(repr(mark).split()).count(mark.trace.broken) == 1
     assert "<details>" in mark._repr_html_()
 

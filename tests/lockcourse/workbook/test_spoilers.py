@@ -1,0 +1,97 @@
+"""A reader's copy shows the questions and folds the answers, and still counts as untouched."""
+
+import json
+
+import nbformat
+import pytest
+from nbformat.sign import MemorySignatureStore, NotebookNotary
+from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook, new_output
+
+from labkit import predict
+from lockcourse.workbook import copies
+from lockcourse.workbook.spoilers import END, START, readers_edition
+from tests.lockcourse.workbook.test_copies import NAME, Project
+
+FOLD = "<details><summary>Show the explanation</summary>\n\n{}\n\n</details>"
+
+
+def chapter(*prose: str) -> str:
+    """A prediction, the code that answers it, and Markdown cells."""
+    stored = predict("What is left?", [40, 70], answer=70)._repr_mimebundle_()
+    data = {mime: stored[mime] for mime in ("text/plain", "text/html")}
+    cells = [
+        new_code_cell('predict("03-pause")', outputs=[new_output("execute_result", data)]),
+        new_code_cell("replay(buy)", outputs=[new_output("stream", text="70")]),
+        *map(new_markdown_cell, prose),
+    ]
+    return nbformat.writes(new_notebook(cells=cells))
+
+
+def edition(*prose: str) -> list:
+    notebook = nbformat.reads(readers_edition(chapter(*prose)), as_version=4)
+    nbformat.validate(notebook)
+    return notebook.cells
+
+
+def test_the_question_and_its_choices_are_visible_but_not_the_answer():
+    (preview,) = edition(END)[0].outputs
+    assert preview.text == "Predict. What is left?\n\n  - 40\n  - 70\n\nRun the cell to answer.\n"
+
+
+def test_a_question_that_was_not_run_does_not_make_jupyter_distrust_the_notebook():
+    notary = NotebookNotary(store_factory=MemorySignatureStore, secret=b"test")
+    assert notary.check_cells(new_notebook(cells=edition(END)))
+
+
+def test_the_code_and_prose_up_to_the_marker_are_folded():
+    _, code, first, last = edition("It is 70.", f"A lost update.\n\n{END}\n\n## Next")
+    assert code.source.startswith("%%answer ") and code.source.endswith("\nreplay(buy)")
+    assert code.metadata.jupyter.source_hidden and not code.outputs
+    assert first.source == FOLD.format("It is 70.")
+    assert last.source == FOLD.format("A lost update.") + f"\n\n{END}\n\n## Next"
+
+
+def test_an_answer_can_begin_later_and_a_cell_can_hold_several():
+    _, code, prose = edition(f"Try it.\n{START}\nOne\n{END}\nAgain.\n{START}\nTwo\n{END}")
+    assert code.source == "replay(buy)"
+    assert FOLD.format("One") in prose.source and FOLD.format("Two") in prose.source
+    assert prose.source.startswith("Try it.") and f"{END}\nAgain." in prose.source
+
+
+def test_nothing_is_folded_without_a_marker():
+    assert [cell.source for cell in edition("It is 70.")[1:]] == ["replay(buy)", "It is 70."]
+
+
+@pytest.fixture
+def project(tmp_path) -> Project:
+    project = Project(tmp_path)
+    project.original.write_text(chapter(f"It is 70.\n{END}"))
+    project.update()
+    return project
+
+
+def test_a_copy_that_was_only_read_and_saved_is_updated_without_a_backup(project):
+    notebook = nbformat.read(project.mine, as_version=4)
+    notebook.cells[1].metadata.clear()  # the reader revealed the code
+    nbformat.write(notebook, project.mine)
+    assert project.update() == [] and copies.most_recently_used(project.copies) is None
+    project.original.write_text(chapter(f"It is still 70.\n{END}"))
+    assert project.update() == [f"{NAME} was updated to the latest version."]
+    assert project.aside() == {}
+
+
+def test_a_copy_in_which_the_question_was_run_is_backed_up(project):
+    notebook = nbformat.read(project.mine, as_version=4)
+    notebook.cells[0].outputs = [new_output("execute_result", {"text/plain": "prediction: ..."})]
+    nbformat.write(notebook, project.mine)
+    ran = project.mine.read_text()
+    project.reset()
+    assert list(project.aside().values()) == [ran]
+
+
+def test_an_unedited_copy_from_an_earlier_release_gets_the_folds(project):
+    old = copies.strip_outputs(project.original.read_text())
+    project.mine.write_text(old)
+    (project.copies / copies.RECORD).write_text(json.dumps({NAME: copies.fingerprint(old)}))
+    project.update()
+    assert "%%answer" in project.mine.read_text() and project.aside() == {}
