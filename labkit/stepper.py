@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import random
+import re
 import time
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -182,6 +183,7 @@ class _View:
         elif not option.enabled:
             label = label.replace(f": {option.move} ", " ", 1)  # "A: A sleeps" -> "A sleeps"
             label = label.replace("has already finished", "finished")  # to fit on the button
+            label = re.sub(" is blocked on .*", " is blocked", label)
         key = self._keys.of(option.move) if self._present else ""
         if key and option.move.is_fault and option.enabled:
             label = label.partition(": ")[2]  # its column already identifies the worker
@@ -283,6 +285,8 @@ class _View:
         for lane, buttons in buttons_by_lane.items():
             if lane not in self._columns:
                 self._columns[lane] = widgets.Box().add_class("ll-lane")
+                if not lane:
+                    self._columns[lane].add_class("ll-clock")
             column = self._columns[lane]
             if list(column.children) != buttons:
                 column.children = buttons

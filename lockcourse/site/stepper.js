@@ -271,7 +271,7 @@ class Page {
       ["Error:", problem],
       [goal ? "Goal reached:" : "Invariant violated:", walk.score],
       last ? [`Step ${walk.history.length}:`, last[5]] : ["Start:", "Choose which worker runs first."],
-      goal ? ["Goal not reached:", ended && "The run has ended with no damage. Undo or restart, and try another schedule."]
+      goal ? ["Goal not reached:", ended && "No steps are left. Undo or restart, and try another schedule."]
         : ["Finished:", ended && "No steps are left. This schedule does not violate the invariant."],
     ]);
     const rows = walk.steps.map(([move, at, command, reply, notes], index) => [index + 1, move, at, command, reply, notes]);

@@ -173,7 +173,12 @@ def buy(me):
     return True
 """
 DOZEN = '"A A t B B B B t C C A A", workers="ABC", faults="?~!"'
-LAYOUTS = {"two": '"A A t B"', "three": DOZEN, "presenter": f"{DOZEN}, present=True"}
+LAYOUTS = {
+    "two": '"A A t B"',
+    "three": DOZEN,
+    "presenter": f"{DOZEN}, present=True",
+    "challenge": '"A A t B", goal="Get two workers in at once.", fix=buy',
+}
 
 
 def test_controls_source_and_timeline_fit_a_laptop_screen(scheduler):

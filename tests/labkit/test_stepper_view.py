@@ -33,7 +33,7 @@ class Screen:
 
     def __init__(self, twin):
         self.twin = twin
-        self.controls, self.moves, self.messages, self.report, _ = twin.children
+        self.controls, self.moves, self.messages, self.report, _ = twin.children[-5:]
 
     @property
     def named(self):

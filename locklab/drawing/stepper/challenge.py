@@ -57,7 +57,7 @@ class Challenge:
         lines = [self._latest_event(), (page.REACHED, page.score(stepper, "winning"))]
         if stepper.trace.broken is None and stepper.trace.complete:
             again = "" if self.on_fix else " Undo or restart, and try another schedule."
-            lines.append(("Goal not reached:", f"The run has ended with no damage.{again}"))
+            lines.append(("Goal not reached:", f"No steps are left.{again}"))
         if self.on_fix and stepper.trace.broken is None:
             lines.append(("Checker:", verdict(stepper)))
         return lines

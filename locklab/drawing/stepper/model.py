@@ -21,7 +21,7 @@ from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Trace
 from locklab.engine.program import Program, Setup, fault_budget
-from locklab.engine.replay import Execution
+from locklab.engine.replay import Execution, why_not_enabled
 from locklab.engine.report import Bounds
 from locklab.engine.search.breadth_first import Search
 from locklab.engine.search.reply_tree import Node as ReplyNode
@@ -120,7 +120,9 @@ class Stepper:
         tree = self._space.reply_tree
         if tree.is_external(worker):
             return []
-        stack = self._stack(worker) if self._is_running(worker) else []
+        stack = self._stack(worker)
+        if not self._is_running(worker):  # keep its last helpers on screen, without markers
+            stack = [source.Position(position.function) for position in stack]
         return source.entry_point(tree.workers[worker]) + stack
 
     def variables(self, worker: str) -> Variables:
@@ -169,12 +171,15 @@ class Stepper:
         """Start again and take as many of these steps as possible. Return why it stopped, or ""."""
         self._try_replay(lambda: ())
         for move in schedule:
-            option = next((option for option in self.options if option.move == move), None)
-            if option is None or not option.enabled:
-                return option.text if option else f"{move} cannot happen here"
+            with self._virtual_time():
+                state = self._node[0]
+                if move not in dict(self._space.successors(state)):
+                    return why_not_enabled(self._space, state, move)
+                if self._exceeds_bounds(self._node, move):
+                    return _limit_reached(move)
             self.play(move)
             if self.error:
-                return "it raised an error"
+                return "it raises an error"
         return ""
 
     def undo(self) -> None:

@@ -6,6 +6,7 @@ import string
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from locklab.drawing.captions import duration
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.replay import why_not_enabled
@@ -104,7 +105,7 @@ def _label(space: StateSpace, state: State, move: Move) -> str:
     if move.kind == moves.RUN:
         return str(space.pending(state)[str(move)])
     if move.kind == moves.TIME:
-        return f"time passes to {space.deadline(state)} ms"
+        return f"time passes to {duration(space.deadline(state) or 0)}"
     return _LABELS[move.kind]
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
+from locklab.drawing.captions import describe_reply, duration
 from locklab.drawing.stepper.model import Stepper
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitError
@@ -85,8 +86,14 @@ def describe_last_step(stepper: Stepper) -> str:
 def describe_step(step: Step) -> str:
     """Describe a step, its reply and its side effects in one sentence."""
     reply = f" → {step.reply}" if step.reply and not step.move.is_fault else ""
+    command, received = step.transition.command, step.transition.reply
+    if reply and command and command.statement and isinstance(received, bytes):
+        reply = f" → {describe_reply(command, received, step.transition)}"
+    action = step.spoken
+    if step.move.kind == moves.TIME:
+        action = action.replace(f"{step.at_ms} ms", duration(step.at_ms), 1)
     notes = "".join(f"; {note}" for note in step.notes if note not in step.spoken)
-    return f"{step.spoken}{reply}{notes}."
+    return f"{action}{reply}{notes}."
 
 
 def score(stepper: Stepper, adjective: str = "failing") -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
+from locklab.drawing.captions import duration
 from locklab.drawing.stepper.challenge import Challenge
 from locklab.drawing.stepper.listing import CALLER, CURRENT, Line, excerpt, listing
 from locklab.drawing.stepper.model import Stepper
@@ -190,7 +191,7 @@ def _data(stepper: Stepper) -> str:
     entries = []
     for key, value in sorted(stepper.contents.items()):
         expiry = value.expires_at_ms
-        ttl = "" if expiry is None else f"<small>TTL {expiry - now_ms} ms</small>"
+        ttl = "" if expiry is None else f"<small>TTL {duration(expiry - now_ms)}</small>"
         entries.append(f"<p><b>{escape(key)}</b> = {escape(value.text)}{ttl}</p>")
     content = "".join(entries) or "Nothing is stored."
     return f'<div class="ll-heading"><b>Stored data</b></div>{content}'

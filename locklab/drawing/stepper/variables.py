@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from decimal import Decimal
 from types import FrameType
 
@@ -11,6 +12,7 @@ from locklab.engine.model.formatting import apply_display_names
 Variables = tuple[tuple[str, str], ...]
 
 _SCALARS = (type(None), bool, int, float, Decimal, str, bytes)
+_HEX_TOKEN = re.compile(r"([0-9a-f]{6})[0-9a-f]{18,}")  # shortened as in commands
 _LENGTH_MAX, _ITEMS_MAX = 40, 20
 _LITERAL_MAX = 20  # a longer string literal, such as SQL, is easier to read in the source
 
@@ -41,5 +43,5 @@ def _is_long_literal(value: object, frame: FrameType) -> bool:
 
 
 def _format(value: object) -> str:
-    text = apply_display_names(repr(value))
+    text = _HEX_TOKEN.sub(r"\1...", apply_display_names(repr(value)))
     return text if len(text) <= _LENGTH_MAX else text[: _LENGTH_MAX - 1] + "…"
