@@ -65,7 +65,7 @@ class _Scenario:
         if CRASHED in lab.outcome.values() and left == expected - self.price:
             return None  # The crashed worker paid but could not report it.
         # An earlier scenario rules out a lost update as the cause of an unaffordable purchase.
-        if expected < 0 or expected < left == start:
+        if (expected < 0 and (start - left) % self.price == 0) or expected < left == start:
             return (
                 "your function returned True although it changed 0 rows. "
                 "Return True only if the UPDATE's rowcount is 1"

@@ -20,8 +20,12 @@ REFUND = 20
 SCHEMA = "CREATE TABLE customers (id INT PRIMARY KEY, credit INT, fence BIGINT)"
 READ = "SELECT credit FROM customers WHERE id = 1"
 #: The (credit, fence) values on which the refund is also tried without a concurrent checkout.
-STARTING_ROWS = ((100, 0), (70, 1), (0, 2), (500, 2**62))
+STARTING_ROWS = ((100, 0), (70, 1), (0, 2), (500, 10**15))
 _CLAIM = "UPDATE customers SET fence = fence + 1 WHERE id = 1"
+_FENCE_GOES_BACKWARD = (
+    "The fence must remain an integer and never go backward, or a later claim could "
+    "reissue a token that a paused worker still has. Calculate it from its current value."
+)
 
 
 class _Row(NamedTuple):
@@ -46,11 +50,7 @@ class _Trial(NamedTuple):
                 f"{refunded.credit}."
             )
         if not isinstance(refunded.fence, int) or refunded.fence < self.before.fence:
-            return (
-                "The fence must remain an integer and never go backward, or a later claim could "
-                "reissue a token that a paused worker still has. "
-                "Calculate it from its current value."
-            )
+            return _FENCE_GOES_BACKWARD
         return None
 
 
@@ -137,6 +137,8 @@ def _grade(sql: str, database: Database) -> Mark:
     for trial in trials:
         if mistake := trial.mistake():
             return Mark(False, mistake)
+    if trials[0].after[1].fence == trials[-1].after[1].fence:  # a very large constant
+        return Mark(False, _FENCE_GOES_BACKWARD)
     mark = _race_with_checkouts(sql, database)
     unchanged = [trial.before for trial in trials if trial.after[1].fence == trial.before.fence]
     if mark.solved and unchanged:

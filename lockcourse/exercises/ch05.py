@@ -60,7 +60,7 @@ def once_per_customer(create_table: str, *, database: str | None = None) -> Mark
             ),
             Scenario(
                 "One customer must be able to use two different codes.",
-                [("SPRING", 1, 42), ("SUMMER", 1, 43)],
+                [("SPRING", 1, 42), ("SPRINT", 1, 43)],
             ),
         ],
     )

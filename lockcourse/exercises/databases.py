@@ -41,6 +41,8 @@ _NOT_UNDERSTOOD = re.compile(
     re.IGNORECASE,
 )
 _UNKNOWN_COLUMN = re.compile(r'column "[^"]*" does not exist')
+#: The stores' advice for a SET statement is to change the setup, which a learner cannot do.
+_SESSION_SETTING = re.compile(r"a (session setting|setting that outlives).* is not modelled: .*")
 _UNKNOWN_VERB = re.compile(r"\b([A-Z]+) is not modelled\.")
 _COMMON_VERBS = ("SELECT", "INSERT", "UPDATE", "DELETE", "BEGIN", "COMMIT", "ROLLBACK")
 #: How the servers and drivers report the placeholder `%s`, which they read as "modulo s".
@@ -103,7 +105,13 @@ class Database:
             verb = unknown[1]
             if intended := difflib.get_close_matches(verb, _COMMON_VERBS, n=1, cutoff=0.7):
                 typo = f"{self.name} has no {verb} statement. Did you mean {intended[0]}?"
-                return replace(mark, sentence=mark.sentence.replace(unknown[0], typo))
+                return replace(mark, sentence=typo)
+        if _SESSION_SETTING.search(mark.sentence):
+            advice = (
+                f"this exercise cannot change the settings of a {self.name} session. Start each "
+                "transaction with BEGIN, and use SET TRANSACTION to choose its isolation level."
+            )
+            return replace(mark, sentence=_SESSION_SETTING.sub(advice, mark.sentence))
         if hint := self.explain(mark.sentence):
             return replace(mark, sentence=f"{mark.sentence}\n{hint}")
         for step in mark.trace.steps if mark.trace else ():  # the answer may have caught the error

@@ -37,12 +37,15 @@ def with_row_count_hint(mark: Mark, database: Database) -> Mark:
         counts = f"{database.name} reports 0 affected rows for that, and PostgreSQL would report 1"
     else:
         update = next(_counted_but_not_changed(mark.trace), None)
-        counts = f"{database.name} reports 1 affected row for that, and MySQL would report 0"
+        counts = (
+            f"{database.name} reports 1 affected row for that, and MySQL would report 0. "
+            "A condition in the WHERE clause works on both"
+        )
     if update is None:
         return mark
     hint = (
         f"The databases differ here: {update.worker}'s UPDATE matched a row but did not change it. "
-        f"{counts}. A condition in the WHERE clause works on both. {SETTING}"
+        f"{counts}. {SETTING}"
     )
     return replace(mark, sentence=f"{mark.sentence}\n{hint}")
 

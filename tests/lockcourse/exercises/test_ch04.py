@@ -8,7 +8,21 @@ ADD = "UPDATE customers SET credit = credit + 20"
 
 
 def test_any_increase_of_the_fence_passes():
-    assert safe_refund("update customers set fence=fence+2, credit=20+credit where id=1;").solved
+    sql = "-- don't lose it\nupdate customers set fence=fence+2, credit=20+credit where id=1;"
+    assert safe_refund(sql).solved
+
+
+@pytest.mark.slow
+def test_postgresql_grades_the_refund():
+    assert safe_refund(f"{ADD}, fence = fence + 1 WHERE id = 1", database="postgresql").solved
+    assert "overwrote" in safe_refund(f"{ADD} WHERE id = 1", database="postgresql").sentence
+
+
+@pytest.mark.needs("mysql")
+def test_mysql_accepts_the_chapters_idiom():
+    sql = "UPDATE customers c SET c.credit = credit + 20, fence = LAST_INSERT_ID({}) WHERE id = 1"
+    assert safe_refund(sql.format("fence + 1"), database="mysql").solved
+    assert "overwrote" in safe_refund(sql.format("fence"), database="mysql").sentence
 
 
 @pytest.mark.parametrize(
@@ -20,6 +34,10 @@ def test_any_increase_of_the_fence_passes():
         (f"{ADD}, fence = fence + 1", "another customer"),
         (f"{ADD}, fence = 0 WHERE id = 1", "never go backward"),
         (f"{ADD}, fence = 999999 WHERE id = 1", "never go backward"),
+        (f"{ADD}, fence = {2**62} WHERE id = 1", "never go backward"),
+        (f"{ADD}, fence = MAX(fence, 9) WHERE id = 1", "leaves the fence unchanged"),
+        (f"{ADD}, fence = fence + 1 WHERE id < 2", "another customer"),
+        (f"{ADD}, fence = LAST_INSERT_ID(fence + 1) WHERE id = 1", "SQLite's dialect"),
         (f"{ADD}, fence = NULL WHERE id = 1", "remain an integer"),
         (f"{ADD} WHERE id = 1 AND fence = 0", "always add 20"),
         (f"{ADD} WHERE id = 1 AND fence = ?", "could not be run"),

@@ -66,6 +66,7 @@ STEPS = {
     "read": "SELECT balance FROM gift_cards WHERE id = {card}",
     "lock": "SELECT balance FROM gift_cards WHERE id = {card} FOR UPDATE",
     "lock-customer": "SELECT 0 FROM customers WHERE id = {customer} FOR UPDATE",
+    "lock-all": "SELECT 0 FROM gift_cards FOR UPDATE",
     "clear": "UPDATE gift_cards SET balance = 0 WHERE id = {card}",
     "add": "UPDATE customers SET credit = credit + {amount} WHERE id = {customer}",
 }
@@ -75,6 +76,7 @@ STEPS = {
     ("steps", "feedback"),
     [
         ("BEGIN lock read add clear COMMIT", "Each card is cashed in once"),
+        ("BEGIN lock-all read add clear COMMIT", "locks the whole table"),
         ("read", "same card"),
         ("lock BEGIN clear add COMMIT", "same card"),
         ("BEGIN lock-customer read clear add COMMIT", "same card"),
@@ -95,4 +97,4 @@ def test_cash_in_gift_card(steps, feedback):
 
     mark = ch05.cash_in_gift_card(cash_in)
     assert feedback in mark.sentence
-    assert mark.solved is feedback.startswith("Each")
+    assert mark.solved is feedback.startswith(("Each", "locks"))

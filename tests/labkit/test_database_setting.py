@@ -1,0 +1,55 @@
+"""The reader chooses the exercises' database once."""
+
+import pytest
+
+from labkit import LabkitError, choose_database, database_setting, my_database
+from lockcourse.exercises.databases import Database
+from lockcourse.workbook.files import MODE_VARIABLE
+
+
+@pytest.fixture(autouse=True)
+def readers_folder(tmp_path, monkeypatch):
+    """An empty folder, on a machine that has everything except MariaDB."""
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv(MODE_VARIABLE, raising=False)
+    advice = {"mariadb": "Run <this>."}
+    monkeypatch.setattr(Database, "how_to_install", lambda self: advice.get(self.key, ""))
+
+
+def choose(key):
+    _, choice, status = choose_database().children
+    choice.value = key
+    return status.value
+
+
+def test_the_choice_is_kept_for_other_notebooks():
+    assert my_database() == "postgresql"
+    assert "runs on MySQL" in choose("mysql")
+    assert my_database() == "mysql"
+    assert choose_database().children[1].value == "mysql"
+
+
+def test_a_missing_server_is_labelled_and_explained():
+    assert choose_database().children[1].options[2][0] == "MariaDB (not installed)"
+    assert "Run &lt;this&gt;." in choose("mariadb")
+
+
+@pytest.mark.parametrize("mode", ["show", "update"])
+def test_nbval_and_regeneration_ignore_the_choice(mode, monkeypatch):
+    choose("mysql")
+    monkeypatch.setenv(MODE_VARIABLE, mode)
+    assert my_database() == "postgresql"
+
+
+@pytest.mark.parametrize("content", [b"", b"\xff", b"[]", b'{"database": "sqlite"}'])
+def test_a_damaged_file_is_reported_and_can_be_replaced(content):
+    database_setting.FILE.write_bytes(content)
+    with pytest.raises(LabkitError, match=r"my-database\.json, is damaged.*choose_database"):
+        my_database()
+    choose("postgresql")
+    assert my_database() == "postgresql"
+
+
+def test_a_choice_that_cannot_be_saved_says_so():
+    database_setting.FILE.mkdir()
+    assert "Not saved" in choose("mysql")
