@@ -9,11 +9,11 @@ import pytest
 from labkit import predict
 from locklab.engine.model.errors import LabkitError
 from tests.notebooks.contents import NOTEBOOKS, sources
-from tests.project.source import LABKIT
+from tests.project.source import ROOT
 
 QUESTIONS = {
     key: question
-    for path in sorted(LABKIT.glob("questions/ch*.py"))
+    for path in sorted(ROOT.glob("lockcourse/questions/ch*.py"))
     for key, question in importlib.import_module(
         f"lockcourse.questions.{path.stem}"
     ).QUESTIONS.items()
