@@ -9,7 +9,7 @@ from __future__ import annotations
 import base64
 from typing import Any
 
-from IPython.core.getipython import get_ipython
+from IPython.core.interactiveshell import InteractiveShell
 from IPython.display import HTML, display
 from IPython.utils.capture import capture_output
 
@@ -22,7 +22,7 @@ _WIDGET = "application/vnd.jupyter.widget-view+json"
 def answer(line: str, cell: str) -> None:
     """Run the cell, and show its output only on request. Errors and warnings are not collapsed."""
     with capture_output(stderr=False) as captured:
-        result = get_ipython().run_cell(cell)
+        result = InteractiveShell.instance().run_cell(cell)
     # A search displays its progress under an ID, and erases it afterwards.
     outputs = [output for output in captured.outputs if not output.transient]
     parts = [pre(captured.stdout)] if captured.stdout else []

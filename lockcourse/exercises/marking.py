@@ -179,8 +179,9 @@ def _with_evidence(mark: Mark, criterion: Criterion, worker: Any, exploration: E
         return mark  # `php_feedback` does this for PHP
     # The mark stands even if the answer cannot be run again, as when it is not deterministic.
     with contextlib.suppress(LabkitError):
-        if mark.trace is None and (error := _error_in_normal_run(exploration)):
-            mark = replace(mark, trace=_steps_before(error, criterion, worker))
+        mentioned = [error for error in exploration.raised if error.rstrip(".") in mark.sentence]
+        if mark.trace is None and mentioned:
+            mark = replace(mark, trace=_steps_before(mentioned[0], criterion, worker))
         if mark.trace is None and exploration.printed:
             example = simulate(worker, workers=workers, setup=setup, moves_max=_EXAMPLE_STEPS)
             mark = replace(mark, trace=example)

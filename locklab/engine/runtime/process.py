@@ -489,7 +489,7 @@ def call(function: Callable[[Me], Any], me: Me) -> Any:
         if error.__traceback__ and error.__traceback__.tb_next is None:
             raise TypeError(str(error)) from None
         raise
-    if inspect.isgenerator(value) and not inspect.isawaitable(value):
+    if not inspect.isawaitable(value) and inspect.isgenerator(value):
         if value.__name__ == "<genexpr>":
             return value
         raise LabkitError(

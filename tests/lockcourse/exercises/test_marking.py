@@ -11,8 +11,8 @@ from lockcourse.exercises import ch03, ch09, running
 from lockcourse.exercises.marking import Criterion, mark_fix
 
 
-def grade(answer):
-    criterion = Criterion("It fails.", {"check": serializable, "pauses": 0})
+def grade(answer, pauses=0):
+    criterion = Criterion("It fails.", {"check": serializable, "pauses": pauses})
     return mark_fix(lambda me: answer(me), [criterion], "Good.")
 
 
@@ -43,8 +43,9 @@ def test_steps_are_attributed_to_the_lines_of_the_answer():
     )
 
 
-def test_an_exception_shows_its_line_the_prints_and_the_steps_before_it():
-    mark = grade(divide)
+@pytest.mark.parametrize("pauses", [0, 1])
+def test_an_exception_shows_its_line_the_prints_and_the_steps_before_it(pauses):
+    mark = grade(divide, pauses)
     assert re.search(r"return 1 / 0\n +↳ A raised ZeroDivisionError", mark.source)
     assert [step.command for step in mark.trace.steps] == ["INCRBY n 1"]
     visible = mark._repr_html_().partition("<details>")[0]
