@@ -48,10 +48,11 @@ def choose_database() -> StoredWidget:
     except LabkitError:
         current = None
         status.value = _live(result_html(_DAMAGED, f"{file} is damaged. Your choice replaces it."))
-    choice = widgets.RadioButtons(
+    # Tab and Space operate these buttons. Radio buttons would need the arrow keys.
+    choice = widgets.ToggleButtons(
         options=[(_label(database), key) for key, database in CHOICES.items()],
         value=current,
-        layout={"width": "auto"},
+        style={"button_width": "auto"},
     )
 
     def on_choice(_: object) -> None:
