@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from locklab.drawing.story import REFUSED, WRITE, Story
 from locklab.drawing.vocabulary import DELETED_BY
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.commands import Command
+from locklab.engine.model.commands import Command, Pending, Waiting
 from locklab.engine.model.errors import LabkitError
 
 
@@ -26,13 +26,15 @@ class Damage:
     label: str
     reason: str = ""
 
+    def __str__(self) -> str:
+        return f"Step {self.at} {self.label}. {self.reason}".rstrip()
+
 
 def find_damage(story: Story) -> Damage | None:
     trace = story.trace
     if not trace.broken_at:
         return None
-    is_running = any(isinstance(pending, Command) for pending in trace.pending.values())
-    if trace.broken_at < len(trace.steps) or is_running:
+    if trace.broken_at < len(trace.steps) or any(map(_can_continue, trace.pending.values())):
         return _describe(story, trace.broken_at, "violates the invariant")
     return next(_suspects(story), None)
 
@@ -48,6 +50,13 @@ def chosen_damage(story: Story, choice: int | tuple[int, str]) -> Damage | None:
     if not at:
         return None
     return Damage(at, label) if label else _describe(story, at, "does the damage")
+
+
+def _can_continue(pending: Pending) -> bool:
+    """Whether a worker has a command to send, or is on a timer. A blocked one may be stuck."""
+    if isinstance(pending, Waiting):
+        return pending.command is None and pending.ms is not None
+    return isinstance(pending, Command)
 
 
 def _describe(story: Story, at: int, otherwise: str) -> Damage:

@@ -364,11 +364,13 @@ function changes({ worker, accepted, before, after, rewritten = [] }) {
 function findDamage(story, violation) {
   if (!violation?.at) return null;
   const suspects = [...staleWrites(story), ...repeatedRequests(story), ...deletedLocks(story), ...interruptions(story)];
-  if (violation.at < story.steps.length || story.pending.some(([, kind]) => kind === "command")) {
+  if (violation.at < story.steps.length || story.pending.some(canContinue)) {
     return suspects.find(({ at }) => at === violation.at) ?? { at: violation.at, label: "violates the invariant" };
   }
   return suspects[0] ?? null;
 }
+
+const canContinue = ([, kind, text]) => kind === "command" || /^(?!is blocked|waits for the reply).* for \d+ ms$/.test(text);
 
 function* staleWrites(story) {
   const lastRead = new Map();
@@ -442,7 +444,7 @@ class Timeline {
     }
     this.legend();
     if (this.violation) this.verdict(`${this.violation.sentence}.`);
-    if (this.damage?.reason) this.paragraph(this.damageSentence, "reason", 13);
+    if (this.damage?.reason) this.paragraph(`Step ${this.damage.at} ${this.damage.label}. ${this.damage.reason}`, "reason", 13);
     for (const line of foot) this.paragraph(line, "code", 13);
   }
 
@@ -770,7 +772,7 @@ class Timeline {
       const extent = this.bar(span, y, 12, true);
       if (!extent) continue;
       this.symbols.add("row lock");
-      const starts = waits.filter((wait) => this.inRow(wait.start)).map((wait) => this.x(wait.start));
+      const starts = waits.flatMap((wait) => this.xRange(wait.start, wait.end)?.[0] ?? []);
       this.barLabel([`locked by ${span.workers}`, span.workers], extent[0] + 6, Math.min(extent[1], ...starts.filter((x) => x >= extent[0])), y);
       firstX = Math.min(firstX, extent[0]);
     }
@@ -826,9 +828,11 @@ class Timeline {
     return `timeline of ${this.stepCount ? `schedule ${this.walk.schedule}` : "an empty schedule"}: ${outcome}`;
   }
 
-  get damageSentence() { return this.damage ? `Step ${this.damage.at} ${this.damage.label}. ${this.damage.reason ?? ""}`.trimEnd() : ""; }
-
-  get spoken() { return `${this.walk.spoken.join("; ")}. ${this.damageSentence}`.trimEnd(); }
+  get spoken() {
+    const steps = this.walk.spoken;
+    if (this.damage) steps[this.damage.at - 1] += ` (this step ${this.damage.label})`;
+    return `${steps.join("; ")}.`;
+  }
 
   get svg() {
     const height = Math.trunc(this.y) + 4, { name, width } = this;

@@ -77,7 +77,7 @@ def timeline(
     if trace.broken is not None:
         sheet.verdict(f"{trace.broken}.")
     if sheet.damage and sheet.damage.reason:
-        sheet.paragraph(sheet.damage_sentence, "reason", 13)
+        sheet.paragraph(str(sheet.damage), "reason", 13)
     for line in foot:
         sheet.paragraph(line, "code", 13)
     return sheet.picture(theme)
@@ -229,14 +229,10 @@ class Timeline(Sheet):
     def picture(self, theme: str) -> Picture:
         schedule = f"schedule {self.trace.schedule}" if self.step_count else "an empty schedule"
         alt = f"timeline of {schedule}: {outcome(self.trace)}"
-        description = f"{self.trace.spoken} {self.damage_sentence}".rstrip()
-        return Picture(self.svg(alt, description, theme), alt)
-
-    @property
-    def damage_sentence(self) -> str:
-        if self.damage is None:
-            return ""
-        return f"Step {self.damage.at} {self.damage.label}. {self.damage.reason}".rstrip()
+        spoken = [step.spoken for step in self.trace.steps]
+        if self.damage:
+            spoken[self.damage.at - 1] += f" (this step {self.damage.label})"
+        return Picture(self.svg(alt, "; ".join(spoken) + ".", theme), alt)
 
     def _is_damage(self, at: int) -> bool:
         return self.damage is not None and self.damage.at == at
@@ -446,7 +442,7 @@ class Timeline(Sheet):
         for span in self.story.row_locks.get(key, []):
             if extent := self.bar(span, y, 12, plain=True):
                 self.symbols.add("row lock")
-                starts = [self.x(wait.start) for wait in waits if self.in_row(wait.start)]
+                starts = [box[0] for wait in waits if (box := self.x_range(wait.start, wait.end))]
                 right = min([extent[1], *(x for x in starts if x >= extent[0])])
                 labels = (f"locked by {span.workers}", span.workers)
                 self._bar_label(labels, extent[0] + 6, right, y)

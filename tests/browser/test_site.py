@@ -18,11 +18,13 @@ from tests.browser.helpers import complaints
 
 pytestmark = pytest.mark.browser
 PUBLISHED = "https://somebody.example/locks"
-#: One of each kind: a pause, a crash, a lost reply, SQLite, a failover, threads, late requests.
+#: One of each kind: a pause, a crash, a lost reply, SQLite, a failover, threads, late requests,
+#: row locks, a stale write, and a violation while the workers are on timers.
 COMPARED = (
     *("late-delete", "take-then-expire", "silence-taken-for-no", "look-then-sell"),
     *("failover-loses-the-lock", "helper-dies-unnoticed", "ghost-without-an-end"),
     *("looked-up-and-sent-again", "rows-in-two-orders", "read-then-upgrade"),
+    *("transaction-without-a-lock", "ttl-below-the-work"),
 )
 #: What people search for -> the case that they must find first.
 QUERIES = {

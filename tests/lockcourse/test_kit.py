@@ -11,6 +11,8 @@ from lockcourse.kit.slides import slides
 from lockcourse.kit.timelines import rows
 from lockcourse.workbook.__main__ import main
 from lockcourse.workbook.files import WorkbookError
+from locklab.drawing.timeline import timeline
+from tests.labkit.traces import TRACES
 from tests.notebooks.contents import NOTEBOOKS
 from tests.notebooks.listings import LISTINGS, called_functions, defined_functions
 from tests.project.source import ROOT
@@ -50,10 +52,10 @@ def test_the_handout_prints_every_function_that_its_code_calls():
 
 
 def test_a_long_timeline_is_split_into_rows():
-    first, second = rows(Chapter(NOTEBOOKS[2]).output("replay(buy,")["image/svg+xml"])
+    first, second = rows(timeline(TRACES["long"](), width=600).svg)
     assert first.top + first.height < second.top
-    assert first.steps[-1].text == "A runs DEL lock:credit"
-    assert (second.steps[0].number, second.steps[0].x) == (8, first.steps[0].x)
+    assert first.steps[-1].text == "A runs SET lock A"
+    assert second.steps[0].number == 6 and second.steps[0].x < first.steps[1].x
 
 
 @pytest.mark.parametrize("target", [".", "index.html"])

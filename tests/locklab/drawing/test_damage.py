@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from locklab import LabkitError, replay
+from locklab import LabkitError, mutual_exclusion, replay
 from locklab.drawing.timeline import timeline
 from locklab.stores import sqlite
 from tests.labkit.traces import TRACES, account, money_is_right, take_then_expire, withdraw
@@ -47,9 +47,9 @@ def run_sql(schedule, first, second):
 def test_a_write_after_a_stale_read_is_marked_and_explained():
     trace = replay(withdraw, "A B B A", setup=account, check=money_is_right)
     assert marked(trace) == (4, "overwrites B's write")
-    assert "A read balance in step 1, before B&#x27;s change took effect in step 3" in (
-        timeline(trace).svg
-    )
+    text = " ".join(re.findall(r'class="reason start">([^<]+)', timeline(trace).svg))
+    assert text.endswith("A read balance in step 1, before B&#x27;s change took effect in step 3.")
+    assert "A runs SET balance 70 (this step overwrites B&#x27;s write).<" in timeline(trace).svg
 
 
 def test_a_trace_that_violates_nothing_has_no_mark():
@@ -66,6 +66,15 @@ def test_a_trace_that_violates_nothing_has_no_mark():
 )
 def test_the_label_says_what_the_step_does(name, expected):
     assert marked(TRACES[name]()) == expected
+
+
+def test_a_violation_is_marked_while_the_workers_are_still_working():
+    def work(me):
+        me.redis.incr("started")
+        with me.critical_section():
+            me.work(1)
+
+    assert marked(replay(work, "A B", check=mutual_exclusion)) == (2, "violates the invariant")
 
 
 def test_a_crash_between_two_writes_is_marked():

@@ -43,7 +43,8 @@ def test_the_svg_has_an_accessible_name_and_description(trace):
     title, description = root.get("aria-labelledby").split()
     assert root.get("role") == "img"
     assert named[title] == picture.alt == repr(picture)
-    assert named[description].startswith(trace.spoken.replace("\x01", "\\x01"))
+    steps = re.sub(r" \(this step [^)]+\)", "", named[description])
+    assert trace.spoken.replace("\x01", "\\x01") == steps
 
 
 def test_every_step_shows_its_label_and_command(trace):
