@@ -1,57 +1,102 @@
-"""The final exercise: a flash sale that survives concurrency, a pause and a crash."""
+"""The graders for chapter 10: the final review, and the optional flash sale."""
 
 from __future__ import annotations
 
-import os
-import tempfile
-from collections.abc import Callable
-from pathlib import Path
-from typing import Any
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from typing import Any, Protocol
 
+from lockcourse.exercises import returns
+from lockcourse.exercises.databases import resolve
 from lockcourse.exercises.marking import Criterion, Mark, mark_fix
-from locklab import process
-from locklab.command.php import MISSING, WORKER, has_php
+from lockcourse.exercises.php import (
+    DB,
+    REDIS,
+    PhpAnswer,
+    PhpSource,
+    grade_function,
+    grade_php,
+    is_php,
+    python_function,
+)
+from lockcourse.exercises.sql_answers import Answer, with_hints
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.runtime.handles import Lab, Me
+from locklab.sql.script import split
 
 Worker = Callable[[Me], Any]
 
+_NOT_AN_ANSWER = Mark(False, "Pass a Python function, or the path of a .php file.")
+#: The simulator's message, with the script's hash, an internal file name and a stack trace.
+_LUA_ERROR = re.compile(
+    r'Error running script .*?\[string "<python>"\]:(?P<line>\d+): (?P<error>.*?)'
+    r"(\s+stack traceback:.*?)?(?=\.?$)",
+    re.MULTILINE,
+)
+_TURNS_AWAY = (
+    "However, when two customers buy concurrently, one can be turned away while there is still "
+    "stock. Retry after a conflict, such as a failed EXEC or a busy lock."
+)
 
-def flash_sale(answer: Worker | str) -> Mark:
-    """Grade a Python worker, or the source of a PHP script, that sells one item.
 
-    A sale decrements the Redis key `stock` and appends one entry to the list `orders`.
+class _Customer(Protocol):
+    """Creates a worker that waits for `delay_s` and then buys one item."""
+
+    def __call__(self, *, delay_s: float = 0) -> Worker: ...
+
+
+def returns_webhook(
+    answer: Answer, *, migration: str | Sequence[str] = (), database: str | None = None
+) -> Mark:
+    """Grade `handle_return(me, return_id, order_id, quantity)`, or `handleReturn` in PHP.
+
+    Args:
+        migration: SQL that changes the schema first. Separate statements with semicolons.
     """
-    return grade_python_or_php(answer, _grade_sale)
+    server = resolve(database, "postgresql")
+    scripts = [migration] if isinstance(migration, str) else migration
+    statements = [sql for script in scripts for sql in split(script, server.dialect) if sql.strip()]
+    mark = grade_function(
+        answer,
+        lambda handler: returns.grade(handler, server, statements),
+        "handleReturn",
+        REDIS,
+        DB,
+    )
+    return with_hints(mark, answer, server)
+
+
+def flash_sale(answer: Worker | PhpSource) -> Mark:
+    """Grade code that sells one item: `buy(me)`, or `buy($redis, $customer)` in PHP.
+
+    A sale decrements the Redis key `stock` and appends one entry to the list `orders`. PHP may
+    also be a whole script that connects to Redis by itself.
+    """
+    if is_php(answer):
+        mark = grade_php(answer, lambda php: _grade_sale(_php_customer(php)))
+    else:
+        mark = _grade_sale(python_function(answer)) if callable(answer) else _NOT_AN_ANSWER
+    sentence = _LUA_ERROR.sub(r"Line \g<line> of your Lua script: \g<error>", mark.sentence)
+    return replace(mark, sentence=sentence)
+
+
+def _php_customer(php: PhpAnswer) -> _Customer:
+    if re.search(rb"REDIS_(HOST|PORT|URL)", php.path.read_bytes()):
+        return php.script
+    return lambda *, delay_s=0: php.function("buy", REDIS)("customer", delay_s=delay_s)
 
 
 def grade_python_or_php(answer: Worker | str, grade: Callable[[Worker], Mark]) -> Mark:
-    """Call `grade` with the answer, after turning PHP source into a worker."""
-    if callable(answer):
-        return grade(answer)
-    if not isinstance(answer, str) or "<?php" not in answer:
-        return Mark(False, "Pass a Python function, or a string of PHP that starts with <?php.")
-    if os.name != "posix":
-        return Mark(False, "On Windows, PHP answers need WSL. You can also answer in Python.")
-    if not has_php():
-        return Mark(False, f"{MISSING}\nYou can also solve this exercise in Python.")
-    with tempfile.TemporaryDirectory() as folder:
-        script = Path(folder, WORKER)
-        script.write_text(answer.lstrip(), "utf-8")
-        return grade(process(["php", str(script)]))
+    """Call `grade` with the answer, after turning a PHP script into a worker."""
+    if is_php(answer):
+        return grade_php(answer, lambda php: grade(php.script()))
+    return grade(answer) if callable(answer) else _NOT_AN_ANSWER
 
 
 def an_hour_apart(worker: Worker) -> dict[str, Worker]:
     """Start A now and B an hour later, when any reasonable lease has expired."""
-    return _staggered(worker, seconds=3600)
-
-
-def _staggered(worker: Worker, *, seconds: float) -> dict[str, Worker]:
-    def later(me: Me) -> Any:
-        me.sleep(seconds)
-        return worker(me)
-
-    return {"A": worker, "B": later}
+    return {"A": worker, "B": python_function(worker)(delay_s=3600)}
 
 
 def _scenario(message: str, *, stock: int, min_orders: int = 0, **bounds: Any) -> Criterion:
@@ -75,8 +120,9 @@ def _scenario(message: str, *, stock: int, min_orders: int = 0, **bounds: Any) -
     return Criterion(message, {"setup": setup, "check": invariant, "pauses": 0, **bounds})
 
 
-def _grade_sale(worker: Worker) -> Mark:
-    sequential = an_hour_apart(worker)
+def _grade_sale(customer: _Customer) -> Mark:
+    worker = customer()
+    sequential = {"A": worker, "B": customer(delay_s=3600)}
     normal = "Each customer should get one item while there is stock."
     sold_out = "When the item is sold out, the stock and the orders must stay unchanged."
     race = "There is a race condition when two customers buy concurrently."
@@ -95,7 +141,7 @@ def _grade_sale(worker: Worker) -> Mark:
         (worker, _scenario(partial, stock=1, faults="!")),
         (sequential, _scenario(blocked, stock=1, min_orders=1, faults="A!")),
         (worker, _scenario(partial, stock=1, pauses=1, faults="!")),
-        (_staggered(worker, seconds=0.5), _scenario(held, stock=2, min_orders=2)),
+        ({"A": worker, "B": customer(delay_s=0.5)}, _scenario(held, stock=2, min_orders=2)),
         (dict.fromkeys("ABC", worker), _scenario(crowd, stock=2, min_orders=1)),
     ]
     praise = "Even with a pause and a crash, no item is oversold, lost or left locked."
@@ -103,4 +149,5 @@ def _grade_sale(worker: Worker) -> Mark:
         mark = mark_fix(workers, [criterion], praise)
         if not mark.solved:
             return mark
-    return Mark(True, praise)
+    serves_both = mark_fix(worker, [_scenario("", stock=2, min_orders=2)], "").solved
+    return Mark(True, praise if serves_both else f"{praise}\n{_TURNS_AWAY}")

@@ -57,7 +57,6 @@ def test_explore_recommends_wsl():
 
 def test_the_final_exercise_recommends_python_instead_of_php():
     result = run_as_on_windows(
-        "from lockcourse.exercises import ch10\n"
-        "ch10.has_php = lambda: True; print(ch10.flash_sale('<?php'))"
+        "from lockcourse.exercises import ch10\nprint(ch10.flash_sale('<?php'))"
     )
     assert "WSL" in result.stdout and "in Python" in result.stdout, result.stderr

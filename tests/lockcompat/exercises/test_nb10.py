@@ -5,7 +5,7 @@ import contextlib
 import pytest
 import redis
 
-from labkit.exercises import ch10, nb10
+from labkit.exercises import nb10
 
 pytestmark = pytest.mark.slow
 
@@ -106,8 +106,8 @@ def test_a_php_script_is_graded_too():
 
 
 def test_missing_php_suggests_python(monkeypatch):
-    monkeypatch.setattr(ch10, "has_php", lambda: False)
-    assert "solve this exercise in Python" in nb10.let_one_in(PHP).sentence
+    monkeypatch.setenv("PATH", "")
+    assert "answer in Python" in nb10.let_one_in(PHP).sentence
 
 
 def test_only_the_unique_key_design_passes():

@@ -1,11 +1,13 @@
-"""The final exercise accepts atomic sales and rejects designs that rely on a lock alone."""
+"""The flash sale accepts atomic sales and rejects designs that rely on a lock alone."""
 
 import contextlib
+import re
 
 import pytest
 import redis
 
 from lockcourse.exercises import ch10
+from tests.project.source import ROOT
 
 SELL = """if tonumber(redis.call('GET', 'stock')) > 0 then
 redis.call('DECR', 'stock') redis.call('RPUSH', 'orders', 'customer') end"""
@@ -82,6 +84,19 @@ def locked(sell, ttl):
 def test_correct_answers_pass(answer):
     mark = ch10.flash_sale(answer)
     assert mark.solved, mark
+    assert ("can be turned away" in mark.sentence) == (answer not in (lua, watch_with_retry))
+
+
+@pytest.mark.parametrize(
+    ("script", "error"),
+    [
+        ("\nreturn redis.call('GET', 'stock') > 0", "Line 2 .*: attempt to compare .* string"),
+        ("if then", "Line 1 of your Lua script: unexpected symbol near 'then'"),
+    ],
+)
+def test_a_lua_error_names_its_line(script, error):
+    mark = ch10.flash_sale(lambda me: me.redis.eval(script, 0))
+    assert re.search(rf"ResponseError: {error}\.$", mark.sentence)
 
 
 @pytest.mark.parametrize(
@@ -123,3 +138,9 @@ def test_php_is_graded_the_same_way(guard, feedback):
     mark = ch10.flash_sale(f"{CONNECT} if ({guard}) {{ {sell} $r->del('lock'); }}")
     assert feedback in mark.sentence
     assert mark.solved == ("watch" in guard)
+
+
+@pytest.mark.needs("php")
+def test_the_php_starter_fails_and_the_solution_passes():
+    assert "race condition" in ch10.flash_sale(ROOT / "notebooks/php/10-flash-sale.php").sentence
+    assert ch10.flash_sale(ROOT / "notebooks/php/solutions/10-flash-sale.php").solved

@@ -1,0 +1,85 @@
+<?php
+// Chapter 10. Pull request: "Accept returns from the warehouse".
+// Change anything except the name and the parameters of handleReturn().
+
+namespace Shop;
+
+/** Returns the HTTP status: 200 if accepted, 422 if rejected, or 503 to be called again. */
+function handleReturn(\Redis $redis, \PDO $db, int $returnId, int $orderId, int $quantity): int
+{
+    return transaction($db, function () use ($redis, $db, $returnId, $orderId, $quantity) {
+        $key = "lock:order:$orderId";
+        $token = acquireLock($redis, $key, 10_000);
+        if ($token === null) {
+            return 503;
+        }
+        try {
+            return acceptReturn($db, $returnId, $orderId, $quantity);
+        } finally {
+            releaseLock($redis, $key, $token);
+        }
+    });
+}
+
+function acceptReturn(\PDO $db, int $returnId, int $orderId, int $quantity): int
+{
+    $orders = $db->prepare('SELECT * FROM orders WHERE id = ?');
+    $orders->execute([$orderId]);
+    $order = $orders->fetchObject();
+
+    $refunded = $db->prepare('SELECT COALESCE(SUM(quantity), 0) FROM refunds WHERE order_id = ?');
+    $refunded->execute([$orderId]);
+    if ($refunded->fetchColumn() + $quantity > $order->quantity) {
+        return 422;
+    }
+    $db->prepare('INSERT INTO refunds (return_id, order_id, quantity) VALUES (?, ?, ?)')
+        ->execute([$returnId, $orderId, $quantity]);
+
+    $products = $db->prepare('SELECT * FROM products WHERE id = ?');
+    $products->execute([$order->product_id]);
+    $product = $products->fetchObject();
+    $product->stock += $quantity;
+    $db->prepare('UPDATE products SET stock = ?, version = version + 1 WHERE id = ?')
+        ->execute([$product->stock, $product->id]);
+    return 200;
+}
+
+// The rest is the shop's existing code. The grader supplies callRedis() from chapter 02.
+
+/** From chapter 05: commits if $work returns, and rolls back if it throws. */
+function transaction(\PDO $db, callable $work): mixed
+{
+    $db->beginTransaction();
+    try {
+        $result = $work();
+        $db->commit();
+        return $result;
+    } catch (\Throwable $error) {
+        if ($db->inTransaction()) {
+            $db->rollBack();
+        }
+        throw $error;
+    }
+}
+
+/** From chapter 02: returns the owner token, or null if the lock is busy. */
+function acquireLock(\Redis $redis, string $key, int $ttlMs): ?string
+{
+    $token = bin2hex(random_bytes(16));
+    $set = fn () => $redis->set($key, $token, ['nx', 'px' => $ttlMs]);
+    return callRedis($redis, $set) ? $token : null;
+}
+
+/** From chapter 02: returns false if the lock was no longer ours. */
+function releaseLock(\Redis $redis, string $key, string $token): bool
+{
+    $script = <<<'LUA'
+        -- release
+        if redis.call("GET", KEYS[1]) == ARGV[1] then
+            return redis.call("DEL", KEYS[1])
+        end
+        return 0
+        LUA;
+    $release = fn () => $redis->eval($script, [$key, $redis->_pack($token)], 1);
+    return callRedis($redis, $release) === 1;
+}

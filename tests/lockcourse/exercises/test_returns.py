@@ -1,0 +1,89 @@
+"""The final review accepts any design that keeps the books right, and nothing less."""
+
+import re
+
+import pytest
+
+from lockcourse.exercises.ch10 import returns_webhook
+from tests.lockcourse.exercises.return_designs import CORRECT, SOLUTION, WRONG, pull_request
+from tests.project.source import ROOT
+
+pytestmark = [pytest.mark.slow, pytest.mark.needs("postgresql")]
+DATABASES = ["postgresql", pytest.param("mysql", marks=pytest.mark.needs("mysql"))]
+STARTER = (ROOT / "notebooks/php/10-returns.php").read_text("utf-8")
+PHP_SOLUTION = (ROOT / "notebooks/php/solutions/10-returns.php").read_text("utf-8")
+#: The damage that each bug does when it is the only one left.
+DAMAGE = {
+    "save_fixed": "the shop now counts 12 instead of 11",
+    "lock_fixed": "bought 3 in order 41, but was refunded for 4",
+    "redelivery_fixed": "refunded 2 times for return 9001",
+}
+#: Edits of the PHP starter.
+PHP_FIXES = {
+    "save_fixed": ("FROM products WHERE id = ?", "FROM products WHERE id = ? FOR UPDATE"),
+    "lock_fixed": ("FROM orders WHERE id = ?", "FROM orders WHERE id = ? FOR UPDATE"),
+    "redelivery_fixed": (
+        "$refunded = ",
+        'if ($db->query("SELECT 1 FROM refunds WHERE return_id = $returnId")->fetch()) return 200;'
+        "$refunded = ",
+    ),
+}
+
+
+def edited(source, *edits):
+    for old, new in edits:
+        assert source.count(old) == 1
+        source = source.replace(old, new)
+    return source
+
+
+@pytest.mark.parametrize("bug", DAMAGE)
+def test_each_bug_alone_fails_and_the_feedback_names_no_fix(bug):
+    mark = returns_webhook(pull_request(**{name: name != bug for name in DAMAGE}))
+    assert not mark.solved and DAMAGE[bug] in mark.sentence
+    assert not re.search("lock|commit|unique|idempot|atomic|stale", mark.sentence, re.IGNORECASE)
+
+
+def test_a_migration_may_have_several_statements():
+    handler, migration = CORRECT["counter"]
+    mark = returns_webhook(handler, migration=migration)
+    assert mark.solved, mark
+
+
+def test_an_error_in_the_migration_is_reported():
+    mark = returns_webhook(SOLUTION, migration=["ALTER TABLE refunds ADD UNIQUE KEY (return_id)"])
+    assert not mark.solved and "PostgreSQL's dialect" in mark.sentence
+
+
+def test_an_exception_in_an_undisturbed_delivery_is_reported():
+    assert "ZeroDivisionError" in returns_webhook(lambda *_: 1 / 0).sentence
+
+
+@pytest.mark.needs("php", "mysql")
+def test_the_php_starter_fails_and_the_solution_passes():
+    assert DAMAGE["redelivery_fixed"] in returns_webhook(STARTER, database="mysql").sentence
+    mark = returns_webhook(PHP_SOLUTION, database="mysql")
+    assert mark.solved, mark
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize("database", DATABASES)
+class TestManyDesigns:
+    @pytest.mark.parametrize("name", CORRECT)
+    def test_correct_designs_pass(self, name, database):
+        handler, migration = CORRECT[name]
+        mark = returns_webhook(handler, migration=migration, database=database)
+        assert mark.solved, mark
+
+    @pytest.mark.parametrize("name", WRONG)
+    def test_wrong_designs_fail(self, name, database):
+        handler, migration, feedback = WRONG[name]
+        mark = returns_webhook(handler, migration=migration, database=database)
+        assert not mark.solved and re.search(feedback, mark.sentence), mark
+
+    @pytest.mark.needs("php")
+    @pytest.mark.parametrize("bug", [*DAMAGE, None])
+    def test_the_php_starter_needs_all_three_fixes(self, bug, database):
+        answer = edited(STARTER, *(edit for name, edit in PHP_FIXES.items() if name != bug))
+        mark = returns_webhook(answer, database=database)
+        assert mark.solved == (bug is None) and DAMAGE.get(bug, "") in mark.sentence, mark
