@@ -19,6 +19,8 @@ REFUND_IDS = {"A": 1, "B": 1, "R": 1, "L": 1, "C": 2}
 DAY_S = 86_400
 START_DELAY_S = {"C": 1, "R": 3_600, "L": 3 * DAY_S}
 ORDER_ID = 42
+#: With this start, R runs on the next day, so a key that contains the date changes.
+BEFORE_MIDNIGHT = "2026-01-01 23:30"
 
 
 def _refunds(database: Database, lab: Lab, retention_ms: int | None = None) -> None:
@@ -89,7 +91,12 @@ def _grade(database: Database, job: WorkerFactory) -> Mark:
         Criterion(
             "If the worker crashes, the redelivered job (worker R) must leave "
             "the refund paid exactly once.",
-            bounds(workers="AR", faults="A!", check=[_refunded_once, _acknowledged_by("R")]),
+            bounds(
+                workers="AR",
+                faults="A!",
+                check=[_refunded_once, _acknowledged_by("R")],
+                start=BEFORE_MIDNIGHT,
+            ),
         ),
         Criterion(
             "After a crash or a timeout, the redelivered job (worker R) must leave "

@@ -1,5 +1,6 @@
 """The chapter 07 grader accepts different fixes and explains each typical mistake."""
 
+import time
 import uuid
 
 import pytest
@@ -11,7 +12,8 @@ from locklab.stores import ServiceTimeout
 def answer(key="refund-{refund}", timeout="requeue", guard="state"):
     def job(me, order, refund):
         db, provider = me.shared.db, me.shared.provider
-        name = key.format(order=order, refund=refund, uuid=uuid.uuid4()) or None
+        day = time.gmtime(time.time()).tm_yday
+        name = key.format(order=order, refund=refund, uuid=uuid.uuid4(), day=day) or None
         done = "SELECT id FROM refunds WHERE id = ? AND state = 'done'"
         claim = "UPDATE refunds SET state = 'sending' WHERE id = ? AND state = 'pending'"
         if guard in ("state", "claim") and db.execute(done, refund).rows:
@@ -51,6 +53,7 @@ def test_correct_answers_pass(job):
         (lambda me, order, refund: "requeue", "runs alone"),
         (answer(key=""), "received 20"),
         (answer(key="{uuid}"), "received 20"),
+        (answer(key="{refund}-{day}"), "received 20"),
         (answer(key="{order}"), "different refunds"),
         (answer(timeout="ack"), "is not 'done'"),
         (answer(timeout="ignore"), "got 0"),

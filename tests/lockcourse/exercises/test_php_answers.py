@@ -98,7 +98,7 @@ RESTOCKS = {
     "requeues in a transaction": ("transaction open", ("$key =", "$db->beginTransaction(); $key ="),
                                   ("return 'ack';", "$db->commit(); return 'ack';")),
     "hides database errors": ("did not reach the database",
-                              ("} finally {", "} catch (\\PDOException) { return 'ack'; } finally {")),
+                              ("} finally {", "} catch (\\Exception) { return 'ack'; } finally {")),
 }  # fmt: skip
 
 
@@ -112,6 +112,7 @@ def test_a_restock_is_graded(name, database):
 
 KEY, REQUEUE = '"refund-$refundId"', "return 'requeue';"
 IS_DONE = "$select->fetchColumn() === 'done'"
+EXISTS = f"refundExists($providerUrl, {KEY})"
 ROW_LOCK = [
     ("$select =", "$db->beginTransaction(); $select ="),
     ("id = ?');", "id = ? FOR UPDATE');"),
@@ -122,7 +123,7 @@ ROLL_BACK = (REQUEUE, f"$db->rollBack(); {REQUEUE}")
 REFUNDS = {
     "row lock and key": ("", *ROW_LOCK, ROLL_BACK),
     "lookup instead of state": ("", (IS_DONE, "false"),
-                                ("sendRefund(", f"refundExists($providerUrl, {KEY}) || sendRefund(")),
+                                ("sendRefund(", f"{EXISTS} || sendRefund(")),
     "hashed key, form body": ("", (KEY, 'hash("sha256", "$orderId/$refundId")'),
                               ("json_encode(", "http_build_query(")),
     "row lock without a key": ("received 20", *ROW_LOCK, ROLL_BACK, (KEY, "null")),
