@@ -34,12 +34,17 @@ def test_a_finished_worker_keeps_its_own_last_values():
 
 
 def test_values_are_those_of_this_schedule_even_after_states_were_merged(monkeypatch):
-    monkeypatch.setattr("locklab.engine.reduction.policy.AUTO_AFTER_RUNS", 0)
-    stepper = Stepper(buy, setup=account, check=money_is_right)
+    def worker(me):
+        ticket = me.redis.incr("tickets")
+        me.redis.set("last", ticket)
+        me.redis.get("last")  # `ticket` no longer matters, so the search merges these states
+
+    monkeypatch.setattr("locklab.engine.reduction.policy.AUTO_AFTER_RUNS", -1)
+    stepper = Stepper(worker, setup=account, check=money_is_right)
     assert stepper.search(float("inf"))
-    for schedule, balance in (("A A A", "100"), ("B B B A A A", "70")):
+    for schedule, ticket in (("A A", "1"), ("B A A", "2")):
         stepper.set_schedule(schedule)
-        assert dict(stepper.variables("A"))["balance"] == balance
+        assert stepper.variables("A") == (("ticket", ticket),)
 
 
 def test_only_simple_values_are_shown():
