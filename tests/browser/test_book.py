@@ -16,7 +16,7 @@ from lockcourse.site import previews
 from tests.browser.helpers import complaints
 from tests.project.source import ROOT
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
 #: A subdirectory, as on GitHub Pages. The `visit` fixture answers every request itself.
 SITE = "http://book.invalid/locks/"
 #: On these pages, the URL fragment is a script's state and not an element's ID.

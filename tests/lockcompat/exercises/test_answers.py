@@ -1,6 +1,6 @@
 """A range of correct and incorrect answers to the exercises in the released notebooks.
 
-Only the grade is checked here. Each notebook's own test module checks the feedback.
+Only the grade is checked here. Each notebook's own test module checks the feedback, in `--all`.
 """
 
 import contextlib

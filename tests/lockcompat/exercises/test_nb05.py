@@ -9,7 +9,7 @@ from locklab import explore
 from locklab.faults.cases import enforcement, transactions
 from locklab.faults.cases.transactions import patiently
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.weekly
 
 # -- the reader's own solution --------------------------------------------------------------------
 

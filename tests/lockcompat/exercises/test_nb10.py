@@ -7,7 +7,7 @@ import redis
 
 from labkit.exercises import nb10
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.weekly
 
 PHP = """
 <?php
@@ -96,7 +96,6 @@ def test_wrong_fixes_get_specific_feedback(job, sentence):
     assert sentence in mark.sentence
 
 
-@pytest.mark.slow
 @pytest.mark.needs("php")
 def test_a_php_script_is_graded_too():
     wrong = PHP + "if ($redis->get('free') > 0) { $redis->decr('free'); $redis->incr('inside'); }"
