@@ -36,7 +36,8 @@ class TtlSlider(widgets.VBox):
         )
         self.slider.observe(self._draw, "value")
         super().__init__([self.picture, self.slider, self.costs])
-        self.layout = {"max_width": f"{WIDTH}px", "display": "none"}
+        self.layout.max_width = f"{WIDTH}px"
+        self.layout.display = "none"
 
     def show(self, choice: TtlChoice) -> None:
         """Show a recommendation. The slider starts at the p99, a tempting but poor TTL."""

@@ -163,7 +163,7 @@ class Scenario:
                 for items in returns
             ]
             stock = stocks.get(product_id)
-            if stock not in (initial - sold + sum(counts) for counts in product(*restocked)):
+            if stock not in {initial - sold + sum(counts) for counts in product(*restocked)}:
                 yield (
                     f"product {product_id} had {initial} in stock, {sold} sold and {returned} "
                     f"returned, but the shop now counts {stock} instead of "
