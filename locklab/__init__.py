@@ -9,7 +9,7 @@ a test enforces this table:
     stores     ->  sql engine
     servers    ->  engine locks stores
     programs   ->  sql engine stores
-    drawing    ->  engine
+    drawing    ->  sql engine
     command    ->  sql engine stores servers programs drawing
 
 `command` also loads `lockcourse`, but only inside the functions that need it. `compat` keeps the
