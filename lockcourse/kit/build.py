@@ -125,9 +125,17 @@ def _markdown(text: str, links: Mapping[str, str] | None = None) -> str:
     return str(mistune.create_markdown(renderer=_Renderer(links or {}), plugins=["table"])(text))
 
 
-def _highlight(code: str, language: str) -> str:
+def _highlight(code: str, language: str, numbered: bool = False) -> str:
     """Render a listing. The slides' style sheet derives the font size from its dimensions."""
     lines = code.strip().splitlines()
     lexer = get_lexer_by_name(language, startinline=True)
     html = highlight(code, lexer, HtmlFormatter(nowrap=True)).rstrip()
-    return f'<pre style="--lines:{len(lines)};--columns:{max(map(len, lines))}">{html}</pre>\n'
+    columns = max(map(len, lines))
+    if numbered:
+        digits = len(str(len(lines)))
+        columns += digits + 2
+        html = "\n".join(
+            f'<span class="line-number">{number:>{digits}}  </span>{line}'
+            for number, line in enumerate(html.splitlines(), 1)
+        )
+    return f'<pre style="--lines:{len(lines)};--columns:{columns}">{html}</pre>\n'

@@ -1,14 +1,18 @@
 """The kit selects the right parts of a notebook and leaves the user's files alone."""
 
+import html
 import json
 import re
 import sys
 
 import pytest
 
+from lockcourse.bugs.snippets import CLOSING
+from lockcourse.kit.build import _environment
 from lockcourse.kit.chapter import Chapter
 from lockcourse.kit.slides import slides
 from lockcourse.kit.timelines import rows
+from lockcourse.site.quiz import numbered_code
 from lockcourse.workbook.__main__ import main
 from lockcourse.workbook.files import WorkbookError
 from locklab.drawing.timeline import timeline
@@ -49,6 +53,15 @@ def test_the_handout_prints_every_function_that_its_code_calls():
     )
     ours = {name for listing in LISTINGS for name in defined_functions(listing)}
     assert "callRedis" in called_functions(code) & ours <= set(defined_functions(code))
+
+
+def test_the_quiz_numbers_the_lines_that_its_explanations_cite():
+    macros = _environment().get_template("macros.jinja")
+    quiz = macros.make_module({"chapter": Chapter(NOTEBOOKS[-1])}).quiz("10", answers=True)
+    listings = re.findall(r"(?s)<pre.*?</pre>", quiz)
+    for snippet, listing in zip(CLOSING, listings, strict=True):
+        shown = html.unescape(re.sub("<[^>]*>", "", listing))
+        assert shown == html.unescape(numbered_code(snippet))
 
 
 def test_a_long_timeline_is_split_into_rows():

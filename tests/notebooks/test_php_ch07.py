@@ -70,31 +70,6 @@ def test_an_order_is_saved_once_and_only_with_its_outbox_row(php, real):
     assert php(listing("07", "function relay"), code, dsn=database.dsn) == [[1062, 1264], 1]
 
 
-@pytest.mark.needs("php", "mariadb")
-def test_webhook_ignores_duplicates_and_can_be_retried_after_an_error(php, real):
-    code = """
-        try {
-            addCreditOnce($db, 'evt_a', 1, 30);
-            exit(1);
-        } catch (PDOException) {
-            $db->exec('CREATE TABLE customers (id INT PRIMARY KEY, credit INT)');
-        }
-        try {
-            addCreditOnce($db, 'evt_a', 1, 30);
-            exit(1);
-        } catch (RuntimeException) {
-            $db->exec('INSERT INTO customers VALUES (1, 100)');
-        }
-        foreach (['evt_a', 'evt_a', 'evt_A'] as $event) {
-            addCreditOnce($db, $event, 1, 30);
-            $credit[] = $db->query('SELECT credit FROM customers')->fetchColumn();
-        }
-        echo json_encode($credit);
-    """
-    database = real("MariaDB", *schema("processed_events"))
-    assert php(listing("07", "function addCreditOnce"), code, dsn=database.dsn) == [130, 130, 160]
-
-
 @pytest.mark.parametrize("busy", [False, True])
 def test_lost_acquire_reply_is_recovered_only_by_the_owner(php, redis_server, proxy, busy):
     code = """

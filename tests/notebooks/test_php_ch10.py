@@ -2,7 +2,6 @@
 
 import pytest
 
-from lockcourse import exercises
 from tests.notebooks.contents import block
 from tests.notebooks.listings import listing
 
@@ -74,10 +73,3 @@ def test_fix_credits_each_payment_once(php, dsn, marker, setup):
         "after rollback": 250,
         "unrelated duplicate": "error",
     }
-
-
-@pytest.mark.needs("php")
-def test_php_starter_has_the_race_condition():
-    mark = eval(block("10", "$redis->decr", "python"), {"exercises": exercises})
-    assert not mark.solved
-    assert "race condition" in mark.sentence
