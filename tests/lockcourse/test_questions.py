@@ -20,9 +20,14 @@ QUESTIONS = {
 }
 
 
-def test_every_question_is_asked_exactly_once():
+def test_every_question_is_asked_once_or_kept_for_old_copies():
     code = "\n".join(source for path in NOTEBOOKS for source in sources(path, "code"))
-    assert sorted(re.findall(r'predict\("([^"]+)"\)', code)) == sorted(QUESTIONS)
+    asked = re.findall(r'predict\("([^"]+)"\)', code)
+    released = "".join(
+        path.read_text("utf-8") for path in ROOT.glob("tests/lockcompat/*/notebooks.json")
+    )
+    retired = {key for key in QUESTIONS if f'predict(\\"{key}\\")' in released} - set(asked)
+    assert sorted([*asked, *retired]) == sorted(QUESTIONS)
 
 
 @pytest.mark.parametrize("key", QUESTIONS)
