@@ -5,9 +5,16 @@ from __future__ import annotations
 from lockcourse import shop
 from lockcourse.questions import Choice, Question
 from locklab.engine.explore import explore
-from locklab.engine.replay import replay
+from locklab.engine.replay import replay, simulate
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import COMPARE_AND_DELETE
+
+_RENEW = """
+if redis.call("GET", KEYS[1]) == ARGV[1] then
+    return redis.call("PEXPIRE", KEYS[1], ARGV[2])
+end
+return 0
+"""
 
 
 def _buy(me: Me, check_first: bool = False) -> bool:
@@ -44,7 +51,54 @@ def _check_can_lose_update() -> bool:
     return result.counterexample is not None
 
 
+def _import_with_hanging_batch(me: Me) -> int:
+    """Return how many of the two batches the worker writes."""
+    token, written = me.token(), 0
+    me.redis.set("lock:import", token, nx=True, ex=10)
+    for seconds in (15, 6):
+        if not me.redis.eval(_RENEW, 1, "lock:import", token, 10_000):
+            break
+        me.work(seconds)
+        written += 1
+    return written
+
+
+def _batches_written() -> int:
+    written = []
+
+    def record(lab: Lab) -> None:
+        written.append(lab.returned["A"])
+
+    simulate(_import_with_hanging_batch, workers="A", check=record)
+    return int(written[-1])
+
+
 QUESTIONS = {
+    "03-renewal": Question(
+        "Now A's first batch takes 15 seconds instead of 6. "
+        "How many of its two batches does A write?",
+        [
+            Choice(
+                0,
+                "None",
+                "Redis deletes the key at second 10, but it cannot interrupt A, "
+                "which is still in the middle of its batch.",
+            ),
+            Choice(
+                1,
+                "Only the first",
+                "The lease expires at second 10, and A finishes the batch without it. "
+                "The next renewal fails, so A stops.",
+            ),
+            Choice(
+                2,
+                "Both",
+                "A renewal cannot bring back an expired lease. The script no longer finds "
+                "A's token and returns 0.",
+            ),
+        ],
+        _batches_written,
+    ),
     "03-pause": Question(
         "A reads the credit of 100 and pauses. Its lease expires, and B completes a purchase. "
         "What happens when A resumes?",

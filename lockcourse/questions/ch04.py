@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from lockcourse.questions import Choice, Question
 from locklab.engine.replay import replay
 from locklab.engine.runtime.handles import Lab, Me
@@ -22,17 +24,52 @@ def _deduct(me: Me) -> bool:
     return bool(db.execute(write, credit - 30, fence, fence).rowcount)
 
 
-def _accepted_writers() -> str:
+def _claim_and_deduct(me: Me) -> bool:
+    db, fence = me.shared.db, me.redis.incr("fence:credit")
+    claim = "UPDATE customers SET fence = ? WHERE id = 1 AND fence < ?"
+    if not db.execute(claim, fence, fence).rowcount:
+        return False
+    credit = db.execute("SELECT credit FROM customers WHERE id = 1").value
+    write = "UPDATE customers SET credit = ? WHERE id = 1 AND fence = ?"
+    return bool(db.execute(write, credit - 30, fence).rowcount)
+
+
+def _accepted_writers(worker: Callable[[Me], bool], schedule: str) -> str:
     accepted: set[str] = set()
 
     def record(lab: Lab) -> None:
         accepted.update(worker for worker, wrote in lab.returned.items() if wrote)
 
-    replay(_deduct, "A A B B A B", setup=_customer, check=record)
+    replay(worker, schedule, setup=_customer, check=record)
     return "".join(sorted(accepted))
 
 
 QUESTIONS = {
+    "04-failover": Question(
+        "A gets token 1 and claims the row. A failover loses the lock and the increment, so B "
+        "acquires the lock and gets token 1 too. Whose purchase succeeds?",
+        [
+            Choice(
+                "A",
+                "Only A's",
+                "B's claim needs fence < 1, which is false. The row still contains A's token, "
+                "so A's write succeeds.",
+            ),
+            Choice(
+                "B",
+                "Only B's",
+                "B holds the lock, but the database knows nothing about that. "
+                "It only compares tokens, and B's is not higher than the one in the row.",
+            ),
+            Choice(
+                "AB",
+                "Both",
+                "Both writes would match token 1, but B has to claim the row first, "
+                "and a claim needs a strictly higher token.",
+            ),
+        ],
+        lambda: _accepted_writers(_claim_and_deduct, "A A f B B A A"),
+    ),
     "04-checkout": Question(
         "A gets token 1, reads 100 and loses its lease. B gets token 2 and also reads 100. "
         "Now A writes, and then B writes. Which writes does the database accept?",
@@ -55,6 +92,6 @@ QUESTIONS = {
                 "It has no reason to reject token 1.",
             ),
         ],
-        _accepted_writers,
+        lambda: _accepted_writers(_deduct, "A A B B A B"),
     ),
 }

@@ -157,7 +157,7 @@ def test_outputs_are_legible_on_a_phone(visit):
     page.set_viewport_size({"width": 390, "height": 800})
     expect(timeline).to_have_attribute("tabindex", "0")
     assert "Scroll sideways" in timeline.evaluate(hint)
-    expect(page.locator(".cell_output pre", has_text="p99.9")).to_have_css("white-space", "pre")
+    expect(page.locator(".cell_output pre", has_text="SIGSTOP")).to_have_css("white-space", "pre")
 
 
 def test_search_covers_every_part_of_the_site(visit):
