@@ -14,6 +14,7 @@ def _setup(lab: Lab) -> None:
     lab.shared.db = postgres(
         "CREATE TABLE customers (id INT PRIMARY KEY, credit INT)",
         "INSERT INTO customers VALUES (1, 100)",
+        "CREATE TABLE redemptions (code VARCHAR(20) PRIMARY KEY)",
     )
 
 
@@ -45,7 +46,48 @@ def _read_before_commit() -> str:
     return str(values[-1]) if values else "waits"
 
 
+def _second_insert() -> str:
+    outcomes = {}
+
+    def redeem(me: Me) -> None:
+        db = me.shared.db
+        db.execute("BEGIN")
+        try:
+            db.execute("INSERT INTO redemptions VALUES ('GIFT20')")
+            outcomes[me.name] = "succeeds"
+        except db.IntegrityError:
+            outcomes[me.name] = "fails"
+        db.execute("COMMIT")
+
+    replay(redeem, "A A B B", setup=_setup, partial=True)
+    return outcomes.get("B", "waits")
+
+
 QUESTIONS = {
+    "05-second-insert": Question(
+        "A has inserted the redemption, but has not committed. B inserts the same code. "
+        "What happens to B's INSERT?",
+        [
+            Choice(
+                "fails",
+                "It fails at once",
+                "A might still roll back, and then nobody would have redeemed the voucher.",
+            ),
+            Choice(
+                "waits",
+                "It waits for A",
+                "The database waits to see whether A commits. If A does, B gets a duplicate-key "
+                "error. If A rolls back, B's INSERT succeeds.",
+            ),
+            Choice(
+                "succeeds",
+                "It succeeds, because B cannot see A's row yet",
+                "A SELECT would not see the row, but the unique index also knows about "
+                "uncommitted rows.",
+            ),
+        ],
+        _second_insert,
+    ),
     "05-two-transactions": Question(
         "The credit is 100. Both workers begin and read it before either writes. What happens?",
         [
