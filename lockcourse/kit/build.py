@@ -65,6 +65,8 @@ def _files(notebooks: Path) -> Iterator[tuple[str, str]]:
         deck = slides(chapter, template(f"{number}.jinja").render(macros, chapter=chapter))
         yield f"slides/{number}.html", template("slides.html").render(chapter=chapter, slides=deck)
         yield f"solved/{chapter.path.name}", manual.redirect_links(nbformat.writes(solved(chapter)))
+    for path in sorted(notebooks.glob("php/**/*.php")):  # the solved notebooks link to these
+        yield f"solved/{path.relative_to(notebooks).as_posix()}", path.read_text("utf-8")
     docs = notebooks.parent / "docs"
     guide = (docs / "trainers-guide.md").read_text("utf-8")
     links = {path.name: f"solved/{manual.FOLDER}/docs/{path.name}" for path in docs.iterdir()}

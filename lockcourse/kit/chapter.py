@@ -95,7 +95,7 @@ class Chapter:
         before = "\n\n".join(
             cell.source for cell in cells[:position] if cell.cell_type == "markdown"
         )
-        task = re.split(r"(?m)^#+ Exercise.*|</details>", before)[-1]
+        task = re.split(r"(?m)^#+ (?:Exercise|Optional exercise).*|</details>", before)[-1]
         folds = dict(_FOLD.findall(cells[position + 1].source))
         return Exercise(position, task, cells[position].source, folds["Hint"], folds["Solution"])
 

@@ -53,6 +53,7 @@ def check_pages(page, folder):
         assert not complaints(page)
     for paper in ("A4", "Letter"):
         assert len(re.findall(rb"/Type /Page\b", page.pdf(format=paper))) == 2
+    assert (folder / "solved/php/solutions/10-returns.php").is_file()
     guide = (folder / "guide.html").read_text("utf-8")
     assert 'href="slides/05b.html"' in guide and 'docs/one-sheet.html"' in guide
     assert "<pre><code" not in (folder / "answer-key.html").read_text("utf-8")  # not highlighted
@@ -65,7 +66,7 @@ def check_prediction(page, index):
     expect(page.locator(".present .verdict")).to_be_hidden()
     page.keyboard.press("Space")
     expect(page.locator(".present .verdict")).to_be_visible()
-    expect(page.locator(".present .verdict")).to_have_text("Answer (b): 70")
+    expect(page.locator(".present .verdict")).to_contain_text("Answer (c): To -20")
     for scheme in ("light", "dark"):
         page.emulate_media(color_scheme=scheme)
         assert not complaints(page)
