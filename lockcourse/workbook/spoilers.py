@@ -24,6 +24,8 @@ START, END = "<!-- answer -->", "<!-- end of answer -->"
 _QUESTION = re.compile(r"\b(?:predict|be_the_scheduler)\(")
 #: `labkit.answer_magic` folds the output. JupyterLab shows this line in place of the hidden code.
 _MAGIC = "%%answer Run this cell: its result stays folded. Click here to see its code.\n"
+#: Without the margin, the next paragraph looks like the content of the fold.
+_FOLD = '<details style="margin-bottom: 1em"><summary>Show the explanation</summary>'
 #: Ends a question that was handed out with the notebook, and so is not the reader's work.
 _PREVIEW_END = "Run the cell to answer.\n"
 
@@ -82,7 +84,7 @@ def _fold(cell: Cell, passage: Passage) -> None:
         source = _MAGIC + source
         cell["metadata"]["jupyter"] = {"source_hidden": True}
     else:
-        folded = f"<details><summary>Show the explanation</summary>\n\n{text}\n\n</details>"
+        folded = f"{_FOLD}\n\n{text}\n\n</details>"
         parts = source[: passage.start], folded, source[passage.end :]
         source = "\n\n".join(filter(None, parts))
     cell["source"] = source.splitlines(keepends=True)

@@ -12,7 +12,10 @@ from lockcourse.workbook import copies
 from lockcourse.workbook.spoilers import END, START, readers_edition
 from tests.lockcourse.workbook.test_copies import NAME, Project
 
-FOLD = "<details><summary>Show the explanation</summary>\n\n{}\n\n</details>"
+FOLD = (
+    '<details style="margin-bottom: 1em"><summary>Show the explanation</summary>'
+    "\n\n{}\n\n</details>"
+)
 
 
 def chapter(*prose: str) -> str:
