@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from typing import Any
+
+from redis import RedisError
 
 from lockcourse.exercises.databases import Database
 from lockcourse.exercises.marking import LEFT_OPEN, Criterion, Mark
@@ -42,7 +45,8 @@ def _slow_checkout(me: Me) -> bool:
     stock = db.execute("SELECT stock FROM products WHERE id = 1").rows[0][0]
     me.sleep(CHECKOUT_HOLD_S)
     db.execute("UPDATE products SET stock = ? WHERE id = 1", stock - 1)
-    me.redis.eval(COMPARE_AND_DELETE, 1, CHECKOUT_KEY, token)
+    with suppress(RedisError):  # the sale stands
+        me.redis.eval(COMPARE_AND_DELETE, 1, CHECKOUT_KEY, token)
     return True
 
 
@@ -129,12 +133,17 @@ def _grade(database: Database, job: WorkerFactory) -> Mark:
         ),
         Criterion("The stock is wrong when Redis is unavailable.", bounds(faults="d")),
         Criterion(
-            f"A slow checkout (worker {CHECKOUT}) holds {CHECKOUT_KEY}. Your job must acquire "
-            'the same key before it changes the stock, and return "requeue" if it stays busy.',
+            f"A slow checkout (worker {CHECKOUT}) holds {CHECKOUT_KEY}. Your job must hold "
+            'the same key until its change is committed, and return "requeue" if it stays busy.',
             bounds(workers="A" + CHECKOUT),
             unbounded_retry_feedback=(
                 'Your job waits too long for a busy lock. Return "requeue" instead.'
             ),
+        ),
+        Criterion(
+            f"Redis becomes unavailable while a checkout (worker {CHECKOUT}) holds the lock. "
+            "The checkout overwrites even an atomic UPDATE, so your job must fail closed.",
+            bounds(workers="A" + CHECKOUT, faults="d"),
         ),
         Criterion(
             "A job must not be acknowledged if its update did not reach the database.",

@@ -101,9 +101,12 @@ def _grade(database: Database, job: WorkerFactory) -> Mark:
         Criterion(
             "After a crash or a timeout, the redelivered job (worker R) must leave "
             "the refund paid exactly once.",
-            bounds(
-                workers="AR", faults="A! A? A~ A^", check=[_refunded_once, _acknowledged_by("R")]
-            ),
+            bounds(workers="AR", faults="A! A? A~", check=[_refunded_once, _acknowledged_by("R")]),
+        ),
+        # R may requeue here, because A's delayed command can acquire a lock just before R does.
+        Criterion(
+            "A request that timed out can still arrive later. The refund must be paid only once.",
+            bounds(workers="AR", faults="A~ A^"),
         ),
         Criterion(
             "A completed job is rerun three days later (worker L), when the provider has "

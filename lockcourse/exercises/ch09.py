@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from typing import Any
 
 from lockcourse import shop
 from lockcourse.exercises.marking import Mark
 from lockcourse.exercises.running import supervised
+from locklab.engine.model.errors import CheckError
 from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.locks import COMPARE_AND_DELETE
@@ -109,9 +111,19 @@ def _failure(test: Callable[[Any], Any], worker: Callable[[Me], bool]) -> str | 
     with time_limit.within(TEST_LIMIT_S):
         try:
             test(worker)
-        except AssertionError as error:
+        except _test_failures() as error:
             time_limit.check(
                 f"the test took more than {TEST_LIMIT_S} s. Try fewer workers, pauses or faults."
             )
             return str(error).strip().partition("\n")[0]
+        except CheckError as error:
+            if not isinstance(error.__cause__, AssertionError):
+                raise
+            return str(error)  # an assertion inside an invariant fails the test too
     return None
+
+
+def _test_failures() -> tuple[type[BaseException], ...]:
+    """The exceptions that fail a test. `pytest.fail()` does not raise an `AssertionError`."""
+    pytest = sys.modules.get("pytest")
+    return (AssertionError, pytest.fail.Exception) if pytest else (AssertionError,)

@@ -37,6 +37,17 @@ def atomic_update(me, product):
     return "ack"
 
 
+def atomic_update_if_redis_is_down(me, product):
+    key, token = f"lock:stock:{product}", me.token()
+    with suppress(RedisError):
+        if not me.redis.set(key, token, nx=True, ex=10):
+            return "requeue"
+    atomic_update(me, product)
+    with suppress(RedisError):
+        me.redis.eval(COMPARE_AND_DELETE, 1, key, token)
+    return "ack"
+
+
 def retry_then(last_attempt):
     def job(me, product):
         if answer()(me, product) == "ack":
@@ -73,6 +84,7 @@ def test_correct_answers_pass(job):
         (retry_then(answer(busy="ack")), "slow checkout"),
         (answer(key="lock:restock:{product}"), "slow checkout"),
         (atomic_update, "slow checkout"),
+        (atomic_update_if_redis_is_down, "must fail closed"),
         (ignore_database_errors, "did not reach the database"),
         (answer(ttl=None), "needs a TTL"),
         (answer(ttl=86_400), "needs a TTL"),

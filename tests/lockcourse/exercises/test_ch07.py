@@ -6,6 +6,7 @@ import uuid
 import pytest
 
 from lockcourse.exercises import ch07
+from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import ServiceTimeout
 
 
@@ -40,7 +41,19 @@ def retry_then_assume_success(me, order, refund):
     return answer(timeout="ignore")(me, order, refund)
 
 
-@pytest.mark.parametrize("job", [answer(), answer(timeout="raise", guard="lookup")])
+def under_a_redis_lock(me, order, refund):
+    key, token = f"lock:refund:{refund}", me.token()
+    if not me.redis.set(key, token, nx=True, ex=10):
+        return "requeue"
+    try:
+        return answer()(me, order, refund)
+    finally:
+        me.redis.eval(COMPARE_AND_DELETE, 1, key, token)
+
+
+@pytest.mark.parametrize(
+    "job", [answer(), answer(timeout="raise", guard="lookup"), under_a_redis_lock]
+)
 def test_correct_answers_pass(job):
     mark = ch07.refund(job)
     assert mark.solved, mark

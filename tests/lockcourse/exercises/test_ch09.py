@@ -41,3 +41,16 @@ def test_an_exception_does_not_count_as_catching_a_mutant():
     mark = catch_the_mutants(lambda worker: 1 / 0)
     assert not mark.solved
     assert "ZeroDivisionError" in mark.sentence
+
+
+def test_pytest_fail_counts_as_a_failure():
+    mark = catch_the_mutants(lambda worker: pytest.fail("nothing was sold"))
+    assert mark.sentence == "Your test fails for the correct worker.\nnothing was sold"
+
+
+def test_an_invariant_may_use_assert():
+    def sells(lab):
+        assert shop.purchases(lab)
+
+    mark = grade((SEARCHES | {"every purchase": {"check": sells}}).values())
+    assert mark.solved, mark
