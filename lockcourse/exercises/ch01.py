@@ -6,7 +6,14 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from lockcourse.exercises.databases import resolve
-from lockcourse.exercises.marking import Criterion, Mark, ends_its_transaction, mark_fix
+from lockcourse.exercises.marking import (
+    Criterion,
+    Mark,
+    ends_its_transaction,
+    mark_fix,
+    mark_for_mutex,
+    with_alternative,
+)
 from lockcourse.exercises.php import DB, PhpSource, WorkerFactory, grade_function
 from lockcourse.exercises.sql_answers import with_hints
 from lockcourse.exercises.sql_review import SqlReview
@@ -112,6 +119,8 @@ _SCENARIOS = (
 def spend_credit(spend: Spend | PhpSource, *, database: str | None = None) -> Mark:
     """Grade `spend(me, customer_id, price)`, or `spendCredit($db, $customerId, $price)` in PHP."""
     server = resolve(database, "postgresql")
+    if refused := mark_for_mutex(spend):
+        return refused
     review = SqlReview(server)
 
     def grade(checkout: WorkerFactory) -> Mark:
@@ -121,4 +130,5 @@ def spend_credit(spend: Spend | PhpSource, *, database: str | None = None) -> Ma
                 break
         return review.applied_to(mark, must_suit_mysql=False)
 
-    return with_hints(grade_function(spend, grade, "spendCredit", DB), spend, server)
+    mark = with_hints(grade_function(spend, grade, "spendCredit", DB), spend, server)
+    return with_alternative(mark, "Try one UPDATE whose WHERE clause checks the ID and the credit.")

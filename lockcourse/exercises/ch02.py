@@ -135,17 +135,19 @@ def _held_by_b(server: str, lab: Lab) -> None:
     lab.redis.set(KEY, "B-1", px=TTL_MS // 2)
 
 
-def _stored_tokens(worker: Any, setup: Callable[[Lab], None]) -> list[bytes]:
-    """Run one worker alone, and return the distinct values that it stores in the lock."""
-    tokens: list[Any] = []
+def _stored_values(worker: Any, setup: Callable[[Lab], None]) -> dict[str, list[bytes]]:
+    """Run one worker alone, and return the distinct values that it stores under each key."""
+    stored: dict[str, list[bytes]] = {}
 
     def collect(invariant: Invariant, state: Any, transition: Transition) -> tuple[Any, None]:
-        if (entry := transition.after.get(KEY)) is not None and entry.value not in tokens:
-            tokens.append(entry.value)
+        for key, entry in transition.after.items():
+            value = entry.value if isinstance(entry.value, bytes) else str(entry.value).encode()
+            if value not in stored.setdefault(key, []):
+                stored[key].append(value)
         return state, None
 
     simulate(worker, workers="A", setup=setup, check=Invariant("The tokens are recorded", collect))
-    return [token if isinstance(token, bytes) else str(token).encode() for token in tokens]
+    return stored
 
 
 def _grade(driver: Callable[[int], Any]) -> Mark:
@@ -187,7 +189,8 @@ def _grade_on(server: str, driver: Callable[[int], Any]) -> Mark:
     late_arrival = mark_fix(driver(1), [held], praise)
     if not late_arrival.solved:
         return late_arrival
-    return review_tokens(mark, _stored_tokens(driver(3), setup))
+    stored = _stored_values(driver(3), setup)
+    return review_tokens(mark, stored[KEY], uses_counter=[b"1", b"2", b"3"] in stored.values())
 
 
 def _python_driver(acquire: Acquire, release: Release, rounds: int) -> Callable[[Me], None]:

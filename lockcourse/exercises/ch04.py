@@ -7,12 +7,18 @@ from typing import Any, NamedTuple
 
 from lockcourse import shop
 from lockcourse.exercises.databases import Database, resolve
-from lockcourse.exercises.marking import Mark
-from locklab.engine.explore import explore
+from lockcourse.exercises.marking import (
+    Criterion,
+    Mark,
+    mark_for_error,
+    undecided_mark,
+    with_alternative,
+)
 from locklab.engine.model.commands import Ended
-from locklab.engine.model.errors import LabkitError, NoServer
+from locklab.engine.model.errors import LabkitError, NoServer, NotModelled
 from locklab.engine.replay import replay, simulate
 from locklab.engine.report import HOLDS
+from locklab.engine.runtime import interrupts
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.sql import MYSQL, parse
 
@@ -25,6 +31,10 @@ _CLAIM = "UPDATE customers SET fence = fence + 1 WHERE id = 1"
 _FENCE_GOES_BACKWARD = (
     "The fence must remain an integer and never go backward, or a later claim could "
     "reissue a token that a paused worker still has. Calculate it from its current value."
+)
+_LOST_PURCHASE = "a purchase was not deducted"
+_ALTERNATIVE = (
+    "Try a plain UPDATE with WHERE id = 1 that calculates each new value from the current one."
 )
 
 
@@ -70,7 +80,10 @@ def _refund_is_kept(lab: Lab) -> str | None:
     """The credit reflects the refund and every purchase."""
     expected = shop.CREDIT + REFUND - shop.PRICE * shop.purchases(lab)
     credit = lab.shared.db.execute(READ).value
-    return None if credit == expected else f"the credit should be {expected}, but it is {credit}"
+    if credit == expected:
+        return None
+    problem = f"the credit should be {expected}, but it is {credit}"
+    return f"{problem}, because {_LOST_PURCHASE}" if credit > expected else problem
 
 
 def _run_alone(sql: str, database: Database) -> list[_Trial]:
@@ -119,16 +132,19 @@ def _race_with_checkouts(sql: str, database: Database) -> Mark:
     # Start with one checkout, so that the usual mistake gets the shortest trace.
     for buyers in ("A", "AC"):
         workers = {**dict.fromkeys(buyers, checkout), "B": refund}
-        result = explore(workers, setup=setup, check=_refund_is_kept, pauses=0)
-        if result.counterexample:
-            schedule = result.counterexample.schedule
-            return Mark(
-                False,
-                "A checkout overwrote B's refund, because its token was still valid.",
-                replay(workers, schedule, setup=setup, check=_refund_is_kept),
+        bounds = {"setup": setup, "check": _refund_is_kept, "pauses": 0}
+        result = Criterion("", bounds).explore(workers)
+        if failure := result.counterexample:
+            feedback = (
+                "B's refund overwrote a purchase, because it read the credit before it locked the "
+                "row. Calculate the new credit directly from the column."
+                if _LOST_PURCHASE in failure.reason
+                else "A checkout overwrote B's refund, because its token was still valid."
             )
+            trace = replay(workers, failure.schedule, setup=setup, check=_refund_is_kept)
+            return Mark(False, feedback, trace)
         if result.verdict != HOLDS:
-            return Mark(False, f"The checker could not verify your statement. {result.undecided}")
+            return undecided_mark(result.why_inconclusive(advice=False))
     return Mark(True, "The refund is kept in every schedule, even with two concurrent checkouts.")
 
 
@@ -160,7 +176,10 @@ def safe_refund(sql: str, *, database: str | None = None) -> Mark:
     if not statement.contains("update"):
         return Mark(False, "Pass a single UPDATE statement as a string.")
     try:
-        return _grade(sql, server)
+        with interrupts.without_traceback():
+            return with_alternative(_grade(sql, server), _ALTERNATIVE)
+    except NotModelled as error:
+        return with_alternative(server.with_hint(mark_for_error(error)), _ALTERNATIVE)
     except NoServer as error:
         return Mark(False, str(error))
     except LabkitError as error:

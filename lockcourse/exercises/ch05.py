@@ -16,6 +16,18 @@ _PLACEHOLDER = re.compile(r"(?<!:):([a-z_]+)")
 #: The start of an error about the schema, which names a function that the learner never called.
 _SCHEMA_ERROR = re.compile(r"^(postgres|mysql|mariadb)\(\): ")
 _ER_DUP_ENTRY, _UNIQUE_VIOLATION = 1062, "23505"  # in MySQL and in PostgreSQL
+_TIMESTAMP_COLUMN = re.compile(r"([`\"]?\w+[`\"]?) (?:timestamp(?:tz)?|datetime)\b", re.IGNORECASE)
+_AUTOMATIC_TIMESTAMP = re.compile(
+    r"\b(DEFAULT|ON\s+UPDATE)\s+(CURRENT_TIMESTAMP|LOCALTIMESTAMP|NOW)\b(\s*\(\d*\))?",
+    re.IGNORECASE,
+)
+#: A MySQL index on the first characters of the code, as in UNIQUE (code(10), customer_id).
+_PREFIX_INDEX = re.compile(r"\bcode`?\s*\(\s*\d", re.IGNORECASE)
+_REVISION_STEP = re.compile(r"\brevision[`\"]?\s*\+\s*([1-9]\d*)", re.IGNORECASE)
+_PLAIN_UPDATE = (
+    "In this exercise, try one plain UPDATE without a join or a subquery. Start its condition "
+    "with WHERE id = :id, and add the rest with AND."
+)
 
 
 def once_per_customer(create_table: str, *, database: str | None = None) -> Mark:
@@ -24,9 +36,16 @@ def once_per_customer(create_table: str, *, database: str | None = None) -> Mark
     statements = parse(create_table, server.dialect).parts if isinstance(create_table, str) else ()
     if not statements:
         return Mark(False, "Pass a CREATE TABLE statement as a string.")
+    # Python workers cannot use the server's clock, so the INSERT fills in any timestamps itself.
+    sql = " ".join(statement.display(comments=False) for statement in statements)
+    timestamps = _TIMESTAMP_COLUMN.findall(sql)
+    columns = ", ".join(["code", "customer_id", "order_id", *timestamps])
+    # Only a prefix index needs long codes, which a narrower column could not store.
+    stem = "SPRING-SALE-2025-00" if _PREFIX_INDEX.search(sql) else "SALE"
 
     def redeem(db: Any, code: str, customer: int, order: int) -> bool:
-        insert = "INSERT INTO redemptions (code, customer_id, order_id) VALUES (?, ?, ?)"
+        times = f", '{1980 + order}-01-01 12:00:{order}'" * len(timestamps)
+        insert = f"INSERT INTO redemptions ({columns}) VALUES (?, ?, ?{times})"
         try:
             db.execute(insert, code, customer, order)
         except db.IntegrityError as error:
@@ -45,7 +64,7 @@ def once_per_customer(create_table: str, *, database: str | None = None) -> Mark
         return is_first
 
     task = Task(
-        [statement.text for statement in statements],
+        [_AUTOMATIC_TIMESTAMP.sub("", statement.text) for statement in statements],
         "SELECT CONCAT('uses of ', code, ' by customer ', customer_id), COUNT(*) "
         "FROM redemptions GROUP BY code, customer_id",
         model,
@@ -60,9 +79,15 @@ def once_per_customer(create_table: str, *, database: str | None = None) -> Mark
             ),
             Scenario(
                 "One customer must be able to use two different codes.",
-                [("SPRING", 1, 42), ("SPRINT", 1, 43)],
+                [(f"{stem}1", 1, 42), (f"{stem}2", 1, 43)],
+            ),
+            Scenario(
+                "Different customers must be able to use different codes, even if the code and "
+                "the ID look the same when they are joined.",
+                [("11", 1, 42), ("1", 11, 43)],
             ),
         ],
+        alternative="Try the table's three columns with only a UNIQUE constraint added.",
     )
     praise = "Each customer can use each code once, and only once."
     mark = task.grade(redeem, praise, database=database)
@@ -110,12 +135,14 @@ def reserve_stock(update: str, *, database: str | None = None) -> Mark:
 
 def save_price(update: str, *, database: str | None = None) -> Mark:
     """Check an UPDATE that saves `:price` only if product `:id` is still at `:revision`."""
+    increment = _REVISION_STEP.search(update) if isinstance(update, str) else None
+    step = int(increment[1]) if increment else 1  # any increase makes the other forms outdated
 
     def model(state: State, product: int, price: int, revision: int) -> int:
         if state[f"revision of product {product}"] != revision:
             return 0
         state[f"price of product {product}"] = price
-        state[f"revision of product {product}"] += 1
+        state[f"revision of product {product}"] += step
         return 1
 
     task = Task(
@@ -129,18 +156,28 @@ def save_price(update: str, *, database: str | None = None) -> Mark:
         [
             Scenario(
                 "Two employees save product 1 from forms at revision 7. Exactly one must "
-                "succeed and move that product, and no other, to revision 8.",
+                f"succeed and move that product, and no other, to revision {7 + step}.",
                 [(1, 25, 7), (1, 35, 7)],
             ),
             Scenario(
-                "Product 3 is at revision 2. A form at revision 2 must be saved, and forms at "
-                "revisions 1 and 9 must be rejected.",
-                [(3, 20, 2), (3, 15, 1), (3, 10, 9)],
+                "Product 3 is at revision 2. A form at revision 2 must be saved, and a form at "
+                "revision 1 must be rejected.",
+                [(3, 20, 2), (3, 15, 1)],
             ),
         ],
     )
     praise = "The first save succeeds, and an outdated form cannot overwrite it."
-    return _grade_update(task, update, ("id", "price", "revision"), praise, database)
+    names = ("id", "price", "revision")
+    mark = _grade_update(task, update, names, praise, database)
+    # The task says that a form sends back a revision that it has read, so this only warns.
+    ahead = replace(task, scenarios=[Scenario("", [(3, 20, 2), (3, 10, 9)])])
+    if mark.solved and not _grade_update(ahead, update, names, praise, database).solved:
+        warning = (
+            "However, a form with a made-up, higher revision would be saved. "
+            "Compare the revisions with = to reject that too."
+        )
+        return replace(mark, sentence=f"{mark.sentence}\n{warning}")
+    return mark
 
 
 def cash_in_gift_card(cash_in: Answer, *, database: str | None = None) -> Mark:
@@ -194,6 +231,6 @@ def _grade_update(
         values = [arguments[names.index(name)] for name in used]
         return int(db.execute(_PLACEHOLDER.sub("?", sql), *values).rowcount)
 
-    mark = task.grade(execute, praise, database=database)
+    mark = replace(task, alternative=_PLAIN_UPDATE).grade(execute, praise, database=database)
     sentence = mark.sentence.replace("your function raised", "your statement raised")
     return replace(mark, sentence=sentence)

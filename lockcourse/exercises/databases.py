@@ -105,7 +105,7 @@ class Database:
             verb = unknown[1]
             if intended := difflib.get_close_matches(verb, _COMMON_VERBS, n=1, cutoff=0.7):
                 typo = f"{self.name} has no {verb} statement. Did you mean {intended[0]}?"
-                return replace(mark, sentence=typo)
+                return replace(mark, sentence=typo, undecided=False)
         if _SESSION_SETTING.search(mark.sentence):
             advice = (
                 f"this exercise cannot change the settings of a {self.name} session. Start each "

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
 import re
+import threading
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import Any
@@ -14,7 +16,7 @@ from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.vacuity import REMOVED
 from locklab.engine.model.commands import RAISED, RETURNED
-from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.formatting import fill
 from locklab.engine.model.trace import Trace
@@ -23,7 +25,7 @@ from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.program import Program
 from locklab.engine.replay import replay, simulate
 from locklab.engine.report import HOLDS, Exploration
-from locklab.engine.result_html import FAILED, PASSED, result_html
+from locklab.engine.result_html import FAILED, INCONCLUSIVE, PASSED, Status, result_html
 from locklab.engine.runtime import interrupts
 from locklab.engine.runtime.handles import Lab
 from locklab.stores.sql_commands import verb_of
@@ -46,10 +48,26 @@ _UNDECIDED_HINTS = {
         "that block."
     ),
 }
+#: The reasons for an undecided search that are limits of the checker, not mistakes in the answer.
+_CHECKER_LIMITS = {
+    Reason.SIMULATION_ERROR,
+    Reason.UNSIMULATED_RESOURCE,
+    Reason.SHARED_FILE,
+    Reason.UNSIMULATED_SQL,
+    Reason.REAL_CLOCK,
+    Reason.CLIENT_LIST,
+    Reason.PARALLEL_READS,
+    Reason.OPAQUE_VALUE,
+}
+#: What the engine adds to an error about each PHP process. The learner never started one.
+_PHP_PROCESS = re.compile(
+    r'Worker \w+, php .*?, is about to run ".*?"\. | It has printed nothing\.'
+)
 #: The maximum length of a run that is shown only for what it prints.
 _EXAMPLE_STEPS = 16
 _SOLVED = PASSED._replace(word="Solved")
 _NOT_SOLVED = FAILED._replace(word="Not solved yet")
+_UNDECIDED = INCONCLUSIVE._replace(word="Undecided")
 
 
 @dataclass(frozen=True)
@@ -60,19 +78,26 @@ class Mark:
         sentence: the feedback, which may have several lines.
         trace: the learner's own schedule, or a counterexample to the learner's code.
         source: a preformatted listing of the lines of the answer that the feedback is about.
+        undecided: whether the checker could neither confirm nor refute the answer.
     """
 
     solved: bool
     sentence: str
     trace: Trace | None = None
     source: str = ""
+    undecided: bool = False
 
     def __post_init__(self) -> None:
         interrupts.raise_if_cell_interrupted()  # an incomplete search must not lead to a mark
 
+    @property
+    def _status(self) -> Status:
+        if self.undecided:
+            return _UNDECIDED
+        return _SOLVED if self.solved else _NOT_SOLVED
+
     def __repr__(self) -> str:
-        status = _SOLVED if self.solved else _NOT_SOLVED
-        lines = [fill(line) for line in f"{status.word}. {self.sentence}".split("\n")]
+        lines = [fill(line) for line in f"{self._status.word}. {self.sentence}".split("\n")]
         if self.source:
             lines.append(self.source)
         if self.trace is not None:
@@ -80,13 +105,12 @@ class Mark:
         return "\n".join(lines)
 
     def _repr_html_(self) -> str:
-        status = _SOLVED if self.solved else _NOT_SOLVED
         evidence, picture = mark_html.listing(self.source), ""
         if self.trace is not None and self.trace.steps and not self.solved:
             evidence += mark_html.listing(self.trace.output)
             picture = mark_html.picture(self.trace)
         return result_html(
-            status,
+            self._status,
             self.sentence,
             trace=self._trace_text(),
             folded=bool(picture),
@@ -105,6 +129,42 @@ class Mark:
         if trace.broken_at == len(trace.steps):
             return trace.steps_text
         return f"{trace.steps_text}\nInvariant violated at step {trace.broken_at}."
+
+
+def undecided_mark(reason: str) -> Mark:
+    """Return the mark for an answer that may be correct, but that the checker cannot judge."""
+    reason = _PHP_PROCESS.sub("", reason)
+    sentence = f"The checker cannot tell whether your answer is correct.\n{reason}"
+    return Mark(False, sentence, undecided=True)
+
+
+def with_alternative(mark: Mark, alternative: str) -> Mark:
+    """If the mark is undecided, add a sentence about what the checker can judge instead."""
+    return replace(mark, sentence=f"{mark.sentence}\n{alternative}") if mark.undecided else mark
+
+
+def mark_for_error(error: LabkitError) -> Mark:
+    """Return the mark for an error that stopped the search."""
+    return undecided_mark(str(error)) if isinstance(error, NotModelled) else Mark(False, str(error))
+
+
+def mark_for_mutex(function: Any) -> Mark | None:
+    """Refuse a function that names a `threading.Lock`, because the search would hang on it.
+
+    All workers share one thread, so a worker that waits for such a lock also blocks its holder.
+    """
+    if not inspect.isfunction(function):
+        return None
+    variables = inspect.getclosurevars(function)
+    for name, value in {**variables.globals, **variables.nonlocals}.items():
+        if isinstance(value, type(threading.Lock())):
+            return Mark(
+                False,
+                f"Your function uses {name}, a threading.Lock. It protects only one process, but "
+                "in production each worker is a separate process. Remove it, and let the database "
+                "protect the data.",
+            )
+    return None
 
 
 @dataclass(frozen=True)
@@ -147,6 +207,9 @@ class Criterion:
             doubt = exploration.cause
             hint = _hint_for(doubt) if doubt else None
             explanation = exploration.why_inconclusive(advice=False)
+            is_checker_limit = doubt.reason in _CHECKER_LIMITS if doubt else not endless
+            if is_checker_limit:
+                return undecided_mark(explanation)
             if doubt and doubt.schedule is not None:
                 explanation = f"{self.feedback}\n{explanation}"
             return Mark(False, endless or hint or explanation)
@@ -224,7 +287,7 @@ def mark_fix(worker: Any, criteria: Iterable[Criterion], praise: str) -> Mark:
         try:
             exploration = criterion.explore(worker)
         except LabkitError as error:
-            return Mark(False, str(error))
+            return mark_for_error(error)
         missed = criterion.failure(exploration)
         if missed is not None:
             return _with_evidence(missed, criterion, worker, exploration)

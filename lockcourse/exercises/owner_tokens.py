@@ -33,13 +33,22 @@ def _varying_parts(tokens: Sequence[bytes]) -> list[bytes]:
     return [token[start:].removesuffix(suffix) for token in tokens]
 
 
-def review_tokens(solved: Mark, tokens: Sequence[bytes]) -> Mark:
+def review_tokens(solved: Mark, tokens: Sequence[bytes], *, uses_counter: bool = False) -> Mark:
     """Reject short tokens and warn about similar ones, given worker A's successive tokens.
 
     Similar tokens are not rejected, because a random prefix followed by a counter is safe.
+
+    Args:
+        uses_counter: whether a Redis key counted the acquisitions.
     """
     if all(b"A-%d" % number in token for number, token in enumerate(tokens, 1)):
         return solved  # from me.token(), which is unique by construction
+    if uses_counter and _varying_parts(tokens) == [b"1", b"2", b"3"]:
+        return Mark(
+            True,
+            f"{solved.sentence}\nWarning: a Redis counter can repeat a token after a restart, "
+            f"an eviction or a failover. {_ADVICE}",
+        )
     if max(map(_capacity, tokens)) < _MIN_BITS:
         return Mark(
             False,

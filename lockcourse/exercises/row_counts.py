@@ -57,7 +57,9 @@ def _updates(trace: Trace) -> Iterator[_Update]:
         transition, worker = step.transition, step.move.worker or ""
         if transition.command and transition.command.statement:
             latest[worker] = transition.command
-        replies = [(worker, transition.reply)] if transition.command else []
+        replies: list[tuple[str, object]] = (
+            [(worker, transition.reply)] if transition.command else []
+        )
         replies += [(t.worker, t.unblocked.reply) for t in transition.turns if t.unblocked]
         for name, reply in replies:
             is_count = isinstance(reply, bytes) and reply.startswith(b":")

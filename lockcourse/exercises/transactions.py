@@ -12,7 +12,14 @@ from itertools import permutations
 from typing import Any
 
 from lockcourse.exercises.databases import Database, resolve
-from lockcourse.exercises.marking import Criterion, Mark, ends_its_transaction, mark_fix
+from lockcourse.exercises.marking import (
+    Criterion,
+    Mark,
+    ends_its_transaction,
+    mark_fix,
+    mark_for_mutex,
+    with_alternative,
+)
 from lockcourse.exercises.php import DB, WorkerFactory, grade_function
 from lockcourse.exercises.sql_answers import Answer, with_hints
 from lockcourse.exercises.sql_review import SqlReview
@@ -42,6 +49,7 @@ class Task:
         state_query: returns the relevant data as (label, value) rows.
         model: takes a state and a call's arguments, updates the state and returns the result.
         php_function: the function that an answer in PHP defines.
+        alternative: what to write instead of an answer that the checker cannot judge.
     """
 
     schema: Sequence[str]
@@ -49,10 +57,16 @@ class Task:
     model: Callable[..., Any]
     scenarios: Sequence[Scenario]
     php_function: str = ""
+    alternative: str = (
+        "Try plain statements that each use one table and find their row by its key, as in "
+        "WHERE id = ?. Keep intermediate values in your own variables."
+    )
 
     def grade(self, answer: Answer, praise: str, *, database: str | None = None) -> Mark:
         """Run `answer(db, *arguments)` in every scenario, and report the first failure."""
         server = resolve(database, "postgresql")
+        if refused := mark_for_mutex(answer):
+            return refused
         review = SqlReview(server)
 
         def grade_scenarios(worker: WorkerFactory) -> Mark:
@@ -65,7 +79,7 @@ class Task:
 
         function = _with_connection(answer) if callable(answer) else answer
         mark = grade_function(function, grade_scenarios, self.php_function, DB)
-        return with_hints(mark, answer, server)
+        return with_alternative(with_hints(mark, answer, server), self.alternative)
 
     def _grade_scenario(
         self, worker: WorkerFactory, scenario: Scenario, database: Database, review: SqlReview

@@ -152,3 +152,9 @@ def test_only_tokens_that_barely_differ_get_a_warning(new_token, warned):
     mark = ch02.lock(acquire_with(new_token), release)
     assert mark.solved, mark
     assert ("Warning" in mark.sentence) == warned
+
+
+def test_a_shared_counter_passes_with_a_warning():
+    mark = ch02.lock(acquire_with(lambda me: str(me.redis.incr("lock:counter"))), release)
+    assert mark.solved
+    assert "a Redis counter can repeat" in mark.sentence

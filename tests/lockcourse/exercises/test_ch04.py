@@ -1,7 +1,10 @@
 """The refund grader passes only statements that invalidate outstanding fencing tokens."""
 
+import signal
+
 import pytest
 
+from lockcourse.exercises import ch04
 from lockcourse.exercises.ch04 import safe_refund
 
 ADD = "UPDATE customers SET credit = credit + 20"
@@ -49,3 +52,20 @@ def test_mistakes_are_explained(sql, feedback):
     mark = safe_refund(sql)
     assert not mark.solved
     assert feedback in mark.sentence
+
+
+@pytest.mark.slow
+def test_a_refund_that_overwrites_a_purchase_is_not_blamed_on_the_token():
+    credit = "(SELECT credit FROM customers WHERE id = 1) + 20"
+    sql = f"UPDATE customers SET credit = {credit}, fence = fence + 1 WHERE id = 1"
+    assert "overwrote a purchase" in safe_refund(sql, database="postgresql").sentence
+
+
+def test_an_interrupt_gives_no_mark(monkeypatch):
+    def interrupted_claim(me, database):
+        me.shared.db.execute(ch04.READ)
+        signal.raise_signal(signal.SIGINT)
+
+    monkeypatch.setattr(ch04, "_claim", interrupted_claim)
+    with pytest.raises(KeyboardInterrupt):
+        safe_refund(f"{ADD}, fence = fence + 1 WHERE id = 1")

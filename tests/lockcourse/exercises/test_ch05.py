@@ -1,13 +1,15 @@
 """The graders of chapter 05 accept alternative solutions and reject unsafe ones."""
 
+import threading
+
 import pytest
 
-from lockcourse.exercises import ch05
+from lockcourse.exercises import ch01, ch05
 from lockcourse.questions.ch05 import QUESTIONS
 
 
 def test_predictions_agree_with_the_text():
-    assert [question.answer() for question in QUESTIONS.values()] == [70, "100"]
+    assert [question.answer() for question in QUESTIONS.values()] == ["waits", 70, "100"]
 
 
 @pytest.mark.parametrize(
@@ -53,7 +55,7 @@ def test_reserve_stock(condition, solved):
         ("revision + 1", "id = :id", False),
         ("revision + 1", "revision = :revision", False),
         ("revision + 1", "id = :id AND revision >= :revision", False),
-        ("revision + 1", "id = :id AND revision <= :revision", False),
+        ("revision + 10", "id = :id AND revision = :revision", True),
     ],
 )
 def test_save_price(revision, condition, solved):
@@ -98,3 +100,68 @@ def test_cash_in_gift_card(steps, feedback):
     mark = ch05.cash_in_gift_card(cash_in)
     assert feedback in mark.sentence
     assert mark.solved is feedback.startswith(("Each", "locks"))
+
+
+TABLE = "CREATE TABLE redemptions (code VARCHAR(20), customer_id INT, order_id INT, {})"
+CREATED = "created_at TIMESTAMP NOT NULL DEFAULT CURRENT_TIMESTAMP"
+
+
+@pytest.mark.parametrize(
+    ("rest", "solved"),
+    [
+        (f"{CREATED}, UNIQUE (code, customer_id)", True),
+        (f"{CREATED}, UNIQUE (code, customer_id, created_at)", False),
+        ("k TEXT GENERATED ALWAYS AS (code || customer_id::text) STORED UNIQUE", False),
+    ],
+)
+def test_a_table_with_more_columns_gets_a_verdict(rest, solved):
+    mark = ch05.once_per_customer(TABLE.format(rest))
+    assert mark.solved is solved
+    assert (mark.trace is None) is solved
+
+
+@pytest.mark.needs("mysql")
+@pytest.mark.parametrize(("length", "solved"), [(19, False), (20, True)])
+def test_a_prefix_index_must_cover_the_longest_code(length, solved):
+    rest = f"{CREATED} ON UPDATE NOW(), UNIQUE KEY (code({length}), customer_id)"
+    assert ch05.once_per_customer(TABLE.format(rest), database="mysql").solved is solved
+
+
+SAVE = "UPDATE products SET price = :price, revision = revision + 1 WHERE "
+
+
+def test_accepting_a_higher_revision_gives_a_warning():
+    mark = ch05.save_price(SAVE + "id = :id AND revision <= :revision")
+    assert mark.solved
+    assert "made-up" in mark.sentence
+    assert "made-up" not in ch05.save_price(SAVE + "id = :id AND revision = :revision").sentence
+
+
+@pytest.mark.parametrize(
+    "condition", ["(id, revision) = (:id, :revision)", "id = :id AND random() < 2"]
+)
+def test_an_answer_beyond_the_checker_is_undecided_and_gets_an_alternative(condition):
+    mark = ch05.save_price(SAVE + condition)
+    assert not mark.solved
+    assert repr(mark).startswith("Undecided.")
+    assert "? Undecided:" in mark._repr_html_()
+    assert "WHERE id = :id" in mark.sentence.splitlines()[-1]
+
+
+def test_a_mutex_is_refused_because_the_search_would_hang():
+    mutex = threading.Lock()
+
+    def answer(*_):
+        assert not mutex.locked()
+
+    for grader in ch01.spend_credit, ch05.cash_in_gift_card:
+        assert "only one process" in grader(answer).sentence
+
+
+@pytest.mark.slow
+@pytest.mark.needs("php", "mysql")
+def test_an_undecided_php_answer_does_not_mention_the_driver():
+    php = "function cashIn($db) { $db->exec('SELECT 1 INTO @a'); }"
+    mark = ch05.cash_in_gift_card(php, database="mysql")
+    assert mark.undecided
+    assert mark.sentence.splitlines()[1].startswith('"SELECT 1 INTO @a": a session variable')

@@ -60,12 +60,6 @@ def test_postgresql_names_the_difference_and_the_setting(grader, answer, feedbac
 
 
 @pytest.mark.needs("mysql")
-def test_a_prefix_index_does_not_tell_codes_apart():
-    mark = ch05.once_per_customer(REDEMPTIONS.format("code(4)"), database="mysql")
-    assert "two different codes" in mark.sentence
-
-
-@pytest.mark.needs("mysql")
 def test_mysql_explains_that_it_does_not_count_an_unchanged_row():
     sql = "UPDATE products SET reserved = reserved WHERE id = :id"
     assert "PostgreSQL would report 1" in ch05.reserve_stock(sql, database="mysql").sentence
