@@ -9,7 +9,14 @@ from __future__ import annotations
 from typing import Any
 
 from lockcourse.exercises.databases import resolve
-from lockcourse.exercises.marking import LEFT_OPEN, Criterion, Mark, ends_its_transaction, mark_fix
+from lockcourse.exercises.marking import (
+    LEFT_OPEN,
+    Criterion,
+    Mark,
+    ends_its_transaction,
+    mark_fix,
+    with_alternative,
+)
 from lockcourse.exercises.php import DB, REDIS, Worker, WorkerFactory, grade_function
 from lockcourse.exercises.sql_answers import Answer, with_hints
 from lockcourse.exercises.sql_review import SqlReview
@@ -81,7 +88,8 @@ def cancel_once(worker: Answer, *, database: str | None = None) -> Mark:
     def grade(cancel: WorkerFactory) -> Mark:
         return review.applied_to(_grade(cancel(), review), must_suit_mysql=False)
 
-    return with_hints(grade_function(worker, grade, "cancelOrder", DB, REDIS), worker, server)
+    mark = with_hints(grade_function(worker, grade, "cancelOrder", DB, REDIS), worker, server)
+    return with_alternative(mark, "Try a transaction with one statement for each table.")
 
 
 def _grade(worker: Worker, review: SqlReview) -> Mark:

@@ -15,19 +15,20 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from lockcourse.exercises.databases import Database
-from lockcourse.exercises.marking import Criterion, Mark, mark_fix
+from lockcourse.exercises.marking import Criterion, Mark, mark_fix, with_alternative
 from lockcourse.exercises.php import Worker, WorkerFactory
 from lockcourse.exercises.sql_review import SqlReview
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.report import Exploration
 from locklab.engine.runtime.handles import Lab, Me
-from locklab.sql import Statement
 
 ACCEPTED, REJECTED = 200, 422
 HOUR_S, MONTH_S = 3_600, 30 * 86_400
+#: A scenario takes a few seconds, unless the answer retries a conflict without a limit.
+SCENARIO_LIMIT_S = 40
 
 
 class Order(NamedTuple):
@@ -217,8 +218,9 @@ SCENARIOS = (
     ),
     *(
         Scenario(
-            "The checkout (worker S) sells the product while a return arrives.",
-            [Delivery(_TWO)],
+            "The checkout (worker S) sells the product while a return arrives. "
+            "An hour later, the warehouse sends the return again.",
+            [Delivery(_TWO), Delivery(_TWO, HOUR_S, ACCEPTED)],
             sales=sales,
         )
         for sales in (1, 3)  # three sales exhaust the usual number of optimistic attempts
@@ -244,6 +246,10 @@ _PRAISE = (
     "Ready to merge. Each return is refunded and restocked once, and never beyond its order, "
     "despite concurrent requests, redeliveries, pauses, crashes and lost replies."
 )
+_ALTERNATIVE = (
+    "Lock or change only one table in each statement. After a conflict, retry at most twice and "
+    "then return 503, because the warehouse will call again."
+)
 
 
 class _ErrorsAreRetried(Criterion):
@@ -253,34 +259,25 @@ class _ErrorsAreRetried(Criterion):
         return super().failure(replace(exploration, raised=Counter()))
 
 
-class _Review(SqlReview):
-    """An inserted refund locks nothing that a handler reads next, so it may precede a read."""
-
-    def _next_phase(self, phase: Any, statement: Statement) -> Any:
-        is_plain_insert = statement.verb == "INSERT" and not statement.contains("conflict")
-        return phase if is_plain_insert else super()._next_phase(phase, statement)
-
-
 def grade(handler: WorkerFactory, database: Database, migration: Sequence[str]) -> Mark:
     """Run the handler in every scenario, from the simplest up, and report the first damage."""
-    review = _Review(database)
+    review = SqlReview(database)
 
     def setup(lab: Lab) -> None:
         lab.shared.db = database.declare(*SCHEMA, *migration)
 
     for scenario in SCENARIOS:
-        # A lost reply closes the connection, which the review would take for an open transaction.
-        reviews = [] if scenario.faults else [review.observer]
         bounds = {
             "setup": setup,
-            "check": [scenario.invariant, *reviews],
+            "check": [scenario.invariant, review.observer],
             "pauses": scenario.pauses,
             "faults": scenario.faults,
             "moves_max": 200,
             "counting_s": 0,
+            "seconds_max": SCENARIO_LIMIT_S,
         }
         criterion = _ErrorsAreRetried(scenario.situation, bounds)
         mark = mark_fix(scenario.workers(handler), [criterion], "")
         if not mark.solved:
-            return mark
+            return with_alternative(mark, _ALTERNATIVE)
     return review.applied_to(replace(mark, sentence=_PRAISE), must_suit_mysql=True)

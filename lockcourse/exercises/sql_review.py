@@ -13,6 +13,7 @@ from lockcourse.exercises.databases import SETTING, Database
 from lockcourse.exercises.marking import LEFT_OPEN, Mark
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.model.commands import RETURNED, Command
+from locklab.engine.model.schedule import LOST_REPLY, LOST_REQUEST
 from locklab.engine.model.transitions import Transition
 from locklab.sql import POSTGRESQL, Statement
 from locklab.stores.sql_commands import decode_session_settings
@@ -20,6 +21,8 @@ from locklab.stores.transactions import in_transaction_after
 
 _LOCKING_READ = re.compile(r"\bFOR\s+(NO\s+KEY\s+)?(UPDATE|SHARE)\b", re.IGNORECASE)
 _POSTGRESQL_ONLY = re.compile(r"\bpg_\w*advisory\w*|\bREPEATABLE\s+READ", re.IGNORECASE)
+#: The isolation levels at which MySQL does not reuse a snapshot.
+_READS_LATEST = re.compile(r"\bREAD\s+COMMITTED|\bSERIALIZABLE", re.IGNORECASE)
 _SUBQUERY = re.compile(r"\(\s*SELECT\b", re.IGNORECASE)
 _STALE_SNAPSHOT = (
     "This works on PostgreSQL, but on MySQL a plain SELECT before the lock, even in a subquery, "
@@ -33,6 +36,7 @@ class _Phase(Enum):
     BEGUN = auto()
     HAS_SNAPSHOT = auto()
     LOCKED_AFTER_SNAPSHOT = auto()
+    READS_LATEST = auto()  # the answer chose another isolation level
 
 
 #: The phase of each worker that is in a transaction.
@@ -86,32 +90,37 @@ class SqlReview:
         if step.command and (statement := step.command.statement):
             self._review(step.command, statement)
             begins = in_transaction_after(step.command.argvs[0])
-            if begins:
-                phases[worker] = _Phase.BEGUN
-            elif begins is False:
+            connection_dropped = step.move.kind in (LOST_REPLY, LOST_REQUEST)
+            if begins is False or connection_dropped:
                 phases.pop(worker, None)
-            elif worker in phases and self.database.dialect == POSTGRESQL:
-                phases[worker] = self._next_phase(phases[worker], statement)
+            elif begins:
+                phases[worker] = _Phase.BEGUN
+            if worker in phases and self.database.dialect == POSTGRESQL:
+                if _READS_LATEST.search(_with_settings(step.command, statement)):
+                    phases[worker] = _Phase.READS_LATEST
+                waits = step.reply is None
+                phases[worker] = self._next_phase(phases[worker], statement, waits=waits)
         for turn in step.turns:
             if turn.ended and phases.pop(turn.worker, None) and turn.ended.how == RETURNED:
                 self._left_open = True
         return frozenset(phases.items()), None
 
     def _review(self, command: Command, statement: Statement) -> None:
-        sql = statement.display(comments=False)
         if _locks_whole_table(statement):
-            self._table_locks.add(sql)
-        # A PHP answer's session settings, such as its isolation level, travel with each statement.
-        settings = decode_session_settings(command.argvs[0])
-        match = _POSTGRESQL_ONLY.search(f"{sql} {settings}")
+            self._table_locks.add(statement.display(comments=False))
+        match = _POSTGRESQL_ONLY.search(_with_settings(command, statement))
         if match and self.database.dialect == POSTGRESQL:
             self._unsafe_on_mysql.add(
                 f"{match[0]} would not protect this code on MySQL. Use a row lock."
             )
 
-    def _next_phase(self, phase: _Phase, statement: Statement) -> _Phase:
+    def _next_phase(self, phase: _Phase, statement: Statement, *, waits: bool) -> _Phase:
         sql = statement.display(comments=False)
-        if statement.verb in ("INSERT", "UPDATE", "DELETE", "LOCK") or _LOCKING_READ.search(sql):
+        writes = statement.verb in ("INSERT", "UPDATE", "DELETE")
+        # A write serves as a lock only if it has to wait for another worker in some schedule.
+        if phase is _Phase.READS_LATEST or (writes and not waits):
+            return phase
+        if writes or statement.verb == "LOCK" or _LOCKING_READ.search(sql):
             has_snapshot = phase is not _Phase.BEGUN or _has_plain_subquery(sql)
             return _Phase.LOCKED_AFTER_SNAPSHOT if has_snapshot else phase
         if not statement.contains("from"):
@@ -120,6 +129,11 @@ class SqlReview:
             self._unsafe_on_mysql.add(_STALE_SNAPSHOT)
             return phase
         return _Phase.HAS_SNAPSHOT
+
+
+def _with_settings(command: Command, statement: Statement) -> str:
+    """The SQL and the session settings, such as an isolation level, that PHP sends with it."""
+    return f"{statement.display(comments=False)} {decode_session_settings(command.argvs[0])}"
 
 
 def _has_plain_subquery(sql: str) -> bool:

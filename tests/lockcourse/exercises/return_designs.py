@@ -167,6 +167,13 @@ def never_rolls_back(me, *arguments):
     return status
 
 
+def commits_a_conflict(me, *arguments):
+    me.shared.db.execute("BEGIN")
+    status = accept(me, *arguments, add=optimistic)
+    me.shared.db.execute("COMMIT")
+    return status
+
+
 def pull_request(*, save_fixed=False, lock_fixed=False, redelivery_fixed=False):
     """The starter, with some of its three bugs fixed."""
     work = partial(

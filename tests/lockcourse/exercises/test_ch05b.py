@@ -7,16 +7,17 @@ from lockcourse.questions.ch05b import QUESTIONS
 
 COUNT = "SELECT COUNT(*) FROM cards WHERE customer_id = {}"
 LOCK = "SELECT credit FROM customers WHERE id = {} FOR UPDATE"
+TOUCH = "UPDATE customers SET credit = credit WHERE id = {}"
 
 
 def test_predictions_agree_with_the_text():
-    assert [question.answer() for question in QUESTIONS.values()] == [2, 1]
+    assert [question.answer() for question in QUESTIONS.values()] == ["error", 2, 1]
 
 
 @pytest.mark.parametrize(
     ("opening", "solved"),
     [
-        (["BEGIN", "UPDATE customers SET credit = credit WHERE id = {}"], True),
+        (["BEGIN", TOUCH], True),
         (["BEGIN", "SELECT id FROM cards WHERE customer_id = {} ORDER BY id FOR UPDATE"], True),
         (["BEGIN", "SELECT id FROM cards WHERE id = {} FOR UPDATE"], False),
         (["BEGIN", "SELECT pg_advisory_lock({})"], False),
@@ -25,6 +26,9 @@ def test_predictions_agree_with_the_text():
         (["BEGIN", LOCK.format("(SELECT MIN(id) FROM customers WHERE id = {})")], False),
         (["BEGIN", LOCK.format("(SELECT id FROM customers WHERE id = {} FOR UPDATE)")], True),
         (["BEGIN", COUNT, LOCK], False),
+        (["BEGIN", COUNT, TOUCH], False),
+        (["BEGIN", LOCK, COUNT, TOUCH], True),  # this write never waits, so it is not the lock
+        (["BEGIN ISOLATION LEVEL READ COMMITTED", COUNT, LOCK], True),
         (["BEGIN ISOLATION LEVEL SERIALIZABLE"], False),
     ],
 )

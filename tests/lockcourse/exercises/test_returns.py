@@ -4,8 +4,15 @@ import re
 
 import pytest
 
+from lockcourse.exercises import returns
 from lockcourse.exercises.ch10 import returns_webhook
-from tests.lockcourse.exercises.return_designs import CORRECT, SOLUTION, WRONG, pull_request
+from tests.lockcourse.exercises.return_designs import (
+    CORRECT,
+    SOLUTION,
+    WRONG,
+    commits_a_conflict,
+    pull_request,
+)
 from tests.project.source import ROOT
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("postgresql")]
@@ -42,6 +49,17 @@ def test_each_bug_alone_fails_and_the_feedback_names_no_fix(bug):
     mark = returns_webhook(pull_request(**{name: name != bug for name in DAMAGE}))
     assert not mark.solved and DAMAGE[bug] in mark.sentence
     assert not re.search("lock|commit|unique|idempot|atomic|stale", mark.sentence, re.IGNORECASE)
+
+
+def test_a_return_that_a_conflict_left_half_done_must_be_finished_later():
+    mark = returns_webhook(commits_a_conflict)
+    assert not mark.solved and "the shop now counts 9 instead of 11" in mark.sentence
+
+
+def test_a_search_that_runs_out_of_time_is_undecided(monkeypatch):
+    monkeypatch.setattr(returns, "SCENARIO_LIMIT_S", 1e-6)
+    mark = returns_webhook(SOLUTION)
+    assert mark.undecided and "return 503" in mark.sentence
 
 
 def test_a_migration_may_have_several_statements():
