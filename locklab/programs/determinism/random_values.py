@@ -362,6 +362,8 @@ class ValueMap:
         pattern = _number_pattern(self.pid)
         if any(difference.kind == PROCESS for difference in found):
             for value in filter(pattern.search, (word.strip(b"'") for word in chain(*values))):
+                if value in self._actual_values.values():
+                    continue  # it is mapped as a whole, together with any token inside it
                 canonical = pattern.sub(self.canonical_pid, value)
                 self._actual_values.setdefault(canonical, value)
                 self._label_pid(canonical)

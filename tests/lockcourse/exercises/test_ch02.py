@@ -158,3 +158,11 @@ def test_a_shared_counter_passes_with_a_warning():
     mark = ch02.lock(acquire_with(lambda me: str(me.redis.incr("lock:counter"))), release)
     assert mark.solved
     assert "a Redis counter can repeat" in mark.sentence
+
+
+@pytest.mark.slow
+@pytest.mark.needs("php")
+def test_a_token_may_combine_the_process_id_with_uniqid():
+    token = "gethostname() . ':' . getmypid() . ':' . uniqid('', true)"
+    php = block("02", "function acquireLock").replace("bin2hex(random_bytes(16))", token)
+    assert ch02.lock(php).solved
