@@ -33,6 +33,17 @@ def fit_columns(texts: list[list[Phrase]], available: int) -> list[list[int]]:
     return [_share(row, available) for row in rows]
 
 
+def fit_last_columns(texts: list[list[Phrase]], available: int) -> list[int]:
+    """Return the widths of as many of the last columns as fit into one row.
+
+    Only the notebook's stepper needs this, so timeline.js has no port of it.
+    """
+    limits = [_width_limits(phrases) for phrases in texts]
+    while len(limits) > 1 and sum(least for least, _ in limits) > available:
+        del limits[0]
+    return _share(limits, available)
+
+
 def wrap_phrases(phrases: list[Phrase], column: int, lines: int) -> list[Phrase]:
     """Wrap each phrase to at most `lines` lines of a column."""
     wrapped = []

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from labkit import stepper
+from labkit import sqlite, stepper
 from labkit.stepper import be_the_scheduler
 from lockcourse.bugs import every, named
 from locklab.drawing.svg import escape
@@ -309,6 +309,31 @@ def test_a_complete_schedule_without_a_violation_says_so():
 def test_the_timeline_keeps_the_last_twelve_steps():
     report = screen("AAAAA BBBBB CCCC", workers="ABC").report.value
     assert re.findall(r'class="step [^>]*>(\d+)', report) == [str(n) for n in range(3, 15)]
+
+
+def update_products(me):
+    for product in range(1001, 1007):
+        me.shared.db.execute("UPDATE inventories SET stock = stock - 1 WHERE id = ?", product)
+
+
+def sql_timeline(schedule):
+    def setup(lab):
+        lab.shared.db = sqlite("CREATE TABLE inventories (id INT PRIMARY KEY, stock INT)")
+
+    report = Screen(be_the_scheduler(update_products, schedule, setup=setup)).report.value
+    return re.findall(r"<text[^>]*>([^<]*)", report)
+
+
+def test_the_timeline_shows_sql_in_full():
+    texts = sql_timeline("A A B")
+    assert texts.count("SET stock = stock - 1") == 3
+    assert (texts.count("WHERE id = 1001"), texts.count("WHERE id = 1002")) == (2, 1)
+
+
+def test_the_timeline_drops_the_oldest_steps_rather_than_shorten_sql():
+    texts = sql_timeline("AAAAAA BBBBBB")
+    assert "12" in texts and "1" not in texts
+    assert not any("…" in text for text in texts)
 
 
 def test_the_timeline_of_a_single_worker_has_room_for_a_lost_request():

@@ -2,25 +2,26 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
+from locklab.drawing.columns import Phrase, fit_last_columns
 from locklab.drawing.sheet import Picture
 from locklab.drawing.story import Mark, Story
-from locklab.drawing.svg import wrap
 from locklab.drawing.timeline import Timeline
-from locklab.drawing.vocabulary import CRASHES, LABEL_WIDTH, MARGIN, MONO_EM
-from locklab.engine.model import schedule as moves
+from locklab.drawing.vocabulary import LABEL_WIDTH
 from locklab.engine.model.trace import Trace
 
-#: Columns are laid out for at least STEPS_MIN steps, so that they do not move at every click.
-STEPS_MIN, STEPS_MAX = 8, 12
-_STEPS_MIN_ALONE = 5  # a single worker takes fewer steps, so its captions can be wider
+STEPS_MAX = 12
+STEPS_MIN = 8  # a released name; the layout does not use it
 _WIDTH, _LANES = 1080, 4
-_FONT_SIZE, _CAPTION_GAP = 13, 3
+_RIGHT_MARGIN = 36  # the label of a write may be wider than the last column
 _LOCK_KEYS = "*lock*"
+_SCALE_MIN = 0.82  # below this, the captions are hard to read
 
 
 def strip(trace: Trace) -> Picture:
     sheet = _Strip(Story(trace, _LOCK_KEYS))
-    sheet.row(max(1, sheet.step_count - STEPS_MAX + 1), max(1, sheet.step_count))
+    sheet.latest_row()
     sheet.legend()
     return sheet.picture(theme="live")
 
@@ -34,10 +35,7 @@ class _Strip(Timeline):
     def __init__(self, story: Story) -> None:
         super().__init__(story, _WIDTH)
         self.has_next_column, self.width, self.y = False, _WIDTH, 4
-        steps_min = STEPS_MIN if len(self.worker_names) > 1 else _STEPS_MIN_ALONE
-        self.column = (_WIDTH - LABEL_WIDTH - MARGIN) // min(
-            STEPS_MAX, max(steps_min, self.step_count)
-        )
+        self.steps = max(1, self.step_count)
         # Values are also in the "Stored data" pane, so their lanes are the first to be dropped.
         value_lanes = max(0, _LANES - len(self.worker_names) - len(story.leases))
         written_first = sorted(story.writes.items(), key=lambda lane: not lane[1])
@@ -45,19 +43,19 @@ class _Strip(Timeline):
         if any(mark.fencing_token for marks in story.marks.values() for mark in marks):
             self.above += 10  # room for fencing tokens
 
-    def _caption(self, mark: Mark) -> list[tuple[str, str]]:
-        if mark.fault == moves.CRASH:
-            return [(CRASHES, "")]
-        lines = [
-            (line, "code")
-            for line in wrap(mark.command, self.column - _CAPTION_GAP, _FONT_SIZE, lines=2)
-        ]
-        if len(lines) > 1 and len(self.worker_names) > 2:
-            lines = [(self._truncate(mark.command), "code")]
-        if mark.reply:
-            lines.append((self._truncate(f"→ {mark.reply}"), "code quiet"))
-        return lines
+    def latest_row(self) -> None:
+        """Draw as many of the latest steps as fit into one row with their full captions."""
+        latest = range(1, self.step_count + 1)[-STEPS_MAX:]
+        texts = [self._column_text(at) for at in latest] or [[]]
+        widths = fit_last_columns(texts, _WIDTH - LABEL_WIDTH - _RIGHT_MARGIN)
+        omitted = self.steps - len(widths)
+        self.columns = [0] * omitted + widths
+        self.row(omitted + 1, self.steps)
 
-    def _truncate(self, text: str) -> str:
-        length = int((self.column - _CAPTION_GAP) / (_FONT_SIZE * MONO_EM))
-        return text if len(text) <= length else text[: length - 1].rstrip() + "…"
+    def svg(self, title: str, description: str, theme: str) -> str:
+        """Set a minimum height, because stepper.css would shrink a tall timeline too far."""
+        style = f"height:auto;min-height:{round(self.y * _SCALE_MIN)}px"
+        return super().svg(title, description, theme).replace("height:auto", style, 1)
+
+    def _result(self, mark: Mark) -> list[Phrase]:
+        return super()._result(replace(mark, notes=()))
