@@ -82,7 +82,7 @@ class Run:
     def __str__(self) -> str:
         first = self.sections[0]
         sentences = [
-            f"{s.worker}'s lease expires at {s.expiry_ms:,} ms, "
+            f"{s.worker}'s lease expires after {self.ttl_ms:,} ms, "
             f"but {s.worker} still writes at {s.leave_ms:,} ms."
             for s in self.sections
             if s.is_stale
@@ -90,14 +90,14 @@ class Run:
         if not sentences:
             sentences = [
                 f"No write is stale: A writes at {first.leave_ms:,} ms, and its lease lasts "
-                f"until {first.expiry_ms:,} ms."
+                f"{self.ttl_ms:,} ms."
             ]
         spans = [
             f"{_join_names(names)} from {start:,} to {end:,} ms"
             for names, start, end in self.overlaps
         ]
         sentences += [f"Overlap in the critical section: {', '.join(spans)}."] * bool(spans)
-        crash = f"If A crashed instead, the lock would stay blocked until {first.expiry_ms:,} ms."
+        crash = f"If A crashed instead, the lock would stay blocked for {self.ttl_ms:,} ms."
         return " ".join([*sentences, self._describe_result(), crash])
 
     __repr__ = __str__

@@ -221,7 +221,7 @@ def test_the_home_page_shows_a_lost_update_only_for_long_pauses(visit):
     assert pause.get_attribute("aria-valuetext").startswith("200 ms: The workers take turns")
     assert "both orders are counted" in verdict.inner_text()
     message = page.get_by_role("img").locator("desc").text_content()
-    assert "A writes at 300 ms, and its lease lasts until 301 ms" in message
+    assert "A writes at 300 ms, and its lease lasts 300 ms" in message
     assert page.evaluate("document.documentElement.scrollWidth") == 390
 
 

@@ -76,10 +76,10 @@ def test_a_crash_blocks_other_workers_until_the_lease_expires():
 
 def test_the_summary_reports_stale_writes_overlaps_and_lost_updates():
     output = str(lease_run(ttl_ms=300, pause_ms=600, work_ms=200, workers=2))
-    assert "A's lease expires at 301 ms, but A still writes at 800 ms." in output
+    assert "A's lease expires after 300 ms, but A still writes at 800 ms." in output
     assert "Overlap in the critical section: A and B from 301 to 501 ms." in output
     assert "The work of B is overwritten: 2 workers each added 1, and the count is 1." in output
-    assert "blocked until 301 ms" in output
+    assert "blocked for 300 ms" in output
 
 
 def test_any_ttl_is_exceeded_by_a_long_enough_pause():
