@@ -27,7 +27,7 @@ from locklab.engine.runtime.handles import Lab, Me
 
 ACCEPTED, REJECTED = 200, 422
 HOUR_S, MONTH_S = 3_600, 30 * 86_400
-#: A scenario takes a few seconds, unless the answer retries a conflict without a limit.
+#: A scenario takes a few seconds, or about 20 if the answer retries conflicts without a limit.
 SCENARIO_LIMIT_S = 40
 
 
