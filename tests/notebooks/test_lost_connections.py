@@ -107,7 +107,8 @@ def test_a_lost_connection_never_repeats_or_splits_a_write(php_worker, real, dri
 
 def test_every_listing_that_uses_laravels_database_has_a_driver():
     driven = {block(driver.chapter, driver.quote) for driver in DRIVERS.values()}
-    assert set(filter(USES_LARAVELS_DATABASE.search, LISTINGS)) == driven
+    recommended = [code for code in LISTINGS if "// Do not copy" not in code]
+    assert set(filter(USES_LARAVELS_DATABASE.search, recommended)) == driven
 
 
 def test_no_laravel_listing_begins_a_transaction_that_laravel_does_not_know_about():
