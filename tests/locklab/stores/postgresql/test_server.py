@@ -98,9 +98,9 @@ def test_executables_that_only_root_can_access_are_copied(own_server, monkeypatc
 def test_a_server_that_stops_during_a_transaction_is_reported_and_replaced(own_server):
     def ask(me):
         me.shared.db.execute("BEGIN")
-        if database_server().process.poll() is None:
-            database_server().process.send_signal(signal.SIGQUIT)  # immediate shutdown
-            database_server().process.wait()  # a timeout would poll with virtual sleeps
+        server = database_server().process  # once, because a later call would start a new one
+        server.send_signal(signal.SIGQUIT)  # immediate shutdown
+        server.wait()  # a timeout would poll with virtual sleeps
         me.shared.db.execute("INSERT INTO t VALUES (1)")
 
     with pytest.raises(ServerGone, match=r"PostgreSQL .* has stopped .*A new server starts"):
