@@ -298,6 +298,7 @@ def test_case_counts_and_counterexamples_match_the_catalogue(case):
     assert page.hint(right).startswith("The invariant holds in every schedule (")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", sampled(VARIED), ids=lambda case: case.name)
 def test_random_steps_never_raise_undo_is_exact_and_hints_are_correct(case):
     choose = random.Random(case.name)
@@ -437,6 +438,7 @@ def test_counts_match_explore():
     assert f"{found.violating:,} of {found.schedules:,} schedules" in page.counts(model)
 
 
+@pytest.mark.slow
 def test_the_search_yields_between_time_slices(monkeypatch):
     """The fake clock advances one second per reading, so a slice is ten search steps."""
     clock = SimpleNamespace(perf_counter=itertools.count().__next__)

@@ -11,6 +11,8 @@ from lockcourse.bugs import named
 from locklab import LabkitError
 from locklab.locks import COMPARE_AND_DELETE, COMPARE_AND_RENEW
 
+pytestmark = pytest.mark.slow
+
 #: The checks that even a correct lock of this kind fails.
 ALWAYS = {"Can two workers overlap after a pause?", "If acquire times out, does the work get done?"}
 
@@ -38,7 +40,6 @@ def broken(card):
     return {question for question, line in pairs if not line.holds} - ALWAYS
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("functions", "breaks"),
     [

@@ -11,6 +11,8 @@ from locklab import LabkitError
 from locklab.servers import databases
 from locklab.stores import postgres
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def lines():
@@ -116,7 +118,6 @@ def test_on_mariadb_every_technique_is_exercised_under_contention():
     assert all(any(line.event_counts.values()) for line in others)
 
 
-@pytest.mark.slow
 def test_side_by_side_shows_the_other_databases_when_mariadb_is_missing(monkeypatch):
     monkeypatch.setattr("locklab.stores.mysql.installation.choose", lambda product: None)
     comparison = SideBySide()

@@ -13,6 +13,8 @@ from locklab import LabkitError, simulate
 from locklab.locks import Acquired, CompareAndDelete
 from locklab.locks.retries import tries
 
+pytestmark = pytest.mark.slow
+
 # -- the simulator ---------------------------------------------------------------------------------
 
 #: Each job's arrival time and duration, in ms. No two events coincide, because the simulator
@@ -255,7 +257,6 @@ def test_optimistic_locking_attempts_match_the_formula(load):
     assert 1 < tries_until_one_wins(load, lambda rng: rng.expovariate(1)) < found
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("spread", [0, 1])
 @pytest.mark.parametrize("load", [0.1, 0.5, 0.9])
 @pytest.mark.parametrize(("hold_ms", "least", "most"), [(50, 2, 14), (1_000, 1, 2)])

@@ -9,6 +9,8 @@ from lockcourse.bugs.workers import correct_worker, raw_lock_worker
 from locklab import LabkitError
 from locklab.locks import COMPARE_AND_DELETE
 
+pytestmark = pytest.mark.slow
+
 
 def taking(take, release):
     def worker(me):

@@ -74,6 +74,7 @@ STEPS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "feedback"),
     [

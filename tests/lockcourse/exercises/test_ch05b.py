@@ -5,6 +5,8 @@ import pytest
 from lockcourse.exercises import ch05b
 from lockcourse.questions.ch05b import QUESTIONS
 
+pytestmark = pytest.mark.slow
+
 COUNT = "SELECT COUNT(*) FROM cards WHERE customer_id = {}"
 LOCK = "SELECT credit FROM customers WHERE id = {} FOR UPDATE"
 TOUCH = "UPDATE customers SET credit = credit WHERE id = {}"

@@ -8,6 +8,8 @@ from redis import RedisError
 from lockcourse.exercises import ch06
 from locklab.locks import COMPARE_AND_DELETE
 
+pytestmark = pytest.mark.slow
+
 
 def answer(key="lock:stock:{product}", busy="requeue", down="requeue", ttl=10, release="owner"):
     def job(me, product):

@@ -4,6 +4,8 @@ import pytest
 
 from lockcourse.exercises.ch08 import cancel_once
 
+pytestmark = pytest.mark.slow
+
 READ = "SELECT 1 FROM orders WHERE id = 42 AND status = 'paid'"
 CANCEL = "UPDATE orders SET status = 'canceled' WHERE id = 42"
 RESTOCK = "UPDATE products SET stock = stock + 1 WHERE id = 1"
@@ -53,7 +55,6 @@ def test_rejects(name):
     assert feedback in mark.sentence
 
 
-@pytest.mark.slow
 def test_a_shipped_order_must_not_be_reported_as_canceled():
     def worker(me):
         db = me.shared.db

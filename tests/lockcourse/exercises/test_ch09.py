@@ -6,6 +6,8 @@ from labkit import assert_holds, freed_after_crash, only_the_owner_releases
 from lockcourse import shop
 from lockcourse.exercises.ch09 import catch_the_mutants, credit_adds_up, customer
 
+pytestmark = pytest.mark.slow
+
 SEARCHES = {
     "version check": {"check": credit_adds_up},
     "plain DEL": {"check": only_the_owner_releases},

@@ -9,6 +9,8 @@ import redis
 from lockcourse.exercises import ch10
 from tests.project.source import ROOT
 
+pytestmark = pytest.mark.slow
+
 SELL = """if tonumber(redis.call('GET', 'stock')) > 0 then
 redis.call('DECR', 'stock') redis.call('RPUSH', 'orders', 'customer') end"""
 CONNECT = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'));"
@@ -123,7 +125,6 @@ def test_wrong_answers_get_specific_feedback(answer, feedback):
     assert feedback in mark.sentence
 
 
-@pytest.mark.slow
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(
     ("guard", "feedback"),

@@ -363,10 +363,12 @@ def test_states_max_is_an_exact_limit():
     assert explore(one, check=anything, states_max=needed + 1).exact
 
 
+@pytest.mark.slow
 def test_a_just_sufficient_step_limit_gives_an_exact_result():
     assert explore(many, check=anything, moves_max=80).exact
 
 
+@pytest.mark.slow
 def test_a_long_exploration_shows_progress(monkeypatch):
     monkeypatch.setattr("locklab.engine.bounded_search.INITIAL_DELAY_S", 0)
     monkeypatch.setattr("locklab.engine.bounded_search._REPORT_EVERY_S", 0)
@@ -607,6 +609,7 @@ def test_infinite_recursion_is_reported_as_an_exception():
     assert "RecursionError" in str(found)
 
 
+@pytest.mark.slow
 def test_a_long_worker_does_not_exhaust_the_stack():
     def long(me):
         for _ in range(1_500):

@@ -36,6 +36,8 @@ from locklab.locks import (
 )
 from locklab.stores import fenced_row
 
+pytestmark = pytest.mark.slow
+
 HOLDS = "holds within bounds"
 
 
@@ -331,7 +333,6 @@ RENEWAL_RULES = [
 ]
 
 
-@pytest.mark.slow
 def test_work_continues_only_while_the_lease_is_held():
     found = explore(working(2), check=[*RENEWAL_RULES, loss_detected], pauses=2, faults="?~!")
     assert (found.verdict, found.exact) == (HOLDS, True)
@@ -368,7 +369,6 @@ def test_a_safety_margin_stops_the_work_earlier():
     assert replay(working(4, margin_ms=30), moves, workers="A").pending["A"].value == "lost"
 
 
-@pytest.mark.slow
 def test_an_extra_deadline_lets_the_search_reach_the_safety_margin():
     """The search advances time only to deadlines, so C's sleep adds one at 70 ms."""
 

@@ -28,6 +28,8 @@ from locklab import (
 )
 from tests.locklab.engine.programs import anything
 
+pytestmark = pytest.mark.slow
+
 LOCK, OWNER_LOST = "lock", "LockNotOwnedError: Cannot release a lock that's no longer owned"
 
 
@@ -81,7 +83,6 @@ COUNTS = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("worker", "workers", "pauses", "faults", "schedules", "violating", "worked"), COUNTS
 )

@@ -33,6 +33,8 @@ from locklab.locks import (
     detect_release,
 )
 
+pytestmark = pytest.mark.slow
+
 HOLDS = "holds within bounds"
 
 
@@ -104,7 +106,6 @@ RULES = [
 ]
 
 
-@pytest.mark.slow
 def test_release_and_renewal_satisfy_the_lease_invariants():
     worker = holder(("lua", "lua"))
     found = explore(worker, check=RULES, pauses=2, faults="?~!")
@@ -114,7 +115,6 @@ def test_release_and_renewal_satisfy_the_lease_invariants():
         assert met(worker, None, danger, pauses=2) > 0, danger
 
 
-@pytest.mark.slow
 def test_all_command_variants_have_the_same_schedule_counts():
     """This suggests that an invariant checked for one variant holds for the others."""
     counts = {

@@ -14,6 +14,8 @@ from locklab.programs.capture import MAX_BYTES, Capture, OutputLimiter, line_bat
 from locklab.programs.determinism import random_values
 from tests.locklab.programs.python_program import command, search
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     "code",

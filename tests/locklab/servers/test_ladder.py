@@ -60,6 +60,7 @@ def assert_matches_simulation(servers, name):
             assert replay_trace(server, case.program, simulated) == simulated
 
 
+@pytest.mark.slow
 def test_the_table_lists_where_each_lock_was_verified(servers):
     table = verified_on(RUNGS, servers)
     assert set(table.unverified) <= {NEEDS_REDIS_8_4}
