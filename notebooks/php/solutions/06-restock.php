@@ -1,5 +1,7 @@
 <?php
 // Chapter 06: a solution. It uses acquireLock() and releaseLock() from chapter 02.
+// It is correct only while no worker outlives its lease (chapter 03). For real stock, make every
+// writer use a conditional or relative UPDATE instead, as in chapter 05.
 
 /** Puts one item back in stock. Returns 'ack', or 'requeue' to run again later. */
 function restock(\PDO $db, \Redis $redis, int $productId): string
