@@ -86,14 +86,20 @@ def _forwarding_property(name: str) -> property:
 
 def new_name(name: str) -> str | None:
     """Return a module's current path, following repeated moves, or None if it has not moved."""
+    later = _later_names(name)
+    return later[-1] if later else None
+
+
+def _later_names(name: str) -> list[str]:
+    """Return the path that a module had after each of its moves."""
     prefix, suffix = name, ""
     while prefix:
         if prefix in MOVED:
             new = MOVED[prefix] + suffix
-            return new_name(new) or new
+            return [new, *_later_names(new)]
         prefix, _, last = prefix.rpartition(".")
         suffix = f".{last}{suffix}"
-    return None
+    return []
 
 
 class _AliasFinder:
@@ -140,10 +146,11 @@ class _AliasLoader:
 
     def exec_module(self, module: ModuleType) -> None:
         module.__spec__ = self._spec  # importlib replaced it with the alias's spec
-        forward_names(module, self._old)
-        for name in MOVED_NAMES:  # `from package import submodule` would bypass this loader
-            if name.rpartition(".")[0] == self._old and name not in MOVED:
-                forward_names(importlib.import_module(self._new + name[len(self._old) :]), name)
+        for old in [self._old, *_later_names(self._old)[:-1]]:
+            forward_names(module, old)
+            for name in MOVED_NAMES:  # `from package import submodule` would bypass this loader
+                if name.rpartition(".")[0] == old and name not in MOVED:
+                    forward_names(importlib.import_module(self._new + name[len(old) :]), name)
 
     def get_code(self, fullname: str) -> CodeType | None:
         """Return the module's code, which `python -m OLD_PATH` requires."""

@@ -67,6 +67,13 @@ checkup.report, lazy.lazy, account.money_is_right, ladder.RUNGS, engine.decide, 
     assert result.returncode == 0, result.stderr
 
 
+def test_a_module_keeps_the_names_that_it_had_under_each_of_its_paths():
+    """After the first import, `labkit.cases` is reached as `labkit.show.cases`."""
+    code = "import labkit.show; from labkit import cases; cases.named"
+    result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
+    assert result.returncode == 0, result.stderr
+
+
 def test_star_import_provides_renamed_exports():
     names = {}
     exec("from labkit.audit import *; from locklab.servers import *", names)
