@@ -127,7 +127,7 @@ def test_chapters_link_to_binder_and_do_not_ask_for_a_kernel(book):
 
 def test_a_stepper_continues_the_schedule_of_its_chapter(visit):
     page = visit("notebooks/02-acquire-and-release.html")
-    page.get_by_role("link", name="Open the stepper").click()
+    page.locator("#stepper-1").get_by_role("link", name="Open the stepper").click()
     for step in ("A: GET", "t: ", "B: SET", "A: DEL"):
         page.get_by_role("button", name=re.compile(f"^{step}")).click()
     assert "deleted a lock held by B" in page.locator("#status").inner_text()

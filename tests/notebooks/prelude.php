@@ -49,6 +49,11 @@ function bootLaravel(array $redis = [], array $database = []): void
     $app->register(Illuminate\Cache\CacheServiceProvider::class);
     $app->register(Illuminate\Redis\RedisServiceProvider::class);
     $app->register(Illuminate\Database\DatabaseServiceProvider::class);
+    Illuminate\Database\Eloquent\Model::setConnectionResolver($app['db']);
+    if (!class_exists('Customer', false)) { // The application's model, which listings import.
+        class Customer extends Illuminate\Database\Eloquent\Model { public $timestamps = false; }
+        class_alias(Customer::class, 'App\Models\Customer');
+    }
     if (!$database) {
         $app['db']->connection()->setPdo($db);
     }

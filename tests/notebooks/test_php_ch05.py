@@ -8,13 +8,6 @@ from tests.notebooks.sql_shop import mariadb_only, shop
 __all__ = ["shop"]
 pytestmark = pytest.mark.needs("current-php")
 
-#: The application's model, which the Eloquent listings import.
-CUSTOMER = r"""
-class Customer extends \Illuminate\Database\Eloquent\Model { public $timestamps = false; }
-class_alias(Customer::class, 'App\Models\Customer');
-Customer::setConnectionResolver(app('db'));
-"""
-
 
 def laravel(result, parameters):
     """Define a function that runs the Laravel listing that assigns to `result`."""
@@ -24,7 +17,6 @@ def laravel(result, parameters):
 
 def test_eloquent_save_overwrites_a_concurrent_purchase_despite_the_transaction(shop):
     assert shop(
-        CUSTOMER,
         """
         [$id, $price] = [1, 30];
         Statement::$before['UPDATE'] = function () use ($other, &$out) {
@@ -113,7 +105,6 @@ def test_laravel_rejects_an_outdated_version(shop):
 @pytest.mark.parametrize("buy", ["buyPessimistic", "laravel"])
 def test_pessimistic_purchase_locks_the_row_before_writing(shop, buy):
     assert shop(
-        CUSTOMER,
         listing("05", "function buyPessimistic"),
         laravel("$bought", "$id, $price"),
         "Statement::$before['UPDATE'] = fn () => $GLOBALS['held'] = customerIsLocked();",
@@ -147,7 +138,6 @@ def test_failed_release_does_not_hide_a_committed_purchase(shop):
 
 def test_nested_laravel_transaction_does_not_commit(shop):
     assert shop(
-        CUSTOMER,
         laravel("$bought", "$id, $price"),
         "$out = [DB::transaction(fn () => [laravel($db, 1, 30), credit()]), credit()];",
     ) == [[True, 100], 70]

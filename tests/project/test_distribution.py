@@ -202,7 +202,7 @@ def test_the_light_install_explores_a_program_and_prints_a_replay_command(tool):
 
 @pytest.mark.slow
 def test_the_light_install_checks_a_record_and_builds_the_site(tool):
-    record = ROOT / "tests" / "decision" / "saved" / "model-2.json"
+    record = ROOT / "tests/lockcourse/checklist/saved/model-2.json"
     decided = tool.run("decide", "--check", str(record))
     assert "Reconciliation before retry" in decided.stdout, decided.stderr
     written = tool.run("site", "pages", "F04")
