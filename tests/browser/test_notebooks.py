@@ -9,7 +9,7 @@ from tests.project.source import ROOT
 pytestmark = pytest.mark.browser
 NAMES = sorted(path.name for path in (ROOT / "notebooks").glob("*.ipynb"))
 #: nbval runs every chapter on each change. A browser is slow, so the other chapters run weekly.
-ON_EVERY_CHANGE = ("01", "03", "10")
+ON_EVERY_CHANGE = ("03",)
 NO_WIDGET = ("Error displaying widget", "Loading widget", "Error creating widget")
 
 
