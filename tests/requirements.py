@@ -129,6 +129,9 @@ REQUIREMENTS = {
         Tier.FULL,
         _succeeds("node", "-e", "require('redis')", NODE_PATH=str(NODE_MODULES)),
     ),
+    "js-linter": Requirement(
+        "ESLint", Tier.FULL, (ROOT / "tests/project/javascript/node_modules/.bin/eslint").exists
+    ),
     "django": Requirement(
         "Django and Celery",
         Tier.FULL,
