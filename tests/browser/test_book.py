@@ -57,15 +57,6 @@ class Document(HTMLParser):
 parse = cache(Document)
 
 
-def weekly_except(addresses, *numbers):
-    """Test these chapters, given by their number, on every change, and the other pages weekly."""
-    regular = tuple(f"notebooks/{number}-" for number in numbers)
-    return [
-        pytest.param(address, marks=[] if address.startswith(regular) else pytest.mark.weekly)
-        for address in addresses
-    ]
-
-
 def test_every_internal_link_and_anchor_exists(book):
     broken = []
     for page in book.rglob("*.html"):
@@ -124,7 +115,7 @@ def test_a_chapter_is_written_for_the_web_and_links_to_its_notebook(book, addres
     assert len(steppers) == (ROOT / notebook).read_text("utf-8").count("be_the_scheduler(")
 
 
-@pytest.mark.parametrize("address", weekly_except(CHAPTERS, "00", "04", "10"))
+@pytest.mark.parametrize("address", CHAPTERS)
 def test_a_chapter_is_a_small_download_and_fits_a_phone(site_page, book, book_url, address):
     page, loaded = site_page, set()
     page.set_viewport_size({"width": 360, "height": 700})
@@ -197,9 +188,7 @@ def test_a_pattern_links_to_its_code_which_links_to_its_chapter(visit):
     assert link.get_attribute("href") == "./notebooks/05-let-the-database-decide.html"
 
 
-@pytest.mark.parametrize(
-    "address", weekly_except([*CHAPTERS, "docs/install.html", "search.html"], "01")
-)
+@pytest.mark.parametrize("address", [*CHAPTERS, "docs/install.html", "search.html"])
 def test_pages_are_accessible_and_fit_the_screen(site_page, visit, address):
     for scheme, width in (("light", 1400), ("dark", 360)):
         site_page.emulate_media(color_scheme=scheme)

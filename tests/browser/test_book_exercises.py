@@ -309,7 +309,6 @@ def test_a_site_without_the_runtime_gets_a_notice(visit, book):
     assert_one_notice(visit(LOCK_CHAPTER), "built without Python")
 
 
-@pytest.mark.weekly
 def test_a_failed_download_keeps_the_saved_output_and_can_be_retried(visit):
     page = visit(LOCK_CHAPTER)
     page.evaluate("document.querySelectorAll('details').forEach(fold => fold.open = true)")

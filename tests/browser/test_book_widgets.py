@@ -108,7 +108,6 @@ def test_the_first_prediction_counts_until_the_reader_starts_again(visit):
     expect(predict(page, "To -20").get_by_role("status")).to_have_text("✓ Correct.")
 
 
-@pytest.mark.weekly
 def test_the_closing_quiz_explains_both_rounds_and_compares_their_scores(visit):
     page = visit(START)
     result = page.locator("lab-review .result")
@@ -217,7 +216,6 @@ def test_the_summary_line_equals_the_workbooks_after_any_events(visit, tmp_path)
     assert all(any(part in line for line in lines) for part in ("nothing", "✓", "/", ", "))
 
 
-@pytest.mark.weekly
 def test_progress_follows_other_tabs_can_be_copied_and_is_deleted_only_if_confirmed(visit):
     page = with_saved(visit, LEASES)
     other = page.context.new_page()
@@ -246,7 +244,6 @@ def test_progress_follows_other_tabs_can_be_copied_and_is_deleted_only_if_confir
     expect(page.locator("#item-beat-check")).to_be_in_viewport()
 
 
-@pytest.mark.weekly
 def test_answered_widgets_are_accessible_and_fit_the_screen(visit):
     def check(part):
         assert page.evaluate("document.documentElement.scrollWidth") <= 360
@@ -266,7 +263,6 @@ def test_answered_widgets_are_accessible_and_fit_the_screen(visit):
     check("lab-progress-button")
 
 
-@pytest.mark.weekly
 def test_the_widgets_work_from_a_file_without_storage_and_say_so(browser, book):
     page = browser.new_page()  # not `visit`, because the theme's own script fails without storage
     page.set_default_timeout(300_000)

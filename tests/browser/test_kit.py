@@ -68,7 +68,6 @@ def offline_page(browser):
     assert not failures
 
 
-@pytest.mark.weekly
 def test_the_short_workshop_can_be_presented_and_printed(offline_page, kit):
     page = offline_page
     check_pages(page, kit)
@@ -81,7 +80,6 @@ def test_the_short_workshop_can_be_presented_and_printed(offline_page, kit):
     check_language_switch(page)
 
 
-@pytest.mark.weekly
 def test_every_slide_fits_and_no_question_or_exercise_is_missing(offline_page, kit):
     page, problems = offline_page, []
     for agenda in agendas.load():

@@ -8,8 +8,6 @@ from tests.project.source import ROOT
 
 pytestmark = pytest.mark.browser
 NAMES = sorted(path.name for path in (ROOT / "notebooks").glob("*.ipynb"))
-#: nbval runs every chapter on each change. A browser is slow, so the other chapters run weekly.
-ON_EVERY_CHANGE = ("03",)
 NO_WIDGET = ("Error displaying widget", "Loading widget", "Error creating widget")
 
 
@@ -25,13 +23,7 @@ def check(opened) -> None:
     assert opened.page.locator(".Toastify__toast").count() == 0, "something pops up over the page"
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        name if name.startswith(ON_EVERY_CHANGE) else pytest.param(name, marks=pytest.mark.weekly)
-        for name in NAMES
-    ],
-)
+@pytest.mark.parametrize("name", NAMES)
 def test_notebook_runs_without_errors(open_notebook, name):
     opened = open_notebook(name)
     opened.show_all()
@@ -56,7 +48,6 @@ display(HTML("$control$"))
 """
 
 
-@pytest.mark.weekly
 def test_dollar_signs_are_not_typeset_as_formulas(open_notebook, tmp_path):
     opened = open_notebook(notebook(tmp_path, DOLLARS))
     opened.show_all()

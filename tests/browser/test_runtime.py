@@ -292,7 +292,6 @@ def saved_outputs(outputs):
     return converted
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("chapter", CHAPTERS)
 def test_every_runnable_cell_gives_its_saved_output(page, chapter):
     runnable = [cell for cell in code_cells(chapter) if not obstacle(*cell[:2])]

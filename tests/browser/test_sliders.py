@@ -5,7 +5,7 @@ import pytest
 from tests.browser.helpers import notebook
 
 #: test_widgets.py operates sliders and the chooser in a browser on every change.
-pytestmark = [pytest.mark.browser, pytest.mark.weekly]
+pytestmark = pytest.mark.browser
 
 SLIDERS = """
 from labkit import lease_sliders

@@ -121,7 +121,6 @@ def test_with_the_keyboard_only(scheduler):
     assert opened.cells()[0]["errors"] == [] and len(opened.cells()) == 1
 
 
-@pytest.mark.weekly
 def test_presenter_mode_plays_one_step_per_keystroke(scheduler):
     opened = scheduler(SCHEDULER.format(settings=", present=True"))
     field(opened, "Keys").click()
@@ -139,7 +138,6 @@ def test_presenter_mode_plays_one_step_per_keystroke(scheduler):
     assert size == "18px"
 
 
-@pytest.mark.weekly
 def test_the_server_is_revealed_on_demand(scheduler):
     opened = scheduler(SCHEDULER.format(settings=', schedule="A A~", hide="server"'))
     expect_text(opened, "server. Click Reveal")
@@ -183,7 +181,6 @@ LAYOUTS = {
 }
 
 
-@pytest.mark.weekly
 def test_controls_source_and_timeline_fit_a_laptop_screen(scheduler):
     calls = [
         f"display(be_the_scheduler(buy, {arguments}, check=mutual_exclusion, hint='Pause A.'))"

@@ -22,22 +22,14 @@ def test_only_advice_that_preserves_the_label_is_followed():
     assert advised_options(report) == ["--ignore=log:*", "--ignore=db.logs"]
 
 
-@pytest.mark.slow
 @pytest.mark.needs("php", "mariadb", "virtual-time")
-@pytest.mark.parametrize(
-    "buggy",
-    [
-        pytest.param(False, id="correct", marks=pytest.mark.weekly),
-        pytest.param(True, id="buggy"),  # only these can reveal a false "holds"
-    ],
-)
+@pytest.mark.parametrize("buggy", [False, True], ids=["correct", "buggy"])
 @pytest.mark.parametrize("pattern", ["affected-rows", "extension", "lease"])
 def test_verdict_matches_the_known_answer(pattern, buggy, tmp_path):
     result = check(generate(1, 2 * list(PATTERNS).index(pattern) + buggy), tmp_path)
     assert result.grade == "right", result.report
 
 
-@pytest.mark.slow
 @pytest.mark.needs("php", "mariadb", "virtual-time")
 def test_a_second_unseeded_token_keeps_its_number_when_a_violation_is_confirmed(tmp_path):
     job = generate(2, 91)

@@ -29,9 +29,9 @@ SAMPLE = (
 
 
 def sampled(cases):
-    """Test parameters: SAMPLE in the default tier, and the rest of `cases` in the weekly tier."""
-    weekly = [pytest.mark.weekly, pytest.mark.needs("mariadb")]
-    rest = [pytest.param(case, marks=weekly) for case in cases if case.name not in SAMPLE]
+    """Test parameters: SAMPLE in the default tier, and the rest of `cases` in the full tier."""
+    marks = pytest.mark.needs("mariadb")
+    rest = [pytest.param(case, marks=marks) for case in cases if case.name not in SAMPLE]
     return [*map(named, SAMPLE), *rest]
 
 

@@ -33,13 +33,7 @@ def run(cells, folder):
     )
 
 
-def tier_marks(notebook):
-    """A few chapters of the first release run on every change, and the rest weekly."""
-    is_sample = notebook.startswith(("0fae771-00", "0fae771-01", "0fae771-05-", "0fae771-10"))
-    return [] if is_sample else [pytest.mark.weekly]
-
-
-@pytest.mark.parametrize("notebook", [pytest.param(one, marks=tier_marks(one)) for one in CHANGED])
+@pytest.mark.parametrize("notebook", CHANGED)
 def test_an_old_notebook_runs_without_errors(notebook, tmp_path):
     result = run(CHANGED[notebook], tmp_path)
     assert result.returncode == 0, result.stderr

@@ -26,7 +26,7 @@ from tests.notebooks.contents import NOTEBOOKS, cells, fenced
 SOLUTION = re.compile(r"(?s)<summary>Solution.*?</details>")
 
 
-@pytest.fixture(scope="module", params=["valkey", pytest.param("redis", marks=pytest.mark.weekly)])
+@pytest.fixture(scope="module", params=["valkey", "redis"])
 def server(request):
     with running(request.param) as one:
         yield one
@@ -41,7 +41,6 @@ def run_cell(source, name, namespace):
     return last and eval(compile(ast.Expression(last.value), name, "eval"), namespace)
 
 
-@pytest.mark.weekly
 @pytest.mark.needs("redis-server", "postgresql", "php", "mariadb", "virtual-time")
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
 def test_solved_notebook_runs_live(path, server, monkeypatch):
@@ -78,7 +77,6 @@ def test_solved_notebook_runs_live(path, server, monkeypatch):
         assert str(replay_trace(server, replay.program, replay.trace)) == str(replay.trace)
 
 
-@pytest.mark.weekly
 @pytest.mark.needs("postgresql", "php", "mysql", "virtual-time")
 @pytest.mark.parametrize(
     "path", [path for path in NOTEBOOKS if path.stem.startswith("05")], ids=lambda path: path.stem

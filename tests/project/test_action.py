@@ -71,7 +71,6 @@ def test_an_old_python_is_reported_with_the_step_to_add(tmp_path):
     assert "actions/setup-python" in ran.stdout
 
 
-@pytest.mark.weekly
 @pytest.mark.needs("php", "downloads")
 @on_linux
 def test_a_counterexample_produces_a_summary_and_a_regression_test(tmp_path):

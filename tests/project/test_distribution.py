@@ -219,7 +219,7 @@ def test_every_locklab_module_imports_in_the_light_install(tool):
     assert "site-packages" in ran.stdout
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_the_workbook_installs_from_git_and_opens_in_the_current_folder(tmp_path):
     repository = tmp_path / "repository"
     for path in project_files():

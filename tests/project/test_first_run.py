@@ -9,7 +9,7 @@ import pytest
 
 from tests.project.source import ROOT, project_files
 
-pytestmark = [pytest.mark.weekly, pytest.mark.needs("downloads")]
+pytestmark = pytest.mark.needs("downloads")
 
 
 def run(project: Path, *command: str | Path) -> str:

@@ -40,7 +40,6 @@ def uv(*arguments: str, **settings) -> subprocess.CompletedProcess:
 
 
 @on_linux
-@pytest.mark.weekly
 @pytest.mark.needs("downloads")
 def test_repo2docker_uses_our_python_environment_and_post_build_script():
     dry = ["repo2docker", "--no-build", "--debug", "--user-id=1000", "--user-name=reader", "."]
@@ -108,7 +107,6 @@ def part_of_the_lock(*names: str) -> str:
 
 
 @on_linux
-@pytest.mark.weekly
 @pytest.mark.needs("downloads")
 def test_the_collected_wheels_suffice_for_an_offline_install(tmp_path):
     """Run the Containerfile's commands on the simulator's packages. The full lock takes 200 s.

@@ -11,7 +11,7 @@ from lockcourse.bugs import named
 from locklab import LabkitError
 from locklab.locks import COMPARE_AND_DELETE, COMPARE_AND_RENEW
 
-pytestmark = pytest.mark.weekly
+pytestmark = pytest.mark.slow
 
 #: The checks that even a correct lock of this kind fails.
 ALWAYS = {"Can two workers overlap after a pause?", "If acquire times out, does the work get done?"}

@@ -11,7 +11,7 @@ from locklab import LabkitError
 from locklab.servers import databases
 from locklab.stores import postgres
 
-pytestmark = pytest.mark.weekly
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module")

@@ -615,7 +615,7 @@ def renews_before_it_writes(me):
     return "done" if accepted else "too late"
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize(("mark", "worker", "solved"), ANSWERS)
 def test_answers_are_graded_by_behavior(mark, worker, solved):
     found = mark(worker)

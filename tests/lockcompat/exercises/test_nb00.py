@@ -7,7 +7,7 @@ import redis
 
 from labkit.exercises import nb00
 
-pytestmark = pytest.mark.weekly
+pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize("schedules", [("A A B B", "B B A A"), ("bbaa".upper(), "AABB")])

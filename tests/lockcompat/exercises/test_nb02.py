@@ -15,7 +15,7 @@ from locklab.locks import (
     Unknown,
 )
 
-pytestmark = pytest.mark.weekly
+pytestmark = pytest.mark.slow
 
 # -- exercise 1 -----------------------------------------------------------------------------------
 

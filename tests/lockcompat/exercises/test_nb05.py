@@ -9,7 +9,7 @@ from locklab import explore
 from locklab.faults.cases import enforcement, transactions
 from locklab.faults.cases.transactions import patiently
 
-pytestmark = pytest.mark.weekly
+pytestmark = pytest.mark.slow
 
 # -- the reader's own solution --------------------------------------------------------------------
 

@@ -6,7 +6,7 @@ from labkit.exercises import nb07
 from locklab import explore
 from locklab.faults.cases.external_calls import paid_at_most_once
 
-pytestmark = pytest.mark.weekly
+pytestmark = pytest.mark.slow
 
 # -- exercise 1 -----------------------------------------------------------------------------------
 

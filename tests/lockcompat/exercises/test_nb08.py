@@ -6,7 +6,7 @@ from labkit.exercises import nb08
 from locklab import explore, mutual_exclusion
 from locklab.locks import COMPARE_AND_DELETE, COMPARE_AND_RENEW, TAKE_AND_COUNT
 
-pytestmark = pytest.mark.weekly
+pytestmark = pytest.mark.slow
 
 # -- the opening question -------------------------------------------------------------------------
 

@@ -7,7 +7,7 @@ import redis
 
 from labkit.exercises import nb10
 
-pytestmark = pytest.mark.weekly
+pytestmark = pytest.mark.slow
 
 PHP = """
 <?php

@@ -289,7 +289,7 @@ OTHERS = {
 
 
 @pytest.mark.parametrize(
-    "name", [*QUICK, *(pytest.param(name, marks=pytest.mark.weekly) for name in OTHERS)]
+    "name", [*QUICK, *(pytest.param(name, marks=pytest.mark.slow) for name in OTHERS)]
 )
 def test_an_answer_gets_the_feedback_of_the_real_server(name):
     grade, expected = (QUICK | OTHERS)[name]
@@ -303,7 +303,7 @@ def test_an_answer_gets_the_feedback_of_the_real_server(name):
         assert repr(comparison.pglite).startswith(expected)
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_no_answer_in_the_graders_tests_gets_a_contradicting_mark():
     plugin = ["-p", "tests.lockcourse.browser.sql_plugin"]
     command = [sys.executable, "-m", "pytest", *plugin, "tests/lockcourse/exercises"]

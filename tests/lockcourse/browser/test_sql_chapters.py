@@ -10,8 +10,7 @@ from lockcourse.kit.solved import solved
 from tests.lockcourse.browser.notebook_cells import CHAPTERS, code_cells
 from tests.lockcourse.browser.sql_on_node import on_pglite
 
-# On every change, tests/browser grades the same code in Chromium.
-pytestmark = [pytest.mark.weekly, pytest.mark.needs("node")]
+pytestmark = pytest.mark.needs("node")
 
 EXERCISES = [
     pytest.param(chapter, index, id=grader[1])

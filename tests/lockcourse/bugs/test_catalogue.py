@@ -46,7 +46,7 @@ def test_fixed_worker_holds_without_vacuity(name):
     assert result.worked > 0
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "mutant"), MUTANTS)
 def test_every_mutant_is_caught_by_its_case(name, mutant):
     assert CASES[name].explore(CASES[name].mutants[mutant]).verdict == "violated"

@@ -11,7 +11,7 @@ import pytest
 from lockcourse.bugs import named
 from locklab import explore
 
-pytestmark = pytest.mark.weekly
+pytestmark = pytest.mark.slow
 
 FENCING_CASES = (
     "number-ignored",

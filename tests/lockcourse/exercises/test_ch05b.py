@@ -16,7 +16,7 @@ def test_predictions_agree_with_the_text():
     assert [question.answer() for question in QUESTIONS.values()] == ["error", 2, 1]
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("opening", "solved"),
     [
@@ -58,7 +58,7 @@ def remove_card_after(opening):
     return remove_card
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rows_to_lock", "solved"),
     [

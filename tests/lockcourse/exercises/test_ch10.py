@@ -134,7 +134,7 @@ def test_wrong_answers_get_specific_feedback(answer, feedback):
         ("$r->set('lock', bin2hex(random_bytes(16)), ['nx', 'ex' => 10])", "pauses"),
     ],
 )
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_php_is_graded_the_same_way(guard, feedback):
     sell = "if ($r->get('stock') > 0) $r->multi()->decr('stock')->rPush('orders', 'x')->exec();"
     mark = ch10.flash_sale(f"{CONNECT} if ({guard}) {{ {sell} $r->del('lock'); }}")

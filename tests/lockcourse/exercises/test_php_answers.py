@@ -42,7 +42,7 @@ def test_the_solution_passes(exercise):
     assert_graded(GRADERS[exercise](variation(exercise)), "")
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize("database", [MYSQL, MARIADB])
 @pytest.mark.parametrize("exercise", ["06-restock", "07-refund"])
 def test_the_solution_passes_on_the_other_databases(exercise, database):
@@ -67,7 +67,7 @@ LOCKS = {
 }  # fmt: skip
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize("name", LOCKS)
 def test_a_lock_is_graded(name):
     feedback, *replacements = LOCKS[name]
@@ -102,7 +102,7 @@ RESTOCKS = {
 }  # fmt: skip
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize("database", ["postgresql", MYSQL])
 @pytest.mark.parametrize("name", RESTOCKS)
 def test_a_restock_is_graded(name, database):
@@ -139,7 +139,7 @@ REFUNDS = {
 }  # fmt: skip
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize("database", ["postgresql", MYSQL])
 @pytest.mark.parametrize("name", REFUNDS)
 def test_a_refund_is_graded(name, database):

@@ -77,7 +77,6 @@ def test_an_exception_in_an_undisturbed_delivery_is_reported():
     assert "ZeroDivisionError" in returns_webhook(lambda *_: 1 / 0).sentence
 
 
-@pytest.mark.weekly
 @pytest.mark.needs("php", "mysql")
 def test_the_php_starter_fails_and_the_solution_passes():
     assert DAMAGE["redelivery_fixed"] in returns_webhook(STARTER, database="mysql").sentence
@@ -85,7 +84,7 @@ def test_the_php_starter_fails_and_the_solution_passes():
     assert mark.solved, mark
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize("database", DATABASES)
 class TestManyDesigns:
     @pytest.mark.parametrize("name", CORRECT)

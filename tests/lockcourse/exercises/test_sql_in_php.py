@@ -18,16 +18,13 @@ EXERCISES = {
 }
 DATABASES = [
     pytest.param("mysql", marks=pytest.mark.needs("mysql")),
-    pytest.param("postgresql", marks=pytest.mark.weekly),
-    pytest.param("mariadb", marks=[pytest.mark.weekly, pytest.mark.needs("mariadb", "mysql")]),
+    "postgresql",
+    pytest.param("mariadb", marks=pytest.mark.needs("mariadb", "mysql")),
 ]
 
 
 @pytest.mark.parametrize("database", DATABASES)
-@pytest.mark.parametrize(
-    "name",
-    [pytest.param(name, marks=pytest.mark.weekly if "05b" in name else ()) for name in EXERCISES],
-)
+@pytest.mark.parametrize("name", EXERCISES)
 def test_the_starter_fails_and_the_solution_passes(name, database):
     grader, feedback = EXERCISES[name]
     starter = grader(FOLDER / name, database=database)

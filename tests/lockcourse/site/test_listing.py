@@ -103,7 +103,7 @@ def test_every_fix_differs_visibly_from_its_bug():
         assert {"+", "−"} & {sign for sign, _ in changes(case)}, case.name
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize("version", ["buggy", "fixed"])
 @pytest.mark.parametrize("case", [with_servers(case) for case in bugs.every()])
 def test_the_listed_code_runs_like_the_case_and_every_worker_has_a_current_line(case, version):

@@ -18,7 +18,7 @@ on_each_server = pytest.mark.parametrize(
     [
         postgres,
         pytest.param(mysql, marks=pytest.mark.needs("mysql")),
-        pytest.param(mariadb, marks=[pytest.mark.needs("mariadb"), pytest.mark.weekly]),
+        pytest.param(mariadb, marks=pytest.mark.needs("mariadb")),
     ],
 )
 

@@ -270,7 +270,7 @@ WAITS = (do("BLPOP", QUEUE, 50), do("INCR", "n"))
 PUSHES = (do("RPUSH", QUEUE, "x"), do("SET NX", "a", "me", 50), do("RPUSH", QUEUE, "y"))
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "faults", ["-", "~^", "f", "e", "du", "~^d", "-f", "e~^", "--", "~~^^", "ff"]
 )
@@ -346,7 +346,7 @@ def blocking_under_faults_agrees(case):
     agrees_with_brute_force.hypothesis.inner_test(case)
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_blocking_commands_under_server_faults_agree_with_brute_force():
     """A blocked client gets an error as soon as its connection breaks, and no later reply."""
     seen.clear()
@@ -403,7 +403,7 @@ def threads_agree(case):
     agrees(dict(zip(names, case["programs"], strict=False)), case)
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_threads_agree_with_brute_force():
     """Threads wait for events, locks and timeouts, and a crash ends all of them."""
     seen.clear()
@@ -449,7 +449,7 @@ def tasks_agree(case):
     agrees(dict(zip(names, case["programs"], strict=False)), case, as_tasks)
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_tasks_of_an_event_loop_agree_with_brute_force():
     """Tasks interleave like threads, and wait for events and timeouts."""
     seen.clear()
@@ -467,7 +467,7 @@ WAITS_FIRST = (("wait", None), do("GET", "a"), do("INCR", "n"))
 WAITS_50 = (("wait", 50), ("take",), do("INCR", "n"), ("free",))
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize("faults", ["", "!", "?", "~^", "-", "f", "e", "d"])
 @pytest.mark.parametrize(
     "threads",

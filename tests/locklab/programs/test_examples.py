@@ -104,19 +104,11 @@ JOBS = {
         "if the workers ran one at a time",
     ),
 }
-#: The Symfony job and test_laravel_guide.py search framework jobs on every change.
-WEEKLY_JOBS = {"laravel", "django"}
 (JOB_LINES,) = (text for _, text in blocks_of("examples/README.md") if "RefundHandler" in text)
 
 
 @pytest.mark.needs("mariadb", "virtual-time")
-@pytest.mark.parametrize(
-    "folder",
-    [
-        pytest.param(name, marks=[needing(name), *[pytest.mark.weekly] * (name in WEEKLY_JOBS)])
-        for name in JOBS
-    ],
-)
+@pytest.mark.parametrize("folder", [pytest.param(name, marks=needing(name)) for name in JOBS])
 def test_a_job_fails_and_its_fixed_version_passes(folder, typed, monkeypatch):  # noqa: F811
     number = list(JOBS).index(folder)
     environment, ends = JOBS[folder]

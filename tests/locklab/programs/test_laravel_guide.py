@@ -53,9 +53,9 @@ def arguments_of_the_fix(folder):
     return run_search("fix", r'printf "%s\n"', folder).stdout.splitlines()
 
 
-def assert_prints_its_report(name, folder, options=""):
+def assert_prints_its_report(name, folder):
     expected = dict(zip(SEARCHES, blocks("text"), strict=True))[name]
-    result = run_search(name, LOCKLAB, folder, options)
+    result = run_search(name, LOCKLAB, folder)
     assert result.returncode == EXIT_CODES[expected.split(":")[0]], result.stdout + result.stderr
     pattern = ".*".join(re.escape(words(part)) for part in expected.split("...") if part.strip())
     assert re.match(pattern, words(result.stdout)), result.stdout
@@ -79,28 +79,18 @@ def run_phpunit(shop, locklab_folder):
 
 
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
-@pytest.mark.parametrize(
-    "name", [*SEARCHES[:2], *(pytest.param(one, marks=pytest.mark.weekly) for one in SEARCHES[2:])]
-)
+@pytest.mark.parametrize("name", SEARCHES)
 def test_a_search_prints_the_report_that_follows_it(name, tmp_path, current_php_on_path):
     assert_prints_its_report(name, tmp_path)
 
 
-@pytest.mark.needs("current-php", "mariadb", "virtual-time")
-def test_the_fixed_controller_passes_without_pauses(tmp_path, current_php_on_path):
-    """The guide's search, which has a pause, costs several times as much and runs weekly."""
-    assert_prints_its_report("fix", tmp_path, "--pauses 0")
-
-
 @pytest.mark.needs("php", "mariadb", "laravel-framework", "virtual-time")
-@pytest.mark.weekly
 def test_the_first_search_works_with_the_systems_laravel(tmp_path):
     """Debian 12 has Laravel 8."""
     assert_prints_its_report("race", tmp_path)
 
 
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("job", "driver", "anomaly"),
     [
@@ -156,7 +146,6 @@ def test_the_phpunit_test_reports_each_exit_code(exit_code, message, shop, tmp_p
 
 
 @pytest.mark.needs("phpunit", "current-php", "mariadb", "virtual-time")
-@pytest.mark.weekly
 def test_the_phpunit_test_passes_only_after_the_fix(shop, current_php_on_path):
     scripts = Path(sys.executable).parent
     result = run_phpunit(shop, scripts)

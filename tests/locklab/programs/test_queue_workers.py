@@ -24,7 +24,7 @@ while (true) {
         pytest.param(
             '$redis->set("balance", (int) $redis->get("balance") + (int) $job)',
             "violated",
-            marks=pytest.mark.weekly,
+            marks=pytest.mark.slow,
         ),
     ],
 )

@@ -15,16 +15,10 @@ NOT_HERE = pytest.mark.skip("comparisons with real servers (there is no Redis fo
 KINDS = ["valkey", pytest.param("redis", marks=pytest.mark.needs("redis-server"))]
 
 
-def parameter(item, name):
-    return item.callspec.params.get(name, "") if hasattr(item, "callspec") else ""
-
-
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if "tests/locklab/servers/" in item.path.as_posix():
             item.add_marker("server")
-            if item.get_closest_marker("slow") and parameter(item, "server") == "redis":
-                item.add_marker("weekly")  # the same sweep runs on Valkey for every change
             if sys.platform == "win32":
                 item.add_marker(NOT_HERE)
 

@@ -16,7 +16,7 @@ CASES = {case.name: case for case in faults.every()}
 NAMES = [pytest.param(name, marks=marks_for(case)) for name, case in CASES.items()]
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_the_counterexample_of_a_case_reproduces_on_a_real_server(server, name):
     case = CASES[name]

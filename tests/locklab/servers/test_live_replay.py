@@ -41,7 +41,7 @@ def traces_of(name):
     return [*named, *enumerated_traces(case), *random_traces(case, each, seed=7)]
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_a_real_server_matches_the_simulation(server, name):
     traces = traces_of(name)

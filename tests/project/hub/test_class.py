@@ -26,7 +26,7 @@ from tests.project.hub.learner import Learner, wait_until
 from tests.project.source import ROOT
 from tests.project.test_images import empty_environment, uv
 
-pytestmark = [pytest.mark.weekly, pytest.mark.needs("downloads", "mysql", "netns", "node")]
+pytestmark = pytest.mark.needs("downloads", "mysql", "netns", "node")
 
 SHIPPED = ROOT / "container/jupyterhub"
 NAMES = tuple(f"learner{number}" for number in range(1, 6))

@@ -16,8 +16,6 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import databases, sel
 
 WORKERS = tomllib.loads(Path(__file__).with_name("verify_workers.toml").read_text("utf-8"))
 PATTERNS = [pattern for pattern in selected_patterns() if load_text(pattern).verify.options]
-#: These run in the full tier, without PostgreSQL. All other combinations run weekly.
-REPRESENTATIVE = {"conditional_update", "idempotency_key", "redis_lock"}
 PRELUDE = """
 $n = getenv('LABKIT_WORKER') === 'A' ? 1 : 2;
 $redis = new Redis();
@@ -43,12 +41,7 @@ def runs():
     for pattern in PATTERNS:
         for database in sorted(set(databases(pattern)) - {"sqlite", "mariadb"}):
             is_primary = database != "postgresql"
-            marks = [
-                pytest.mark.needs("php", "virtual-time", *filter(None, [database])),
-                pytest.mark.slow
-                if is_primary and pattern in REPRESENTATIVE
-                else pytest.mark.weekly,
-            ]
+            marks = pytest.mark.needs("php", "virtual-time", *filter(None, [database]))
             yield pytest.param(pattern, database, "call", 0, marks=marks)
             if is_primary and "bug" in WORKERS.get(pattern, {}):
                 yield pytest.param(pattern, database, "bug", 1, marks=marks)

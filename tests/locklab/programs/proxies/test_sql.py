@@ -50,7 +50,7 @@ def explored(typed, php, tmp_path):  # noqa: F811
     return run
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php):  # noqa: F811
     (_, tables), (_, worker), (_, line), (_, broken), (_, repaired), (_, holds) = PAGE[:6]
     (tmp_path / "schema.sql").write_text(tables)

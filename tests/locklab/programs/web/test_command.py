@@ -94,7 +94,6 @@ def test_assert_holds_rejects_what_the_command_cannot_run(worker, options, messa
 
 
 @pytest.mark.needs("php")
-@pytest.mark.slow
 class TestWithPhp:
     def test_a_test_fails_with_the_commands_report_and_a_working_replay_line(self, run):
         options = {"app": "index.php", "setup": "php seed.php", "before": LOGIN, "first": True}
@@ -136,7 +135,7 @@ class TestWithPhp:
         assert 'worker B got 401 ("Who are you?")' in output
         assert "--before" in output
 
-    @pytest.mark.weekly
+    @pytest.mark.slow
     def test_a_request_can_race_a_program_and_the_report_compares_the_responses(self):
         workers = {"A": "POST /redeem Cookie:user=ana", "B": "php sell.php"}
         report = failure_of(workers, app="index.php", set={"voucher": 5}, first=True)

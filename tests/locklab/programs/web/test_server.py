@@ -233,16 +233,16 @@ def server(name, source, command, *marks):
     return pytest.param(source, f"/usr/bin/python3 {command}", id=name, marks=marks)
 
 
-WEEKLY = pytest.mark.needs("python-servers")
+INSTALLED = pytest.mark.needs("python-servers")
 
 
 @pytest.mark.parametrize(
     ("source", "command"),
     [
         server("django", DJANGO, "app.py runserver --noreload {PORT}", pytest.mark.needs("django")),
-        server("gunicorn", WSGI, "-m gunicorn app:app -b 127.0.0.1:{PORT}", WEEKLY),
-        server("threads", WSGI, "-m gunicorn app:app -b 127.0.0.1:{PORT} --threads 2", WEEKLY),
-        server("uvicorn", ASGI, "-m uvicorn app:app --lifespan off --port {PORT}", WEEKLY),
+        server("gunicorn", WSGI, "-m gunicorn app:app -b 127.0.0.1:{PORT}", INSTALLED),
+        server("threads", WSGI, "-m gunicorn app:app -b 127.0.0.1:{PORT} --threads 2", INSTALLED),
+        server("uvicorn", ASGI, "-m uvicorn app:app --lifespan off --port {PORT}", INSTALLED),
     ],
 )
 def test_a_python_server_sleeps_only_where_the_application_does(folder, source, command):
@@ -254,7 +254,6 @@ def test_a_python_server_sleeps_only_where_the_application_does(folder, source, 
     assert call_stacks.Frame(str(folder / "app.py"), 5) in stack
 
 
-@pytest.mark.weekly
 @pytest.mark.needs("node")
 def test_a_node_server_is_followed_through_a_timer_after_its_response(folder):
     (folder / "app.js").write_text(NODE)

@@ -143,7 +143,7 @@ def test_a_users_server_is_detected_copied_and_reports_shared_locks(monkeypatch)
     server.process.kill()
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_the_store_tests_pass_on_mysql():
     command = [sys.executable, "-m", "pytest", "--on-mysql", "tests/locklab/stores"]
     result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
