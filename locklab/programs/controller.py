@@ -46,6 +46,7 @@ from locklab.programs.child_process import ChildProcess
 from locklab.programs.determinism import clock
 from locklab.programs.determinism.random_values import ValueMap
 from locklab.programs.determinism.seeding import NameCollision
+from locklab.programs.isolation import seccomp
 from locklab.programs.markers import MarkerEvent, parse_events
 from locklab.programs.proxies.http_proxy import HttpProxy, TimedOutInPause
 from locklab.programs.proxies.parallel_reads import are_unrelated, is_read
@@ -564,7 +565,7 @@ class Controller:
         """Wait for the process to block, and return the call, or None if it is unknown.
 
         An unrecognized call counts only if it persists, because threads often block on each other
-        briefly.
+        briefly. A call that only waits for the sandbox never counts, however long that takes.
         """
         since = time.monotonic()
         deadline, previous_wait = since + _BLOCK_TIMEOUT_S, None
@@ -574,6 +575,8 @@ class Controller:
             and (now := time.monotonic()) < deadline
         ):
             wait = self.run.current_wait()
+            if wait is not None and wait.other_syscall in seccomp.BRIEF_SYSCALLS:
+                wait = None
             if wait != previous_wait:
                 since, previous_wait = now, wait
             busy = wait is not None and wait.kind == clock.EVENT_LOOP and clock.is_busy(wait.pid)
@@ -586,6 +589,8 @@ class Controller:
         """Simulate a lost reply: trigger the client's timeout, or else reset the connection."""
         if self.run.clock is None and not self._reset_on_loss:
             self._unanswered = connection
+            if self._overtaken_by and not self.run.awaits_reply(connection):
+                self._overtaken_by = {}  # it has already timed out, so its retry is not concurrent
             return
         wait = None if self._reset_on_loss else self.wait_until_blocked()
         if wait is None or wait.call is None or math.isinf(wait.ms):

@@ -105,6 +105,7 @@ class Wait(NamedTuple):
         ms: the timeout in virtual milliseconds, or infinity.
         serial: for a sleep, how often the process has blocked. It distinguishes successive sleeps.
         is_absolute: whether it is a sleep until a given time, such as Python's `time.sleep`.
+        other_syscall: the number of the system call, if `call` does not describe it.
     """
 
     pid: int
@@ -112,6 +113,7 @@ class Wait(NamedTuple):
     ms: float
     serial: int = 0
     is_absolute: bool = False
+    other_syscall: int | None = None
 
     @property
     def kind(self) -> str:
@@ -351,7 +353,7 @@ def _inspect_wait(pid: int, follow_child: bool) -> Wait | None:
         return None
     call = _WAIT_SYSCALLS.get(int(number))
     if call is None:
-        return Wait(pid, None, math.inf)
+        return Wait(pid, None, math.inf, other_syscall=int(number))
     serial = _times_blocked(pid)
     wait = _decode_wait(pid, call, int(number), arguments)
     # The timeout is read from the process's memory, which is reused as soon as the call returns.

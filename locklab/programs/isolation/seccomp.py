@@ -95,6 +95,11 @@ _SYSCALL_NUMBERS = {
 }
 _NR = {name: numbers.get(platform.machine(), -1) for name, numbers in _SYSCALL_NUMBERS.items()}
 _SYSCALL_NAMES = {number: name for name, number in _NR.items()}
+#: The numbers of the filtered calls that normally wait for nothing but the sandbox's answer.
+BRIEF_SYSCALLS = {
+    _NR[name]
+    for name in (*FILE_SYSCALLS, "shmget", "semget", "msgget", "getrandom", "connect", "listen")
+}
 _ARCH = {"x86_64": AUDIT_ARCH_X86_64, "aarch64": AUDIT_ARCH_AARCH64}.get(platform.machine(), 0)
 _KERNEL = tuple(map(int, re.findall(r"\d+", platform.release())[:2]))
 _SUPPORTED = LIBC is not None and bool(_ARCH) and _KERNEL >= (5, 9)

@@ -1,19 +1,19 @@
 """Faults and virtual time as an external program sees them: timeouts, sleeps and clocks."""
 
-import select
 import sys
 import time
 
 import pytest
 
 from locklab import assert_holds, explore, mutual_exclusion, process, replay
-from locklab.engine.model.commands import Waiting
+from locklab.engine.model.commands import Lost, Waiting
 from locklab.engine.model.schedule import Move
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.program import Program
 from locklab.engine.replay import executing
 from locklab.programs.controller import Controller
 from locklab.programs.determinism import clock
+from locklab.programs.isolation.sandbox import Sandbox
 from tests.locklab.engine.programs import anything
 from tests.locklab.programs.conftest import PRELUDE
 
@@ -157,44 +157,117 @@ def test_a_stored_timestamp_depends_on_the_schedule(php):
     assert (result.violating, str(result.counterexample.schedule)) == (1, "t A A")
 
 
-def test_a_program_falls_back_to_real_time(php, monkeypatch):
+@pytest.fixture
+def impatient(tmp_path):
+    """A file. While it exists, a program with the code of `try_with_timeout` can time out."""
+    (tmp_path / "impatient").touch()
+    return tmp_path / "impatient"
+
+
+def try_with_timeout(impatient):
+    """Only the SET has a timeout. The tests have the same result however early it fires."""
+    timeout = f'file_exists("{impatient}") ? 0.1 : -1'
+    return f"$redis->setOption(Redis::OPT_READ_TIMEOUT, {timeout});" + TRY.replace(
+        "$redis->get(", "$redis->setOption(Redis::OPT_READ_TIMEOUT, -1); $redis->get("
+    )
+
+
+def wait_for_reconnect(controller):
+    """Wait until the client has timed out, reconnected and sent its next command."""
+    while not controller.run.peek_other_connections(controller.awaited_connection):
+        assert controller.run.is_running, controller.run.last_lines
+        time.sleep(0.01)
+
+
+#: A client that times out when a file named after its process ID appears. A real timeout could
+#: also fire in the run that gets its reply, which a replay needs in order to list the next steps.
+TIMES_OUT_ON_DEMAND = r"""<?php
+function send($command, $timeout_file = "") {
+    $redis = fsockopen(getenv("REDIS_HOST"), (int) getenv("REDIS_PORT"));
+    fwrite($redis, $command);
+    stream_set_timeout($redis, 0, 10000);
+    while (fgets($redis) === false && !file_exists($timeout_file)) {
+        if (feof($redis)) exit("The connection was reset.");
+    }
+    fclose($redis);
+}
+send("*3\r\n\$3\r\nSET\r\n\$4\r\nlock\r\n\$1\r\nA\r\n", __DIR__ . "/" . getmypid());
+send("*2\r\n\$3\r\nGET\r\n\$4\r\nlock\r\n");
+"""
+
+
+@pytest.mark.parametrize("checker_stalls", [False, True])
+def test_a_program_falls_back_to_real_time(php, monkeypatch, tmp_path, checker_stalls):
+    """If the checker stalls, the client reconnects before the checker has dropped the reply."""
+    resume, drop_reply = Controller.resume, Controller._drop_reply
+
+    def stall_and_resume(controller, reply, now_ms):
+        if checker_stalls and isinstance(reply, Lost):
+            (tmp_path / str(controller.run.pid)).touch()
+            wait_for_reconnect(controller)
+        return resume(controller, reply, now_ms)
+
+    def drop_reply_and_time_out(controller, connection):
+        drop_reply(controller, connection)
+        (tmp_path / str(controller.run.pid)).touch()
+
+    monkeypatch.setattr(Controller, "resume", stall_and_resume)
+    monkeypatch.setattr(Controller, "_drop_reply", drop_reply_and_time_out)
     monkeypatch.setattr(clock, "unavailable_reason", lambda: "switched off for this test")
-    worker = php(TRY, PRELUDE.replace("2.5", "0.3"))
-    assert replay(worker, "A? A", workers="A").steps[1].reply == '"A"'
+    assert replay(php(TIMES_OUT_ON_DEMAND, ""), "A? A", workers="A").steps[1].reply == '"A"'
 
 
-def wait_for_hang_up(connection):
-    assert select.select([connection], [], [], 60)[0]
-
-
-def test_a_program_that_times_out_while_suspended_is_restarted(php):
-    worker = php(TRY, PRELUDE.replace("2.5", "0.3"), real_time=True)
+def test_a_program_that_times_out_while_suspended_is_restarted(php, impatient):
+    worker = php(try_with_timeout(impatient), real_time=True)
     with executing(Program(worker, "A", None, None), faults="") as execution:
-        for controller in worker.reply_trees("A")[0].first.suspended:
-            wait_for_hang_up(controller.awaited_connection)
+        suspended = worker.reply_trees("A")[0].first.suspended
+        assert suspended
+        for controller in suspended:
+            wait_for_reconnect(controller)
+        impatient.unlink()
         assert [execution.make(Move("", "A")).reply for _ in range(2)] == ["OK", '"A"']
 
 
 @pytest.mark.parametrize("unix_socket", [False, True])
 def test_a_timeout_just_before_the_reply_is_not_blamed_on_the_program(
-    php, monkeypatch, unix_socket
+    php, monkeypatch, impatient, unix_socket
 ):
-    resume, stalled = Controller.resume, []
+    resume = Controller.resume
 
     def stall_once_and_resume(controller, *arguments):
-        if controller.awaited_connection and not stalled:
-            stalled.append(controller)
-            wait_for_hang_up(controller.awaited_connection)
-            while not controller.run.peek_other_connections(controller.awaited_connection):
-                time.sleep(0.01)  # until the client has reconnected and sent its next command
+        if controller.awaited_connection and impatient.exists():
+            wait_for_reconnect(controller)
+            impatient.unlink()
         return resume(controller, *arguments)
 
     monkeypatch.setattr(Controller, "resume", stall_once_and_resume)
-    prelude = PRELUDE.replace("2.5", "0.3")
+    prelude = PRELUDE
     if unix_socket:
         prelude = prelude.replace("REDIS_HOST", "REDIS_SOCKET").replace("REDIS_PORT", "NO_PORT")
-    trace = replay(php(TRY, prelude, real_time=True), "A A", workers="A")
-    assert stalled and [step.notes for step in trace.steps] == [(), ("A returned",)]
+    trace = replay(php(try_with_timeout(impatient), prelude, real_time=True), "A A", workers="A")
+    assert not impatient.exists()
+    assert [step.notes for step in trace.steps] == [(), ("A returned",)]
+
+
+@virtual_time
+def test_a_program_that_waits_for_the_sandbox_is_not_yet_blocked(php, monkeypatch, tmp_path):
+    """Its timeout is visible only once it waits for the reply, however slow the sandbox is."""
+    handle = Sandbox._handle
+
+    def handle_slowly(sandbox, listener, call):
+        if call.syscall in ("mkdir", "mkdirat"):
+            time.sleep(0.1)
+        handle(sandbox, listener, call)
+
+    monkeypatch.setattr(Sandbox, "_handle", handle_slowly)
+    code = f"""<?php
+        $redis = fsockopen(getenv("REDIS_HOST"), (int) getenv("REDIS_PORT"));
+        stream_set_timeout($redis, 2);
+        fwrite($redis, "*2\\r\\n\\$4\\r\\nINCR\\r\\n\\$1\\r\\nn\\r\\n");
+        @mkdir("{tmp_path}");
+        fgets($redis);
+    """
+    assert replay(php(code, ""), "A? t", workers="A").steps[1].at_ms == 2000
 
 
 def test_a_program_may_leave_a_reply_unread_on_purpose(php):
