@@ -677,7 +677,6 @@ def interrupted(where, limited=0):
         cwd=ROOT,
         capture_output=True,
         text=True,
-        timeout=60,
     )
     assert done.returncode == 0, done.stderr
     assert "The search is not complete: it was interrupted" in done.stdout

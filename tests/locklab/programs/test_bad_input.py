@@ -1,11 +1,9 @@
 """A program that cannot run gets an error with its last output, and leaves no processes behind."""
 
-import os
 import re
 import signal
 import subprocess
 import sys
-import time
 
 import pytest
 
@@ -15,6 +13,7 @@ from locklab.programs import controller
 from locklab.programs.determinism import clock
 from tests.locklab.engine.programs import anything
 from tests.locklab.programs.conftest import PRELUDE
+from tests.locklab.servers.test_launcher import python_running, wait_until
 
 
 def message_of(worker, kind=LabkitError):
@@ -216,13 +215,23 @@ def test_unknown_markers_are_rejected(php):
 def test_ctrl_c_leaves_no_processes_or_files(php, tmp_path, tmp_path_factory):
     """Each worker forks a sleeping child, which must be killed too."""
     php("""
-        if (pcntl_fork() == 0) { sleep(60); exit(0); }
+        if (pcntl_fork() == 0) { sleep(86400); exit(0); }
         for (;;) $redis->incr("n");
     """)
     folder = tmp_path_factory.mktemp("t")  # short, because it will hold Unix sockets
     script = tmp_path / "worker.php"
     code = f"""
 from labkit import explore, process
+from locklab.programs.controller import Controller
+
+resume = Controller.resume
+def resume_and_wait(controller, *arguments):
+    action = resume(controller, *arguments)
+    if controller.name == "B":
+        wait_for_signal()
+    return action
+
+Controller.resume = resume_and_wait
 explore(process(["php", "{script}"]), check=lambda lab: None)
 """
 
@@ -230,14 +239,13 @@ explore(process(["php", "{script}"]), check=lambda lab: None)
         running = subprocess.check_output(["ps", "-ww", "-eo", "args"], text=True)
         return [line for line in running.splitlines() if line.startswith(f"php {script}")]
 
-    run = subprocess.Popen([sys.executable, "-c", code], env=os.environ | {"TMPDIR": str(folder)})
-    while len(left_behind()) < 4:
-        assert run.poll() is None
-        time.sleep(0.05)
-    assert list(folder.iterdir())
-    run.send_signal(signal.SIGINT)
-    run.wait(timeout=60)
-    assert (left_behind(), list(folder.iterdir())) == ([], [])
+    with python_running(code, TMPDIR=str(folder)) as run:
+        assert run.stdout.readline()
+        assert len(left_behind()) >= 4 and list(folder.iterdir())
+        run.send_signal(signal.SIGINT)
+        run.wait()
+        assert list(folder.iterdir()) == []
+    wait_until(lambda: not left_behind())  # a killed process takes a moment to exit
 
 
 @pytest.mark.parametrize(

@@ -95,5 +95,5 @@ def test_a_run_is_killed_even_if_its_output_is_never_read(tmp_path):
     )
     with limiter, child:
         limiter.add(capture, child.pid)
-        assert child.wait(timeout=120) == -signal.SIGKILL
+        assert child.wait() == -signal.SIGKILL
     capture.close()

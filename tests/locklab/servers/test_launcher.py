@@ -1,5 +1,6 @@
 """Starting Redis and Valkey servers, and cleaning them up however the caller exits."""
 
+import contextlib
 import os
 import signal
 import subprocess
@@ -15,7 +16,15 @@ from tests.locklab.servers.programs import two_databases as uses_database_1
 
 ROOT = Path(__file__).resolve().parents[3]
 KILL = getattr(signal, "SIGKILL", 9)  # Windows has no SIGKILL, and skips these tests
-START = "import time, locklab.servers as s\nwith s.running({kind!r}) as server:\n    {then}"
+START = "import os, locklab.servers as s\nwith s.running({kind!r}) as server:\n    {then}"
+WAIT_FOR_SIGNAL = """
+import select, signal
+signal.signal(signal.SIGINT, signal.default_int_handler)  # Background jobs ignore it.
+def wait_for_signal(*words):
+    print(*words, flush=True)
+    while True:  # A signal that arrives just before a wait does not end it.
+        select.select([], [], [], 0.05)
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -26,17 +35,31 @@ def no_url(monkeypatch):
 def alive(pid):
     try:
         os.kill(pid, 0)
-    except ProcessLookupError:
+        return sys.platform != "linux" or ") Z " not in Path(f"/proc/{pid}/stat").read_text()
+    except (ProcessLookupError, FileNotFoundError):
         return False
-    stat = Path(f"/proc/{pid}/stat")
-    return not (stat.exists() and ") Z " in stat.read_text())
 
 
-def wait_until(condition, seconds=60):
-    deadline = time.monotonic() + seconds
+def wait_until(condition):
     while not condition():
-        assert time.monotonic() < deadline, "it did not happen in time"
         time.sleep(0.01)
+
+
+@contextlib.contextmanager
+def python_running(code, **environment):
+    """Start Python. The code may call `wait_for_signal`, which prints its arguments when ready."""
+    with subprocess.Popen(
+        [sys.executable, "-c", WAIT_FOR_SIGNAL + code],
+        cwd=ROOT,
+        env=os.environ | environment,
+        text=True,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+    ) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
 
 
 def gone(server):
@@ -128,7 +151,7 @@ def test_a_failed_start_quotes_the_servers_output(monkeypatch, tmp_path):
 
 
 def test_an_unresponsive_server_times_out_at_startup(monkeypatch, tmp_path):
-    fake_server(tmp_path, monkeypatch, "echo thinking; exec sleep 60")
+    fake_server(tmp_path, monkeypatch, "echo thinking; exec sleep 86400")
     monkeypatch.setattr(launcher, "STARTUP_TIMEOUT_S", 0)
     start = launcher._start
 
@@ -171,30 +194,25 @@ def test_cleanup_after_the_server_is_killed(kind):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("kind", "then", "number"),
+    ("kind", "number"),
     [
-        ("valkey", "time.sleep(60)", signal.SIGINT),  # Ctrl-C
-        ("redis", "time.sleep(60)", signal.SIGINT),
-        ("redis", "time.sleep(60)", signal.SIGTERM),
-        ("valkey", "time.sleep(60)", KILL),  # Python cannot handle this signal
-        ("redis", "import os; os._exit(1)", None),
+        ("valkey", signal.SIGINT),  # Ctrl-C
+        ("redis", signal.SIGINT),
+        ("redis", signal.SIGTERM),
+        ("valkey", KILL),  # Python cannot handle this signal
+        ("redis", None),
     ],
 )
-def test_cleanup_after_python_is_stopped(kind, then, number):
-    say = "print(server.process.pid, server.log, flush=True)"
-    code = START.format(kind=kind, then=f"{say}; {then}")
-    process = subprocess.Popen(
-        [sys.executable, "-c", code],
-        cwd=ROOT,
-        text=True,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.DEVNULL,
-    )
-    pid, log = process.stdout.readline().split()
-    if number is not None:
-        assert alive(int(pid)) and Path(log).exists()
-        process.send_signal(number)
-    process.wait(timeout=50)
+def test_cleanup_after_python_is_stopped(kind, number):
+    then = "wait_for_signal(server.process.pid, server.log)"
+    if number is None:
+        then = "print(server.process.pid, server.log, flush=True); os._exit(1)"
+    with python_running(START.format(kind=kind, then=then)) as process:
+        pid, log = process.stdout.readline().split()
+        if number is not None:
+            assert alive(int(pid)) and Path(log).exists()
+            process.send_signal(number)
+        process.communicate()
     wait_until(lambda: not alive(int(pid)) and not Path(log).parent.exists())
 
 
@@ -208,7 +226,6 @@ def test_cleanup_if_the_block_is_never_exited():
         [sys.executable, "-c", code],
         cwd=ROOT,
         text=True,
-        timeout=120,
         capture_output=True,
         check=True,
     )
@@ -220,19 +237,20 @@ def test_cleanup_if_the_block_is_never_exited():
 def test_cleanup_after_ctrl_c_during_startup(tmp_path):
     """The server process exists but does not respond yet."""
     script = tmp_path / "redis-server"
-    script.write_text(f"#!/bin/sh\necho $$ > {tmp_path}/pid; exec sleep 60\n")
+    script.write_text(f"#!/bin/sh\necho $$ > {tmp_path}/pid; exec sleep 86400\n")
     script.chmod(0o755)
     (tmp_path / "tmp").mkdir()
-    process = subprocess.Popen(
-        [sys.executable, "-c", START.format(kind="redis", then="pass")],
-        cwd=ROOT,
-        env=os.environ | {"PATH": f"{tmp_path}:/usr/bin:/bin", "TMPDIR": str(tmp_path / "tmp")},
-        stderr=subprocess.PIPE,
-        text=True,
-    )
-    wait_until(lambda: (tmp_path / "pid").exists() and (tmp_path / "pid").read_text().strip())
-    process.send_signal(signal.SIGINT)
-    assert "KeyboardInterrupt" in process.communicate(timeout=30)[1]
+    # It waits between two attempts to connect, because Python ignores Ctrl-C in a client's __del__.
+    code = (
+        "import types, locklab.servers.launcher as launcher\n"
+        "launcher.time = types.SimpleNamespace(monotonic=lambda: 0, sleep=wait_for_signal)\n"
+    ) + START.format(kind="redis", then="pass")
+    path = f"{tmp_path}:/usr/bin:/bin"
+    with python_running(code, PATH=path, TMPDIR=str(tmp_path / "tmp")) as process:
+        assert process.stdout.readline()
+        wait_until(lambda: (tmp_path / "pid").exists() and (tmp_path / "pid").read_text().strip())
+        process.send_signal(signal.SIGINT)
+        assert "KeyboardInterrupt" in process.communicate()[1]
     wait_until(lambda: not alive(int((tmp_path / "pid").read_text())))
     assert list((tmp_path / "tmp").iterdir()) == []
 

@@ -30,5 +30,5 @@ def test_an_interrupt_cancels_the_statement_and_keeps_the_connection():
 
         threading.Thread(target=interrupt, daemon=True).start()
         with pytest.raises(KeyboardInterrupt):
-            session.run_sql("SELECT pg_sleep(120); SET application_name = 'completed'")
+            session.run_sql("SELECT pg_sleep(86400); SET application_name = 'completed'")
         assert session.run_sql("SHOW application_name") != [[("completed",)]]

@@ -7,17 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.locklab.servers.test_launcher import KILL, ROOT, alive, wait_until
+from tests.locklab.servers.test_launcher import KILL, ROOT, alive, python_running, wait_until
 
 START = """
-import signal
-signal.signal(signal.SIGINT, signal.default_int_handler)  # Background jobs ignore it.
 from locklab.stores.{}.server import {} as started
 server = started()
-print(server.process.pid, server.log, flush=True)
-import time
-for _ in range(6000):  # A signal that arrives just before a sleep does not end it.
-    time.sleep(0.05)
+wait_for_signal(server.process.pid, server.log)
 """
 
 
@@ -36,17 +31,11 @@ for _ in range(6000):  # A signal that arrives just before a sleep does not end 
     ],
 )
 def test_the_server_exits_with_python(which, number):
-    process = subprocess.Popen(
-        [sys.executable, "-c", START.format(*which)],
-        cwd=ROOT,
-        text=True,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.DEVNULL,
-    )
-    pid, log = process.stdout.readline().split()
-    assert alive(int(pid)) and Path(log).exists()
-    process.send_signal(number)
-    process.wait(timeout=120)
+    with python_running(START.format(*which)) as process:
+        pid, log = process.stdout.readline().split()
+        assert alive(int(pid)) and Path(log).exists()
+        process.send_signal(number)
+        process.communicate()
     wait_until(lambda: not alive(int(pid)) and not Path(log).parent.exists())
 
 

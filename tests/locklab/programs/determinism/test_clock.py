@@ -45,9 +45,7 @@ def started(code):
 
 
 def wait_until(condition):
-    deadline = time.monotonic() + 60
     while not (result := condition()):
-        assert time.monotonic() < deadline, "the process did not reach the expected state"
         time.sleep(0.001)
     return result
 

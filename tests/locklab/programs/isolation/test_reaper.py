@@ -12,7 +12,6 @@ import pytest
 
 from tests.locklab.programs.python_program import command
 
-TIMEOUT_S = 120
 #: The worker and its descendants share one connection to the test. It closes when the last of
 #: them exits, and they all exit when the test closes it.
 WORKER = """
@@ -28,8 +27,10 @@ test.sendall(os.fsencode(os.environ["REDIS_SOCKET"]))
 test.recv(1)
 """
 CHECKER = """
-import signal, sys
+import math, signal, sys
 from locklab import process, replay
+from locklab.programs import controller
+controller.COMMAND_TIMEOUT_S = math.inf
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
 replay(process(sys.argv[1:], real_time=True), "A", workers="A")
 """
@@ -38,18 +39,14 @@ replay(process(sys.argv[1:], real_time=True), "A", workers="A")
 @pytest.mark.parametrize("name", ["SIGKILL", "SIGHUP"])
 def test_a_killed_checker_leaves_no_processes_or_files(name):
     with socket.create_server(("127.0.0.1", 0)) as server:
-        server.settimeout(TIMEOUT_S)
         worker = command(WORKER.format(address=server.getsockname()))
         with (
             subprocess.Popen([sys.executable, "-c", CHECKER, *worker], process_group=0) as checker,
             server.accept()[0] as connection,
         ):
-            connection.settimeout(TIMEOUT_S)
             folder = Path(os.fsdecode(connection.recv(1000))).parent
             assert folder.name.startswith("locklab-") and folder.exists()
             os.killpg(checker.pid, signal.Signals[name])
             assert connection.recv(1) == b""
-    deadline = time.monotonic() + TIMEOUT_S
     while folder.exists():
-        assert time.monotonic() < deadline
         time.sleep(0.01)
