@@ -24,9 +24,9 @@ def test_the_sliders_respond_to_the_keyboard(open_notebook, tmp_path):
     ttl = page.locator(".widget-slider .noUi-handle").first
     page.locator("p", has_text="A still writes at 800 ms").wait_for()
     opened.screenshot("sliders")
-    for _ in range(14):  # from 300 to 1000
+    for ttl_ms in range(350, 1_001, 50):
         ttl.press("ArrowRight")
-        page.wait_for_timeout(60)
+        page.locator("p", has_text=f"would stay blocked for {ttl_ms:,} ms").wait_for()
     page.locator("p", has_text="No write is stale").wait_for()
     ttl.press("Home")  # to 0
     page.locator("p", has_text="before the server's reply arrives").wait_for()

@@ -111,8 +111,7 @@ def test_a_crash_closes_only_that_workers_connections(server):
                 seen.append(sorted(self._connections))
                 super().crash(worker)
                 seen.append(sorted(self._connections))
-                deadline = time.monotonic() + 60
-                while len(readers() - before) > 1 and time.monotonic() < deadline:
+                while len(readers() - before) > 1:
                     time.sleep(0.002)
                 seen.append(len(readers() - before))
 
@@ -274,21 +273,15 @@ def test_a_server_without_pexpireat_gt_is_rejected(server, monkeypatch):
 
 def test_a_ttl_expires_in_real_time_outside_a_replay(server):
     """On a direct connection, a key with PX 100 exists for 100 ms and then expires."""
-    for _ in range(20):  # retry if the machine stalled for 100 ms
-        with server.client() as client:
-            before = time.monotonic()
-            client.set("lock", "A", px=100)
-            alive = client.get("lock")
-            if time.monotonic() - before < 0.1:
-                break
-    else:
-        pytest.fail("this machine never answered within 100 ms")
-    assert alive == "A"
     with server.client() as client:
-        while client.exists("lock"):
-            assert time.monotonic() - before < 60
+        before = client.time()
+        assert client.set("lock", "A", px=100)
+        assert client.pttl("lock") in (-2, *range(101))  # -2 if it has already expired
+        while (value := client.get("lock")) is not None:
+            assert value == "A"
             time.sleep(0.002)
-        assert time.monotonic() - before >= 0.1
+        after = client.time()
+    assert (after[0] - before[0]) * 1_000_000 + after[1] - before[1] >= 100_000
 
 
 # -- a server that stops --------------------------------------------------------------------------

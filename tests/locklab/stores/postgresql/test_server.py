@@ -1,5 +1,6 @@
 """Starting and connecting to PostgreSQL, and the error messages when that fails."""
 
+import contextlib
 import os
 import signal
 import sys
@@ -13,6 +14,7 @@ from locklab.__main__ import main
 from locklab.servers import NoServer, ServerGone, databases
 from locklab.stores import postgres, sessions
 from locklab.stores.postgresql import server as postgresql
+from locklab.stores.postgresql.backend import Backend
 from locklab.stores.postgresql.server import URL, database_server
 
 pytestmark = [
@@ -108,20 +110,37 @@ def test_a_server_that_stops_during_a_transaction_is_reported_and_replaced(own_s
     assert replies(sql_worker("SELECT 1")) == 1
 
 
-def test_an_endless_statement_times_out_with_the_server_state(monkeypatch):
+@contextlib.contextmanager
+def timing_out_when(state):
+    """Let a statement's time run out as soon as its row in pg_stat_activity meets a condition."""
+    send = Backend.send
+
+    def send_and_wait(backend, argv):
+        send(backend, argv)
+        query = f"SELECT 1 FROM pg_stat_activity WHERE pid = {backend.pid} AND {state}"
+        while not observer.execute(query).fetchone():
+            pass
+        patch.setattr(sessions, "TIMEOUT_S", 0)
+
+    with (
+        psycopg.connect(database_server().url, autocommit=True) as observer,
+        pytest.MonkeyPatch.context() as patch,
+    ):
+        patch.setattr(Backend, "send", send_and_wait)
+        yield
+
+
+def test_an_endless_statement_times_out_with_the_server_state():
     endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT count(*) FROM n"
-
-    def ask(me):
-        monkeypatch.setattr(sessions, "TIMEOUT_S", 1)  # not before the setup has run
-        me.shared.db.execute(endless)
-
-    with pytest.raises(LabkitError, match="not answered A's .WITH .* within .*: running"):
-        replies(ask)
-    monkeypatch.setattr(sessions, "TIMEOUT_S", 60)
+    with (
+        timing_out_when("query LIKE 'WITH %' AND wait_event IS NULL"),
+        pytest.raises(LabkitError, match="not answered A's .WITH .* within .*: running"),
+    ):
+        replies(sql_worker(endless))
     assert replies(sql_worker("SELECT 1")) == 1
 
 
-def test_a_wait_for_another_programs_lock_is_reported(monkeypatch):
+def test_a_wait_for_another_programs_lock_is_reported():
     asked = []
 
     def lock_it_first(me):
@@ -133,10 +152,12 @@ def test_a_wait_for_another_programs_lock_is_reported(monkeypatch):
                 url = psycopg.conninfo.make_conninfo(database_server().url, dbname=name)
                 asked.append(psycopg.connect(url))
                 asked[-1].execute("SELECT pg_advisory_lock(1)")
-        monkeypatch.setattr(sessions, "TIMEOUT_S", 1)  # not before the setup has run
         me.shared.db.execute("SELECT pg_advisory_lock(1)")
 
-    with pytest.raises(LabkitError, match="Server state: Lock: advisory"):
+    with (
+        timing_out_when("wait_event = 'advisory'"),
+        pytest.raises(LabkitError, match="Server state: Lock: advisory"),
+    ):
         replies(lock_it_first)
     for connection in asked:
         connection.close()
