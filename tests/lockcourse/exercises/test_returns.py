@@ -37,6 +37,12 @@ PHP_FIXES = {
 }
 
 
+@pytest.fixture(autouse=True)
+def no_time_limit(monkeypatch):
+    """A slow machine must not make a mark undecided."""
+    monkeypatch.setattr(returns, "SCENARIO_LIMIT_S", None)
+
+
 def edited(source, *edits):
     for old, new in edits:
         assert source.count(old) == 1

@@ -1,5 +1,6 @@
 """The commands in the README and in "Checking your code" print what those pages show."""
 
+import math
 import re
 import shlex
 import sys
@@ -34,7 +35,7 @@ def typed(monkeypatch, capsys, tmp_path):
     """Return a function that runs a command line in `tmp_path`, giving its output and exit code."""
     monkeypatch.chdir(tmp_path)
     # Tests compare exact counts, so counting must not stop early on a slow machine.
-    monkeypatch.setattr("locklab.command.explore.COUNTING_S", 120)
+    monkeypatch.setattr("locklab.command.explore.COUNTING_S", math.inf)
 
     def run(words):
         monkeypatch.setattr(sys, "argv", [PROGRAM, *words])
