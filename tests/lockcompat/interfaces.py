@@ -23,6 +23,12 @@ RUNS = {
 }
 
 
+def version() -> str:
+    """Return the number that `locklab --version` prints."""
+    command = [sys.executable, "-m", "locklab", "--version"]
+    return subprocess.check_output(command, text=True).split()[-1]
+
+
 def flags(command: str) -> list[str]:
     """List the flags in the help of a command, such as "locklab explore"."""
     package, *arguments = command.split()

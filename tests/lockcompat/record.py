@@ -1,4 +1,4 @@
-"""Record the public interfaces of a commit. README.md in this folder gives the command."""
+"""Record what a commit offers and saves. README.md in this folder gives the command."""
 
 import json
 import re
@@ -10,6 +10,7 @@ from typing import Any
 
 import interfaces
 import python_api
+import record_saved
 from recordings import notebooks
 
 #: Documents that name internal modules, or the paths of earlier releases.
@@ -38,6 +39,7 @@ def external_interfaces(root: Path, scratch: Path) -> dict[str, Any]:
     paths = [path for package in python_api.PACKAGES for path in (root / package).rglob("*.py")]
     source = "\n".join(path.read_text("utf-8") for path in paths)
     return {
+        "version": interfaces.version(),
         "flags": {command: interfaces.flags(command) for command in commands},
         "python -m": ["labkit", "lockcourse.workbook", "locklab"],
         "lab.py": sorted(runpy.run_path(str(root / "lab.py"))["COMMANDS"]),
@@ -62,6 +64,8 @@ def checklist() -> dict[str, Any]:
     from lockcourse.checklist.view.document import link
 
     answers = {"problem": "oversell", "writes": "database", "stack_framework": "laravel"}
+    while questions := decide(answers).questions:  # an unfinished link opens at its next question
+        answers |= {fact.id: fact.typical for fact in questions}
     name = "The last item in stock"
     return {
         "choices": vocabulary()["choices"]
@@ -86,6 +90,10 @@ def main(destination: Path) -> None:
     write(destination / "python.json", python_api.public_api(documents(root)))
     write(destination / "notebooks.json", notebooks(root))
     write(destination / "checklist.json", checklist())
+    write(destination / "recipes.json", record_saved.recipes())
+    with tempfile.TemporaryDirectory() as scratch:
+        write(destination / "files.json", record_saved.files(root, Path(scratch)))
+        write(destination / "website.json", record_saved.website(Path(scratch)))
     with tempfile.TemporaryDirectory() as scratch:
         write(destination / "interfaces.json", external_interfaces(root, Path(scratch)))
 

@@ -22,3 +22,11 @@ def notebooks(root: Path) -> dict[str, list[str]]:
         ]
         for path in sorted(root.glob("notebooks/*.ipynb"))
     }
+
+
+def covering(choices: dict[str, list[str]]) -> list[dict[str, str]]:
+    """Return the fewest sets of answers that together give every value of every question."""
+    return [
+        {key: values[index % len(values)] for key, values in choices.items()}
+        for index in range(max(map(len, choices.values()), default=1))
+    ]

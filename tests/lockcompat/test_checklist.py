@@ -8,7 +8,7 @@ import pytest
 from locklab.command.build_site import decision
 from locklab.command.checkup import chromium
 from locklab.decision import load
-from tests.lockcompat.recordings import recorded
+from tests.lockcompat.recordings import covering, recorded
 
 RECORDED = recorded("checklist")
 pytestmark = pytest.mark.parametrize("old", RECORDED.values(), ids=RECORDED)
@@ -21,8 +21,7 @@ def test_a_record_loads_with_its_answers_and_recommendation(old):
 
 
 def test_every_possible_answer_is_still_accepted(old):
-    for index in range(max(map(len, old["choices"].values()))):
-        answers = {key: values[index % len(values)] for key, values in old["choices"].items()}
+    for answers in covering(old["choices"]):
         answers |= dict.fromkeys(old["numbers"], 1)
         saved = load(json.dumps(old["record"] | {"answers": answers}))
         assert saved.decision is not None and saved.unused == {}
@@ -30,22 +29,33 @@ def test_every_possible_answer_is_still_accepted(old):
 
 @pytest.mark.slow
 @pytest.mark.needs("chromium")
-def test_a_link_opens_with_its_recommendation(old, tmp_path):
-    (tmp_path / "decide.html").write_text(decision(), "utf-8")
-    # In a thread of its own, because the browser tests may keep Playwright running in this one.
-    with ThreadPoolExecutor() as executor:
-        text = executor.submit(page_text, f"{tmp_path.as_uri()}/{old['link']}").result()
+def test_a_link_opens_with_its_recommendation(old, link_texts):
+    text = link_texts[old["link"]]
     assert old["record"]["name"] in text
     assert load(json.dumps(old["record"])).decision.explanation.name in text
 
 
-def page_text(url):
+@pytest.fixture(scope="module")
+def link_texts(tmp_path_factory):
+    """The text that each recorded link shows."""
+    folder = tmp_path_factory.mktemp("checklist")
+    (folder / "decide.html").write_text(decision(), "utf-8")
+    # In a thread of its own, because the browser tests may keep Playwright running in this one.
+    with ThreadPoolExecutor() as executor:
+        return executor.submit(read_links, folder).result()
+
+
+def read_links(folder):
     from playwright.sync_api import sync_playwright
 
     from tests.browser.conftest import QUIET
 
+    texts = {}
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=chromium(), args=QUIET)
-        page = browser.new_page()
-        page.goto(url)
-        return page.locator(".lock-lab-decision").inner_text()
+        for link in (old["link"] for old in RECORDED.values()):
+            with browser.new_page() as page:
+                page.goto(f"{folder.as_uri()}/{link}")
+                page.locator(".lock-lab-decision h1").wait_for()
+                texts[link] = page.locator(".lock-lab-decision").inner_text()
+    return texts

@@ -3,9 +3,12 @@
 import importlib.util
 import runpy
 import sys
+import tomllib
+from functools import cache
 from pathlib import Path
 
 import pytest
+from packaging.version import Version
 
 import locklab
 from locklab.command.invariants import parse_invariant
@@ -34,6 +37,21 @@ def entries(section):
     ]
 
 
+@cache
+def explored(run):
+    """Each run is compared with several recordings."""
+    mode, *options = interfaces.RUNS[run]
+    return interfaces.explore([mode], *options)
+
+
+def test_the_version_is_the_packages_and_greater_than_every_released_one():
+    version = interfaces.version()
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
+    assert version == project["version"]
+    released = [Version(old["version"]) for old in RECORDED.values() if "version" in old]
+    assert Version(version) > max(released), "Raise the version after each release."
+
+
 @pytest.mark.parametrize(("command", "flags"), entries("flags"))
 def test_a_command_keeps_its_flags(command, flags):
     assert set(flags) <= set(interfaces.flags(command))
@@ -55,8 +73,7 @@ def test_invariants_and_worker_events_keep_their_names():
 @pytest.mark.skipif(sys.platform == "win32", reason="external workers need Linux or macOS")
 @pytest.mark.parametrize(("run", "expected"), entries("explore"))
 def test_explore_keeps_its_exit_code_and_json_fields(run, expected):
-    mode, *options = interfaces.RUNS[run]
-    actual = interfaces.explore([mode], *options)
+    actual = explored(run)
     assert (actual["exit code"], actual["verdict"]) == (expected["exit code"], expected["verdict"])
     assert set(expected["fields"]) <= set(actual["fields"])
 

@@ -1,0 +1,165 @@
+"""What an earlier release saved in a browser, or in a link, opens whole. See tests/lockcompat."""
+
+import json
+from urllib.parse import urlencode
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.lockcompat.recordings import covering, recorded
+
+WEBSITE, RECIPES = recorded("website"), recorded("recipes")
+pytestmark = [pytest.mark.browser, pytest.mark.slow, pytest.mark.parametrize("commit", WEBSITE)]
+
+#: Layout and painting would take most of the time of a test that only reads the elements.
+HIDE = """{
+    const sheet = new CSSStyleSheet();
+    sheet.replaceSync("html { display: none }");
+    document.adoptedStyleSheets.push(sheet);
+}"""
+#: Stores each set of values in turn, as another tab would, and returns what the chapter shows.
+SHOWN = """rounds => {
+    const shown = [];
+    const each = (selector, action) => document.querySelectorAll(selector).forEach(action);
+    for (const values of rounds) {
+        Object.assign(localStorage, values);
+        dispatchEvent(new Event("storage"));
+        each("lab-prediction :checked", (choice) => shown.push(
+            [`locklab:prediction:${choice.closest("lab-prediction").dataset.key}`, choice.value]));
+        each("lab-review [aria-pressed=true]", (button) => shown.push(
+            [`locklab:quiz:${button.closest("section").dataset.title}`, button.value]));
+    }
+    return shown;
+}"""
+#: Returns the code in each cell, and the code after "Restore my edit".
+VERSIONS = """cells => cells.map((cell) => {
+    const code = () => cell.querySelector(".lab-code").textContent;
+    const edited = code();
+    cell.querySelector("[name=restore]:not([hidden])")?.click();
+    return [edited, code()];
+})"""
+#: Opens each link without reloading, and returns those that lack `expected` or have an error.
+BROKEN = """([fragments, expected]) => fragments.filter((fragment) => {
+    const root = document.querySelector("#page");
+    root.replaceChildren();
+    history.replaceState(null, "", `#${fragment}`);
+    dispatchEvent(new Event("popstate"));
+    return !root.querySelector(expected) || root.querySelector(":scope > div > p.notice");
+})"""
+
+
+@pytest.fixture
+def page(browser):
+    """A tab that opens the site as files, so that an edited cell does not load an editor."""
+    errors = []
+    with browser.new_page(viewport={"width": 360, "height": 640}) as page:
+        page.set_default_timeout(300_000)
+        page.emulate_media(reduced_motion="reduce")
+        page.on("pageerror", lambda error: errors.append(str(error)))
+        yield page
+    assert errors == []
+
+
+def stored(commit, *kinds):
+    """Return the recorded values of each key of these kinds, such as "quiz"."""
+    storage = WEBSITE[commit]["storage"]
+    entries = {key: values for key, values in storage.items() if key.split(":")[1] in kinds}
+    assert {key.split(":")[1] for key in entries} == set(kinds)
+    return entries
+
+
+def fill_storage(page, book, storage):
+    page.goto((book / "_static/widgets.css").as_uri())
+    page.evaluate("saved => Object.assign(localStorage, saved)", storage)
+
+
+def open_with(page, book, address, storage):
+    fill_storage(page, book, storage)
+    page.goto(f"{book.as_uri()}/{address}")
+
+
+def broken(page, links, expected):
+    page.locator("#page h1").wait_for(state="attached")
+    return page.evaluate(BROKEN, [[urlencode(link) for link in links], expected])
+
+
+def test_every_page_keeps_its_address(commit, book):
+    assert [name for name in WEBSITE[commit]["pages"] if not (book / name).is_file()] == []
+
+
+def test_every_edit_prediction_and_quiz_answer_appears_in_some_chapter(commit, page, book):
+    edits = {key: value for key, (value,) in stored(commit, "code").items()}
+    answers = stored(commit, "prediction", "quiz")
+    shown, versions = [], []
+    page.add_init_script(HIDE)
+    fill_storage(page, book, edits)
+    for chapter in sorted(book.glob("notebooks/*.html")):
+        page.goto(chapter.as_uri())
+        shown += page.evaluate(SHOWN, covering(answers))
+        versions += page.locator("lab-cell").evaluate_all(VERSIONS)
+
+    lost = [[key, value] for key, values in answers.items() for value in values]
+    lost = [answer for answer in lost if answer not in shown]
+    for key, value in edits.items():
+        draft = json.loads(value)
+        if [draft["text"], *draft["earlier"]] not in versions:
+            lost.append([key, value])
+    assert lost == []
+
+
+@pytest.mark.parametrize("state", ["tried", "solved"])
+def test_every_challenge_and_exercise_keeps_its_progress(commit, state, page, book):
+    progress = stored(commit, "progress")
+    saved = {key: value for key, (value,) in progress.items() if key.endswith(f".{state}")}
+    page.add_init_script(HIDE)
+    open_with(page, book, "notebooks/00-start-here.html", saved)
+    expect(page.locator(f"lab-progress-button [data-item].{state}")).to_have_count(len(saved))
+
+
+@pytest.mark.parametrize("place", ["chapter", "link"])
+def test_a_job_opens_with_both_rules(commit, place, page, book):
+    job = WEBSITE[commit]["job"]
+    if place == "chapter":
+        open_with(page, book, "notebooks/10-decide.html", job["storage"])
+        page.locator("lab-checklist").scroll_into_view_if_needed()
+    else:
+        page.goto(f"{book.as_uri()}/{job['link']}")
+    first, second = job["records"]
+    for old in second, first:
+        if old is first:
+            page.locator(".lock-lab-decision .toolbar button", has_text=old["name"]).click()
+        # If a recipe has gained a question, the page asks it first.
+        page.locator(".lock-lab-decision h1").wait_for()
+        while (choices := page.locator(".lock-lab-decision .choices button")).count():
+            choices.first.click()
+        with page.expect_download() as download:
+            page.get_by_role("button", name="decision.json").click()
+        new = json.loads(download.value.path().read_text("utf-8"))
+        assert new["name"] == old["name"] and old["answers"].items() <= new["answers"].items()
+
+
+def test_the_checklist_remembers_the_stack(commit, page, book):
+    job = WEBSITE[commit]["job"]
+    open_with(page, book, f"decide.html#view={RECIPES[commit]['patterns'][0]}", job["storage"])
+    for key, value in job["records"][0]["answers"].items():
+        if key.startswith("stack_"):
+            expect(page.locator(f"select[name={key}]")).to_have_value(value)
+
+
+def test_a_link_opens_with_any_recipe_answer_pattern_or_review(commit, page, book):
+    old = RECIPES[commit]
+    page.add_init_script(HIDE)
+    page.goto((book / "decide.html").as_uri())
+    assert broken(page, [{"recipe": "none", "problem": "invalid"}], "h1"), "errors go unnoticed"
+
+    # The page validates all answers, even those of other recipes, so a few links cover them.
+    questions = {key: values for one in old["recipes"].values() for key, values in one.items()}
+    assert broken(page, covering(questions), "h1") == []
+    recipes = [{"recipe": recipe} for recipe in old["recipes"]]
+    assert broken(page, recipes, ".situation, .second-rule") == []  # a question, or the result
+    patterns = [{"view": pattern} for pattern in old["patterns"] + old["variants"]]
+    assert broken(page, patterns, ".headline") == []
+    for answers in covering(old["review"]):
+        link = {"view": "review", "review": ",".join(map(":".join, answers.items()))}
+        checked = "".join(f":has([name={key}][value={answers[key]}]:checked)" for key in answers)
+        assert broken(page, [link], checked) == []

@@ -1,0 +1,164 @@
+"""Record what a commit saves for its users, by letting its own code save everything once."""
+
+import json
+import shutil
+from contextlib import chdir
+from pathlib import Path
+from typing import Any
+from unittest.mock import patch
+
+from playwright.sync_api import Page, sync_playwright
+
+#: Uses every control of a chapter in turn, and returns the values that each key has had.
+USE_EVERY_CONTROL = """() => {
+    const saved = {};
+    const use = (selector, action) => document.querySelectorAll(selector).forEach((element) => {
+        localStorage.clear();
+        dispatchEvent(new Event("storage"));
+        action(element);
+        for (const [key, value] of Object.entries(localStorage)) (saved[key] ??= []).push(value);
+    });
+    use("lab-prediction input", (choice) => {
+        choice.click();
+        choice.form.requestSubmit();
+    });
+    use("lab-review .current button", (button) => button.click());
+    for (const state of ["tried", "solved"]) {
+        use("lab-progress-button [data-item]", ({dataset}) => document.dispatchEvent(
+            new CustomEvent("lab:progress", {detail: {id: dataset.item, state}})));
+    }
+    use("lab-cell", ({dataset}) => {
+        const draft = new CellDraft(dataset.key, "# starter", () => {});
+        draft.edit(`# earlier ${dataset.file}`);
+        draft.reset();
+        draft.edit(`# edited ${dataset.file}`);
+    });
+    localStorage.clear();
+    return saved;
+}"""
+#: The names of a job's two rules.
+RULES = ["Sell a ticket & charge", "Zweite Regel: 100 %"]
+
+
+def recipes() -> dict[str, Any]:
+    """Return the IDs and values that a record or a link can hold, besides the general facts."""
+    from lockcourse.checklist import review
+    from lockcourse.checklist.model import UNKNOWN, catalogue
+
+    model = catalogue()
+    return {
+        "recipes": {
+            recipe.id: {one.fact.id: [*one.fact.choices, UNKNOWN] for one in recipe.questions}
+            for recipe in model.recipes.values()
+        },
+        "patterns": sorted(model.patterns),
+        "variants": sorted(model.patterns_and_variants.keys() - model.patterns.keys()),
+        "review": {one.id: [*one.choices, UNKNOWN] for one in review.form().questions},
+    }
+
+
+def files(root: Path, scratch: Path) -> dict[str, Any]:
+    """Return the text of each saved file by its path, beside the value that it stands for."""
+    from labkit import database_setting
+    from lockcourse.checklist import decide, record
+    from lockcourse.checklist.dialogue import saved_stack
+    from lockcourse.exercises.databases import CHOICES
+    from lockcourse.workbook import copies, progress
+
+    def saved(value: Any, folder: Path) -> dict[str, Any]:
+        paths = [path for path in folder.rglob("*") if path.is_file()]
+        texts = {path.relative_to(folder).as_posix(): path.read_text("utf-8") for path in paths}
+        return {"value": value, "files": texts}
+
+    databases = []
+    for key, database in CHOICES.items():
+        (scratch / key).mkdir()
+        with chdir(scratch / key):
+            database_setting._save(database_setting.FILE, database)
+        databases.append(saved(key, scratch / key))
+
+    states = []
+    shutil.copytree(root / "notebooks", scratch / "notebooks")
+    copies.update(scratch / "notebooks", scratch / "copies")
+    for state in progress.TRIED, progress.SOLVED:
+        for item_id in progress.items():
+            progress.save(scratch / state, item_id, state)
+        shutil.copy(scratch / "copies" / copies.RECORD, scratch / state)
+        states.append(saved(progress.load(scratch / state), scratch / state))
+
+    stack = {"stack_framework": "django", "stack_database": "postgresql", "stack_redis": "no"}
+    with patch.dict("os.environ", XDG_CONFIG_HOME=str(scratch / "config")):
+        saved_stack.save_stack(saved_stack.stack_file(), stack)
+
+    answers = stack | {"recipe": "single_use_code", "single_use_code.storage": "database"}
+    answers |= {"rejected_patterns": ["conditional_update"]}
+    typed = {"name": RULES[1], "chosen": "D02_ATOMIC_STATEMENT", "because": "It is simpler."}
+    typed |= {"decided_by": "Zoë", "date": "2026-01-31", "link": "https://example.com/pull/1"}
+    written = record(decide(answers), form="pr", **typed)
+    return {
+        "database": databases,
+        "progress": states,
+        "stack": saved(stack, scratch / "config"),
+        "record": {
+            "value": {"answers": answers, "typed": typed},
+            "files": {"decision.json": written.json},
+        },
+    }
+
+
+def website(scratch: Path) -> dict[str, Any]:
+    """Build the website, and return its pages and what a reader can save in them."""
+    from lockcourse.book.build import build
+    from locklab.command.checkup import chromium
+    from tests.browser.conftest import QUIET
+
+    site, storage = scratch / "site", {}
+    build(site, "F04")
+    with sync_playwright() as playwright:
+        page = playwright.chromium.launch(executable_path=chromium(), args=QUIET).new_page()
+        for chapter in sorted(site.glob("notebooks/*.html")):
+            page.goto(chapter.as_uri())
+            storage |= page.evaluate(USE_EVERY_CONTROL)
+        page.goto((site / "notebooks/10-decide.html").as_uri())
+        job = job_with_two_rules(page)
+    return {
+        "pages": sorted(path.relative_to(site).as_posix() for path in site.rglob("*.html")),
+        "storage": {key: list(dict.fromkeys(values)) for key, values in storage.items()},
+        "job": job,
+    }
+
+
+def job_with_two_rules(page: Page) -> dict[str, Any]:
+    """Fill in a chapter's checklist, and return its link, its records and the storage."""
+    from lockcourse.checklist.model import catalogue
+
+    checklist, records = page.locator("lab-checklist"), []
+
+    def answer() -> None:
+        while (choices := checklist.locator(".choices button")).count():
+            choices.first.click()
+
+    def download(name: str) -> None:
+        checklist.get_by_label("Name of the operation").fill(name)
+        with page.expect_download() as event:
+            checklist.get_by_role("button", name="Download decision.json").click()
+        records.append(json.loads(event.value.path().read_text("utf-8")))
+
+    checklist.scroll_into_view_if_needed()
+    symptom = catalogue().recipes["last_item_oversold"].symptom
+    checklist.get_by_label("Describe what goes wrong").fill(symptom)
+    checklist.get_by_role("button", name=symptom).first.click()
+    answer()
+    checklist.get_by_label("Django").check()
+    checklist.get_by_label("PostgreSQL").check()
+    checklist.get_by_role("button", name="Continue").click()
+    download(RULES[0])
+    checklist.locator(".second-rule button").first.click()
+    answer()
+    download(RULES[1])
+    link = checklist.get_by_role("link", name="on its own page").get_attribute("href")
+    return {
+        "link": link.rpartition("/")[2],
+        "records": records,
+        "storage": page.evaluate("({...localStorage})"),
+    }
