@@ -4,7 +4,6 @@ import json
 from urllib.parse import urlencode
 
 import pytest
-from playwright.sync_api import expect
 
 from tests.lockcompat.recordings import covering, recorded
 
@@ -113,7 +112,7 @@ def test_every_challenge_and_exercise_keeps_its_progress(commit, state, page, bo
     saved = {key: value for key, (value,) in progress.items() if key.endswith(f".{state}")}
     page.add_init_script(HIDE)
     open_with(page, book, "notebooks/00-start-here.html", saved)
-    expect(page.locator(f"lab-progress-button [data-item].{state}")).to_have_count(len(saved))
+    assert page.locator(f"lab-progress-button [data-item].{state}").count() == len(saved)
 
 
 @pytest.mark.parametrize("place", ["chapter", "link"])
@@ -126,10 +125,11 @@ def test_a_job_opens_with_both_rules(commit, place, page, book):
         page.goto(f"{book.as_uri()}/{job['link']}")
     first, second = job["records"]
     for old in second, first:
-        if old is first:
-            page.locator(".lock-lab-decision .toolbar button", has_text=old["name"]).click()
-        # If a recipe has gained a question, the page asks it first.
         page.locator(".lock-lab-decision h1").wait_for()
+        if old is first:
+            (switch,) = page.locator(".toolbar button", has_text=old["name"]).all()
+            switch.click()
+        # If a recipe has gained a question, the page asks it first.
         while (choices := page.locator(".lock-lab-decision .choices button")).count():
             choices.first.click()
         with page.expect_download() as download:
@@ -143,7 +143,7 @@ def test_the_checklist_remembers_the_stack(commit, page, book):
     open_with(page, book, f"decide.html#view={RECIPES[commit]['patterns'][0]}", job["storage"])
     for key, value in job["records"][0]["answers"].items():
         if key.startswith("stack_"):
-            expect(page.locator(f"select[name={key}]")).to_have_value(value)
+            assert page.locator(f"select[name={key}]").input_value() == value
 
 
 def test_a_link_opens_with_any_recipe_answer_pattern_or_review(commit, page, book):
