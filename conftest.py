@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-pytest_plugins = ["tests.tiers", "tests.on_mysql", "tests.php_stacks"]
+pytest_plugins = ["tests.tiers", "tests.groups", "tests.on_mysql", "tests.php_stacks"]
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -18,6 +18,7 @@ dependencies:
   - nbformat>=5.10
   - nbval>=0.11
   - pytest>=9.0
+  - pytest-timeout>=2.4
   # Runtime libraries
   - h11>=0.16
   - greenlet>=3.2

@@ -1,32 +1,46 @@
 """`python3 lab.py test`: translate its flags into one parallel pytest run."""
 
+import argparse
 import os
 import subprocess
 import sys
 
+from tests import changes
 from tests.requirements import ROOT
 
-#: One more process than cores, because many tests wait for a real server or a browser.
+#: More processes than cores, because many tests wait for a real server or a browser.
 PROCESSES = min((os.cpu_count() or 1) + 1, 8)
 #: `loadfile` keeps the cells of a notebook, and the tests that share a server, in one process.
 #: By default, it runs the files with the fewest tests last, and those are the slowest ones.
 PARALLEL = ["-q", f"--numprocesses={PROCESSES}", "--dist=loadfile", "--no-loadscope-reorder"]
 EVERYTHING = [*PARALLEL, "--nbval", "notebooks", "tests"]
+FULL = [*EVERYTHING, "--tier=default", "--tier=full"]
 SUITES = {
     "--fast": [*PARALLEL, "--tier=default", "-m", "not server"],
     "--default": [*EVERYTHING, "--tier=default"],
-    "--full": [*EVERYTHING, "--tier=default", "--tier=full"],
-    "--all": [*EVERYTHING, "--tier=default", "--tier=full", "--tier=all"],
+    "--full": FULL,
+    "--all": [*FULL, "--tier=repeats", "--tier=all"],
     "--full-only": [*PARALLEL, "--tier=full"],
 }
 
 
 def main(arguments: list[str]) -> int:
-    """Expand the name of a suite, and pass all other arguments to pytest unchanged."""
-    expanded = [word for given in arguments or ["--default"] for word in SUITES.get(given, [given])]
+    """Expand `--changed` or the name of a suite, and pass all other arguments to pytest."""
+    parser = argparse.ArgumentParser("lab.py test", add_help=False, allow_abbrev=False)
+    parser.add_argument("--changed", metavar="REF")
+    options, others = parser.parse_known_args(arguments or ["--default"])
+    expanded = [word for given in others for word in SUITES.get(given, [given])]
     # Many container images turn the bytecode cache off. The tests start hundreds of interpreters,
     # and each would then compile the same libraries again.
     environment = os.environ | {"PYTHONDONTWRITEBYTECODE": ""}
+    if options.changed is not None:
+        try:
+            selection = changes.select(changes.changed_paths(options.changed))
+        except changes.GitError as error:
+            parser.error(str(error))
+        print(selection, flush=True)
+        expanded = [*FULL, "--tier=repeats", *selection.arguments(), *expanded]
+        environment["LOCKLAB_PATTERNS"] = ",".join(selection.patterns)
     return subprocess.call([sys.executable, "-m", "pytest", *expanded], cwd=ROOT, env=environment)
 
 

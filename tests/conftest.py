@@ -5,6 +5,7 @@ import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -14,13 +15,20 @@ from tests.tiers import needs_of
 #: Python 3.11 collects garbage after every 700 allocations, and a search makes millions.
 ALLOCATIONS_PER_COLLECTION = 50_000
 #: Tests with one of these requirements keep every extension.
-PHP_FRAMEWORKS = {"current-php", "newest-php", "laravel", "laravel-framework"}
+PHP_FRAMEWORKS = {"current-php", "laravel", "laravel-framework"}
 #: Files that start before the rest, in this order. A long test at the end would leave the other
 #: cores idle, and so would several files that wait for the website while the first one builds it.
 RUN_FIRST = (
     "tests/browser/test_book.py",
     "tests/project/",
-    "tests/lockcourse/checklist/",
+    "tests/lockcourse/browser/",
+    "tests/locklab/stores/mysql/test_mysql8.py",
+    "tests/lockcourse/checklist/patterns/test_laravel_10.py",
+)
+#: The tests in these files share no fixture, so any process can take the next one. They run last.
+DIVISIBLE = (
+    "tests/lockcompat/test_notebooks.py",
+    "tests/lockcourse/checklist/patterns/test_scenarios.py",
 )
 
 
@@ -32,9 +40,21 @@ def pytest_configure() -> None:
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     def rank(item: pytest.Item) -> int:
         ranks = (rank for rank, path in enumerate(RUN_FIRST) if item.nodeid.startswith(path))
-        return next(ranks, len(RUN_FIRST))
+        return next(ranks, len(RUN_FIRST) + item.nodeid.startswith(DIVISIBLE))
 
     items.sort(key=rank)
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> object:
+    """Extend `--dist=loadfile`, which would give thousands of sweeps to a single process."""
+    from xdist.scheduler import LoadFileScheduling
+
+    class Scheduler(LoadFileScheduling):
+        def _split_scope(self, nodeid: str) -> str:
+            return nodeid if nodeid.startswith(DIVISIBLE) else super()._split_scope(nodeid)
+
+    return Scheduler(config, log) if config.getoption("dist") == "loadfile" else None
 
 
 def pytest_collection_finish() -> None:

@@ -1,9 +1,9 @@
 """A pytest plugin that chooses the PHP on which recommended code runs.
 
 `.ci/install-php` unpacks PHP, phpredis, Laravel and Symfony of newer Debian releases. Tests that
-need "current-php" start `current_php()`, which is Debian 13's. `--php=testing` runs only those
-tests, on Debian testing's. All other tests use the `php` on PATH: on Debian 12, it has phpredis 5
-and Laravel 8.
+need "current-php" start `current_php()`, which is Debian testing's, with the newest Laravel.
+`--php=trixie` runs only those tests, on Debian 13's Laravel 10. All other tests use the `php` on
+PATH: on Debian 12, it has phpredis 5 and Laravel 8.
 """
 
 import os
@@ -24,7 +24,7 @@ UNUSED_PHP_EXTENSIONS = {
 
 
 def current_php() -> Path:
-    return php_of(os.environ.get(SUITE, "trixie"))
+    return php_of(os.environ.get(SUITE, "testing"))
 
 
 def lean_php_ini() -> str:

@@ -30,11 +30,12 @@ GO_ENVIRONMENT = {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode"}
 
 
 class Tier(IntEnum):
-    """The smallest test run that includes a test: `lab.py test`, `--full` or `--all`."""
+    """The smallest test run that includes a test."""
 
-    DEFAULT = 0
-    FULL = 1
-    ALL = 2
+    DEFAULT = 0  # `lab.py test`
+    FULL = 1  # `--full`, which is what CI runs
+    REPEATS = 2  # `--changed`: sweeps that CI runs on another stack
+    ALL = 3  # `--all`: tests that detect changes outside the project
 
 
 @dataclass(frozen=True)
@@ -105,7 +106,8 @@ REQUIREMENTS = {
     "redis": Requirement("Redis or Valkey", Tier.DEFAULT, _redis),
     "postgresql": Requirement("PostgreSQL", Tier.DEFAULT, _postgresql),
     "php": Requirement("PHP with phpredis", Tier.FULL, _succeeds("php", "--ri", "redis")),
-    "current-php": Requirement("PHP from Debian 13", Tier.FULL, php_of("trixie").exists),
+    "current-php": Requirement("PHP from Debian testing", Tier.FULL, php_of("testing").exists),
+    "laravel-10": Requirement("Laravel 10 from Debian 13", Tier.FULL, php_of("trixie").exists),
     "mariadb": Requirement("MariaDB", Tier.FULL, lambda: _installed("MariaDB")),
     "mysql": Requirement("MySQL 8.4", Tier.FULL, lambda: _installed("MySQL")),
     "laravel": Requirement(
@@ -143,22 +145,24 @@ REQUIREMENTS = {
         _succeeds("unshare", "--user", "--map-root-user", "--net", "ip", "link"),
     ),
     "downloads": Requirement("package downloads with uv", Tier.FULL, _uv),
-    "newest-php": Requirement("PHP from Debian testing", Tier.ALL, php_of("testing").exists),
-    "rabbitmq": Requirement("RabbitMQ", Tier.ALL, RABBITMQ.exists),
-    "azurite": Requirement("Azurite", Tier.ALL, AZURITE.exists),
-    "prometheus": Requirement("Prometheus", Tier.ALL, _succeeds("promtool", "--version")),
-    "firefox": Requirement("Firefox", Tier.ALL, firefox_path),
+    "rabbitmq": Requirement("RabbitMQ", Tier.FULL, RABBITMQ.exists),
+    "azurite": Requirement("Azurite", Tier.FULL, AZURITE.exists),
+    "prometheus": Requirement("Prometheus", Tier.FULL, _succeeds("promtool", "--version")),
     "python-servers": Requirement(
         "uvicorn and gunicorn",
-        Tier.ALL,
+        Tier.FULL,
         _succeeds("/usr/bin/python3", "-c", "import gunicorn, redis, uvicorn"),
     ),
-    "ruby": Requirement("Ruby with redis-rb", Tier.ALL, _succeeds("ruby", "-e", "require 'redis'")),
+    "ruby": Requirement(
+        "Ruby with redis-rb", Tier.FULL, _succeeds("ruby", "-e", "require 'redis'")
+    ),
     "go": Requirement(
         "Go with Redigo",
-        Tier.ALL,
+        Tier.FULL,
         _succeeds("go", "list", "github.com/gomodule/redigo/redis", **GO_ENVIRONMENT),
     ),
+    "firefox": Requirement("Firefox", Tier.ALL, firefox_path),
+    "newest-packages": Requirement("the newest packages", Tier.ALL, _uv),
 }
 
 

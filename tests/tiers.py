@@ -14,7 +14,7 @@ import pytest
 
 from tests.requirements import REQUIREMENTS, Tier, is_available
 
-MARKER_TIERS = {"slow": Tier.FULL, "weekly": Tier.ALL}
+MARKER_TIERS = {"slow": Tier.FULL, "repeat": Tier.REPEATS}
 #: Using one of these fixtures implies a requirement, so the test needs no marker for it.
 FIXTURE_NEEDS = {
     "amazon": "downloads",
@@ -79,6 +79,10 @@ def classify(item: pytest.Item) -> tuple[Tier, str]:
     return max(reasons, key=lambda reason: reason[0])
 
 
+def _flag(tier: Tier) -> str:
+    return "full" if tier <= Tier.FULL else "all"
+
+
 def pytest_itemcollected(item: pytest.Item) -> None:
     if hasattr(item, "cell") and item.config.pluginmanager.has_plugin("random_order"):
         item.add_marker(pytest.mark.random_order(disabled=True))
@@ -96,7 +100,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             continue
         deselected.append(item)
         if tier > max(tiers):
-            reasons[f"run by `lab.py test --{tier.name.lower()}`: {reason}"] += 1
+            reasons[f"run by `lab.py test --{_flag(tier)}`: {reason}"] += 1
     items[:] = selected
     config.hook.pytest_deselected(items=deselected)
     config.stash[DESELECTED] = dict(reasons)
@@ -119,8 +123,8 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     message = "not installed: " + ", ".join(requirement.description for requirement in missing)
     linux_ci = os.environ.get("CI") == "true" and sys.platform == "linux"
     if linux_ci or requested_tiers(item.config) - {Tier.DEFAULT}:
-        tier = max(Tier.FULL, *(requirement.tier for requirement in missing))
-        pytest.fail(f"{message}. On Debian, run `.ci/install {tier.name.lower()}`.", pytrace=False)
+        tier = max(requirement.tier for requirement in missing)
+        pytest.fail(f"{message}. On Debian, run `.ci/install {_flag(tier)}`.", pytrace=False)
     pytest.skip(message)
 
 

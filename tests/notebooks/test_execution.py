@@ -5,6 +5,7 @@ agree with every simulated schedule.
 """
 
 import ast
+import itertools
 import linecache
 import re
 import sys
@@ -26,10 +27,10 @@ from tests.notebooks.contents import NOTEBOOKS, cells, fenced
 SOLUTION = re.compile(r"(?s)<summary>Solution.*?</details>")
 
 
-@pytest.fixture(scope="module", params=["valkey", "redis"])
-def server(request):
-    with running(request.param) as one:
-        yield one
+@pytest.fixture(scope="module")
+def servers():
+    with running("valkey") as valkey, running("redis") as redis:
+        yield valkey, redis
 
 
 def run_cell(source, name, namespace):
@@ -43,7 +44,7 @@ def run_cell(source, name, namespace):
 
 @pytest.mark.needs("redis-server", "postgresql", "php", "mariadb", "virtual-time")
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
-def test_solved_notebook_runs_live(path, server, monkeypatch):
+def test_solved_notebook_runs_live(path, servers, monkeypatch):
     module = ModuleType("chapter")
     monkeypatch.setitem(sys.modules, "chapter", module)
     monkeypatch.setenv(MODE_VARIABLE, "verify")
@@ -73,7 +74,7 @@ def test_solved_notebook_runs_live(path, server, monkeypatch):
     for prediction in PREDICTIONS.asked:
         assert prediction.right in prediction.choices
     assert replays, "the notebook shows no schedule"
-    for replay in replays:
+    for server, replay in itertools.product(servers, replays):
         assert str(replay_trace(server, replay.program, replay.trace)) == str(replay.trace)
 
 

@@ -20,11 +20,7 @@ $redis->setOption(Redis::OPT_PREFIX, 'shop:');
 """
 
 
-# Laravel 10 has no refresh().
-LARAVEL_13 = pytest.param("laravel", marks=pytest.mark.needs("newest-php"))
-
-
-@pytest.fixture(params=["phpredis", "serializer", "symfony", "laravel-client", LARAVEL_13])
+@pytest.fixture(params=["phpredis", "serializer", "symfony", "laravel-client", "laravel"])
 def run_import(request, php):
     """Import two batches. `$takeOver()` gives the lock to another worker for an hour."""
     program = None
@@ -32,6 +28,7 @@ def run_import(request, php):
         setup, run = SYMFONY, listing("03", "createLock")
         acquire = "$GLOBALS['factory']->createLock('lock:import', 3600, false)->acquire();"
     elif request.param == "laravel":
+        # Laravel 10 has no refresh().
         setup, run, program = "bootLaravel();", listing("03", "Cache::lock"), php_of("testing")
         acquire = "Cache::lock('lock:import', 3600)->get();"
     else:
@@ -82,7 +79,6 @@ def test_an_expired_lease_is_not_revived(run_import):
     assert len(ttls) == 1 and error
 
 
-@pytest.mark.needs("newest-php")
 def test_laravels_refresh_fails_with_a_serializer(php):
     code = """
     bootLaravel(['options' => ['serializer' => Redis::SERIALIZER_PHP]]);

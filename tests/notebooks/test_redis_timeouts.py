@@ -134,7 +134,7 @@ $readsLateReply = function () use ($client, &$redis) {
 def cases():
     for name, driver in DRIVERS.items():
         if driver.client == "Laravel 13":  # Laravel 10 has no refresh().
-            marks = pytest.mark.needs("current-php", "newest-php")
+            marks = pytest.mark.needs("current-php")
             yield pytest.param(driver, php_of("testing"), id=name, marks=marks)
             continue
         yield pytest.param(driver, None, id=name, marks=pytest.mark.needs("current-php"))

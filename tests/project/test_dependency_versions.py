@@ -8,11 +8,12 @@ import tomllib
 
 import pytest
 
+from tests import reruns
 from tests.project.packages import requirements
 from tests.project.source import ROOT
 from tests.project.test_images import empty_environment, uv
 
-pytestmark = [pytest.mark.weekly, pytest.mark.needs("downloads")]
+pytestmark = pytest.mark.needs("downloads")
 
 
 def assert_tests_pass(folder, install, arguments):
@@ -25,6 +26,8 @@ def assert_tests_pass(folder, install, arguments):
     assert result.returncode == 0, installed.stderr + result.stdout + result.stderr
 
 
+@pytest.mark.needs("newest-packages")
+@pytest.mark.timeout(reruns.TIMEOUT_S)
 def test_the_default_tier_passes_with_the_newest_packages(tmp_path):
     assert_tests_pass(
         tmp_path,

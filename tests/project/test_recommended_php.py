@@ -3,7 +3,6 @@
 import json
 import re
 import subprocess
-import sys
 from itertools import product
 from pathlib import Path
 
@@ -63,10 +62,3 @@ def test_examples_and_manual_qualify_global_classes():
         codes |= {f"{path}, block {number}": code for number, code in enumerate(blocks)}
     unresolved = unresolved_classes(codes).items()
     assert not [item for item in unresolved if any(map(GLOBAL_CLASS.fullmatch, item[1]))]
-
-
-@pytest.mark.needs("newest-php")
-def test_recommended_code_passes_on_debian_testing():
-    command = [sys.executable, "-m", "tests", "--full-only", "--php=testing"]
-    result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
-    assert result.returncode == 0, result.stdout

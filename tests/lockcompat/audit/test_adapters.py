@@ -137,7 +137,7 @@ def test_an_unusable_lock_is_not_scored_and_the_reason_is_given(functions, sente
 def test_a_lock_with_its_own_client_is_not_scored(closed_port):
     card = audit_lock(lambda _: take(redis_py.Redis("127.0.0.1", closed_port)), free)
     assert str(card).startswith("Not scored.")
-    assert "ConnectionError" in str(card)
+    assert f"opens its own connection to 127.0.0.1:{closed_port}" in str(card)
     assert card.summary == "not scored"
 
 

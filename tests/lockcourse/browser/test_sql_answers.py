@@ -5,15 +5,13 @@ supply the others, through `sql_plugin`.
 """
 
 import re
-import subprocess
-import sys
 from functools import partial
 
 import pytest
 
 from lockcourse.exercises import ch01, ch05, ch05b, ch08
+from tests import reruns
 from tests.lockcourse.browser.sql_on_node import compare
-from tests.project.source import ROOT
 
 pytestmark = pytest.mark.needs("node", "postgresql")
 
@@ -303,12 +301,9 @@ def test_an_answer_gets_the_feedback_of_the_real_server(name):
         assert repr(comparison.pglite).startswith(expected)
 
 
-@pytest.mark.slow
+@pytest.mark.timeout(reruns.TIMEOUT_S)
 def test_no_answer_in_the_graders_tests_gets_a_contradicting_mark():
-    plugin = ["-p", "tests.lockcourse.browser.sql_plugin"]
-    command = [sys.executable, "-m", "pytest", *plugin, "tests/lockcourse/exercises"]
-    finished = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
-    assert finished.returncode == 0, finished.stdout
-    counts = dict(re.findall(r"(?m)^(same feedback|cannot be checked): (\d+)$", finished.stdout))
+    output = reruns.rerun("-p", "tests.lockcourse.browser.sql_plugin", "tests/lockcourse/exercises")
+    counts = dict(re.findall(r"(?m)^(same feedback|cannot be checked): (\d+)$", output))
     assert int(counts["same feedback"]) > 100
     assert int(counts["cannot be checked"]) < 10

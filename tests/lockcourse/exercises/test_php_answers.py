@@ -1,5 +1,6 @@
 """The PHP starters and solutions of chapters 02, 06 and 07, and variations on them."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -42,7 +43,6 @@ def test_the_solution_passes(exercise):
     assert_graded(GRADERS[exercise](variation(exercise)), "")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("database", [MYSQL, MARIADB])
 @pytest.mark.parametrize("exercise", ["06-restock", "07-refund"])
 def test_the_solution_passes_on_the_other_databases(exercise, database):
@@ -67,7 +67,6 @@ LOCKS = {
 }  # fmt: skip
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", LOCKS)
 def test_a_lock_is_graded(name):
     feedback, *replacements = LOCKS[name]
@@ -102,9 +101,15 @@ RESTOCKS = {
 }  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("database", ["postgresql", MYSQL])
-@pytest.mark.parametrize("name", RESTOCKS)
+def on_databases(variations):
+    """Every variation on MySQL, and those that change the answer's SQL on PostgreSQL too."""
+    for name, (_, *replacements) in variations.items():
+        yield pytest.param(name, "mysql", marks=MYSQL.marks)
+        if any(re.search(r"\$db|Exception", new) for _, new in replacements):
+            yield name, "postgresql"
+
+
+@pytest.mark.parametrize(("name", "database"), [*on_databases(RESTOCKS)])
 def test_a_restock_is_graded(name, database):
     feedback, *replacements = RESTOCKS[name]
     assert_graded(ch06.restock(variation("06-restock", *replacements), database), feedback)
@@ -139,9 +144,7 @@ REFUNDS = {
 }  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("database", ["postgresql", MYSQL])
-@pytest.mark.parametrize("name", REFUNDS)
+@pytest.mark.parametrize(("name", "database"), [*on_databases(REFUNDS)])
 def test_a_refund_is_graded(name, database):
     feedback, *replacements = REFUNDS[name]
     assert_graded(ch07.refund(variation("07-refund", *replacements), database), feedback)

@@ -10,28 +10,44 @@ from locklab.engine.report import HOLDS
 from tests.lockcourse.checklist.patterns import timelines
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     databases,
+    main_stack,
     marks,
     scenario,
     selected_patterns,
     stacks,
-    tier_marks,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.model_checker import STORES, model_check
 from tests.lockcourse.checklist.patterns.harness.php_runtime import Misuse
 
-RUNS = [
-    pytest.param(
-        pattern,
-        case,
-        *stack,
-        id="-".join(filter(None, [pattern, case.name, *stack])),
-        marks=tier_marks(pattern, *stack, case) + ([pytest.mark.slow] if index else []),
-    )
-    for pattern in selected_patterns()
-    for index, case in enumerate(scenario(pattern)["CASES"])
-    for stack in stacks(pattern, case)
-]
+
+def runs(is_repeat=lambda pattern, case, stack: False):
+    """Every case on every stack. Only the first case of a pattern is in the default tier."""
+    return [
+        pytest.param(
+            pattern,
+            case,
+            *stack,
+            id="-".join(filter(None, [pattern, case.name, *stack])),
+            marks=marks(*stack)
+            + ([pytest.mark.slow] if index else [])
+            + ([pytest.mark.repeat] if is_repeat(pattern, case, stack) else []),
+        )
+        for pattern in selected_patterns()
+        for index, case in enumerate(scenario(pattern)["CASES"])
+        for stack in stacks(pattern, case)
+    ]
+
+
+def repeats_mysql(pattern, case, stack):
+    language, database = stack
+    return database == "mariadb" and (language, "mysql") in stacks(pattern, case)
+
+
+def is_other_stack(pattern, case, stack):
+    return stack != main_stack(pattern, case)
+
+
 MUTANTS = [
     pytest.param(
         pattern,
@@ -55,7 +71,7 @@ def suits_model_checker(pattern, case, language, database):
     return case.model_check and language == "python" and database in STORES
 
 
-@pytest.mark.parametrize("pattern, case, language, database", RUNS)
+@pytest.mark.parametrize("pattern, case, language, database", runs(repeats_mysql))
 def test_no_work_is_lost_or_duplicated(pattern, case, language, database):
     with Lab(pattern, case, language, database) as lab:
         lab.check_schedules()
@@ -65,15 +81,15 @@ def test_no_work_is_lost_or_duplicated(pattern, case, language, database):
             assert not lab.effects
 
 
-@pytest.mark.weekly
-@pytest.mark.parametrize("pattern, case, language, database", RUNS)
+@pytest.mark.slow
+@pytest.mark.parametrize("pattern, case, language, database", runs(is_other_stack))
 def test_with_two_interruptions(pattern, case, language, database):
     with Lab(pattern, case, language, database) as lab:
         lab.check_schedules(thorough=True)
 
 
 @pytest.mark.parametrize(
-    "pattern, case, language, database", [run for run in RUNS if suits_model_checker(*run.values)]
+    "pattern, case, language, database", [run for run in runs() if suits_model_checker(*run.values)]
 )
 def test_every_schedule(pattern, case, language, database):
     result = model_check(pattern, case, database)

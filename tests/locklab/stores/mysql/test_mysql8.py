@@ -1,8 +1,6 @@
 """MySQL 8: choosing and starting the server, lock waits, and what it describes differently."""
 
 import contextlib
-import subprocess
-import sys
 
 import pytest
 
@@ -13,8 +11,8 @@ from locklab.stores.mysql.backend import Backend
 from locklab.stores.mysql.dump import dump_database, source_dialect
 from locklab.stores.mysql.resource import mariadb_or_mysql
 from locklab.stores.mysql.server import URL, mysql_server, start_private_server
+from tests import reruns
 from tests.locklab.stores.user_server import exit_handlers
-from tests.requirements import ROOT
 
 pytestmark = [pytest.mark.server, pytest.mark.needs("mysql", "mariadb")]
 
@@ -143,8 +141,6 @@ def test_a_users_server_is_detected_copied_and_reports_shared_locks(monkeypatch)
     server.process.kill()
 
 
-@pytest.mark.slow
+@pytest.mark.timeout(reruns.TIMEOUT_S)
 def test_the_store_tests_pass_on_mysql():
-    command = [sys.executable, "-m", "pytest", "--on-mysql", "tests/locklab/stores"]
-    result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
-    assert result.returncode == 0, result.stdout
+    reruns.rerun("--on-mysql", "tests/locklab/stores")

@@ -44,28 +44,17 @@ def marks(language, database):
     return [pytest.mark.needs(*needs), pytest.mark.slow] if needs else []
 
 
-def tier_marks(pattern, language, database, case=None):
-    """As `marks`, but a run that nearly repeats another one is weekly.
+def main_stack(pattern, case):
+    """The stack that is closest to most readers': Laravel's own code or else PHP, on MySQL."""
 
-    MariaDB gets MySQL's code, and Laravel gets the plain PHP unless it has a file of its own.
-    Pass `case` for a sweep of its schedules, where more runs are repeats. Other tests depend on
-    how each driver reports an error, so they keep SQLite and PostgreSQL.
-    """
-    repeats = database == "mariadb" or language not in languages(pattern)
-    if case and not repeats:
-        repeats = is_swept_elsewhere(pattern, case, language, database)
-    return marks(language, database) + ([pytest.mark.weekly] if repeats else [])
+    def rank(stack):
+        language, database = stack
+        has_own_code = language in languages(pattern)
+        return has_own_code, database == "mysql", language == "laravel", language == "php"
 
-
-def is_swept_elsewhere(pattern, case, language, database):
-    """Whether the case is swept in this language on another database, and in another on this."""
-    if language == "python":
-        others = {("php", "mysql"), ("python", "postgresql")}
-        return database == "mysql" and others <= set(stacks(pattern, case))
-    others = {(language, "mysql"), ("python", database)}
-    return database in ("postgresql", "sqlite") and others <= set(stacks(pattern, case))
+    return max(stacks(pattern, case), key=rank)
 
 
 def stack_parameters(pattern):
     """Return the values for `parametrize("language, database", ...)`."""
-    return [pytest.param(*stack, marks=tier_marks(pattern, *stack)) for stack in stacks(pattern)]
+    return [pytest.param(*stack, marks=marks(*stack)) for stack in stacks(pattern)]

@@ -1,0 +1,130 @@
+"""Select the tests that cover a change, for `lab.py test --changed REF`."""
+
+import re
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path, PurePosixPath
+
+from tests.groups import GROUPS, group_of
+from tests.requirements import ROOT
+
+PATTERNS = "lockcourse/checklist/patterns/"
+#: The groups that run or display the chapters.
+CHAPTERS = {"workbook", "graders", "course", "browser"}
+#: A changed path selects the groups of its longest prefix. A path without one selects all groups.
+#: The group "project" has the linters, so it always runs.
+COVERED_BY: dict[str, set[str]] = {
+    "CHANGELOG.md": set(),
+    "CONTRIBUTING.md": set(),
+    "README.md": {"course", "browser", "programs", "packaging"},
+    "docs/": {*GROUPS} - {"patterns"},  # tests in most groups run a guide's examples
+    "examples/": {"workbook", "checklist", "programs", "packaging"},
+    "notebooks/": CHAPTERS,
+    "labkit/": CHAPTERS | {"releases", "packaging"},
+    "lockcompat/": CHAPTERS | {"releases", "checklist", "engine"},
+    "lockcourse/": CHAPTERS | {"releases", "checklist", "engine", "stores", "packaging"},
+    "lockcourse/book/": {"course", "browser", "releases", "packaging"},
+    "lockcourse/checklist/": {*GROUPS} - {"stores"},
+    PATTERNS: {"patterns", "checklist"},
+    "lockcourse/exercises/": CHAPTERS | {"releases"},
+    "tests/lockcourse/checklist/patterns/": {"patterns", "checklist"},
+}
+
+
+class GitError(Exception):
+    """git cannot list the changes."""
+
+
+@dataclass(frozen=True)
+class Selection:
+    """Groups of tests, which `patterns` and `other_chapters` can narrow.
+
+    Attributes:
+        patterns: the patterns to sweep. Empty means all of them.
+        other_chapters: the names of the notebooks whose own tests are left out.
+    """
+
+    groups: list[str]
+    patterns: list[str]
+    other_chapters: list[str]
+
+    def arguments(self) -> list[str]:
+        arguments = [f"--group={group}" for group in self.groups]
+        if self.other_chapters:
+            arguments += ["-k", f"not ({' or '.join(self.other_chapters)})"]
+        return arguments
+
+    def __str__(self) -> str:
+        lines = [f"Groups: {', '.join(self.groups)}"]
+        if self.patterns:
+            lines.append(f"Only these patterns: {', '.join(self.patterns)}")
+        if self.other_chapters:
+            numbers = (name.partition("-")[0] for name in self.other_chapters)
+            lines.append(f"Without the unchanged chapters: {', '.join(numbers)}")
+        return "\n".join(lines)
+
+
+def changed_paths(reference: str, root: Path = ROOT) -> list[str]:
+    """List the files that differ from a commit, including deleted and untracked ones."""
+    commands = (
+        ["diff", "-z", "--name-only", "--no-renames", "--end-of-options", reference, "--"],
+        ["ls-files", "-z", "--others", "--exclude-standard"],
+    )
+    paths: list[str] = []
+    for command in commands:
+        result = subprocess.run(["git", *command], cwd=root, capture_output=True, encoding="utf-8")
+        if result.returncode:
+            raise GitError(
+                f"git cannot compare your files with {reference!r}. Give --changed a commit or "
+                f"a branch, such as HEAD or main.\n{result.stderr.strip()}"
+            )
+        paths += filter(None, result.stdout.split("\0"))
+    return paths
+
+
+def select(paths: list[str]) -> Selection:
+    groups = {path: _groups_for(path) for path in paths}
+    selected = {"project"}.union(*groups.values())
+    return Selection(
+        [group for group in GROUPS if group in selected],
+        _patterns([path for path in paths if "patterns" in groups[path]]),
+        _other_chapters([path for path in paths if groups[path] & CHAPTERS]),
+    )
+
+
+def _groups_for(path: str) -> set[str]:
+    if _is_standalone_test(path):
+        return {group_of(path)}
+    prefix = max(filter(path.startswith, COVERED_BY), key=len, default="")
+    return COVERED_BY.get(prefix, {*GROUPS})
+
+
+def _is_standalone_test(path: str) -> bool:
+    """Whether this is a file of tests that no other file imports."""
+    if not re.fullmatch(r"tests/(.*/)?test_\w+\.py", path):
+        return False
+    name = PurePosixPath(path).stem
+    imports = re.compile(rf"^\s*(from|import) tests\b(.*|.*\([^)]*)\b{name}\b", re.MULTILINE)
+    return not any(imports.search(file.read_text("utf-8")) for file in ROOT.glob("tests/**/*.py"))
+
+
+def _patterns(paths: list[str]) -> list[str]:
+    """If only patterns changed, list them, their variants and the scenarios that name them."""
+    matches = [re.match(rf"{PATTERNS}(\w+)/", path) for path in paths]
+    if not all(matches):
+        return []
+    changed = {match[1] for match in matches if match}
+    patterns = []
+    for scenario in sorted((ROOT / PATTERNS).rglob("scenario.py")):
+        folder = scenario.parent.relative_to(ROOT / PATTERNS)
+        if changed & {folder.parts[0], *re.findall(r'"(\w+)["/]', scenario.read_text("utf-8"))}:
+            patterns.append(folder.as_posix())
+    return patterns
+
+
+def _other_chapters(paths: list[str]) -> list[str]:
+    """If only notebooks changed, list the rest."""
+    names = {f"notebooks/{file.name}": file.stem for file in ROOT.glob("notebooks/*.ipynb")}
+    if not paths or not names.keys() >= {*paths}:
+        return []
+    return sorted(name for path, name in names.items() if path not in paths)
