@@ -9,8 +9,9 @@
     python3 lab.py check        check the installation and print a report that is safe to share
     python3 lab.py test         linter, type checker, notebooks and tests; needs only Python
     python3 lab.py test --fast  the same without the notebooks and the server tests
-    python3 lab.py test --full  also the slow tests and those that need PHP, MariaDB or Chromium
-    python3 lab.py test --all   also brokers, other languages, Firefox and the newest packages
+    python3 lab.py test --full  also the slow tests and those that need PHP, MySQL or Chromium
+    python3 lab.py test --all   also Firefox, the newest packages and repeats of some sweeps
+    python3 lab.py test --changed REF   the tests that cover your changes since a commit
     python3 lab.py test ARGS    run pytest with these arguments (paths, -k, -x, ...)
     python3 lab.py notebooks    rerun the original notebooks and save their outputs
     python3 lab.py kit [FOLDER] write slides, solved notebooks, answers and a handout (to _kit)

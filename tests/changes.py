@@ -95,6 +95,8 @@ def select(paths: list[str]) -> Selection:
 def _groups_for(path: str) -> set[str]:
     if _is_standalone_test(path):
         return {group_of(path)}
+    if path.endswith("package-lock.json"):
+        return {*GROUPS}
     prefix = max(filter(path.startswith, COVERED_BY), key=len, default="")
     return COVERED_BY.get(prefix, {*GROUPS})
 

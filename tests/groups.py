@@ -26,7 +26,7 @@ GROUPS = {
         "tests/project/test_first_run.py",
         "tests/project/test_images.py",
     ),
-    "project": ("tests/",),
+    "project": ("",),  # all the rest
 }
 _GROUP_BY_PREFIX = {prefix: group for group, prefixes in GROUPS.items() for prefix in prefixes}
 

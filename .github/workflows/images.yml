@@ -15,6 +15,9 @@ defaults:
     shell: bash
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   binder:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -56,7 +59,7 @@ jobs:
           path: checker.tar.gz
 
   publish-checker:
-    needs: checker
+    needs: [test, checker]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     # This is a separate job so that no repository code runs with write permission.

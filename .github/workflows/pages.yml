@@ -1,5 +1,5 @@
-# Publishes the website, by default at https://OWNER.github.io/REPOSITORY/. Before the first run, select
-# Settings > Pages > Source > GitHub Actions.
+# Tests main, and then publishes the website, by default at https://OWNER.github.io/REPOSITORY/.
+# Before the first run, select Settings > Pages > Source > GitHub Actions.
 name: pages
 
 on:
@@ -18,6 +18,9 @@ defaults:
     shell: bash
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
@@ -50,7 +53,7 @@ jobs:
           path: _site
 
   publish:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     # This is the only job with write permissions, so it runs no code from the repository.

@@ -1,9 +1,13 @@
+# pages.yml calls this for every push to main, and images.yml before it publishes.
 name: test
 
 on:
-  push:
-    branches: [main]
   pull_request:
+  workflow_call:
+    inputs:
+      tier:
+        type: string
+        default: full
   schedule:
     - cron: "43 3 * * 1"
   workflow_dispatch:
@@ -53,6 +57,23 @@ jobs:
 
   # `--full` for every change, and `--all` weekly or on request.
   with-programs:
+    strategy:
+      fail-fast: false
+      matrix:
+        # tests/groups.py defines these.
+        group:
+          - workbook
+          - graders
+          - checklist
+          - patterns
+          - course
+          - browser
+          - engine
+          - stores
+          - programs
+          - releases
+          - packaging
+          - project
     runs-on: ubuntu-24.04
     container:
       # .ci/install needs Debian 12.
@@ -61,7 +82,8 @@ jobs:
       options: --init --privileged
     timeout-minutes: 60
     env:
-      TIER: ${{ contains(fromJSON('["push", "pull_request"]'), github.event_name) && 'full' || 'all' }}
+      TIER: ${{ inputs.tier || (github.event_name == 'pull_request' && 'full' || 'all') }}
+      GROUP: ${{ matrix.group }}
     steps:
       - uses: actions/checkout@v6
       - run: git config --global --add safe.directory "$PWD"
@@ -71,4 +93,4 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: .ci/install "$TIER"
-      - run: python3 lab.py test "--$TIER"
+      - run: python3 lab.py test "--$TIER" --group "$GROUP"

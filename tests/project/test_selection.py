@@ -1,0 +1,91 @@
+"""`lab.py test --changed` and `--group` select the right tests."""
+
+import subprocess
+import sys
+
+import pytest
+
+from tests import __main__ as runner
+from tests.changes import COVERED_BY, PATTERNS, changed_paths, select
+from tests.groups import GROUPS
+from tests.project.source import ROOT
+
+CHAPTER = "notebooks/05-let-the-database-decide.ipynb"
+PATTERN = f"{PATTERNS}conditional_update/code.php"
+
+
+def test_the_tables_name_only_existing_paths_and_groups():
+    paths = [*COVERED_BY, *(path for prefixes in GROUPS.values() for path in prefixes)]
+    assert [path for path in paths if not (ROOT / path).exists()] == []
+    assert set().union(*COVERED_BY.values()) <= GROUPS.keys()
+
+
+@pytest.mark.parametrize(
+    "path",
+    [
+        "locklab/engine/explore.py",
+        "requirements.lock",
+        "lockcourse/browser/package-lock.json",
+        "a-new-folder/file.txt",
+        "tests/conftest.py",
+        "tests/notebooks/listings.py",
+        "tests/locklab/servers/test_launcher.py",  # other tests import from it
+    ],
+)
+def test_the_checker_a_lock_file_an_unmapped_path_or_shared_test_code_selects_everything(path):
+    selection = select([CHAPTER, PATTERN, path])
+    assert selection.groups == list(GROUPS)
+    assert selection.patterns == selection.other_chapters == []
+
+
+def test_a_file_of_tests_selects_its_group_and_the_linters():
+    assert select(["tests/locklab/sql/test_statement.py"]).groups == ["engine", "project"]
+
+
+def test_a_pattern_selects_its_variants_and_the_scenarios_that_use_it():
+    patterns = select([PATTERN]).patterns
+    assert {"conditional_update", "conditional_update/coupon_limits"} <= {*patterns}
+    assert "idempotent_consumer" in patterns and "redis_lock" not in patterns
+
+
+def test_shared_checklist_code_selects_every_pattern():
+    selection = select([PATTERN, "lockcourse/checklist/code/rendering.py"])
+    assert "patterns" in selection.groups and selection.patterns == []
+
+
+def test_a_chapter_leaves_out_the_others_unless_their_code_changed_too():
+    others = select([CHAPTER, "CHANGELOG.md"]).other_chapters
+    assert "05b-avoid-the-traps" in others and "05-let-the-database-decide" not in others
+    assert select([CHAPTER, "labkit/__init__.py"]).other_chapters == []
+
+
+def test_changes_include_commits_edits_both_names_of_a_move_and_new_files(tmp_path):
+    def git(*arguments):
+        author = ["-c", "user.name=test", "-c", "user.email=test@example.invalid"]
+        subprocess.run(["git", *author, *arguments], cwd=tmp_path, check=True)
+
+    git("init", "-q")
+    for name in ("moved", "edited", "same"):
+        (tmp_path / name).write_text(name)
+    (tmp_path / ".gitignore").write_text("ignored\n")
+    git("add", ".")
+    git("commit", "-qm", "first")
+    git("mv", "moved", "renamed")
+    git("commit", "-qm", "second")
+    for name in ("edited", "new café", "ignored"):
+        (tmp_path / name).write_text("changed")
+    assert sorted(changed_paths("HEAD~", tmp_path)) == ["edited", "moved", "new café", "renamed"]
+
+
+def test_an_unknown_commit_is_an_error_that_says_what_to_do(capsys):
+    with pytest.raises(SystemExit, match="2"):
+        runner.main(["--changed", "no-such-commit"])
+    assert "'no-such-commit'. Give --changed a commit" in capsys.readouterr().err
+
+
+def test_a_group_collects_only_its_own_tests():
+    paths = ["notebooks", "tests/labkit", "tests/lockcourse/ttl"]
+    options = ["--collect-only", "-q", "--nbval", "--group=workbook"]
+    command = [sys.executable, "-m", "pytest", *options, *paths]
+    output = subprocess.check_output(command, cwd=ROOT, text=True)
+    assert [f"{path}/" in output for path in paths] == [True, True, False]
