@@ -6,7 +6,6 @@ import shutil
 import socket
 import subprocess
 import sys
-import tarfile
 import time
 import zipfile
 from pathlib import Path
@@ -73,8 +72,7 @@ def unpacked(built: Path, tmp_path_factory) -> Path:
     """The folder inside the sdist."""
     (path,) = built.glob("locklab-*.tar.gz")
     folder = tmp_path_factory.mktemp("sdist")
-    with tarfile.open(path) as archive:
-        archive.extractall(folder, filter="data")
+    subprocess.run(["tar", "-xf", path], cwd=folder, check=True)
     (inside,) = folder.iterdir()
     return inside
 
@@ -171,7 +169,8 @@ def tool(wheel, tmp_path_factory) -> Installed:
 @pytest.mark.slow
 def test_the_light_install_is_small_and_explains_how_to_add_the_workbook(tool):
     packages = uv("pip", "list", "--format=json", "--python", tool.python).stdout
-    assert len(json.loads(packages)) <= 13
+    names = {package["name"] for package in json.loads(packages)}
+    assert len(names - {"async-timeout"}) <= 13  # redis-py needs that before Python 3.11.3
     alone = tool.run()
     assert (alone.returncode, alone.stdout) == (1, "")
     assert "pip install" in alone.stderr and "locklab[workbook] @ file://" in alone.stderr

@@ -98,7 +98,8 @@ def test_sighup_interrupts_once_and_never_under_nohup(inherited, expected):
     ("arguments", "code"),
     [(["--version"], 0), (["explore", "--workers=A", "--check=final:n=0", "--", *WORKER], 1)],
 )
-def test_a_closed_pipe_keeps_the_exit_code_and_prints_no_traceback(arguments, code):
+def test_a_closed_pipe_keeps_the_exit_code_and_prints_no_traceback(arguments, code, monkeypatch):
+    monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)  # many container images set it
     reader, writer = os.pipe()
     os.close(reader)
     with open(writer, "wb") as pipe:
