@@ -30,18 +30,24 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--changed", metavar="REF")
     options, others = parser.parse_known_args(arguments or ["--default"])
     expanded = [word for given in others for word in SUITES.get(given, [given])]
+    if options.changed is None:
+        return run_pytest(expanded)
+    try:
+        selection = changes.select(changes.changed_paths(options.changed))
+    except changes.GitError as error:
+        parser.error(str(error))
+    print(selection, flush=True)
+    slow_tests = [*SUITES["--full-only"], "--tier=repeats", *selection.arguments()]
+    return run_pytest([*SUITES["--default"], *expanded]) or run_pytest(
+        [*slow_tests, *expanded], LOCKLAB_PATTERNS=",".join(selection.patterns)
+    )
+
+
+def run_pytest(arguments: list[str], **variables: str) -> int:
     # Many container images turn the bytecode cache off. The tests start hundreds of interpreters,
     # and each would then compile the same libraries again.
-    environment = os.environ | {"PYTHONDONTWRITEBYTECODE": ""}
-    if options.changed is not None:
-        try:
-            selection = changes.select(changes.changed_paths(options.changed))
-        except changes.GitError as error:
-            parser.error(str(error))
-        print(selection, flush=True)
-        expanded = [*FULL, "--tier=repeats", *selection.arguments(), *expanded]
-        environment["LOCKLAB_PATTERNS"] = ",".join(selection.patterns)
-    return subprocess.call([sys.executable, "-m", "pytest", *expanded], cwd=ROOT, env=environment)
+    environment = os.environ | {"PYTHONDONTWRITEBYTECODE": ""} | variables
+    return subprocess.call([sys.executable, "-m", "pytest", *arguments], cwd=ROOT, env=environment)
 
 
 if __name__ == "__main__":

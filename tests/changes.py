@@ -9,24 +9,26 @@ from tests.groups import GROUPS, group_of
 from tests.requirements import ROOT
 
 PATTERNS = "lockcourse/checklist/patterns/"
+ALL = {*GROUPS}
 #: The groups that run or display the chapters.
-CHAPTERS = {"workbook", "graders", "course", "browser"}
+CHAPTERS = {"workbook", "course", "website"}
 #: A changed path selects the groups of its longest prefix. A path without one selects all groups.
-#: The group "project" has the linters, so it always runs.
+#: The default tier and the group "project", which has the linters, always run.
 COVERED_BY: dict[str, set[str]] = {
     "CHANGELOG.md": set(),
     "CONTRIBUTING.md": set(),
-    "README.md": {"course", "browser", "programs", "packaging"},
-    "docs/": {*GROUPS} - {"patterns"},  # tests in most groups run a guide's examples
+    "README.md": {"website", "programs", "packaging"},
+    "docs/": {"course", "website", "checklist", "engine", "programs", "packaging"},
     "examples/": {"workbook", "checklist", "programs", "packaging"},
     "notebooks/": CHAPTERS,
-    "labkit/": CHAPTERS | {"releases", "packaging"},
-    "lockcompat/": CHAPTERS | {"releases", "checklist", "engine"},
-    "lockcourse/": CHAPTERS | {"releases", "checklist", "engine", "stores", "packaging"},
-    "lockcourse/book/": {"course", "browser", "releases", "packaging"},
-    "lockcourse/checklist/": {*GROUPS} - {"stores"},
+    "notebooks/php/": CHAPTERS | {"graders"},
+    "labkit/": CHAPTERS | {"graders", "widgets", "releases", "packaging"},
+    "lockcompat/": CHAPTERS | {"checklist", "releases"},
+    "lockcourse/": ALL - {"patterns"},
+    "lockcourse/book/": {"course", "website", "widgets", "releases", "packaging"},
+    "lockcourse/checklist/": ALL - {"graders", "stores"},
     PATTERNS: {"patterns", "checklist"},
-    "lockcourse/exercises/": CHAPTERS | {"releases"},
+    "lockcourse/exercises/": CHAPTERS | {"graders", "releases"},
     "tests/lockcourse/checklist/patterns/": {"patterns", "checklist"},
 }
 
@@ -55,7 +57,7 @@ class Selection:
         return arguments
 
     def __str__(self) -> str:
-        lines = [f"Groups: {', '.join(self.groups)}"]
+        lines = [f"After the default tier, these groups run: {', '.join(self.groups)}"]
         if self.patterns:
             lines.append(f"Only these patterns: {', '.join(self.patterns)}")
         if self.other_chapters:
@@ -96,9 +98,9 @@ def _groups_for(path: str) -> set[str]:
     if _is_standalone_test(path):
         return {group_of(path)}
     if path.endswith("package-lock.json"):
-        return {*GROUPS}
+        return ALL
     prefix = max(filter(path.startswith, COVERED_BY), key=len, default="")
-    return COVERED_BY.get(prefix, {*GROUPS})
+    return COVERED_BY.get(prefix, ALL)
 
 
 def _is_standalone_test(path: str) -> bool:

@@ -8,12 +8,26 @@ from tests.requirements import ROOT
 
 #: Every test belongs to the group with the longest prefix of its path.
 GROUPS = {
-    "workbook": ("notebooks/", "tests/notebooks/", "tests/labkit/"),
-    "graders": ("tests/lockcourse/exercises/", "tests/lockcourse/browser/"),
+    "workbook": (
+        "notebooks/",
+        "tests/notebooks/",
+        "tests/labkit/",
+        "tests/lockcourse/exercises/test_ch02.py",  # it grades the chapter's listing
+    ),
+    "graders": ("tests/lockcourse/exercises/", "tests/lockcourse/browser/test_sql"),
     "checklist": ("tests/lockcourse/checklist/", "tests/facts/"),
     "patterns": ("tests/lockcourse/checklist/patterns/",),
     "course": ("tests/lockcourse/",),
-    "browser": ("tests/browser/",),
+    "website": ("tests/browser/",),
+    "widgets": (
+        "tests/browser/test_app.py",
+        "tests/browser/test_decide.py",
+        "tests/browser/test_decision_page.py",
+        "tests/browser/test_site.py",
+        "tests/browser/test_sliders.py",
+        "tests/browser/test_stepper.py",
+        "tests/browser/test_widgets.py",
+    ),
     "engine": ("tests/locklab/", "tests/lockcourse/bugs/"),
     "stores": ("tests/locklab/stores/", "tests/locklab/servers/"),
     "programs": ("tests/locklab/programs/", "tests/generated_jobs/"),

@@ -67,7 +67,8 @@ jobs:
           - checklist
           - patterns
           - course
-          - browser
+          - website
+          - widgets
           - engine
           - stores
           - programs

@@ -115,6 +115,8 @@ def test_the_collected_wheels_suffice_for_an_offline_install(tmp_path):
     """
     lock, wheels = tmp_path / "requirements.lock", tmp_path / "wheels"
     names = ("redis", "hiredis", "fakeredis", "sortedcontainers", "lupa", "greenlet")
+    if sys.version_info < (3, 11, 3):
+        names += ("async-timeout",)
     lock.write_text(part_of_the_lock(*names), "utf-8")
     collect, install = (
         [

@@ -16,7 +16,7 @@ PATTERN = f"{PATTERNS}conditional_update/code.php"
 
 def test_the_tables_name_only_existing_paths_and_groups():
     paths = [*COVERED_BY, *(path for prefixes in GROUPS.values() for path in prefixes)]
-    assert [path for path in paths if not (ROOT / path).exists()] == []
+    assert [path for path in paths if path and not any(ROOT.glob(f"{path}*"))] == []
     assert set().union(*COVERED_BY.values()) <= GROUPS.keys()
 
 

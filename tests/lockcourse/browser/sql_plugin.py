@@ -52,7 +52,7 @@ def pytest_configure():
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items):
-    """Leave out the tests for PHP and MySQL, which the browser does not run."""
+    """Leave out PHP and MySQL, which the browser lacks, and tests that call `on_both` already."""
     items[:] = [
         item
         for item in items

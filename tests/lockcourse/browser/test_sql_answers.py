@@ -305,5 +305,5 @@ def test_an_answer_gets_the_feedback_of_the_real_server(name):
 def test_no_answer_in_the_graders_tests_gets_a_contradicting_mark():
     output = reruns.rerun("-p", "tests.lockcourse.browser.sql_plugin", "tests/lockcourse/exercises")
     counts = dict(re.findall(r"(?m)^(same feedback|cannot be checked): (\d+)$", output))
-    assert int(counts["same feedback"]) > 100
+    assert int(counts["same feedback"]) > 90
     assert int(counts["cannot be checked"]) < 10

@@ -6,6 +6,7 @@ import pytest
 
 from lockcourse.exercises import returns
 from lockcourse.exercises.ch10 import returns_webhook
+from tests.lockcourse.browser.sql_plugin import on_both
 from tests.lockcourse.exercises.return_designs import (
     CORRECT,
     SOLUTION,
@@ -90,19 +91,21 @@ def test_the_php_starter_fails_and_the_solution_passes():
     assert mark.solved, mark
 
 
-@pytest.mark.slow
+@pytest.mark.needs("node")
 @pytest.mark.parametrize("database", DATABASES)
 class TestManyDesigns:
+    """These are too slow to grade again in test_sql_answers.py, so they compare with PGlite now."""
+
     @pytest.mark.parametrize("name", CORRECT)
     def test_correct_designs_pass(self, name, database):
         handler, migration = CORRECT[name]
-        mark = returns_webhook(handler, migration=migration, database=database)
+        mark = on_both(returns_webhook)(handler, migration=migration, database=database)
         assert mark.solved, mark
 
     @pytest.mark.parametrize("name", WRONG)
     def test_wrong_designs_fail(self, name, database):
         handler, migration, feedback = WRONG[name]
-        mark = returns_webhook(handler, migration=migration, database=database)
+        mark = on_both(returns_webhook)(handler, migration=migration, database=database)
         assert not mark.solved and re.search(feedback, mark.sentence), mark
 
     @pytest.mark.needs("php")

@@ -171,7 +171,9 @@ def sweep(lab, function, kinds, thorough=False):
     """Interrupt each worker at each step. If `thorough`, interrupt the others at each step too."""
     names = lab.case.workers
     orders = [names[index:] + names[:index] for index in range(len(names))]
-    orders = orders[:1] if lab.case.symmetric and not thorough else orders
+    # The other orders of a symmetric case mirror the first. One sweep checks that anyway.
+    if lab.case.symmetric and not (thorough and lab.language == "python"):
+        orders = orders[:1]
     for then, order in itertools.product(kinds, orders):
         twice = then == "pause" or (thorough and then in ("switch", "late crash"))
         for steps in itertools.count(1):
