@@ -4,7 +4,6 @@ import pytest
 
 from tests.browser.helpers import notebook
 
-#: test_widgets.py operates sliders and the chooser in a browser on every change.
 pytestmark = pytest.mark.browser
 
 SLIDERS = """

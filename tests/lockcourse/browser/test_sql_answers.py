@@ -163,8 +163,8 @@ BALANCE = "SELECT balance FROM gift_cards WHERE id = {} "
 UNIQUE = "UNIQUE (code, customer_id)"
 ADVISORY = "SELECT pg_advisory_xact_lock({})"
 
-#: The answers that run on every change, and what the page shows for them.
-QUICK = {
+#: Answers, and what the page shows for them.
+ANSWERS = {
     "no WHERE": (one_statement(SUBTRACT), WRONG),
     "check in a subquery": (
         one_statement(
@@ -184,8 +184,6 @@ QUICK = {
         UNDECIDED,
     ),
     "caught refusal": (spend(catches_everything), REFUSED),
-}
-OTHERS = {
     "REPEATABLE READ, retried": (spend(retrying(read_then_write(REPEATABLE_READ))), RIGHT),
     "SET TRANSACTION": (
         spend(read_then_write("BEGIN", "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")),
@@ -286,11 +284,9 @@ OTHERS = {
 }
 
 
-@pytest.mark.parametrize(
-    "name", [*QUICK, *(pytest.param(name, marks=pytest.mark.slow) for name in OTHERS)]
-)
+@pytest.mark.parametrize("name", ANSWERS)
 def test_an_answer_gets_the_feedback_of_the_real_server(name):
-    grade, expected = (QUICK | OTHERS)[name]
+    grade, expected = ANSWERS[name]
     comparison = compare(grade)
     if expected == REFUSED:
         assert "real PostgreSQL server" in comparison.refusal

@@ -179,9 +179,7 @@ def walk(topic, seed, events):
 
 
 @pytest.mark.parametrize("topic", TOPICS)
-@pytest.mark.parametrize(
-    "seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 8))]
-)
+@pytest.mark.parametrize("seed", range(8))
 def test_random_sessions_get_the_same_replies(topic, seed):
     counts = walk(topic, seed, events=400 if seed else 100)
     assert counts["replies"] > 2 * counts["refusals"]
