@@ -5,6 +5,8 @@ import os
 import subprocess
 import sys
 
+from pytest import ExitCode
+
 from tests import changes
 from tests.requirements import ROOT
 
@@ -36,11 +38,18 @@ def main(arguments: list[str]) -> int:
         selection = changes.select(changes.changed_paths(options.changed))
     except changes.GitError as error:
         parser.error(str(error))
+    return run_selection(selection, expanded)
+
+
+def run_selection(selection: changes.Selection, arguments: list[str]) -> int:
+    """Run the default tier and, unless it fails, the selected groups' other tests."""
     print(selection, flush=True)
-    slow_tests = [*SUITES["--full-only"], "--tier=repeats", *selection.arguments()]
-    return run_pytest([*SUITES["--default"], *expanded]) or run_pytest(
-        [*slow_tests, *expanded], LOCKLAB_PATTERNS=",".join(selection.patterns)
-    )
+    first = run_pytest([*SUITES["--default"], *arguments])
+    if first not in (ExitCode.OK, ExitCode.NO_TESTS_COLLECTED):  # `-k` may match in one run only
+        return first
+    others = [*SUITES["--full-only"], "--tier=repeats", *selection.arguments(), *arguments]
+    second = run_pytest(others, LOCKLAB_PATTERNS=",".join(selection.patterns))
+    return first if second == ExitCode.NO_TESTS_COLLECTED else second
 
 
 def run_pytest(arguments: list[str], **variables: str) -> int:

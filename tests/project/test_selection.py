@@ -77,6 +77,16 @@ def test_changes_include_commits_edits_both_names_of_a_move_and_new_files(tmp_pa
     assert sorted(changed_paths("HEAD~", tmp_path)) == ["edited", "moved", "new café", "renamed"]
 
 
+@pytest.mark.parametrize(
+    ("codes", "expected"),
+    [([0, 0], 0), ([1], 1), ([0, 1], 1), ([5, 0], 0), ([5, 1], 1), ([0, 5], 0), ([5, 5], 5)],
+)
+def test_either_run_can_fail_and_one_of_them_must_find_tests(codes, expected, monkeypatch):
+    remaining = iter(codes)
+    monkeypatch.setattr(runner, "run_pytest", lambda *_, **__: next(remaining))
+    assert runner.run_selection(select([PATTERN]), []) == expected
+
+
 def test_an_unknown_commit_is_an_error_that_says_what_to_do(capsys):
     with pytest.raises(SystemExit, match="2"):
         runner.main(["--changed", "no-such-commit"])
