@@ -16,6 +16,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 NODE_MODULES = ROOT / "examples/node/node_modules"
 AZURITE = ROOT / "tests/lockcourse/checklist/azurite/node_modules/.bin/azurite-blob"
+ESLINT = ROOT / "tests/project/javascript/node_modules/.bin/eslint"
 #: Debian's `rabbitmq-server` on PATH is a wrapper that only root and the service account may run.
 RABBITMQ = Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
 #: Where .ci/install puts the programs that Debian 12 lacks.
@@ -131,9 +132,7 @@ REQUIREMENTS = {
         Tier.FULL,
         _succeeds("node", "-e", "require('redis')", NODE_PATH=str(NODE_MODULES)),
     ),
-    "js-linter": Requirement(
-        "ESLint", Tier.FULL, (ROOT / "tests/project/javascript/node_modules/.bin/eslint").exists
-    ),
+    "js-linter": Requirement("ESLint", Tier.FULL, ESLINT.exists),
     "django": Requirement(
         "Django and Celery",
         Tier.FULL,

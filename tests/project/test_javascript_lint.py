@@ -6,10 +6,10 @@ import subprocess
 import pytest
 
 from tests.project.source import ROOT, project_files
+from tests.requirements import ESLINT
 
 pytestmark = pytest.mark.needs("js-linter")
 
-ESLINT = ROOT / "tests/project/javascript/node_modules/.bin/eslint"
 CONFIG = ROOT / "tests/project/javascript/eslint.config.mjs"
 
 

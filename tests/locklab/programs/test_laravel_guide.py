@@ -38,13 +38,13 @@ def words(text):
     return " ".join(text.split())
 
 
-def run_search(name, program, folder, options=""):
+def run_search(name, program, folder):
     """Follow the guide up to one search, skip the earlier ones, and run `program` as locklab."""
     clone = folder / "clone"
     clone.mkdir()
     (clone / "examples").symlink_to(ROOT / "examples")
     *earlier, search = blocks("sh")[: SEARCHES.index(name) + 2]
-    locklab = f'locklab() {{ {program} "$@" {options}; }}'
+    locklab = f'locklab() {{ {program} "$@"; }}'
     script = "\n".join(["locklab() { :; }", *earlier, locklab, search])
     return subprocess.run(["bash", "-ec", script], cwd=clone, capture_output=True, text=True)
 
