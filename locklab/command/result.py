@@ -21,7 +21,7 @@ from locklab.command.report.terminal import Style, as_text
 from locklab.drawing import saving
 from locklab.drawing.svg import show_control_characters
 from locklab.engine.invariants.builtin import serializable, serializable_outcome
-from locklab.engine.invariants.serial.outcome.http_rules import responses_in
+from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import fill
 from locklab.engine.model.start_time import format_start

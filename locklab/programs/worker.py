@@ -37,7 +37,7 @@ from locklab.programs.command_line import parse_command
 from locklab.programs.controller import Action, ConnectionProxy, Controller
 from locklab.programs.determinism import clock, clock_use
 from locklab.programs.determinism.random_values import ValueMap
-from locklab.programs.determinism.seeding import NameCollision, RandomSource
+from locklab.programs.determinism.seeding import VARIANTS, NameCollision, RandomSource
 from locklab.programs.isolation import seccomp
 from locklab.programs.isolation.endpoints import Endpoint, parse_endpoints
 from locklab.programs.isolation.policy import Policy
@@ -120,6 +120,7 @@ class ExternalWorker(ExternalProgram):
         self.process_starts = 0
         self.rejections: list[Rejection] = []
         self._trees: dict[tuple[str, int], ReplyTree] = {}  # by worker name and start time
+        self._start_run: Callable[[str, int, int], Controller] = self._start
         self._canonical_values: dict[tuple[Any, ...], bytes] = {}
         self.real_clock_reason: str | None = None
         self.timestamped_command: Command | None = None
@@ -162,6 +163,14 @@ class ExternalWorker(ExternalProgram):
     @property
     def sql_protocol(self) -> str:
         return self._metadata.protocol_name if self._metadata else ""
+
+    def reseeded(self) -> ExternalWorker:
+        other = copy.copy(self)
+        other._trees = {}
+        other._start_run = lambda name, now_ms, variant: self._start(
+            name, now_ms, variant + VARIANTS.stop
+        )
+        return other
 
     def reply_trees(self, name: str) -> list[ReplyTree]:
         """Return what has been recorded for one worker, with a tree for each start time."""
@@ -243,7 +252,7 @@ class ExternalWorker(ExternalProgram):
             self._metadata = getattr(me.shared, self._database).resource.reference
         if key not in self._trees:
             related = next(iter(self._trees.values()), None)
-            start = partial(self._start, *key)
+            start = partial(self._start_run, *key)
             self._trees[key] = ReplyTree(start, key[1], related=related)
         tree = self._trees[key]
         node = tree.first

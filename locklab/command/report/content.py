@@ -9,7 +9,10 @@ from typing import Any
 
 from locklab.command.report.diagnosis import Diagnosis, diagnose
 from locklab.command.report.sources import SourceLine, locate
-from locklab.engine.invariants.serial.outcome.http_rules import compare_responses, responses_in
+from locklab.engine.invariants.serial.outcome.response_summary import (
+    compare_responses,
+    responses_in,
+)
 from locklab.engine.model.trace import Step, Trace
 from locklab.engine.report import Exploration
 

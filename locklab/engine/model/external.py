@@ -66,6 +66,10 @@ class ExternalProgram(Protocol):
         """Why its files and connections cannot be observed on this system, or ""."""
 
     @abstractmethod
+    def reseeded(self) -> Any:
+        """Return a worker that draws other random values. It is valid while this one is entered."""
+
+    @abstractmethod
     def find_clock_call(self) -> str | None:
         """Describe a place where the program's source reads a clock, if one can be found."""
 

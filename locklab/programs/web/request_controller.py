@@ -24,6 +24,7 @@ from locklab.programs.determinism import clock
 from locklab.programs.determinism.clock import Wait
 from locklab.programs.isolation.endpoints import Endpoint
 from locklab.programs.web.exchange import Exchange, InvalidResponse, RawResponse
+from locklab.programs.web.results import result_of
 from locklab.programs.web.server_process import ServerProcess
 from locklab.programs.web.syntax import Request
 from locklab.programs.web.threads import Thread
@@ -80,12 +81,7 @@ class RequestController(Controller):
             action = super().resume(reply, now_ms)
         if self._response is None or not isinstance(action.pending, Ended):
             return action
-        ((body, *values),) = self.value_map.canonicalize(
-            ((self._response.body, *(value for _, value in self._response.headers)),)
-        )
-        names = (name for name, _ in self._response.headers)
-        response = RawResponse(self._response.status, tuple(zip(names, values, strict=True)), body)
-        return replace(action, result=response.comparable())
+        return replace(action, result=result_of(self._response, self.run, self.value_map))
 
     def _receive(self) -> tuple[socket.socket, bytes] | int:
         """Return the next input, the exit code, or 0 once the conversation is over."""
