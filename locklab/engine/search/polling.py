@@ -14,7 +14,6 @@ from __future__ import annotations
 
 import functools
 import itertools
-import re
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
@@ -22,14 +21,13 @@ from locklab.engine.model.commands import Command, Waiting
 from locklab.engine.model.contents import differences
 from locklab.engine.model.store import Key, frozen
 from locklab.engine.model.timestamps import YEAR_S, StoredDeadlines, as_text, find_timestamps
+from locklab.engine.model.value_guesses import IN_POLL
 from locklab.engine.search.reply_tree import ReplyTree
 from locklab.engine.search.store_states import StoreStates, Unblocked
 
 _COMMANDS_MAX = 1_000  # between two waits
 _WAITS_PER_LOOP_MAX = 4
 _DEADLINES_MAX = 5
-#: A timestamp or a token, which may be new in each round. A short number names another item.
-_GENERATED = re.compile(r"(?=[a-f.:-]*[0-9])[0-9a-f.:-]{8,}|(?=[A-Za-z]*[0-9])[0-9A-Za-z]{16,}")
 
 #: The shapes of a stretch's wait and of its commands.
 Signature = tuple[str, ...]
@@ -74,7 +72,7 @@ class Stretch(NamedTuple):
 def shape_of(command: Command) -> str:
     """Return a command's text without timestamps and tokens."""
     text = " ".join(as_text(word) for argv in command.argvs for word in argv)
-    return f"{command.store} {command.db} {_GENERATED.sub('0', text)}"
+    return f"{command.store} {command.db} {IN_POLL.sub('0', text)}"
 
 
 class Lookahead:

@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 from locklab.engine.model.commands import Argv, Command, ServerReply, SqlText, describe
 from locklab.engine.model.formatting import OPAQUE_SUFFIX, register_display_name
 from locklab.engine.model.timestamps import DAY_S, start_s
+from locklab.engine.model.value_guesses import MIN_DIGITS, MIN_TOKEN_LENGTH, UUID, is_token
 from locklab.programs.capture import time_limited
 from locklab.programs.determinism.clock import offset_us
 from locklab.programs.determinism.encoded_values import decode, is_text
@@ -35,12 +36,8 @@ _PASSWORD_HASH = (
 _INDIVISIBLE = re.compile(rb"(%s)|%s" % (_PASSWORD_HASH, _TIME.pattern))
 #: Separates the parts of a value. Decimal points and the characters of base64 and UUIDs do not.
 _SEPARATOR = re.compile(rb"((?:[^0-9A-Za-z+/=_.-]|(?<![0-9])\.|\.(?![0-9]))+)")
-_CHARACTER_CLASSES = [
-    re.compile(pattern) for pattern in (rb"[0-9]", rb"[a-z]", rb"[A-Z]", rb"[^0-9A-Za-z]")
-]
 _NUMBER = re.compile(rb"[0-9]+(\.[0-9]+)?")
 _NAME = re.compile(rb"[\w.=+/-]*")  # the left side of an assignment or comparison; empty after "<"
-_MIN_TOKEN_LENGTH, _MIN_DIGITS = 8, 6
 #: A Unix timestamp between 2001 and 2096, in seconds, ms, µs or ns.
 _UNIX_TIMESTAMP = re.compile(rb"([1-3][0-9]{9})([0-9]{9}|[0-9]{6}|[0-9]{3}|\.[0-9]+)?")
 _EMBEDDED_TIMESTAMP = re.compile(rb"(?<![0-9])%s(?![0-9])" % _UNIX_TIMESTAMP.pattern)
@@ -52,7 +49,7 @@ _MASK = b"?"
 #: How many equal bytes at either end show that two binary values are not entirely random.
 _MIN_FIXED_BYTES = 4
 _UUID_BYTES = 16
-_UUID_TEXT = re.compile(rb"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
+_UUID_TEXT = re.compile(UUID.encode())
 #: A Unix timestamp with at most millisecond precision.
 _COARSE_TIMESTAMP = re.compile(rb"([0-9]{10})(?:\.[0-9]{1,3}|[0-9]{3})?")
 #: A duration measured by the program, which varies slightly with real time.
@@ -85,11 +82,7 @@ def split_parts(word: bytes) -> list[bytes]:
 
 
 def looks_random(part: bytes) -> bool:
-    """Guess whether a value is generated: a long number, binary data or mixed characters."""
-    if part.isdigit():
-        return len(part) >= _MIN_DIGITS
-    class_count = sum(bool(pattern.search(part)) for pattern in _CHARACTER_CLASSES)
-    return len(part) >= _MIN_TOKEN_LENGTH and (class_count > 1 or not is_text(part))
+    return is_token(part, is_binary=not is_text(part))
 
 
 def _is_virtual_timestamp(part: bytes) -> bool:
@@ -130,8 +123,8 @@ def _word_differences(
     canonical_parts, actual_parts = split_parts(canonical), split_parts(actual)
     if len(canonical_parts) != len(actual_parts):
         middle = _classify(*_without_common_ends(canonical_parts, actual_parts), pids)
-        is_token = min(len(middle.canonical), len(middle.actual)) >= _MIN_TOKEN_LENGTH
-        return [middle if is_token and middle.kind else _classify(canonical, actual, pids)]
+        is_long = min(len(middle.canonical), len(middle.actual)) >= MIN_TOKEN_LENGTH
+        return [middle if is_long and middle.kind else _classify(canonical, actual, pids)]
     diffs = [
         _classify_part(*pair, pids)
         for pair in zip(canonical_parts, actual_parts, strict=True)
@@ -139,7 +132,7 @@ def _word_differences(
     ]
     kinds = {diff.kind for diff in diffs}
     # A short PID could match an unrelated number, so map the whole argument instead.
-    if PROCESS in kinds and len(pids[0]) < _MIN_DIGITS:
+    if PROCESS in kinds and len(pids[0]) < MIN_DIGITS:
         return [
             *(diff for diff in diffs if diff.kind != PROCESS),
             Difference(PROCESS, canonical, actual),
@@ -373,7 +366,7 @@ class ValueMap:
         return value
 
     def _label_pid(self, value: bytes) -> None:
-        if len(value) >= _MIN_DIGITS:
+        if len(value) >= MIN_DIGITS:
             label = _number_pattern(self.canonical_pid).sub(b"pid-" + self._worker.encode(), value)
             register_display_name(value, label.decode("utf-8", "backslashreplace"))
 
@@ -425,7 +418,7 @@ class ValueMap:
             text = self.canonicalize(((command.text.encode(),),))[0][0].decode()
             return replace(command, argvs=argvs, text=text)
         # A short PID is labelled only in this command. Elsewhere, the same number may be a price.
-        has_short_pid = actual_pid == self.pid and len(actual_pid) < _MIN_DIGITS
+        has_short_pid = actual_pid == self.pid and len(actual_pid) < MIN_DIGITS
         if has_short_pid and any(self.canonical_pid in line for line in argvs):
             name = b"pid-" + self._worker.encode()
             displayed = (
@@ -460,7 +453,7 @@ def _replacer(values: dict[bytes, bytes]) -> Callable[[bytes], bytes]:
     Longer values take precedence, because one of them may contain the process ID.
     """
     long_values = sorted(
-        (value for value in values if len(value) >= _MIN_DIGITS), key=len, reverse=True
+        (value for value in values if len(value) >= MIN_DIGITS), key=len, reverse=True
     )
     patterns = [
         _number_pattern(value).pattern if _NUMBER.fullmatch(value) else re.escape(value)

@@ -3,30 +3,15 @@
 from __future__ import annotations
 
 import functools
-import re
 from collections.abc import Container
 from typing import NamedTuple
 
 from locklab.engine.model.timestamps import DAY_S, Timestamp, find_timestamps
+from locklab.engine.model.value_guesses import ATOM
 
 DATE, DAY, TOKEN, NUMBER = "date", "day", "token", "number"
 DAY_MS = DAY_S * 1_000
 
-_ATOM = re.compile(
-    r"""
-    (?P<date> \d{4}-\d\d-\d\d [T ] \d\d:\d\d (?::\d\d (?:\.\d+)?)? (?:Z|[+-]\d\d(?::?\d\d)?\b)? )
-    | (?P<day> \d{4}-[01]\d-[0-3]\d (?!\d) )
-    | (?<![a-zA-Z0-9]) (?P<token>
-        token-[A-Z]-\d+                         # a random value of an external program
-        | (?<![_-]) [A-Z]-\d+ (?![_-])          # me.token()
-        | [12]\d{12} - \d{1,3}                  # a generated Redis stream ID
-        | (?i: [0-9a-f]{8} (?:-[0-9a-f]{4}){3} -[0-9a-f]{12} )
-        | (?=\d*[a-f]) [0-9a-f]{16,128}         # random bytes or a digest
-    ) (?![a-zA-Z0-9])
-    | (?P<number> \d+ (?:\.\d+)? )
-    """,
-    re.VERBOSE | re.ASCII,
-)
 #: Every Unix time near a supported start time has at least this many digits.
 _MIN_TIMESTAMP_LENGTH = 9
 
@@ -79,7 +64,7 @@ def split(text: str) -> Parts:
     'order:# by #'
     """
     atoms, end = [], 0
-    for match in _ATOM.finditer(text):
+    for match in ATOM.finditer(text):
         atoms.append(Atom(text[end : match.start()], match.lastgroup or "", match[0]))
         end = match.end()
     return Parts(tuple(atoms), text[end:])
