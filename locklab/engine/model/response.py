@@ -1,36 +1,30 @@
 """An HTTP response, which is the result of a worker that sends a request.
 
-Only what a user would see is kept: the status, the target of a redirect, and the text of the body.
-Cookies, other headers, markup, random tokens and times differ between equivalent runs.
+Its *parts* are compared with those of a serial run: the target of a redirect, the whole body or
+each of its JSON fields, each cookie, and the session file. See `outcome.response_content`.
 """
 
 from __future__ import annotations
 
-import hashlib
+import functools
 import json
 import re
-from collections.abc import Iterable
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from html.parser import HTMLParser
+from typing import Any
+from urllib.parse import unquote
 
 from locklab.engine.model.commands import Ended
+from locklab.engine.model.formatting import apply_display_names, strip_terminal_codes
 from locklab.engine.model.option_names import option
+from locklab.engine.model.value_guesses import IN_MESSAGE
 
-_VARYING = re.compile(
-    r"""
-    (?: \d{4}-\d\d-\d\d [T ] | \b ) \d\d?:\d\d (?::\d\d (?:\.\d+)?)? (?: Z | [+-]\d\d:?\d\d )?
-    | \b 1\d{9} (?: \d{3,9} | \.\d+ ) \b                       # a precise Unix time
-    | \b \d+ (?:\.\d+)? (?= [ ]? (?:[mnuµ]s|secs?|seconds?) \b )
-    | \b [0-9a-fA-F]{8} (?:-[0-9a-fA-F]{4}){3} -[0-9a-fA-F]{12} \b
-    | \b eyJ [\w.+/=%-]{20,}                                   # a JWT, or JSON in Base64
-    | \b (?= [A-Za-z]*\d ) (?= \d*[A-Za-z] ) [A-Za-z0-9]{16,}
-    | [A-Za-z]{32,}
-    """,
-    re.VERBOSE,
-)
 _ORIGIN = re.compile(r"https?://(?:127\.0\.0\.1|localhost)(?::\d+)?")
-_NUMBER = re.compile(r"\d+")
-_MAX_BODY, _MAX_EXTRACT = 20_000, 120
+_MAX_VISIBLE, _MAX_EXTRACT = 500_000, 120
+#: The names of parts. Those of JSON fields and cookies continue, as in "cookie.cart".
+LOCATION, BODY, FIELD, COOKIE, SESSION = "location", "body", "response", "cookie", "sessions"
 #: Where frameworks put the explanation in a JSON error.
 _MESSAGE_FIELDS = ("message", "detail", "error", "title")
 
@@ -41,9 +35,11 @@ class Response:
 
     Attributes:
         location: the target of a redirect.
-        output: the `output` option, which says how `location` and `body` are compared.
+        body: the text that a user sees.
+        output: the `output` option, which says how the parts are compared.
         extract: the part of the body that messages quote.
         log: after a failure, the last lines that the server printed.
+        parts: the name and text of each part. By default, they are `location` and `body`.
     """
 
     status: int
@@ -52,36 +48,56 @@ class Response:
     output: str = "watch"
     extract: str = field(default="", compare=False)
     log: str = field(default="", compare=False)
+    parts: tuple[tuple[str, str], ...] = ()
 
     @classmethod
-    def of(cls, status: int, headers: Iterable[tuple[bytes, bytes]], body: bytes) -> Response:
-        """Build a response from what the server has sent.
+    def of(
+        cls, status: int, headers: Iterable[tuple[bytes, bytes]], body: bytes, session: bytes = b""
+    ) -> Response:
+        """Build a response from what the server has sent, and what it left in a session file.
 
-        >>> Response.of(403, [], b'{"message": "Used at 2030-01-02 10:11:12"}').describe()
-        'got 403 ("Used at #")'
+        >>> Response.of(403, [], b'{"message": "Already used", "code": 7}').describe()
+        'got 403 ("Already used")'
         """
-        values = {name.lower(): value.decode("latin-1") for name, value in headers}
+        decoded = [(name.lower(), value.decode("latin-1")) for name, value in headers]
+        values = dict(decoded)
         location = values.get(b"location", "")
-        if location and 300 <= status < 400:  # the body only repeats the target
-            return cls(status, _masked(location) or "/")
-        text, summary = _read_body(body, values.get(b"content-type", ""))
-        text, summary = _masked(text), _masked(summary[:_MAX_BODY])
-        if len(text) > _MAX_BODY:
-            text = f"{text[:_MAX_BODY]} {hashlib.sha256(text.encode()).hexdigest()}"
-        extract = summary if len(summary) <= _MAX_EXTRACT else f"{summary[:_MAX_EXTRACT]}..."
-        return cls(status, _masked(location), text, extract=extract)
+        if location and 300 <= status < 400:  # a client does not show the body
+            location, body = _tidy(location) or "/", b""
+        text, summary, parts = _read_body(body, values.get(b"content-type", ""))
+        parts = {LOCATION: unquote(location), **parts}
+        parts.update(_cookie(value) for name, value in decoded if name == b"set-cookie")
+        parts[SESSION] = session.decode(errors="backslashreplace")
+        summary = strip_terminal_codes(_tidy(apply_display_names(summary)))
+        return cls(
+            status,
+            _tidy(location),
+            _tidy(text),
+            extract=summary if len(summary) <= _MAX_EXTRACT else f"{summary[:_MAX_EXTRACT]}...",
+            parts=tuple((name, _tidy(part)) for name, part in parts.items() if part),
+        )
 
     def __repr__(self) -> str:
         return f"HTTP {self.quoted()}"
 
     @property
     def status_and_target(self) -> str:
-        return f"{self.status} to {self.location}" if self.location else str(self.status)
+        target = apply_display_names(self.location)
+        return f"{self.status} to {target}" if target else str(self.status)
 
     @property
     def content(self) -> str:
-        """What is compared besides the status."""
+        """What a user sees besides the status."""
         return "" if self.output == "ignore" else f"{self.location} {self.body}".strip()
+
+    def compared_parts(self) -> dict[str, str]:
+        """Return what is compared besides the status, with tokens under their labels."""
+        parts = self.parts or ((LOCATION, self.location), (BODY, self.body))
+        return {
+            apply_display_names(name): apply_display_names(text)
+            for name, text in parts
+            if text and self.output != "ignore"
+        }
 
     @property
     def is_redirect(self) -> bool:
@@ -97,9 +113,15 @@ class Response:
         return self.status >= 500 and not self.is_refusal
 
     def resembles(self, other: Response) -> bool:
-        """Whether both say the same, apart from numbers such as IDs."""
-        ours, theirs = (_NUMBER.sub("#", each.content) for each in (self, other))
-        return self.status == other.status and ours == theirs
+        """Whether both have the same message, such as "booked", whatever their values.
+
+        This tells a success from a refusal. It never shows that a response is right.
+        """
+        return self.status == other.status and self._message == other._message
+
+    @functools.cached_property
+    def _message(self) -> str:
+        return IN_MESSAGE.sub("#", self.content)
 
     def quoted(self) -> str:
         """The status, with the target of a redirect or an extract of the body."""
@@ -141,26 +163,52 @@ def likely_cause(status: int) -> str:
     )
 
 
-def _masked(text: str) -> str:
-    printable = "".join(each if each.isprintable() else " " for each in text)
-    return " ".join(_VARYING.sub("#", _ORIGIN.sub("", printable)).split())
+def _tidy(text: str) -> str:
+    """Collapse whitespace, and remove the server's address, whose port differs in every run."""
+    return " ".join(_ORIGIN.sub("", text).split())
 
 
-def _read_body(body: bytes, content_type: str) -> tuple[str, str]:
-    """Return the text of a body, and the part of it that is worth quoting."""
+def _cookie(header: str) -> tuple[str, str]:
+    name, _, value = header.partition(";")[0].partition("=")
+    return f"{COOKIE}.{name.strip()}", unquote(value)
+
+
+def _read_body(body: bytes, content_type: str) -> tuple[str, str, dict[str, str]]:
+    """Return the visible text of a body, what is worth quoting, and the parts to compare."""
     text = body.decode(errors="backslashreplace")
+    fields = defaultdict(list)
     try:
         value = json.loads(text)
+        for name, leaf in _leaves(value, FIELD, ""):
+            fields[BODY if name == FIELD else name].append(leaf)
     except (ValueError, RecursionError):
+        visible = text[:_MAX_VISIBLE]
         if "html" in content_type:
             page = _PageText()
-            page.feed(text)
+            page.feed(visible)
             page.close()
-            text = " ".join(page.parts)
-        return text, text
-    text = json.dumps(value, ensure_ascii=False)
+            visible = " ".join(page.parts)
+        return visible, visible, {BODY: text}
+    text = json.dumps(value, ensure_ascii=False)[:_MAX_VISIBLE]
     messages = map(value.get, _MESSAGE_FIELDS) if isinstance(value, dict) else ()
-    return text, next((each for each in messages if each and isinstance(each, str)), text)
+    summary = next((each for each in messages if each and isinstance(each, str)), text)
+    return text, summary, {name: ", ".join(leaves) for name, leaves in fields.items()}
+
+
+def _leaves(value: Any, name: str, indexes: str) -> Iterator[tuple[str, str]]:
+    """Yield each JSON value with the name of its field, which the items of a list share.
+
+    >>> list(_leaves({"seats": [{"row": 7}, {"row": 8}]}, "response", ""))
+    [('response.seats.row', '[0] 7'), ('response.seats.row', '[1] 8')]
+    """
+    if isinstance(value, dict) and value:
+        for key, item in value.items():
+            yield from _leaves(item, f"{name}.{key}", indexes)
+    elif isinstance(value, list) and value:
+        for index, item in enumerate(value):
+            yield from _leaves(item, name, f"{indexes}[{index}] ")
+    else:
+        yield name, indexes + (f'"{value}"' if isinstance(value, str) else json.dumps(value))
 
 
 class _PageText(HTMLParser):

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import os
+from urllib.parse import quote
+
 from locklab.engine.model.response import Response
 from locklab.programs.determinism.random_values import ValueMap
 from locklab.programs.web.exchange import RawResponse
@@ -10,6 +13,13 @@ from locklab.programs.web.server_process import ServerProcess
 
 def result_of(raw: RawResponse, run: ServerProcess, value_map: ValueMap) -> Response:
     """Return the result with canonical tokens, which are those that the data contains."""
-    ((body, *values),) = value_map.canonicalize(((raw.body, *(value for _, value in raw.headers)),))
+    owners = run.policy.files.sessions.owners
+    created = [path for path, owner in tuple(owners.items()) if owner is run.files]
+    texts = (raw.body, run.sessions.read(created), *(value for _, value in raw.headers))
+    (texts,) = value_map.canonicalize((texts,))
+    for path in set(created) - run.sessions.paths:  # `php_sessions` varies these IDs on purpose
+        session_id = quote(os.path.basename(path).partition("_")[2]).encode()
+        texts = tuple(text.replace(session_id, b"new-session") for text in texts)
+    body, session, *values = texts
     names = (name for name, _ in raw.headers)
-    return Response.of(raw.status, zip(names, values, strict=True), body)
+    return Response.of(raw.status, zip(names, values, strict=True), body, session)

@@ -68,6 +68,14 @@ class SessionCopies:
                 with contextlib.suppress(FileNotFoundError):
                     os.rename(path, path + self._suffix)
 
+    def read(self, created: Iterable[str]) -> bytes:
+        """Between steps, return the contents of the copies and of these new files."""
+        contents = []
+        for path in self.paths.union(created):
+            with contextlib.suppress(FileNotFoundError):
+                contents.append(Path(path + self._suffix * (path in self.paths)).read_bytes())
+        return b" ".join(sorted(filter(None, contents)))
+
     def close(self) -> None:
         for path in self.paths:
             Path(path + self._suffix).unlink(missing_ok=True)

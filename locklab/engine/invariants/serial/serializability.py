@@ -1,12 +1,28 @@
 """Check final-state serializability: could running the workers one at a time give this result?
 
-The reference results come from running the workers serially in every order, without faults. Time
-may pass between two workers, but no more than passed in the schedule being checked.
+A schedule is *serializable* if there is a serial run, in which each worker finishes before the
+next one starts, such that:
 
-A worker that changed nothing, for example because the lock was busy, may be omitted from the
-serial order if `outcome.excuses` allows it. So may one that only incremented counters, such as a
-count of attempts, but those counters must match a serial run of all workers. The `comparison`
-package defines when the data of two states is equivalent.
+1. Both leave the same data. Generated IDs and tokens may differ by one consistent renaming, and
+   timestamps by the time that passed; see `comparison`.
+2. Each worker that the serial run omits has changed nothing, and has an excuse, such as a busy
+   lock; see `outcome.excuses`. It may have incremented counters, such as a count of attempts, but
+   those must match a serial run of all workers.
+3. For `serializable_outcome`, both also have the same side effects, and every other worker has
+   the same result, under the renaming of the data; see `outcome.check`.
+
+For example, two workers return the stored API key, and create one if there is none:
+
+    run                                  stored key    A returns    B returns
+    serial, A and then B                 token-A-1     token-A-1    token-A-1
+    serial, B and then A                 token-B-1     token-B-1    token-B-1
+    both read, A writes, B writes        token-B-1     token-A-1    token-B-1
+
+The schedule in the last row has the data of either serial run, because its token may be renamed.
+But both return the stored key to A, and no renaming makes two tokens equal, so rule 3 fails.
+
+Serial runs have no faults. Time may pass between two of their workers, but no more than passed in
+the schedule being checked.
 """
 
 from __future__ import annotations
@@ -68,6 +84,10 @@ class SoloRun:
     steps: tuple[Transition, ...]
 
 
+#: The last run of each sequence of workers with which a serial order begins.
+RunsByOrder = dict[tuple[str, ...], SoloRun]
+
+
 class SerialResult(NamedTuple):
     """The store state after a serial execution, and the total time that passed between workers."""
 
@@ -111,6 +131,7 @@ class SerialExecutions:
         self._reordered = functools.cache(self._run_job_orders)
         self._job_turns = JobTurns(self._serial_space, may_idle)
         self._by_turns = functools.cache(self._run_by_turns)
+        self._reseeded_space = functools.cache(self._reseed)
         #: The data in a store state.
         self.contents: Callable[[int], Contents] = functools.cache(space.store_states.contents)
         #: The return value and effects of a run, for an invariant that compares them.
@@ -318,27 +339,39 @@ class SerialExecutions:
             counters: the counters to advance, besides the databases' own ID generators.
             delay_ms: if not 0, also start this much later, and reseed the Python workers.
         """
-        stores, space = self.space.store_states, self._serial_space
-        start = skip_ids(stores, self.start, counters) if self.ids else self.start
+        space = self._reseeded_space(programs=False) if delay_ms else self._serial_space
+        return list(dict.fromkeys(self._experiment(space, counters, delay_ms).values()))
+
+    def runs_after(self, delay_ms: int) -> RunsByOrder:
+        """Run the workers in every order, and vary nothing but the start time."""
+        return self._experiment(self._serial_space, None, delay_ms)
+
+    def reseeded_runs(self) -> RunsByOrder:
+        """Run the workers in every order with other IDs and other random values."""
+        counters = self.ids.counters | self.ids.counter_cells
+        return self._experiment(self._reseeded_space(programs=True), counters, 0)
+
+    def _experiment(
+        self, space: StateSpace, counters: Mapping[Location, Command] | None, delay_ms: int
+    ) -> RunsByOrder:
+        stores, start = self.space.store_states, self.start
+        if self.ids and counters is not None:
+            start = skip_ids(stores, start, counters)
         if delay_ms:
-            start, space = stores.advance_time(start, delay_ms).store_state, self._reseeded_space
+            start = stores.advance_time(start, delay_ms).store_state
         run_alone = functools.cache(functools.partial(self._run_alone, space, GeneratedIds()))
-        runs: dict[SoloRun, None] = {}
+        runs = {}
         for order in self._orders(self.worker_names):
             store_state = start
-            for worker in order:
+            for count, worker in enumerate(order, 1):
                 if run := run_alone(worker, store_state):
-                    runs[run], store_state = None, run.store_state
-        return list(runs)
+                    runs[order[:count]], store_state = run, run.store_state
+        return runs
 
-    @functools.cached_property
-    def _reseeded_space(self) -> StateSpace:
-        tree = self.space.reply_tree
-        workers = {
-            name: worker if tree.is_external(name) else reseeded(worker)
-            for name, worker in tree.workers.items()
-        }
-        return StateSpace(workers, budget=_NO_PAUSES, stores_of=self.space)
+    def _reseed(self, programs: bool) -> StateSpace:
+        workers = self.space.reply_tree.workers
+        others = {name: reseeded(worker, programs) for name, worker in workers.items()}
+        return StateSpace(others, budget=_NO_PAUSES, stores_of=self.space)
 
     def outputs_match(
         self, store_state: int, serial_state: int, actual: dict[str, str], expected: dict[str, str]

@@ -1,8 +1,6 @@
 """How responses decide a verdict. Python workers return them here, so no server has to start."""
 
 import contextlib
-import json
-import secrets
 
 import pytest
 
@@ -150,21 +148,6 @@ def test_the_session_of_a_request_that_gave_up_is_no_violation():
     )
 
 
-def test_generated_ids_tokens_and_times_do_not_matter():
-    def worker(me):
-        order = me.shared.db.execute("INSERT INTO orders (code) VALUES (?) RETURNING id", me.name)
-        position = me.redis.rpush("queue", me.name)
-        body = {
-            "id": order.rows[0][0],
-            "position": position,
-            "token": secrets.token_hex(20),
-            "at": f"2030-01-02T10:11:1{order.rows[0][0]}.000000Z",
-        }
-        return Response.of(201, [(b"set-cookie", me.token().encode())], json.dumps(body).encode())
-
-    assert search(worker).verdict == "holds within bounds"
-
-
 @pytest.mark.parametrize(
     ("output", "verdict"),
     [("watch", "undecided"), ("compare", "violated"), ("ignore", "holds within bounds")],
@@ -175,14 +158,6 @@ def test_another_body_is_not_left_out_silently(output, verdict):
         return Response(200, body=f"ticket {me.redis.get('n')}", output=output)
 
     assert search(worker).verdict == verdict
-
-
-def test_a_page_is_compared_by_what_it_shows():
-    def page(token, text):
-        html = f'<script>t="{token}"</script><input type="hidden" value="{token}"><p>{text}</p>'
-        return Response.of(200, [(b"Content-Type", b"text/html")], html.encode())
-
-    assert page("a", "Thanks") == page("b", "Thanks") != page("a", "Sorry")
 
 
 @pytest.mark.parametrize(

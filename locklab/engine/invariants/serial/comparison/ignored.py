@@ -2,7 +2,8 @@
 
 A table matches as "log" or "db.log", and a column as "users.seen_at" or "*.seen_at". A hash field
 matches like a column of its key. A pattern without a dot never matches a column, so "log*" cannot
-hide "users.login_count".
+hide "users.login_count". The parts of a response match as "response.meta.took" (a JSON field, with
+everything inside it), "cookie.cart" and "sessions" (a session file).
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from collections.abc import Iterable
 
 from locklab.engine.invariants.serial.comparison.atoms import NUMBER, split
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
+from locklab.engine.model.response import SESSION
 from locklab.engine.model.store import DATABASE_SEPARATOR
 from locklab.engine.model.transitions import matches
 
@@ -35,6 +37,18 @@ class Ignored:
             container, _, name = pattern.rpartition(".")
             if container and matches(column, name) and _names_container(container, record):
                 found.add(pattern)
+        self.matched |= found
+        return bool(found)
+
+    def covers_part(self, name: str) -> bool:
+        """Whether a part of a response is excluded. Patterns for the data never match one."""
+        found = {
+            pattern
+            for pattern in self.patterns
+            if pattern.partition(".")[0] == name.partition(".")[0]
+            and (pattern == SESSION or "." in pattern)
+            and (matches(name, pattern) or matches(name, f"{pattern}.*"))
+        }
         self.matched |= found
         return bool(found)
 

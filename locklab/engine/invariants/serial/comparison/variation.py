@@ -12,6 +12,7 @@ from typing import Any
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.generated_ids import cells_of
 from locklab.engine.model.commands import Command, SqlText
+from locklab.engine.model.external import external_programs
 from locklab.engine.model.store import DATABASE_SEPARATOR, Key
 from locklab.engine.runtime.handles import Me
 from locklab.engine.search.reply_tree import Worker
@@ -60,8 +61,10 @@ def _quoted(text: str, mark: str) -> str:
     return mark + text.replace(mark, 2 * mark) + mark
 
 
-def reseeded(worker: Worker) -> Worker:
-    """Return a Python worker that draws other random values."""
+def reseeded(worker: Worker, programs: bool = False) -> Worker:
+    """Return a worker that draws other random values. A program does so only if `programs`."""
+    if found := external_programs([worker]):
+        return found[0].reseeded() if programs else worker
     functions = worker if isinstance(worker, Sequence) else [worker]
     return [functools.partial(_call_reseeded, function) for function in functions]
 

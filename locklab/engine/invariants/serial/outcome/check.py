@@ -11,8 +11,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import replace
-from itertools import permutations
+from functools import partial
 
 from locklab.engine.invariants.effects import SideEffect, add_effects
 from locklab.engine.invariants.serial.outcome.data_check import (
@@ -23,6 +22,12 @@ from locklab.engine.invariants.serial.outcome.data_check import (
 )
 from locklab.engine.invariants.serial.outcome.history import Conflicts, History
 from locklab.engine.invariants.serial.outcome.http_rules import HttpRules
+from locklab.engine.invariants.serial.outcome.response_content import (
+    Agrees,
+    ResponseContent,
+    ResponsePair,
+    outputs_in,
+)
 from locklab.engine.invariants.serial.outcome.responses import find_impossible_responses
 from locklab.engine.invariants.serial.serializability import (
     SerialExecutions,
@@ -31,14 +36,11 @@ from locklab.engine.invariants.serial.serializability import (
     matching_results,
 )
 from locklab.engine.model.commands import NOT_STARTED, RAISED, RETURNED, Ended
-from locklab.engine.model.formatting import excerpt
-from locklab.engine.model.option_names import option
 from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
 
 #: An exception's class and, for a program, its exit code. Messages vary too much to be compared.
 _ERROR_KIND = re.compile(r"ExitCode: -?[0-9]+|[\w.]*")
-_EXCERPT_LENGTH = 100
 
 
 class OutcomeCheck(DataCheck):
@@ -48,6 +50,7 @@ class OutcomeCheck(DataCheck):
         serial.outputs_of = _outputs_of
         super().__init__(serial)
         self._http = HttpRules(serial, self._stops)
+        self._content = ResponseContent(serial)
 
     def _check(self, final: FinalState) -> str | Doubt | None:
         history = final.history
@@ -59,7 +62,7 @@ class OutcomeCheck(DataCheck):
         return (
             self._excess_effects(history, final.store_state)
             or self._http.excess_successes(final)
-            or super()._check(final)
+            or self._content.decide(partial(super()._check, final))
         )
 
     def _reservation(
@@ -120,19 +123,7 @@ class OutcomeCheck(DataCheck):
         self, final: FinalState, omitted: frozenset[str], result: SerialResult
     ) -> Iterator[str | Doubt]:
         store_state, history, endings = final
-        actual: dict[str, str] = {}
-        expected: dict[str, str] = {}
-
-        def agrees(ours: dict[str, str], theirs: dict[str, str]) -> bool:
-            """Values accumulate, so that one renaming of IDs has to fit them all."""
-            if not self._serial.outputs_match(
-                store_state, result.store_state, actual | ours, expected | theirs
-            ):
-                return False
-            actual.update(ours)
-            expected.update(theirs)
-            return True
-
+        agrees = self._comparer(store_state, result.store_state)
         effects = _effects_of(result)
         if not agrees(_as_outputs(history.effects), _as_outputs(effects)):
             difference = _describe_effects(history.effects, effects)
@@ -143,24 +134,42 @@ class OutcomeCheck(DataCheck):
             self._stops.contended_refusals(worker, history.conflicts_of(worker))
             for worker in serial_runs
         )
+        responses = []
         for worker, ended in endings.items():
             conflicts, run = history.conflicts_of(worker), serial_runs.get(worker)
             is_compared = not conflicts.faulted or self._stops.reports_success(worker, ended)
             if run is None:
                 yield from super()._objections(final, frozenset({worker}), result)
-            elif (
-                is_compared
-                and not self._http.gave_up_instead(final, run)
-                and not agrees(_ending(worker, ended), _ending(worker, run.ended))
-            ):
+            elif not is_compared or self._http.gave_up_instead(final, run):
+                continue
+            elif not agrees({worker: _summary(ended)}, {worker: _summary(run.ended)}):
                 yield self._object_to_ending(run, ended, conflicts, shared_work)
+            elif response_in(ended):
+                is_certain = not (conflicts.faulted or shared_work)
+                responses.append(ResponsePair(worker, ended.value, run.ended.value, is_certain))
+        states = store_state, result.store_state
+        yield from self._content.objections(responses, states, agrees)
+
+    def _comparer(self, store_state: int, serial_state: int) -> Agrees:
+        """Compared values accumulate, so that one renaming of IDs has to fit them all."""
+        actual: dict[str, str] = {}
+        expected: dict[str, str] = {}
+
+        def agrees(ours: dict[str, str], theirs: dict[str, str]) -> bool:
+            if not self._serial.outputs_match(
+                store_state, serial_state, actual | ours, expected | theirs
+            ):
+                return False
+            actual.update(ours)
+            expected.update(theirs)
+            return True
+
+        return agrees
 
     def _object_to_ending(
         self, run: SoloRun, ended: Ended, conflicts: Conflicts, shared_work: bool
     ) -> str | Doubt:
         """Judge a worker whose data matches its serial `run`, but whose ending does not."""
-        if response_in(ended) and _summary(ended) == _summary(run.ended):
-            return _object_to_content(run, ended, is_certain=not (conflicts.faulted or shared_work))
         difference = (
             f"worker {run.worker} {phrase(ended)}, but would have {phrase(run.ended)} {SERIALLY}"
         )
@@ -169,25 +178,6 @@ class OutcomeCheck(DataCheck):
         if self._stops.gave_up_needless_work(run, ended, conflicts):
             return _doubt(f"{difference}. It was refused a lock or a guarded write")
         return difference
-
-
-def _object_to_content(run: SoloRun, ended: Ended, is_certain: bool) -> str | Doubt:
-    """Judge a response that has the status of its serial `run`, but another target or body."""
-    response, serial = ended.value, run.ended.value
-    ours, theirs = (
-        excerpt(one.content, other.content, _EXCERPT_LENGTH)
-        for one, other in permutations((response, serial))
-    )
-    difference = (
-        f"worker {run.worker} got {response.status} with '{ours}', but would have got '{theirs}' "
-        f"{SERIALLY}"
-    )
-    if is_certain and response.output == "compare":
-        return difference
-    switch = option("output", '"ignore"')
-    return replace(
-        _doubt(difference), hint=f"Or add {switch}, which compares the data and the status."
-    )
 
 
 def _printing_otherwise(final: FinalState, result: SerialResult) -> list[str]:
@@ -219,13 +209,8 @@ def _effects_of(result: SerialResult) -> tuple[SideEffect, ...]:
 
 
 def _outputs_of(run: SoloRun) -> dict[str, str]:
-    return _as_outputs(add_effects((), run.events)) | _ending(run.worker, run.ended)
-
-
-def _ending(worker: str, ended: Ended) -> dict[str, str]:
-    response = response_in(ended)
-    content = {f"response of {worker}": response.content} if response else {}
-    return {worker: _summary(ended)} | content
+    ending = {run.worker: _summary(run.ended)} | outputs_in(run)
+    return _as_outputs(add_effects((), run.events)) | ending
 
 
 def _as_outputs(effects: tuple[SideEffect, ...]) -> dict[str, str]:

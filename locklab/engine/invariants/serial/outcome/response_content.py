@@ -1,0 +1,173 @@
+"""Compare the parts of responses with those of a serial run that has the same data and statuses.
+
+The comparison is exact, except that IDs, tokens and timestamps are treated as in the data, under
+the same renaming. Only if no serial run matches does `varying_words` find out what else may differ.
+
+A difference may be harmless, so it is a doubt, unless the user has asked to compare the output, or
+a client has received a token that was then overwritten.
+"""
+
+from __future__ import annotations
+
+import functools
+import glob
+from collections.abc import Callable, Container, Iterator, Sequence
+from typing import NamedTuple
+
+from locklab.engine.invariants.name_guesses import is_cache
+from locklab.engine.invariants.serial.comparison.atoms import TOKEN, split
+from locklab.engine.invariants.serial.comparison.records import delta
+from locklab.engine.invariants.serial.outcome.data_check import SERIALLY
+from locklab.engine.invariants.serial.outcome.varying_words import VaryingWords
+from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
+from locklab.engine.model.formatting import excerpt
+from locklab.engine.model.option_names import option
+from locklab.engine.model.response import COOKIE, FIELD, SESSION, Response, response_in
+from locklab.engine.model.verdict import Doubt, Reason
+
+Finding = str | Doubt | None
+#: Adds actual and expected outputs to the comparison, if one renaming still fits everything.
+Agrees = Callable[[dict[str, str], dict[str, str]], bool]
+_EXCERPT_LENGTH = 100
+
+
+class ResponsePair(NamedTuple):
+    """A worker's responses. `is_certain` if neither a fault nor shared work can explain them."""
+
+    worker: str
+    actual: Response
+    serial: Response
+    is_certain: bool
+
+
+def outputs_in(run: SoloRun) -> dict[str, str]:
+    """Return the parts of a run's response, in which experiments look for generated IDs."""
+    response = response_in(run.ended)
+    parts = response.compared_parts() if response else {}
+    return {_label(name, run.worker): text for name, text in parts.items()}
+
+
+class ResponseContent:
+    """The comparison of responses for one state space."""
+
+    def __init__(self, serial: SerialExecutions) -> None:
+        self._serial = serial
+        tree = serial.space.reply_tree
+        self._functions = {name for name in tree.workers if not tree.is_external(name)}
+        self._stored = functools.cache(self._stored_text)
+        self._varying = VaryingWords(serial, self._stored)
+        self._has_objected = self._may_experiment = False
+
+    def decide(self, check: Callable[[], Finding]) -> Finding:
+        """Run a check of a final state. Experiments cost program runs, so it begins without."""
+        self._has_objected = self._may_experiment = False
+        finding = check()
+        self._may_experiment = bool(finding) and self._has_objected
+        return check() if self._may_experiment else finding
+
+    def objections(
+        self, pairs: Sequence[ResponsePair], states: tuple[int, int], agrees: Agrees
+    ) -> Iterator[str | Doubt]:
+        """Object to the first part that differs. `states` are the actual and the serial data."""
+        actual: dict[str, str] = {}
+        expected: dict[str, str] = {}
+        parts = {}
+        for pair in pairs:
+            ours, theirs = pair.actual.compared_parts(), pair.serial.compared_parts()
+            for name in ours | theirs:
+                if not self._serial.comparison.ignored.covers_part(name):
+                    label, texts = _label(name, pair.worker), (ours.get(name), theirs.get(name))
+                    parts[label] = pair, name
+                    actual[label], expected[label] = self._prepared(
+                        pair.worker, name, (texts[0] or "", texts[1] or ""), states
+                    )
+        if not parts or agrees(actual, expected):
+            return
+        self._has_objected = True
+        for label in sorted(parts, key=lambda label: _is_client_state(parts[label][1])):
+            if not agrees({label: actual[label]}, {label: expected[label]}):
+                yield self._objection(*parts[label], states)
+                return
+
+    def _prepared(
+        self, worker: str, name: str, texts: tuple[str, str], states: tuple[int, int]
+    ) -> list[str]:
+        stored = " ".join(map(self._stored, states))
+        if self._may_experiment:
+            elapsed_ms = max(map(self._serial.now_ms, states))
+            texts = self._varying.normalize(worker, name, texts, elapsed_ms)
+        return [self._with_fixed_tokens(text, stored) for text in texts]
+
+    def _with_fixed_tokens(self, text: str, stored: Container[str]) -> str:
+        """Quote what only looks like a token, such as a checksum, so that it is not renamed."""
+        atoms, suffix = split(text)
+        pieces = []
+        for atom in atoms:
+            is_linked = atom.is_label(self._functions) or atom.text in stored
+            pieces += (
+                atom.prefix,
+                f"x{atom.text}" if atom.kind == TOKEN and not is_linked else atom.text,
+            )
+        return "".join([*pieces, suffix])
+
+    def _stored_text(self, store_state: int, caches: bool = True) -> str:
+        """Return the names and values of everything that the workers have stored."""
+        serial = self._serial
+        records = delta(serial.contents(serial.start), serial.contents(store_state)).added
+        return " ".join(
+            text or ""
+            for record in records
+            if caches or not is_cache(record)
+            for text in (record.name, *(cell.text for cell in record.cells))
+        )
+
+    def _overwritten_token(self, ours: str, theirs: str, states: tuple[int, int]) -> str | None:
+        """Return a token that is not stored, in a place where the serial response's is."""
+        actual, expected = (self._labels_in(self._stored(state, False)) for state in states)
+        lost = [token for token in self._labels_in(ours) if token not in actual]
+        are_stored = [token in expected for token in self._labels_in(theirs)]
+        return lost[0] if any(are_stored) and len(lost) > are_stored.count(False) else None
+
+    def _labels_in(self, text: str) -> list[str]:
+        return [atom.text for atom in split(text).atoms if atom.is_label(self._functions)]
+
+    def _objection(self, pair: ResponsePair, name: str, states: tuple[int, int]) -> str | Doubt:
+        ours, theirs = (each.compared_parts().get(name, "") for each in (pair.actual, pair.serial))
+        start = f"worker {pair.worker} got {pair.actual.status} with"
+        is_certain = pair.is_certain and not _is_client_state(name)
+        if is_certain and (token := self._overwritten_token(ours, theirs, states)):
+            return (
+                f"{start} {token} in {_place(name)}, and that value is not stored at the end. It "
+                f"would have got the stored value {SERIALLY}"
+            )
+        difference = f"{start} {_quoted(ours, theirs)} in {_place(name)}, "
+        if ours == theirs:
+            difference += f"which would refer to other data {SERIALLY}"
+        else:
+            difference += f"but would have got {_quoted(theirs, ours)} {SERIALLY}"
+        if is_certain and pair.actual.output == "compare":
+            return difference
+        if _is_client_state(name) or name.startswith(f"{FIELD}."):
+            hint = f"To leave out only that part, add {option('ignore', (glob.escape(name),))}."
+        else:
+            switch = option("output", '"ignore"')
+            hint = f"Or add {switch}, which compares the data and the status."
+        return Doubt(Reason.OUTCOME_DIFFERS, {"difference": difference}, hint=hint)
+
+
+def _label(name: str, worker: str) -> str:
+    return f"{name} of {worker}"
+
+
+def _is_client_state(name: str) -> bool:
+    return name == SESSION or name.startswith(f"{COOKIE}.")
+
+
+def _place(name: str) -> str:
+    kind, _, own_name = name.partition(".")
+    places = {COOKIE: f"the cookie {own_name}", FIELD: f"the field {own_name}"}
+    return "its session" if name == SESSION else places.get(kind, f"the {name}")
+
+
+def _quoted(text: str, other: str) -> str:
+    return f"'{excerpt(text, other, _EXCERPT_LENGTH)}'" if text else "nothing"

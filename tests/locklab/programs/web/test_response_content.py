@@ -1,0 +1,141 @@
+"""Responses are compared exactly, apart from what an experiment shows to vary."""
+
+import base64
+import hashlib
+import json
+import random
+import time
+
+import pytest
+
+from locklab import explore, serializable_outcome
+from locklab.engine.model.response import Response
+from locklab.stores import sqlite
+
+HOLDS = "holds within bounds"
+
+
+def search(worker, check=serializable_outcome, **bounds):
+    def setup(lab):
+        lab.shared.db = sqlite("CREATE TABLE orders (id INTEGER PRIMARY KEY, code TEXT)")
+
+    return explore(worker, setup=setup, check=check, first=True, **({"pauses": 0} | bounds))
+
+
+def as_json(**fields):
+    return Response.of(200, [], json.dumps(fields).encode())
+
+
+def as_page(html):
+    return Response.of(200, [(b"content-type", b"text/html")], html.encode())
+
+
+def with_cookie(value):
+    return Response.of(302, [(b"location", b"/"), (b"set-cookie", f"cart={value}".encode())], b"")
+
+
+def digest(value):
+    return hashlib.sha256(str(value).encode()).hexdigest()
+
+
+def random_text():
+    return base64.urlsafe_b64encode(random.randbytes(24)).decode()
+
+
+#: Where a number can hide in a response, and how a report names that place.
+HIDING_PLACES = {
+    "time": (lambda n: as_json(slot=f"10:{n}5"), "the field slot"),
+    "date": (lambda n: as_json(slot=f"2030-01-02T1{n}:00:00Z"), "the field slot"),
+    "duration": (lambda n: as_page(f"Your pass lasts {n}0 seconds"), "the body"),
+    "digest": (lambda n: as_json(seats=[{"code": digest(n)}]), "the field seats.code"),
+    "hidden field": (lambda n: as_page(f'<input type="hidden" value="{n}">'), "the body"),
+    "script": (lambda n: as_page(f'<script>t="{random_text()}";n={n}</script>'), "the body"),
+    "end of a long page": (lambda n: as_page("<p>text</p>" * 3000 + f"<p>{n}</p>"), "the body"),
+    "cookie": (with_cookie, "the cookie cart"),
+    "session": (lambda n: Response.of(200, [], b"ok", b"seat|i:%d;" % n), "its session"),
+}
+
+
+@pytest.mark.parametrize("place", HIDING_PLACES)
+def test_a_number_that_is_read_back_shows_wherever_it_is(place):
+    respond, name = HIDING_PLACES[place]
+
+    def racy(me):
+        me.redis.incr("n")
+        return respond(int(me.redis.get("n")))
+
+    result = search(racy)
+    assert (result.verdict, result.cause.reason) == ("undecided", "outcome_differs")
+    assert name in str(result.cause)
+    assert search(lambda me: respond(me.redis.incr("n"))).verdict == HOLDS
+
+
+@pytest.mark.parametrize(
+    ("place", "pattern", "verdict"),
+    [
+        ("cookie", "cookie.cart", HOLDS),
+        ("session", "sessions", HOLDS),
+        ("digest", "response.seats", HOLDS),
+        ("digest", "response.*.code", HOLDS),
+        ("digest", "*.code", "undecided"),
+        ("cookie", "cookie.other", "undecided"),
+    ],
+)
+def test_a_part_can_be_ignored(place, pattern, verdict):
+    def racy(me):
+        me.redis.incr("n")
+        return HIDING_PLACES[place][0](int(me.redis.get("n")))
+
+    assert search(racy, serializable_outcome.ignoring(pattern)).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("make", "show", "verdict"),
+    [
+        (lambda me: me.token(), str, "violated"),
+        (lambda me: digest(random_text()), str, "undecided"),
+        (lambda me: digest(random_text()), digest, "undecided"),
+    ],
+)
+def test_a_client_must_get_the_key_that_is_stored(make, show, verdict):
+    def get_or_create(me, only_if_absent):
+        key = me.redis.get("api-key")
+        if key is None:
+            key = make(me)
+            if not me.redis.set("api-key", key, nx=only_if_absent):
+                key = me.redis.get("api-key")
+        return as_json(key=show(key))
+
+    assert search(lambda me: get_or_create(me, False)).verdict == verdict
+    assert search(lambda me: get_or_create(me, True)).verdict == HOLDS
+
+
+def test_random_values_may_differ_after_a_retry_has_drawn_more():
+    def worker(me):
+        count = me.redis.incr("n")
+        if int(me.redis.get("n")) != count:
+            random_text()
+        return as_page(f'<input name="csrf" value="{random_text()}"> {digest(random_text())}')
+
+    assert search(worker).verdict == HOLDS
+
+
+def test_an_id_and_a_value_made_from_it_may_differ_after_a_gap():
+    def worker(me):
+        insert = "INSERT INTO orders (code) VALUES (?) RETURNING id"
+        position = me.redis.incr("n")
+        order = me.shared.db.execute(insert, position).rows[0][0]
+        return as_json(id=order, link=f"/orders/{order}", signature=digest(order))
+
+    assert search(worker).verdict == HOLDS
+
+
+@pytest.mark.parametrize(("is_atomic", "verdict"), [(True, HOLDS), (False, "undecided")])
+def test_the_time_may_differ_after_a_pause_but_the_rest_may_not(is_atomic, verdict):
+    def worker(me):
+        count = me.redis.incr("n")
+        latest = int(me.redis.get("n"))
+        shown = time.strftime("%b %d, %H:%M:%S", time.gmtime(time.time()))
+        return as_page(f"<p>Ticket {count if is_atomic else latest}, issued {shown}</p>")
+
+    assert search(worker, pauses=1, deadline=90_000).verdict == verdict
