@@ -101,7 +101,7 @@ class ResponseContent:
     def _with_fixed_tokens(self, text: str, stored: Container[str]) -> str:
         """Quote what only looks like a token, such as a checksum, so that it is not renamed."""
         atoms, suffix = split(text)
-        pieces = []
+        pieces: list[str] = []
         for atom in atoms:
             is_linked = atom.is_label(self._functions) or atom.text in stored
             pieces += (
