@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
@@ -16,7 +16,6 @@ from locklab.command import streams
 from locklab.command.report.terminal import Style, describe_step
 from locklab.command.result import EXIT_INCONCLUSIVE, EXIT_NOT_RUN, doubts_json, step_json
 from locklab.engine.dry_run import DryRun, WorkerRun
-from locklab.engine.model.verdict import Doubt
 
 #: How many steps to show at each end of a long run, unless --trace is given.
 _STEPS_AT_EACH_END = 15
@@ -33,20 +32,18 @@ class DryRunResult:
     """A finished dry run.
 
     Attributes:
-        obstacles: those of the dry run, and those that concern the command's options.
         elapsed_s: how long it took, including the preparation of the initial data.
         seconds_max, moves_max: the limits that a search would have.
     """
 
     dry_run: DryRun
-    obstacles: Sequence[Doubt]
     elapsed_s: float
     seconds_max: float
     moves_max: int
 
     @property
     def exit_code(self) -> int:
-        return EXIT_NOT_RUN if self.obstacles else EXIT_INCONCLUSIVE
+        return EXIT_NOT_RUN if self.dry_run.obstacles else EXIT_INCONCLUSIVE
 
     def show(self, as_json: bool, all_steps: bool) -> int:
         """Print the result, and return the exit code."""
@@ -86,7 +83,7 @@ class DryRunResult:
                 }
                 for run in self._runs
             ],
-            "doubts": doubts_json(self.obstacles),
+            "doubts": doubts_json(self.dry_run.obstacles),
             "program_runs": self._program_runs,
             "seconds_per_run": self._seconds_per_run,
             "notes": list(self._notes()),
@@ -94,11 +91,11 @@ class DryRunResult:
         }
 
     def _text(self, style: Style, all_steps: bool) -> str:
-        if self.obstacles:
-            headline = f"{_count(len(self.obstacles), 'obstacle')} found."
+        obstacles = [style.fit(f"{n}. {each}") for n, each in enumerate(self.dry_run.obstacles, 1)]
+        if obstacles:
+            headline = f"{_count(len(obstacles), 'obstacle')} found."
         else:
             headline = "no obstacle found. Remove --dry-run to search."
-        obstacles = [style.fit(f"{n}. {doubt}") for n, doubt in enumerate(self.obstacles, 1)]
         sections = [
             [style.labelled(style.fit(f"DRY RUN: {headline}"))],
             *(list(_worker_lines(run, style, all_steps)) for run in self._runs),

@@ -9,21 +9,19 @@ from __future__ import annotations
 import argparse
 import json
 import os
-import re
 import sys
 import time
 import traceback
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import closing, contextmanager
-from dataclasses import replace
 from pathlib import Path
 from typing import Any, NoReturn
 
 from locklab.command import explore_options, report_files, streams
 from locklab.command.commands import describe_unrecognized
 from locklab.command.dry_run import DryRunResult
-from locklab.command.http_stubs import find_stub_doubt, find_stub_doubts, load_stubs
+from locklab.command.http_stubs import load_stubs
 from locklab.command.initial_state import InitialState, has_database
 from locklab.command.invariants import parse_invariant, with_ignored
 from locklab.command.replay_line import using_arguments
@@ -42,33 +40,19 @@ from locklab.engine.dry_run import DryRun
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import serializable_outcome
 from locklab.engine.invariants.checks import Property
-from locklab.engine.model.doubts import independent_doubts
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.option_names import using_flags
-from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.program import Program, faults_in
 from locklab.engine.progress import ProgressDisplay
 from locklab.engine.replay import replay
-from locklab.engine.report import Exploration
 from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
+from locklab.engine.soundness.gaps import CONNECTION_ERROR, add_database_hint
 from locklab.programs.determinism import clock
-from locklab.programs.worker import ExternalWorker
 from locklab.stores.http_stub import HttpStub
 
 #: How many seconds to keep counting schedules after the first violation.
 COUNTING_S = 10
-_DATABASE_ADDRESS_HINT = (
-    "The program must read its database address from the environment: DATABASE_URL, or DB_HOST, "
-    "DB_PORT, DB_DATABASE, DB_USERNAME and DB_PASSWORD."
-)
-
-#: The messages of MySQL and PostgreSQL clients that cannot reach a server.
-_CONNECTION_ERROR = re.compile(
-    r"SQLSTATE\[(HY000\] \[200\d\]|08006)|Can't connect to .*(MySQL|MariaDB)|"
-    r"connection to server "
-)
-_ADD_DATABASE_HINT = "To give the program a database, add --sql schema.sql."
 _ADD_DIALECT_HINT = "To give --setup an empty database, add --dialect mysql, mariadb or postgresql."
 
 
@@ -136,16 +120,16 @@ def _checking(args: argparse.Namespace) -> Iterator[None]:
     _check_outputs(_files(args))
     if reason := clock.unavailable_reason():
         streams.write(sys.stderr, f"The program runs on the real clock here ({reason}).\n")
-    try:
-        with using_flags(explore_options.FLAGS):
+    with using_flags(explore_options.FLAGS):
+        try:
             yield
-    except OutOfTime as error:
-        raise LabkitError(f"--seconds {args.seconds:g} was reached. {error}") from None
-    except LabkitError as error:
-        if has_database(args) or not _CONNECTION_ERROR.search(str(error)):
-            raise
-        hint = _ADD_DIALECT_HINT if args.setup else _ADD_DATABASE_HINT
-        raise LabkitError(f"{error}\n{hint}") from None
+        except OutOfTime as error:
+            raise LabkitError(f"--seconds {args.seconds:g} was reached. {error}") from None
+        except LabkitError as error:
+            if has_database(args) or not CONNECTION_ERROR.search(str(error)):
+                raise
+            hint = _ADD_DIALECT_HINT if args.setup else add_database_hint()
+            raise LabkitError(f"{error}\n{hint}") from None
 
 
 def _check_platform() -> None:
@@ -183,14 +167,8 @@ def _dry_run(args: argparse.Namespace) -> DryRunResult:
     program, invariants = _prepare(args, workers, stubs)
     dry_run = DryRun(Program(**program, workers=None, check=invariants), args.pauses, args.moves)
     dry_run.run()
-    unused = _find_unused_database(workers.values(), has_database(args))
-    doubts = [unused, *find_stub_doubts(stubs, invariants), *dry_run.obstacles]
-    obstacles = [
-        _with_database_hint(doubt, has_database(args))
-        for doubt in independent_doubts(doubts, is_complete=dry_run.is_complete)
-    ]
     elapsed_s = time.perf_counter() - started_at
-    return DryRunResult(dry_run, obstacles, elapsed_s, args.seconds, args.moves)
+    return DryRunResult(dry_run, elapsed_s, args.seconds, args.moves)
 
 
 def _search_or_replay(args: argparse.Namespace) -> Result:
@@ -213,45 +191,7 @@ def _search_or_replay(args: argparse.Namespace) -> Result:
             first=args.first,
             progress=progress,
         )
-    if exploration.probe_doubt is None:
-        exploration = replace(exploration, probe_doubt=find_stub_doubt(stubs, invariants))
-    other_doubts = (*exploration.other_doubts, *find_stub_doubts(stubs, invariants))
-    exploration = replace(exploration, other_doubts=other_doubts)
-    return render_exploration(
-        _diagnose_database(exploration, list(workers.values()), has_database(args)), workers
-    )
-
-
-def _diagnose_database(
-    exploration: Exploration, workers: list[ExternalWorker], has_database: bool
-) -> Exploration:
-    """Add the doubts and hints that concern --sql.
-
-    A program that never used the scratch database may have used a real one instead, so its result
-    must not be "holds".
-    """
-    unsimulated, doubt = exploration.unsimulated, exploration.probe_doubt
-    stopped_early = exploration.stop is not None and not exploration.schedules
-    if unsimulated is not None:
-        if unsimulated.reason is not Reason.SHARED_FILE:
-            unsimulated = replace(unsimulated, hint=_DATABASE_ADDRESS_HINT)
-    elif not stopped_early:
-        unsimulated = _find_unused_database(workers, has_database)
-    doubt = doubt and _with_database_hint(doubt, has_database)
-    return replace(exploration, unsimulated=unsimulated, probe_doubt=doubt)
-
-
-def _find_unused_database(workers: Iterable[ExternalWorker], has_database: bool) -> Doubt | None:
-    if has_database and not any(worker.has_sent_sql for worker in workers):
-        return Doubt(Reason.DATABASE_UNUSED, hint=_DATABASE_ADDRESS_HINT)
-    return None
-
-
-def _with_database_hint(doubt: Doubt, has_database: bool) -> Doubt:
-    """Add the remedy to a doubt about a program that could not reach a database, if missing."""
-    if not _CONNECTION_ERROR.search(str(doubt)) or "DATABASE_URL" in str(doubt):
-        return doubt
-    return replace(doubt, hint=_DATABASE_ADDRESS_HINT if has_database else _ADD_DATABASE_HINT)
+    return render_exploration(exploration, workers)
 
 
 def _exit_not_run(message: str) -> NoReturn:

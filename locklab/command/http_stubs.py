@@ -5,15 +5,12 @@ from __future__ import annotations
 import contextlib
 import mimetypes
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from locklab.command.database import NAME
-from locklab.engine.invariants.builtin import Invariant, one_effect_per_key, serializable_outcome
 from locklab.engine.model.errors import LabkitError
-from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.reading import as_utf8, parse_json
-from locklab.engine.model.verdict import Doubt, Reason
 from locklab.stores.http_routes import Route, RoutedStub
 from locklab.stores.http_stub import HttpStub
 
@@ -83,26 +80,3 @@ def _stub(responses: Mapping[tuple[str, str], tuple[bytes, str]]) -> HttpStub:
         return HttpStub(*responses[_ANY])
     body, content_type = responses.get(_ANY, (b"", ""))
     return RoutedStub(body, content_type, routes=routes, has_default=_ANY in responses)
-
-
-def find_stub_doubt(stubs: Mapping[str, HttpStub], invariants: Sequence[object]) -> Doubt | None:
-    """Return the first of `find_stub_doubts`."""
-    return next(find_stub_doubts(stubs, invariants), None)
-
-
-def find_stub_doubts(
-    stubs: Mapping[str, HttpStub], invariants: Sequence[object]
-) -> Iterator[Doubt]:
-    """Yield the reasons why the stubs may have hidden a violation."""
-    names = {invariant.name for invariant in invariants if isinstance(invariant, Invariant)}
-    relies_on_keys = one_effect_per_key.name in names and serializable_outcome.name not in names
-    for variable, stub in stubs.items():
-        if not stub.was_called:
-            yield Doubt(Reason.STUB_UNUSED, {"variable": variable})
-        if stub.stale_read:
-            yield Doubt(
-                Reason.STUB_READ_AFTER_WRITE, {"request": apply_display_names(stub.stale_read)}
-            )
-        if stub.similar_effects and relies_on_keys:
-            first, second = map(apply_display_names, stub.similar_effects)
-            yield Doubt(Reason.SIMILAR_EFFECTS, {"first": first, "second": second})

@@ -47,7 +47,6 @@ from locklab.engine.soundness.leftover_jobs import nonempty_queues
 from locklab.engine.soundness.long_pauses import KnownReads
 from locklab.engine.soundness.probes import Assessment, Probes
 from locklab.engine.soundness.real_clock import on_real_clock
-from locklab.engine.soundness.rejected_commands import find_rejected_command, find_rejected_commands
 from locklab.engine.soundness.unbounded_retries import find_retry_loop
 from locklab.engine.soundness.unserved_requests import reject_unserved_requests
 from locklab.engine.soundness.unsimulated import find_unsimulated_resources
@@ -267,9 +266,7 @@ class BoundedSearch:
             # Otherwise, a long series of constant reads could be mistaken for a retry loop.
             retry_loop = find_retry_loop(space, self._truncated or self._layers.layer)
         probe_doubt = self._assessment.doubt or self._probes().passive_doubt()
-        other_doubts = list(find_rejected_commands(space.store_states, program.functions))
-        if probe_doubt and counterexample is None:
-            other_doubts += self._probes().passive_doubts()
+        other_doubts = self._probes().passive_doubts() if probe_doubt and not counterexample else ()
         return Exploration(
             program=program.name,
             rule=program.checks.description,
@@ -303,7 +300,6 @@ class BoundedSearch:
             reads_reduced=self._reads_reduced,
             printed=any(event.printed for node in space.reply_tree.nodes for event in node.events),
             retry_loop=retry_loop,
-            rejected=find_rejected_command(space.store_states, program.functions),
             compared=self._probes().compared(),
             servers=space.store_states.server_versions,
             server_notices=space.store_states.descriptions("server_notice"),

@@ -20,6 +20,7 @@ from locklab.engine.invariants.vacuity import Evidence
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.causes import Cause
 from locklab.engine.model.commands import RAISED, RETURNED, Ended
+from locklab.engine.model.doubts import independent_doubts
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.events import Event
 from locklab.engine.model.external import external_programs
@@ -30,9 +31,8 @@ from locklab.engine.program import Program
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import PASS_TIME, STORE_STATE, WORKERS, StateSpace
 from locklab.engine.soundness import real_clock
-from locklab.engine.soundness.rejected_commands import find_rejected_commands
+from locklab.engine.soundness.gaps import find_gaps, with_database_hint
 from locklab.engine.soundness.unserved_requests import describe_unserved
-from locklab.engine.soundness.unsimulated import find_outside_use
 
 #: A search allows far fewer steps by default, but does not count reads of constant data.
 _MIN_STEP_LIMIT = 1_000
@@ -108,6 +108,8 @@ class DryRun:
             self.obstacles += self._observed_obstacles(initial)
             if self.is_complete:
                 self.obstacles += self._unmet_needs(initial)
+        obstacles = independent_doubts(self.obstacles, is_complete=self.is_complete)
+        self.obstacles = [with_database_hint(doubt, program.functions) for doubt in obstacles]
 
     def _cause_of(self, worker: str) -> Cause | None:
         programs = external_programs(self._program.functions)
@@ -207,8 +209,7 @@ class DryRun:
 
     def _observed_obstacles(self, initial: StateSpace) -> Iterator[Doubt]:
         functions, evidence = self._program.functions, self._evidence
-        yield from find_rejected_commands(initial.store_states, functions)
-        yield from find_outside_use(functions)
+        yield from find_gaps(functions, self._program.checks, initial.store_states)
         if doubt := real_clock.find_dependence(functions, self._pauses, evidence.time_passed):
             yield doubt
         if evidence.sent_process_id:

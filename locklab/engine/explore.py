@@ -30,10 +30,10 @@ from locklab.engine.runtime import interrupts, time_limit
 from locklab.engine.runtime.patching import as_internal_error
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.reply_tree import Worker
+from locklab.engine.search.store_states import StoreStates
 from locklab.engine.soundness import real_clock
+from locklab.engine.soundness.gaps import OUTSIDE_DATA, find_gaps, with_database_hint
 from locklab.engine.soundness.unsimulated import (
-    find_outside_use,
-    find_unchecked_behaviour,
     find_unsimulated_resources,
     used_seed,
     why_unobserved,
@@ -177,15 +177,35 @@ def _search(
         result = Exploration(
             program.name, program.checks.description, bounds, dangers, stop=timeout
         )
-    return replace(
+    result = replace(
         result,
         error=failure,
         program_runs=program.process_starts - earlier_starts,
-        unsimulated=find_unsimulated_resources(program.functions),
-        probe_doubt=result.probe_doubt or find_unchecked_behaviour(program.functions),
-        other_doubts=(*result.other_doubts, *find_outside_use(program.functions)),
         seed=used_seed(program.functions),
         unobserved=why_unobserved(program.functions),
+    )
+    return _with_all_doubts(result, program, space.store_states if search else StoreStates())
+
+
+def _with_all_doubts(result: Exploration, program: Program, stores: StoreStates) -> Exploration:
+    """Put the doubts of the probes and the gaps in the simulation into one ordered list.
+
+    The first doubt of each kind also gets its own field, from which the verdict follows.
+    """
+    gaps = find_gaps(program.functions, program.checks, stores)
+    found = filter(None, [result.probe_doubt, *result.other_doubts, *gaps])
+    doubts = [with_database_hint(doubt, program.functions) for doubt in found]
+    if (result.stop or result.error) and not result.schedules:  # no worker had time to use it
+        doubts = [doubt for doubt in doubts if doubt.reason is not Reason.DATABASE_UNUSED]
+    rejected = [doubt for doubt in doubts if doubt.reason is Reason.COMMAND_REJECTED]
+    outside = [doubt for doubt in doubts if doubt.reason in OUTSIDE_DATA]
+    others = [doubt for doubt in doubts if doubt not in rejected + outside]
+    return replace(
+        result,
+        rejected=next(iter(rejected), None),
+        unsimulated=next(iter(outside), None),
+        probe_doubt=next(iter(others), None),
+        other_doubts=(*rejected, *outside, *others),
     )
 
 

@@ -64,14 +64,16 @@ class RoutedStub(HttpStub):
 
 
 class _RoutedStore(HttpStore):
-    _stub: RoutedStub
+    def __init__(self, stub: RoutedStub) -> None:
+        super().__init__()
+        self._stub = stub
 
     def execute(self, command: Command, now_ms: int) -> bytes:
-        request, stale_read = HttpRequest.of(command), self._stub.stale_read
+        request, stale_read = HttpRequest.of(command), self.stale_read
         assert request is not None
         reply = super().execute(command, now_ms)
         if self._stub.route_for(request) and not self._was_changed(command.store + _path(request)):
-            self._stub.stale_read = stale_read
+            self.stale_read = stale_read
         return reply
 
     def _was_changed(self, url: str) -> bool:

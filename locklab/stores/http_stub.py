@@ -14,6 +14,7 @@ from typing import NamedTuple, Protocol
 from locklab.engine.model.commands import Command, Lost, SendCommand
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.events import Event
+from locklab.engine.model.external import Stub
 from locklab.engine.model.resp import ErrorReply
 from locklab.engine.model.store import Contents, Store
 from locklab.stores.external_service import Request, ServiceState, ServiceStore, service
@@ -93,21 +94,13 @@ def _printable(data: bytes) -> str:
 
 @dataclass(eq=False)
 class HttpStub:
-    """The resource for one receiver. Its name in `lab.shared` is its environment variable.
-
-    Attributes:
-        stale_read: a read that followed an effect, which the fixed response cannot reflect.
-        similar_effects: two different requests that one endpoint accepted in the same schedule.
-    """
+    """The resource for one receiver. Its name in `lab.shared` is its environment variable."""
 
     body: bytes
     content_type: str
-    was_called: bool = False
-    stale_read: str | None = None
-    similar_effects: tuple[str, str] | None = None
 
     def store(self) -> Store:
-        return HttpStore(self)
+        return HttpStore()
 
     def handle(self, ask: SendCommand, new_session: Callable[[], str], name: str) -> None:
         raise LabkitError(f"{name} serves external programs. In a Python worker, use service().")
@@ -129,26 +122,25 @@ class _HiddenState(ServiceState):
         return {}
 
 
-class HttpStore(ServiceStore):
-    def __init__(self, stub: HttpStub) -> None:
+class HttpStore(ServiceStore, Stub):
+    def __init__(self) -> None:
         super().__init__(service(keys=True))
-        self._stub = stub
 
     def execute(self, command: Command, now_ms: int) -> bytes:
-        request, stub = HttpRequest.of(command), self._stub
+        request = HttpRequest.of(command)
         assert request is not None
-        stub.was_called = True
+        self.was_called = True
         operation, earlier = request.operation(command.store), self._state.done
         if request.is_safe:
             if earlier:
-                stub.stale_read = stub.stale_read or operation
+                self.stale_read = self.stale_read or operation
             return OK
         key = _printable(request.idempotency_key) or None
         if isinstance(self._send(Request(operation, None, key), now_ms), ErrorReply):
             return KEY_REUSED
         for other in earlier:
             if other.what != operation and _endpoint(other.what) == _endpoint(operation):
-                stub.similar_effects = stub.similar_effects or (other.what, operation)
+                self.similar_effects = self.similar_effects or (other.what, operation)
         return OK
 
     def snapshot(self) -> ServiceState:

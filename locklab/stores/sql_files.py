@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import codecs
 import gzip
 import re
 import zlib
 from pathlib import Path
 
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.reading import as_utf8
 from locklab.stores.dump_limits import MAX_BYTES, check_size
 from locklab.stores.load_progress import notify
 
@@ -76,10 +76,7 @@ class FileReader:
             for magic, description in _OTHER_FORMATS.items():
                 if data.startswith(magic):
                     raise LabkitError(f"{path} is {description}")
-            if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):  # PowerShell's output
-                text = data.decode("utf-16")
-            else:
-                text = data.decode("utf-8-sig", "surrogateescape")
+            text = as_utf8(data).decode("utf-8", "surrogateescape")
         except (gzip.BadGzipFile, EOFError, zlib.error, UnicodeDecodeError) as error:
             raise LabkitError(f"{path} is damaged ({error}). Export it again.") from error
         except OSError as error:

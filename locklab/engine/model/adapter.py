@@ -30,7 +30,7 @@ _DEFAULTS: dict[str, Any] = {
     **dict.fromkeys(("elsewhere", "rejections"), ()),
     "changed_files": {},
     "process_starts": 0,
-    "has_stubs": False,
+    **dict.fromkeys(("has_database", "has_stubs", "may_stay_idle", "shares_memory"), False),
 }
 
 

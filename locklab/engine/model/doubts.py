@@ -31,6 +31,7 @@ _FAILURES = {Reason.WORKER_ALWAYS_FAILS, Reason.SECTION_ALWAYS_FAILS, Reason.WOR
 #: The doubts that merely follow from another one.
 _CONSEQUENCES = {
     **dict.fromkeys(_FAILURES, _ABSENCES),
+    Reason.UNSIMULATED_RESOURCE: {Reason.DATABASE_UNUSED},
     Reason.NO_DATA_CHANGED: {Reason.DATA_NOT_REACHED},
     Reason.SECTION_NOT_ENTERED: {Reason.TOO_FEW_CONTENDERS},
     Reason.SECTION_EMPTY: {Reason.TOO_FEW_CONTENDERS},

@@ -1,4 +1,4 @@
-"""The interface of a worker that runs an external program, such as a PHP script."""
+"""The interfaces of a worker that runs an external program, and of the stubs that it calls."""
 
 from __future__ import annotations
 
@@ -22,6 +22,9 @@ class ExternalProgram(Protocol):
         process_starts: how many times the program has been started.
         rejections: the unknown or malformed SQL that it sent outside a step, such as in PREPARE.
         has_database, has_stubs: whether it was given a database, and any HTTP stubs.
+        may_stay_idle: whether it may leave Redis and its database unused, because its caller has
+            made sure that it knows their addresses.
+        shares_memory: whether one process may serve several such workers in production.
         real_clock_reason: why it ran without virtual time, if it did.
         timestamped_command: the first command in which it then sent the real time.
         causes: what workers wait for before they start, or None if the user gave no order.
@@ -32,6 +35,8 @@ class ExternalProgram(Protocol):
     rejections: list[Rejection]
     has_database: bool
     has_stubs: bool
+    may_stay_idle: bool
+    shares_memory: bool
     real_clock_reason: str | None
     timestamped_command: Command | None
     causes: Mapping[str, Cause] | None
@@ -72,6 +77,19 @@ class ExternalProgram(Protocol):
     @abstractmethod
     def find_clock_call(self) -> str | None:
         """Describe a place where the program's source reads a clock, if one can be found."""
+
+
+class Stub:
+    """A store that answers for a real service with fixed responses. It records one search.
+
+    Attributes:
+        stale_read: a read that followed an effect, which the fixed response cannot reflect.
+        similar_effects: two different requests that one endpoint accepted in the same schedule.
+    """
+
+    was_called = False
+    stale_read: str | None = None
+    similar_effects: tuple[str, str] | None = None
 
 
 def is_external(worker: Any) -> TypeGuard[AbstractContextManager[Any]]:

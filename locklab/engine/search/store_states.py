@@ -188,6 +188,12 @@ class StoreStates:
         initial = zip(self.stores.values(), self._states[0].snapshots, strict=True)
         return {name.lower() for store, snapshot in initial for name in store.table_names(snapshot)}
 
+    @property
+    def has_received_sql(self) -> bool:
+        """Whether any worker has sent an SQL statement."""
+        sent = ((argv[0], session) for _, argv, _, _, session, *_ in self._executed)
+        return any(is_sql(argv) and session != _LAB_SESSION for argv, session in sent)
+
     def close(self) -> None:
         for store in self.stores.values():
             store.close()
@@ -425,11 +431,6 @@ class StoreStates:
         if self.discovered is None:
             self.discovered = self.discover_deadlines()
         return self.discovered
-
-    @property
-    def first_rejection(self) -> Rejection | None:
-        """The first of `rejections`."""
-        return next(iter(self.rejections.values()), None)
 
     @property
     def known_deadlines(self) -> StoredDeadlines:

@@ -11,6 +11,7 @@ The probes are heuristics: finding no doubt proves nothing beyond the bounds of 
     real_clock         programs that use a clock that the checker does not control
     earlier_work       work that is no longer possible at the start time
     extra_worker       violations that need one more worker
+    gaps               lists the next two, and unused databases and the limits of stubs
     rejected_commands  commands that a server rejected as unknown or malformed
     unsimulated        real servers and files that an external program used
     unserved_requests  requests that never reach the code under test

@@ -20,11 +20,6 @@ _SQL_HINT = (
 )
 
 
-def find_rejected_command(stores: StoreStates, functions: Iterable[Any]) -> Doubt | None:
-    """Return the first of `find_rejected_commands`."""
-    return next(find_rejected_commands(stores, functions), None)
-
-
 def find_rejected_commands(stores: StoreStates, functions: Iterable[Any]) -> Iterator[Doubt]:
     """Report each error once. External programs record those that occur outside any step."""
     outside_steps = [item for each in external_programs(functions) for item in each.rejections]

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from itertools import islice
 
 from locklab.engine.model.commands import Command
+from locklab.engine.model.value_guesses import IN_RETRY
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.reply_tree import Node
 from locklab.engine.search.state_space import WORKERS, State, StateSpace
@@ -18,8 +19,6 @@ from locklab.engine.search.state_space import WORKERS, State, StateSpace
 _WINDOW, _MAX_DISTINCT = 12, 3
 _MAX_STATES = 200
 _DIGITS = re.compile(r"[0-9]+")
-#: Each attempt may use a new token or timestamp. A short number usually names another item.
-_GENERATED = re.compile(r"\b[A-Z]-[0-9]+|(?=[a-f-]*[0-9])[0-9a-f.:-]{8,}")
 _QUEUE_HINT = (
     "A queue worker counts as finished only if it takes a job and then finds its queue empty, so "
     "make the setup or another worker dispatch a job."
@@ -33,7 +32,7 @@ def find_retry_loop(space: StateSpace, states: Iterable[State]) -> Doubt | None:
             node = space.reply_tree.nodes[node_id]
             commands = _last_commands(node)
             distinct = {_DIGITS.sub("0", command) for command in commands}
-            repeats = len({_GENERATED.sub("0", command) for command in commands}) < _WINDOW
+            repeats = len({IN_RETRY.sub("0", command) for command in commands}) < _WINDOW
             if len(commands) == _WINDOW and len(distinct) <= _MAX_DISTINCT and repeats:
                 details = {"worker": node.worker, "command": commands[0]}
                 hint = _QUEUE_HINT if space.reply_tree.is_external(node.worker) else None

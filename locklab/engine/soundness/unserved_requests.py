@@ -11,9 +11,8 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from locklab.engine.invariants.data_access import writes_between
 from locklab.engine.invariants.incidental import moves_timestamp
-from locklab.engine.invariants.name_guesses import is_cache, is_log
+from locklab.engine.invariants.name_guesses import is_cache, is_log, is_session
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
-from locklab.engine.invariants.sessions import is_session
 from locklab.engine.model import resp
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.response import Response, likely_cause, response_in

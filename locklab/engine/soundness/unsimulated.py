@@ -8,20 +8,13 @@ from __future__ import annotations
 
 import os
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Any
 
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.verdict import Doubt, Reason
 
 _MAX_LISTED_FILES = 5
-
-
-def find_outside_use(functions: Iterable[Any]) -> Iterator[Doubt]:
-    """Yield all of this module's doubts. Shared files may be reported twice."""
-    functions = list(functions)
-    yield from filter(None, [find_unsimulated_resources(functions), find_shared_files(functions)])
-    yield from filter(None, (each.unchecked for each in external_programs(functions)))
 
 
 def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
@@ -57,11 +50,6 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
     if len(paths) > _MAX_LISTED_FILES:
         listed += f" and {len(paths) - _MAX_LISTED_FILES} more"
     return Doubt(Reason.SHARED_FILE, {"files": listed}, retry_with={"ignore_files": repr(paths[0])})
-
-
-def find_unchecked_behaviour(functions: Iterable[Any]) -> Doubt | None:
-    """Return a reason why the search covered only part of an external program's behaviour."""
-    return next(filter(None, (each.unchecked for each in external_programs(functions))), None)
 
 
 def used_seed(functions: Iterable[Any]) -> int | None:

@@ -54,9 +54,6 @@ def lock(me):
         me.redis.delete("lock")
 
 
-lock.has_sent_sql, lock.other_databases = False, set()
-
-
 def test_the_invariant_determines_the_exit_code(explored, monkeypatch):
     """A function replaces the program, which would otherwise be started hundreds of times."""
     monkeypatch.setattr("locklab.command.workers.process", lambda *_, **options: lock)

@@ -6,8 +6,11 @@ import sys
 import pytest
 
 from locklab import explore, one_effect_per_key, process, replay, serializable_outcome
-from locklab.command.http_stubs import find_stub_doubt, load_stubs
+from locklab.command.http_stubs import load_stubs
+from locklab.engine.invariants.checks import Checks
 from locklab.engine.model.errors import LabkitError, NotModelled
+from locklab.engine.search.store_states import StoreStates
+from locklab.engine.soundness.gaps import find_gaps
 from locklab.programs.proxies.http_proxy import HttpProxy
 from locklab.stores.http_stub import OK, HttpRequest, HttpStub
 
@@ -91,22 +94,27 @@ def test_idempotency_keys_are_separate_for_each_receiver():
     assert len({request.command(name, "A1").effect["idempotency_key"] for name in "XY"}) == 2
 
 
+def reason_for(store, *invariants):
+    stores = StoreStates()
+    stores.stores["PAY"] = store
+    return next((doubt.reason for doubt in find_gaps([], Checks(invariants), stores)), None)
+
+
 def test_requests_that_the_stub_cannot_judge_are_reported():
-    stubs, _ = services("PAY")
-    store = stubs["PAY"].store()
+    store = HttpStub(b"", "text/plain").store()
 
     def send(*fields):
         return store.execute(HttpRequest(*fields).command("PAY", "A1"), 0)
 
-    assert find_stub_doubt(stubs, []).reason == "stub_unused"
+    assert reason_for(store) == "stub_unused"
     assert send(b"POST", b"/pay/1", b"k", b"a") == send(b"POST", b"/pay/1", b"k", b"a") == OK
     assert send(b"POST", b"/pay/1", b"k", b"b").startswith(b"+422")
-    assert find_stub_doubt(stubs, [one_effect_per_key]) is None
+    assert reason_for(store, one_effect_per_key) is None
     send(b"POST", b"/pay/2", b"", b"a")
-    assert find_stub_doubt(stubs, [one_effect_per_key]).reason == "similar_effects"
-    assert find_stub_doubt(stubs, [one_effect_per_key, serializable_outcome.ignoring("x")]) is None
+    assert reason_for(store, one_effect_per_key) == "similar_effects"
+    assert reason_for(store, one_effect_per_key, serializable_outcome.ignoring("x")) is None
     send(b"GET", b"/pay", b"", b"")
-    assert find_stub_doubt(stubs, []).reason == "stub_read_after_write"
+    assert reason_for(store) == "stub_read_after_write"
 
 
 def test_chunked_request_that_expects_100_continue():
@@ -137,8 +145,7 @@ def test_routes_answer_by_method_and_path(tmp_path, monkeypatch):
                 "PAY",
                 "A1",
             )
-        doubt = find_stub_doubt(stubs, [])
-        return response.body.decode(), doubt and doubt.reason
+        return response.body.decode(), reason_for(store)
 
     stale = "stub_read_after_write"
     assert run(routes, "POST /pay/1") == ("other.txt", None)
