@@ -16,7 +16,7 @@ from typing import Any
 from locklab.command import report_files, streams
 from locklab.command.replay_line import command_line
 from locklab.command.report import documents
-from locklab.command.report.content import Failure, Report
+from locklab.command.report.content import Caution, Failure, Report
 from locklab.command.report.terminal import Style, as_text
 from locklab.drawing import saving
 from locklab.drawing.svg import show_control_characters
@@ -121,23 +121,26 @@ def render_replay(trace: Trace, workers: Mapping[str, Any] | None = None) -> Res
 def render_exploration(
     exploration: Exploration, workers: Mapping[str, Any] | None = None, is_command: bool = True
 ) -> Result:
-    """Render a search. After a violation, `workers` run again to find the source lines.
+    """Render a search. The `workers` run again if the report needs their source lines.
 
     Args:
         is_command: whether the replay line is a command line, instead of a Python call.
     """
-    trace = failure = None
+    trace = failure = caution = None
+    interrupted = exploration.stop and exploration.stop.reason is StopReason.INTERRUPTED
+    rerun = workers if workers and not interrupted else {}
+    earlier_starts = _process_starts(rerun)
     if exploration.counterexample is not None:
         trace = exploration.counterexample.trace
         if is_command:
             trace = replace(trace, call=_replay_command(trace))
-        interrupted = exploration.stop and exploration.stop.reason is StopReason.INTERRUPTED
-        rerun = workers if workers and not interrupted else {}
-        earlier_starts = _process_starts(rerun)
         failure = Failure.of(trace, rerun)
-        runs = exploration.program_runs + _process_starts(rerun) - earlier_starts
-        exploration = replace(exploration, program_runs=runs)
+    elif exploration.repeated_path:
+        caution = Caution.of(exploration.repeated_path, rerun)
+    runs = exploration.program_runs + _process_starts(rerun) - earlier_starts
+    exploration = replace(exploration, program_runs=runs)
     status, headline, details = exploration.outline()
+    details = [line for line in details if line != str(exploration.repeated_path)]
     facts = [
         *filter(_FACT.match, details),
         *(failure.facts(exploration) if failure else ()),
@@ -149,8 +152,12 @@ def render_exploration(
     data = _exploration_json(exploration) | {
         "notes": notes,
         "counterexample": failure and _failure_json(failure),
+        "repeated_writes": [
+            {"command": command, "source": [source._asdict() for source in sources]}
+            for command, sources in (caution.writes.items() if caution else ())
+        ],
     }
-    report = Report(status, headline, facts, notes, failure)
+    report = Report(status, headline, facts, notes, failure, caution)
     return Result(report, data, _EXIT_CODES[exploration.verdict], trace, exploration)
 
 
@@ -192,6 +199,7 @@ def _exploration_json(exploration: Exploration) -> dict[str, Any]:
         "raised": dict(exploration.raised),
         "excused": list(exploration.excused),
         "uncompared_output": list(exploration.uncompared_output),
+        "uncompared_ttls": list(exploration.blind_spots.ttls),
         "ignored": list(exploration.ignored),
         "unmatched_patterns": list(exploration.unmatched_patterns),
         "warning": str(doubt or ""),

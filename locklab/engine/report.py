@@ -16,7 +16,7 @@ from locklab.engine.model.option_names import option
 from locklab.engine.model.schedule import Schedule
 from locklab.engine.model.start_time import format_start
 from locklab.engine.model.timestamps import EPOCH_S
-from locklab.engine.model.trace import Trace
+from locklab.engine.model.trace import Step, Trace
 from locklab.engine.model.verdict import Coverage, Doubt, Effort, Phase, Stop, StopReason, Verdict
 from locklab.engine.result_html import FAILED, INCONCLUSIVE, PASSED, Status, result_html
 
@@ -39,6 +39,8 @@ _FAULT_NAMES = {
 #: The worker faults that `Bounds.not_tried` suggests.
 _COMMON_FAULTS = (moves.LOST_REPLY, moves.LOST_REQUEST, moves.CRASH)
 _NEXT_ORDINAL = {1: "a second", 2: "a third", 3: "a fourth", 4: "a fifth"}
+_GUESSED_START = ", a time chosen from the names of the timestamps in the initial data"
+_SHARED_MEMORY = "shared memory (each request had its own server process)"
 #: The exception that a simulated store raises for a lost request or reply.
 _NO_REPLY = re.compile(r"(?:ConnectionLost|Lost|ServiceTimeout): no reply from (\w+):")
 
@@ -118,6 +120,57 @@ class Counterexample:
     __repr__ = __str__
 
 
+@dataclass(frozen=True, slots=True)
+class RepeatedPath:
+    """A passing schedule in which two workers send writes that only one sends in a serial run.
+
+    Attributes:
+        steps: the numbers of the steps with those writes.
+    """
+
+    trace: Trace
+    steps: tuple[int, ...]
+
+    @property
+    def workers(self) -> list[str]:
+        return sorted({str(self.trace.steps[number - 1].move.worker) for number in self.steps})
+
+    @property
+    def writes(self) -> dict[str, Step]:
+        """The first step for each different command."""
+        writes: dict[str, Step] = {}
+        for number in self.steps:
+            step = self.trace.steps[number - 1]
+            writes.setdefault(step.command, step)
+        return writes
+
+    @property
+    def warning(self) -> str:
+        return (
+            f"Warning: {' and '.join(self.workers)} can both take the branch below, which only the "
+            "first takes if they run one at a time. The data ends up the same, but anything else "
+            "in that branch, such as sending an email, happens twice. If that matters, claim the "
+            "work first with a conditional write."
+        )
+
+    def __str__(self) -> str:
+        return "\n  ".join([self.warning, *self.writes])
+
+
+@dataclass(frozen=True, slots=True)
+class BlindSpots:
+    """What a passing search of external programs could not see.
+
+    Attributes:
+        ttls: the compared keys that end with a TTL that a worker set.
+        shared_memory: whether requests that had a server each may share one in production.
+    """
+
+    repeated_path: RepeatedPath | None = None
+    ttls: tuple[str, ...] = ()
+    shared_memory: bool = False
+
+
 @dataclass(slots=True)
 class Exploration:
     """The result of `explore`. Print it for a report, or read `verdict`.
@@ -169,6 +222,9 @@ class Exploration:
             that passed.
         idle: the queue workers that ended idle in some schedule, instead of exiting.
         nonempty_queues: the tables and keys in which such a schedule may have left a job.
+        blind_spots: what the search could not see, although every schedule passed.
+        guesses: a sentence for each guess from a name on which "holds" depends.
+        start_is_guessed: whether names in the initial data chose the start time.
     """
 
     program: str
@@ -217,6 +273,9 @@ class Exploration:
     uncompared_output: tuple[str, ...] = ()
     idle: tuple[str, ...] = ()
     nonempty_queues: tuple[str, ...] = ()
+    blind_spots: BlindSpots = BlindSpots()
+    guesses: tuple[str, ...] = ()
+    start_is_guessed: bool = False
 
     @property
     def worked(self) -> int:
@@ -262,6 +321,11 @@ class Exploration:
         )
         cause = self.cause
         return doubts if cause is None or cause in doubts else (cause, *doubts)
+
+    @property
+    def repeated_path(self) -> RepeatedPath | None:
+        """The winner's path that two workers took, if the verdict is nevertheless "holds"."""
+        return self.blind_spots.repeated_path if self.verdict == HOLDS else None
 
     @property
     def undecided(self) -> str:
@@ -369,6 +433,8 @@ class Exploration:
             )
             label = "Shortest failing schedule" if counterexample.shortest else "Failing schedule"
             yield f"{label}: {counterexample.schedule or '(no steps)'}{legend}"
+        if self.repeated_path:
+            yield str(self.repeated_path)
         yield f"Invariant: {self.rule}."
         if counterexample is not None:
             yield f"Result: {self.summary}."
@@ -378,8 +444,7 @@ class Exploration:
         yield from self._caveats()
         yield from self._clock_notes()
         if counterexample is None:
-            longer = "longer pauses, " if self.short_pauses else ""
-            yield f"Not tried: {longer}{self.tried.not_tried}."
+            yield from self._omissions()
             progress = "completed the critical section" if self.sections else "ran to completion"
             if self.worked or not (self.stop or self.error):
                 yield f"At least one worker {progress} in {_schedules(self.worked)}."
@@ -389,6 +454,15 @@ class Exploration:
                 yield f"In {_schedules(count)} {danger}."
         for reason, count in self.raised.items():
             yield f"In {_schedules(count)} {self._describe_exception(reason)}."
+
+    def _omissions(self) -> Iterator[str]:
+        longer = "longer pauses, " if self.short_pauses else ""
+        memory = f", {_SHARED_MEMORY}" if self.blind_spots.shared_memory else ""
+        yield f"Not tried: {longer}{self.tried.not_tried}{memory}."
+        if ttls := self.blind_spots.ttls:
+            yield f"Not compared: the length of the TTL of {', '.join(ttls)}."
+        if self.verdict == HOLDS:
+            yield from self.guesses
 
     def _idle_notes(self) -> Iterator[str]:
         if self.idle:
@@ -509,7 +583,8 @@ class Exploration:
 
     def _clock_notes(self) -> Iterator[str]:
         if self.start_time_s != EPOCH_S:
-            yield f"The virtual clock started at {format_start(self.start_time_s)}."
+            origin = _GUESSED_START if self.start_is_guessed else ""
+            yield f"The virtual clock started at {format_start(self.start_time_s)}{origin}."
         if self.real_clock and self.verdict == HOLDS:
             yield "The program ran on the real clock, so timeouts in its own code were not tested."
 

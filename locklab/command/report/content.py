@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 from typing import Any
@@ -14,7 +14,7 @@ from locklab.engine.invariants.serial.outcome.response_summary import (
     responses_in,
 )
 from locklab.engine.model.trace import Step, Trace
-from locklab.engine.report import Exploration
+from locklab.engine.report import Exploration, RepeatedPath
 
 
 @dataclass(frozen=True)
@@ -87,9 +87,32 @@ class Failure:
                 yield f"... {len(steps)} step{'s' * (len(steps) > 1)} of {workers}"
 
     def source_lines(self, step: Step) -> Iterator[tuple[str, str]]:
-        """Yield each location of a step, with the code at that location."""
-        for index, source in enumerate(self.sources.get(step.number, ())):
-            yield f"{'called from ' if index else ''}{source}", source.code
+        return locations(self.sources.get(step.number, ()))
+
+
+@dataclass(frozen=True)
+class Caution:
+    """The warning about a repeated winner's path, and each write on it with its source lines."""
+
+    text: str
+    writes: Mapping[str, list[SourceLine]]
+
+    @classmethod
+    def of(cls, path: RepeatedPath, workers: Mapping[str, Any]) -> Caution:
+        """This runs the `workers` that sent the listed writes again."""
+        steps = path.writes
+        senders = {step.move.worker for step in steps.values()}
+        rerun = {name: worker for name, worker in workers.items() if name in senders}
+        sources = locate(path.trace, rerun, {step.number for step in steps.values()})
+        return cls(
+            path.warning, {text: sources.get(step.number, []) for text, step in steps.items()}
+        )
+
+
+def locations(sources: Iterable[SourceLine]) -> Iterator[tuple[str, str]]:
+    """Yield each location of a step, with the code at that location."""
+    for index, source in enumerate(sources):
+        yield f"{'called from ' if index else ''}{source}", source.code
 
 
 @dataclass(frozen=True)
@@ -101,6 +124,7 @@ class Report:
     facts: Sequence[str]
     notes: Sequence[str] = ()
     failure: Failure | None = None
+    caution: Caution | None = None
 
     @property
     def title(self) -> str:

@@ -10,11 +10,11 @@ import os
 import re
 import shutil
 import textwrap
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import TextIO
 
-from locklab.command.report.content import Failure, Report
+from locklab.command.report.content import Caution, Failure, Report, locations
 from locklab.engine.model.formatting import ELLIPSIS, shortened, strip_terminal_codes
 from locklab.engine.model.trace import Step
 
@@ -71,7 +71,8 @@ def as_text(report: Report, style: Style, all_steps: bool = False, is_final: boo
     facts = [style.labelled(style.fit(fact)) for fact in report.facts]
     notes = [style.fit(f"- {note}") for note in report.notes]
     notes = notes and [style.labelled("Notes:"), *notes]
-    sections = [title, facts, notes]
+    caution = list(_caution_lines(report.caution, style)) if report.caution else []
+    sections = [title, caution, facts, notes]
     if failure := report.failure:
         cause = [style.labelled(style.fill(line)) for line in failure.summary]
         is_folded = not all_steps and not all(map(failure.is_relevant, failure.trace.steps))
@@ -81,6 +82,19 @@ def as_text(report: Report, style: Style, all_steps: bool = False, is_final: boo
             advice = [style.labelled(style.fill(line)) for line in failure.diagnosis.advice.lines]
             sections += [style.labelled(replay), failure.trace.call], advice
     return "\n\n".join("\n".join(section) for section in sections if section)
+
+
+def _caution_lines(caution: Caution, style: Style) -> Iterator[str]:
+    yield style.labelled(style.fit(caution.text), _STATUS_COLOURS["UNDECIDED"])
+    for command, sources in caution.writes.items():
+        yield style.fill(_shortened_command(command), "  ", "    ")
+        yield from _source_lines(locations(sources), style, "    ")
+
+
+def _source_lines(lines: Iterable[tuple[str, str]], style: Style, indent: str) -> Iterator[str]:
+    for location, code in lines:
+        line = style.fill(f"{location}  {code}", indent, indent + "  ")
+        yield line.replace(location, style.paint(location, _CYAN), 1)
 
 
 def step_lines(failure: Failure, style: Style, all_steps: bool) -> Iterator[str]:
@@ -97,9 +111,7 @@ def step_lines(failure: Failure, style: Style, all_steps: bool) -> Iterator[str]
         label = f"{mark} {row.number:>{digits}}  {row.move!s:<2} "
         text = style.fill(describe_step(row, all_steps), label, indent + "  ").removeprefix(label)
         yield style.paint(label, colours.get(row.move.worker or "", _BOLD)) + text
-        for location, code in failure.source_lines(row):
-            line = style.fill(f"{location}  {code}", indent, indent + "  ")
-            yield line.replace(location, style.paint(location, _CYAN), 1)
+        yield from _source_lines(failure.source_lines(row), style, indent)
         yield from (style.fill(note, indent, indent + "  ") for note in row.notes)
     if all_steps and trace.about_to:
         yield style.fill(trace.about_to)
