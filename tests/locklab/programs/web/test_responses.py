@@ -7,6 +7,7 @@ import pytest
 from locklab import LabkitError, explore, serializable_outcome
 from locklab.command.report.terminal import Style
 from locklab.command.result import render_exploration
+from locklab.engine.invariants.serial.outcome.response_summary import compare_responses
 from locklab.engine.model.response import Response
 from locklab.stores import sqlite
 
@@ -71,6 +72,28 @@ def locked_increment(success, busy, before=lambda me: None):
 )
 def test_two_successes_where_a_serial_run_has_one_are_a_violation(success, refusal, reason):
     assert search(racy_redemption(success, refusal)).counterexample.reason == reason
+
+
+@pytest.mark.parametrize(
+    ("headers", "body", "quoted"),
+    [
+        ([], b'{"order": N}', '{"order": N}'),
+        ([], b'{"note": "' + b"long " * 50 + b'", "order": {"id": N}}', "order.id: N"),
+        ([], b"Thank you! " * 20 + b"Your order is N.", '"... Your order is N."'),
+        ([(b"set-cookie", b"order=N; Path=/")], b"Thank you!", "cookie.order: N"),
+    ],
+)
+def test_a_report_quotes_only_the_part_of_a_response_that_differs(headers, body, quoted):
+    one, two = (
+        Response.of(200, [(k, v.replace(b"N", n)) for k, v in headers], body.replace(b"N", n))
+        for n in (b"1", b"2")
+    )
+    serial = [{"A": one, "B": one}, {"B": one, "A": one}]
+    first, second = (f"200 ({quoted.replace('N', n)})" for n in "12")
+    assert compare_responses({"A": one, "B": two}, serial) == (
+        f"A got {first} and B got {second}; one at a time, each gets {first}"
+    )
+    assert compare_responses(serial[0], serial) == "both got 200, as in a serial run"
 
 
 def test_ignoring_the_output_leaves_only_the_status():

@@ -2,15 +2,50 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from os.path import commonprefix
+from typing import NamedTuple
 
 from locklab.engine.model.commands import Ended, Pending
-from locklab.engine.model.response import Response, response_in
+from locklab.engine.model.formatting import ELLIPSIS, apply_display_names, strip_terminal_codes
+from locklab.engine.model.response import BODY, COOKIE, FIELD, SESSION, Response, response_in
+from locklab.engine.model.value_guesses import IN_MESSAGE
 
 #: Responses by worker. Those of a serial run are in its order.
 Responses = Mapping[str, Response]
 _ORDINALS = "first", "second", "third", "fourth", "fifth"
 _MAX_ORDERS = 2
+_MAX_QUOTE, _CONTEXT = 50, 15
+#: The name under which a response's visible text is listed among its parts.
+_TEXT = ""
+
+
+class _Difference(NamedTuple):
+    """Where a response first differs from that of a serial run, in one of its parts."""
+
+    status: int
+    part: str
+    position: int
+    in_values: bool
+
+    @property
+    def is_hidden(self) -> bool:
+        return self.part.startswith((COOKIE, SESSION))
+
+    def label(self, response: Response) -> str:
+        """Return the status of any response, with what it has in this place."""
+        text = _parts(response).get(self.part)
+        if response.status != self.status or not text:
+            return _status(response)
+        if len(text) > _MAX_QUOTE:
+            start = max(self.position - _CONTEXT, 0)
+            end = start + _MAX_QUOTE
+            text = ELLIPSIS * (start > 0) + text[start:end] + ELLIPSIS * (end < len(text))
+        if self.part not in (_TEXT, BODY):
+            text = f"{self.part.removeprefix(f'{FIELD}.')}: {text}"
+        elif not text.startswith(("{", "[")):
+            text = f'"{text}"'
+        return f"{response.status_and_target} ({strip_terminal_codes(text)})"
 
 
 def responses_in(endings: Mapping[str, Pending]) -> dict[str, Response]:
@@ -25,26 +60,24 @@ def responses_in(endings: Mapping[str, Pending]) -> dict[str, Response]:
 def compare_responses(actual: Responses, serial: Sequence[Responses]) -> str:
     """Say what the workers got, and what they get in the serial runs.
 
+    If the statuses do not show a difference, one part that differs is quoted.
+
     >>> ok, used = Response(200), Response(403)
     >>> compare_responses({"A": ok, "B": ok}, [{"A": ok, "B": used}, {"B": ok, "A": used}])
     'both got 200; one at a time, the second gets 403'
     >>> compare_responses({"A": Response(500), "B": ok}, [{"A": ok, "B": ok}])
     'A got 500 and B got 200; one at a time, each gets 200'
+    >>> one, two = Response(200, body="order 1"), Response(200, body="order 2")
+    >>> compare_responses({"A": two}, [{"A": one}])
+    'A got 200 ("order 2"); one at a time, A gets 200 ("order 1")'
     """
-    everything = [each for responses in (actual, *serial) for each in responses.values()]
-
-    def label(response: Response) -> str:
-        is_ambiguous = any(
-            other.status == response.status and not other.resembles(response)
-            for other in everything
-        )
-        needs_body = is_ambiguous or response.status >= 400
-        return response.quoted() if needs_body else response.status_and_target
-
-    ours = {worker: label(response) for worker, response in actual.items()}
-    orders = sorted(
-        {tuple((worker, label(each)) for worker, each in order.items()) for order in serial}
-    )
+    label: Callable[[Response], str] = _status
+    alike = [run for run in serial if _labels(run, label) == _labels(actual, label)]
+    difference = min((_differences(actual, run) for run in alike), key=_distance, default=[])
+    if difference:
+        label = difference[0].label
+    ours = _labels(actual, label)
+    orders = sorted({tuple(_labels(run, label).items()) for run in serial})
     common = set(ours.values())
     if len(common) == 1 and len(ours) > 1:
         text = f"{'both' if len(ours) == 2 else f'all {len(ours)}'} got {min(common)}"
@@ -52,7 +85,7 @@ def compare_responses(actual: Responses, serial: Sequence[Responses]) -> str:
         text = " and ".join(f"{worker} got {got}" for worker, got in ours.items())
     if not orders:
         return text
-    if ours in map(dict, orders):
+    if alike and not difference:
         return f"{text}, as in a serial run"
     sequences = {tuple(got for _, got in order) for order in orders}
     if len(sequences) == 1 and len(ours) > 1:
@@ -66,3 +99,37 @@ def compare_responses(actual: Responses, serial: Sequence[Responses]) -> str:
         for order in orders[:_MAX_ORDERS]
     )
     return f"{text}; one at a time, {', or '.join(alternatives)}"
+
+
+def _status(response: Response) -> str:
+    return response.quoted() if response.status >= 400 else response.status_and_target
+
+
+def _labels(responses: Responses, label: Callable[[Response], str]) -> dict[str, str]:
+    return {worker: label(response) for worker, response in responses.items()}
+
+
+def _parts(response: Response) -> dict[str, str]:
+    """Return the compared parts. The visible text comes first, unless it is long JSON."""
+    parts, text = response.compared_parts(), apply_display_names(response.body)
+    is_long_json = BODY not in parts and len(text) > _MAX_QUOTE
+    return parts if is_long_json or not parts else {_TEXT: text} | parts
+
+
+def _differences(actual: Responses, serial: Responses) -> list[_Difference]:
+    """Return the parts that differ: first those with another message, then with other values."""
+    found = []
+    for worker, response in actual.items():
+        ours, theirs = _parts(response), _parts(serial[worker])
+        for name in ours | theirs:
+            texts = [ours.get(name, ""), theirs.get(name, "")]
+            if texts[0] != texts[1]:
+                in_values = len({IN_MESSAGE.sub("#", text) for text in texts}) == 1
+                found.append(
+                    _Difference(response.status, name, len(commonprefix(texts)), in_values)
+                )
+    return sorted(found, key=lambda each: (each.is_hidden, each.in_values))
+
+
+def _distance(differences: list[_Difference]) -> tuple[int, list[_Difference]]:
+    return len(differences), differences
