@@ -26,6 +26,7 @@ from typing import Any
 
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import strip_terminal_codes
+from locklab.engine.model.log import LogLine
 from locklab.engine.runtime import time_limit
 from locklab.programs.capture import STILL_PARSING, Capture, OutputLimiter, line_batches
 from locklab.programs.determinism import clock
@@ -37,6 +38,7 @@ from locklab.programs.isolation.sandbox import Sandbox
 from locklab.programs.isolation.shared_files import Run
 from locklab.programs.markers import MARKER_PREFIX, may_be_event
 from locklab.programs.php import php_sessions
+from locklab.programs.printed_output import log_lines
 from locklab.programs.proxies.database_env import database_environment
 from locklab.programs.proxies.http_proxy import stub_environment
 from locklab.stores.http_stub import HttpService
@@ -244,6 +246,16 @@ class ChildProcess:
             remaining_s = deadline - time.monotonic()
         return None
 
+    def receive_now(self, skipped: Iterable[socket.socket]) -> tuple[socket.socket, bytes] | None:
+        """Like `receive`, but return only input that has already arrived on other connections."""
+        self._accept_connections()
+        if self._awaiting_greeting:
+            return self._awaiting_greeting.pop(0), b""
+        for connection in _readable(sock for sock in self._connections if sock not in skipped):
+            if data := self._read(connection):
+                return connection, data
+        return None
+
     def _accept_connections(self) -> None:
         while listeners := _readable([self._unix_listener, *self._tcp_listeners]):
             connection = listeners[0].accept()[0]
@@ -263,7 +275,7 @@ class ChildProcess:
 
     def has_pending_input(self) -> bool:
         """Return whether either side has sent something that the other has yet to receive."""
-        return bool(self._awaiting_greeting or self._has_data_in_flight() or self._readable_fds(0))
+        return bool(self._awaiting_greeting or self.has_data_in_flight() or self._readable_fds(0))
 
     def has_survivors(self) -> bool:
         """Return whether the process has exited and left a descendant running."""
@@ -282,12 +294,12 @@ class ChildProcess:
                 for wait in waits
             ):
                 return True
-            if waits == previous_waits and None not in waits and not self._has_data_in_flight():
+            if waits == previous_waits and None not in waits and not self.has_data_in_flight():
                 return False  # the descendants are idle, like a daemon
             previous_waits = waits
         return False
 
-    def _has_data_in_flight(self) -> bool:
+    def has_data_in_flight(self) -> bool:
         """Return whether TCP data or a connection is pending. Even loopback is not instant."""
         ports = {f"{port:04X}" for port in self._tcp_ports()}
         for line in Path("/proc/net/tcp").read_text().splitlines()[1:]:
@@ -364,6 +376,11 @@ class ChildProcess:
         """Return the last non-blank lines that were parsed since the previous call."""
         lines, self._unread_tail = self._unread_tail, []
         return tuple(lines)
+
+    def take_logged(self) -> tuple[LogLine, ...]:
+        """End the step that `files.logs.wake` began, and return the lines that were logged."""
+        texts = self.files.logs.suspend()
+        return tuple(line for path in texts for line in log_lines(path, texts[path].splitlines()))
 
     @property
     def last_lines(self) -> list[str]:
@@ -480,6 +497,7 @@ class ChildProcess:
             os.killpg(self.pid, signal.SIGKILL)
         reaper.pid_file(self._socket_path.parent, self.pid).unlink(missing_ok=True)
         self._process.wait()
+        self.files.logs.wake()  # the sandbox may still be holding one of its calls
         self._sandbox.finish()
         self.policy.files.finish(self.files, exited=self._process.returncode >= 0)
         for sock in (

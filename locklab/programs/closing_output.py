@@ -5,16 +5,14 @@ They only show whether a refused program claimed to succeed.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 
 from locklab.engine.invariants.serial.outcome.conflicts import is_refusal
 from locklab.engine.model.commands import Command, Pending, Reply
+from locklab.engine.model.value_guesses import IN_CLOSING_LINE
 from locklab.programs.markers import MARKER_PREFIX
 
 _MAX_LINES = 8
-#: Times, durations and tokens vary between runs. Counts and status codes are kept.
-_VARYING = re.compile(r"\b(?!\d{1,3}\b(?![.:-]\d| ?m?s\b))[A-Za-z]*\d[\w.:-]*")
 
 
 class ClosingOutput:
@@ -26,7 +24,7 @@ class ClosingOutput:
 
     def add_lines(self, lines: Iterable[str]) -> None:
         if self._has_reply:
-            masked = (_VARYING.sub("#", line) for line in lines if MARKER_PREFIX not in line)
+            masked = (IN_CLOSING_LINE.sub("#", line) for line in lines if MARKER_PREFIX not in line)
             self.lines = (*self.lines, *masked)[-_MAX_LINES:]
 
     def add_reply(self, pending: Pending, reply: Reply) -> None:

@@ -1,22 +1,27 @@
-"""Collect what a program prints, in a form that can be compared between runs."""
+"""Collect what a program prints or logs, in a form that can be compared between runs."""
 
 from __future__ import annotations
 
+import os
 import re
-from collections.abc import Iterable
+import sys
+from collections.abc import Iterable, Iterator
 
+from locklab.engine.invariants.serial.outcome.conflicts import Request, failure_in, is_refusal
+from locklab.engine.model import resp
+from locklab.engine.model.commands import Command, Pending, Reply
+from locklab.engine.model.log import Log, LogLine
+from locklab.engine.model.value_guesses import IN_PRINTED_LINE
 from locklab.programs.markers import MARKER_PREFIX
+from locklab.programs.proxies.parallel_reads import is_read
 
 #: "watch" is undecided if the output looks like a wrong result; see `outcome.responses`.
 WATCH, COMPARE, IGNORE = OUTPUT_MODES = "watch", "compare", "ignore"
-#: Times, durations and tokens vary between runs. Counts, amounts, IDs and status codes are kept.
-_VARYING = re.compile(
-    r"""
-    (?P<kept> \b \d{1,9} (?:\.\d\d?)? \b (?! [.:-]\d | [ ]?(?:[mnuµ]?s|secs?|seconds?)\b ) )
-    | \b [A-Za-z]* \d (?: [\w.:-]* \w )?
-    """,
-    re.VERBOSE,
+#: The dates of RFC 5322, of ctime and of access logs, as in "Tue, 01 Jan" and "01/Jan/2030".
+_DATE_IN_WORDS = re.compile(
+    r"\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun),? +\w+ +\w+|\b\d\d[/-][A-Z][a-z]{2}[/-]\d{4}"
 )
+_DATE_IN_NAME = re.compile(r"\d[\d_-]{4,}\d")  # or a process ID
 
 
 def comparable_lines(lines: Iterable[str]) -> tuple[str, ...]:
@@ -27,5 +32,54 @@ def comparable_lines(lines: Iterable[str]) -> tuple[str, ...]:
     >>> comparable_lines(["labkit: enter", "logged inlabkit: leave"])  # no newline before a marker
     ('logged in',)
     """
-    texts = (line.partition(MARKER_PREFIX)[0].strip() for line in lines)
-    return tuple(_VARYING.sub(lambda match: match["kept"] or "#", text) for text in texts if text)
+    texts = filter(None, (line.partition(MARKER_PREFIX)[0].strip() for line in lines))
+    return tuple(IN_PRINTED_LINE.sub(lambda match: match["kept"] or "#", text) for text in texts)
+
+
+def log_lines(path: str, lines: Iterable[str]) -> Iterator[LogLine]:
+    """Like `comparable_lines`. The files of a daily log get one name, which is a shell pattern.
+
+    >>> [line[:2] for line in log_lines("/logs/app-2030-01-01.log", ["Date: Tue, 01 Jan 2030"])]
+    [('/logs/app-*.log', 'Date: # 2030')]
+    """
+    folder, name = os.path.split(path)
+    file = os.path.join(folder, _DATE_IN_NAME.sub("*", name))
+    texts = comparable_lines(_DATE_IN_WORDS.sub("#", line) for line in lines)
+    return (LogLine(file, sys.intern(text)) for text in texts)  # every run repeats them
+
+
+class LogRecorder:
+    """Builds a worker's `Log` from its lines and replies."""
+
+    def __init__(self) -> None:
+        self._lines: list[LogLine] = []
+        self._refusals: dict[str, int] = {}
+        self._lookup = ""
+        self._misses: dict[str, bool] = {}  # with whether other data has been read since
+        self._fills: set[str] = set()
+        self.has_lost_reply = False
+
+    @property
+    def log(self) -> Log | None:
+        conflicts = tuple(self._refusals.items()), tuple(sorted(self._fills))
+        return Log(tuple(self._lines), *conflicts) if self._lines else None
+
+    def add_lines(self, lines: Iterable[LogLine]) -> None:
+        self._lines += (line._replace(lookup=self._lookup) for line in lines)
+
+    def add_reply(self, pending: Pending, reply: Reply) -> None:
+        self._lookup = ""
+        self.has_lost_reply |= not isinstance(reply, bytes | None)
+        if not isinstance(pending, Command) or not isinstance(reply, bytes):
+            return
+        request = Request.of(pending)
+        if is_refusal(pending, reply) or failure_in(reply):
+            self._refusals[str(request)] = len(self._lines)
+        if not is_read(pending):
+            if self._misses.pop(request.target, False):
+                self._fills.add(request.target)
+        elif request.target:
+            self._lookup = request.target
+            self._misses.update(dict.fromkeys(self._misses.keys() - {request.target}, True))
+            if not resp.decode(reply):
+                self._misses.setdefault(request.target, False)

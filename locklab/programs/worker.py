@@ -25,7 +25,7 @@ from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
 from locklab.engine.model.external import ExternalProgram
 from locklab.engine.model.rejections import Rejection
 from locklab.engine.model.timestamps import start_s
-from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.model.verdict import Doubt
 from locklab.engine.redis.store import FakeRedis
 from locklab.engine.redis.versions import REDIS_7
 from locklab.engine.runtime import watchdog
@@ -69,7 +69,6 @@ class ExternalWorker(ExternalProgram):
 
     Attributes:
         options: the keyword arguments of `process` that differ from their defaults.
-        has_sent_sql: whether the program has sent an SQL statement in any schedule.
         may_stay_idle: whether it may end without connecting. Usually that means a wrong address.
         keeps_recordings: whether a search may trust the actions that earlier ones recorded, instead
             of running them again. The program, its files and the schema must then stay the same.
@@ -78,6 +77,7 @@ class ExternalWorker(ExternalProgram):
     options: Mapping[str, Any] = MappingProxyType({})
     may_stay_idle = False
     keeps_recordings = False
+    shares_memory = False
     section = (
         'Print the lines "labkit: enter" and "labkit: leave" around the critical section, and '
         "flush the output after each."
@@ -110,13 +110,13 @@ class ExternalWorker(ExternalProgram):
         self._output_mode, self.causes = output, causes
         self._http_timeouts: set[tuple[str, int]] = set()
         self._absolute_sleeps_ms: set[int] = set()
-        self._parallel_reads, self._listed_clients = ParallelReads(), False
+        self._parallel_reads = ParallelReads()
+        self._doubt: Doubt | None = None
         self._redis_version = REDIS_7
         self._random_sources: list[RandomSource] = []
         self._limiter = OutputLimiter()
         self._loaded, self._opcache = LoadedFiles(), Opcache()
         self._metadata: MySQL | PostgreSQL | None = None
-        self.has_sent_sql = False
         self.process_starts = 0
         self.rejections: list[Rejection] = []
         self._trees: dict[tuple[str, int], ReplyTree] = {}  # by worker name and start time
@@ -139,7 +139,7 @@ class ExternalWorker(ExternalProgram):
 
     @property
     def unchecked(self) -> Doubt | None:
-        return Doubt(Reason.CLIENT_LIST) if self._listed_clients else self._parallel_reads.doubt()
+        return self._doubt or self._parallel_reads.doubt()
 
     @property
     def used_seed(self) -> int | None:
@@ -260,7 +260,7 @@ class ExternalWorker(ExternalProgram):
             action = self._action_at(tree, node)
             server.channels.subscribe(action.subscriptions)
             self._parallel_reads.pairs.update(action.parallel_reads)
-            self._listed_clients |= action.listed_clients
+            self._doubt = self._doubt or action.doubt
             output.add_lines(action.output)
             yield action
             if isinstance(action.pending, Ended):
@@ -277,7 +277,6 @@ class ExternalWorker(ExternalProgram):
             self._redis_version, self._trees = version, {}
 
     def _record(self, command: Command) -> None:
-        self.has_sent_sql |= command.statement is not None
         if (
             self.real_clock_reason
             and not self.timestamped_command

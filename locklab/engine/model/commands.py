@@ -17,6 +17,7 @@ from typing import Any
 
 from locklab.engine.model.events import Event
 from locklab.engine.model.formatting import apply_display_names, format_value
+from locklab.engine.model.log import Log
 from locklab.sql import Statement
 
 Argv = tuple[bytes, ...]  #: a command's name followed by its arguments
@@ -179,6 +180,7 @@ class Ended:
 
     `output` holds an external program's closing lines; see `locklab.programs.closing_output`.
     `printed` holds all its lines, unless they are ignored or it has reported a result.
+    `log` holds what it has appended to files, which is never its result.
     """
 
     how: str
@@ -187,6 +189,7 @@ class Ended:
     reason: str = ""
     output: tuple[str, ...] = field(default=(), compare=False, repr=False)
     printed: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    log: Log | None = field(default=None, compare=False, repr=False)
 
     def __str__(self) -> str:
         if self.value is _Result.IDLE:
@@ -209,7 +212,12 @@ class Ended:
                 seen.add(id(error))
                 parts.append(f"{error!r} {_fingerprint(error)!r}")
                 errors += error.__cause__, error.__context__
-        return "\n".join([" ".join([*parts, *self.output]), *self.printed])
+        logged = [repr(self.log)] if self.log else []
+        return "\n".join([" ".join([*parts, *self.output]), *self.printed, *logged])
+
+
+class FailedAfterResponse(Exception):
+    """Raised in a worker whose server fails when the client already has its response."""
 
 
 class _Result(Enum):

@@ -47,6 +47,7 @@ from locklab.engine.model.errors import (
     WorkerStuckInPython,
 )
 from locklab.engine.model.events import Event
+from locklab.engine.model.log import Log
 from locklab.engine.model.schedule import thread_name
 from locklab.engine.redis import private_apis
 from locklab.engine.runtime import watchdog
@@ -168,7 +169,7 @@ class Process:
         ran: the numbers of the threads that ran during the last `send`.
         events: the events that they reported.
         clock_was_read: whether they read the clock.
-        output, printed: the values for these fields of `Ended`.
+        output, printed, log: the values for these fields of `Ended`.
         clock_tracker: the hook of the `clock_reads` reduction, if that is enabled for this run. It
             returns a reading that records its comparisons, or None if the exact time matters.
         comparisons: the comparisons of clock readings that the reduction recorded.
@@ -193,6 +194,7 @@ class Process:
         self.events: list[Event] = []
         self.output: tuple[str, ...] = ()
         self.printed: tuple[str, ...] = ()
+        self.log: Log | None = None
         self.ran: set[int] = set()
         self.dropped: tuple[str, ...] = ()
         self.loop: asyncio.AbstractEventLoop | None = None
@@ -295,7 +297,8 @@ class Process:
                 threading.Thread(target=call, args=(function, self.me)).start()
             return call(self.function, self.me)
 
-        return replace(_run_to_outcome(work), output=self.output, printed=self.printed)
+        ended = _run_to_outcome(work)
+        return replace(ended, output=self.output, printed=self.printed, log=self.log)
 
     # -- Called by worker code, through `me`, its clients and the patched functions ----------------
 

@@ -2,7 +2,7 @@
 
 Reads and existence checks are too frequent to intercept. So every changed file counts, except:
 
-- a log, which is only appended to and never read;
+- a log, which is only appended to and never read (its lines count as output instead);
 - a compiled cache, which holds generated code that does not keep changing;
 - a private file, which has a generated name and is changed by only one worker.
 """
@@ -19,7 +19,9 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 
 from locklab.engine.model.formatting import apply_display_names
+from locklab.engine.model.value_guesses import IN_FILE_NAME
 from locklab.programs.isolation.file_calls import Change, Operation
+from locklab.programs.isolation.log_reader import LogReader
 from locklab.programs.isolation.read_watch import ReadWatch
 from locklab.programs.php.loaded_files import LIST_NAME
 from locklab.programs.php.php_sessions import SessionFiles
@@ -34,7 +36,6 @@ _RUNTIME_FILE = re.compile(
 #: Generated code, and Symfony's build directory without the application's cache pools.
 _COMPILED = re.compile(r"\.(pyc|php|php\.meta|php\.lock)$|./var/cache/(dev|test|prod)/(?!pools)")
 _MAX_COMPILED_VERSIONS = 2  # a stale one and the current one
-_GENERATED_NAME = re.compile(r"\d{6}|(?=[A-Za-z]*\d)[A-Za-z\d]{8}|[A-Za-z]{16}")
 
 
 @dataclass(eq=False)
@@ -54,6 +55,7 @@ class Run:
     attempted: set[str] = field(default_factory=set)
     holds: set[str] = field(default_factory=set)
     disturbed: set[str] = field(default_factory=set)
+    logs: LogReader = field(default_factory=LogReader)
 
 
 @dataclass
@@ -83,6 +85,8 @@ class FileLedger:
         path = change.path
         if self._is_ignored(path):
             return
+        if change.operation in _APPENDS:
+            run.logs.add(path)
         with self._lock:
             if change.operation is Operation.COLLIDE:
                 self._record_collision(run, path)
@@ -140,7 +144,7 @@ class FileLedger:
         folder, name = os.path.split(path)
         is_expected = folder in run.attempted  # `mkdir -p` tries every level of a path
         run.attempted.add(path)
-        run.collided |= not is_expected and bool(_GENERATED_NAME.search(name))
+        run.collided |= not is_expected and bool(IN_FILE_NAME.search(name))
         if path in self._files:
             self._files[path].workers.add(run.worker)
 
@@ -183,7 +187,7 @@ class FileLedger:
             history.unique_name
             or path in self.sessions.owners
             or apply_display_names(name) != name  # it contains one of the worker's tokens
-            or (not history.persistent and bool(_GENERATED_NAME.search(name)))
+            or (not history.persistent and bool(IN_FILE_NAME.search(name)))
             or self._is_private(folder)
         )
 

@@ -47,6 +47,7 @@ class RequestWorker(ExternalWorker):
         self.__name__ = f"request({app.text!r}, {request.text!r})"
         self.app, self.request, self.before = app, request, tuple(before)
         self.sessions: dict[str, Session] = {}
+        self.shares_memory = not app.is_php
         self._watches_exceptions = False  # the status shows them
 
     @property
