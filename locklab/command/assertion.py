@@ -6,10 +6,11 @@ arguments become its options. The report is therefore the same, and its replay l
 
 from __future__ import annotations
 
+import argparse
 import inspect
 import os
 import shlex
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from locklab.engine import explore as engine
@@ -88,19 +89,32 @@ def _needs_command(workers: Mapping[str, Any], check: Any, bounds: Mapping[str, 
 
 def _run_command(workers: Mapping[str, Any], check: Any, bounds: Mapping[str, Any]) -> Result:
     from locklab.command.explore import search
+    from locklab.command.explore_options import Options, flag_of
+    from locklab.command.replay_line import using_arguments
 
     if unusable := _WITHOUT_VERDICT.intersection(bounds):
         raise LabkitError(f"assert_holds always searches, so remove {min(unusable)}=...")
-    texts, options = _describe_workers(workers)
+    texts, shared = _describe_workers(workers)
     checks = [] if check is serializable_outcome else list(map(_check_text, _listed(check)))
-    words = [
-        word
-        for keywords in (options, {"check": checks}, bounds)
-        for keyword, value in keywords.items()
-        for word in _option_words(keyword, value)
-    ]
-    with interrupts.propagating():
-        return search([*texts, *words])
+    options, words = Options(program=texts), ["explore", *texts]  # the words are only printed
+    for keyword, given in [*shared.items(), ("check", checks), *bounds.items()]:
+        name = _RENAMED.get(keyword, keyword)
+        for value in _values(keyword, given):
+            spelled = _spelled(flag_of(name), value)
+            if name == "program" or name not in Options.__dataclass_fields__:
+                raise _unrecognized(spelled)
+            options = options.adding(name, value)
+            words += spelled
+    with interrupts.propagating(), using_arguments(words):
+        return search(options)
+
+
+def _unrecognized(words: list[str]) -> LabkitError:
+    from locklab.command.commands import describe_unrecognized
+    from locklab.command.explore_options import add_to
+
+    add_to(parser := argparse.ArgumentParser(prog="locklab explore"))
+    return LabkitError(f"locklab explore: {describe_unrecognized(parser, words)}")
 
 
 def _run_programs(worker: Any, check: Any, bounds: Mapping[str, Any]) -> Result:
@@ -185,18 +199,21 @@ def _check_text(check: Any) -> str:
     return text
 
 
-def _option_words(keyword: str, value: Any) -> Iterator[str]:
-    """Spell a keyword argument as command-line words."""
-    flag = f"--{_RENAMED.get(keyword, keyword).replace('_', '-')}"
+def _values(keyword: str, value: Any) -> list[str | bool]:
+    """Return a value for each time that a keyword argument gives its option."""
     if isinstance(value, bool):
-        yield from [flag] * value
-    elif isinstance(value, Mapping):
-        for key, members in value.items():
-            pairs = [f"{key}={_text(keyword, member)}" for member in _listed(members)]
-            yield from _option_words(keyword, pairs)
-    elif value is not None or keyword == "seed":
-        for text in (_text(keyword, each) for each in _listed(value)):
-            yield from [f"{flag}={text}"] if text.startswith("-") else [flag, text]
+        return [True] * value
+    if isinstance(value, Mapping):
+        return [f"{key}={_text(keyword, each)}" for key in value for each in _listed(value[key])]
+    if value is None and keyword != "seed":
+        return []
+    return [_text(keyword, each) for each in _listed(value)]
+
+
+def _spelled(flag: str, value: str | bool) -> list[str]:
+    if isinstance(value, bool):
+        return [flag]
+    return [f"{flag}={value}"] if value.startswith("-") else [flag, value]
 
 
 def _text(keyword: str, value: Any) -> str:

@@ -193,8 +193,9 @@ def site_arguments(parser: argparse.ArgumentParser) -> None:
 def explore(chosen: argparse.Namespace) -> int:
     """Check the user's program in every interleaving of its commands."""
     from locklab.command import explore as explore_command
+    from locklab.command.explore_options import Options
 
-    return explore_command.run(chosen)
+    return explore_command.run(Options.parsed(chosen))
 
 
 def explore_arguments(parser: argparse.ArgumentParser) -> None:

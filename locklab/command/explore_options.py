@@ -1,12 +1,17 @@
-"""The options and help text of `locklab explore`."""
+"""The options of `locklab explore` and `assert_holds`, and the command's help text."""
 
 from __future__ import annotations
 
 import argparse
+import contextlib
 import textwrap
+from collections.abc import Sequence
+from dataclasses import Field, dataclass, field, fields, replace
 from pathlib import Path
+from typing import Any
 
 from locklab.command.invariants import INVARIANTS
+from locklab.engine.model.errors import LabkitError
 from locklab.engine.redis.versions import FLAG_VALUES
 from locklab.programs.printed_output import OUTPUT_MODES, WATCH
 from locklab.stores.sql_script import DIALECTS
@@ -82,6 +87,270 @@ exit codes:
 
   --dry-run checks no invariant, so it exits with 2, or with 3 if it finds an
   obstacle."""
+#: The title and description of each section of the help, by its first option.
+_SECTIONS = {
+    "program": ["workers"],
+    "app": [
+        "requests",
+        "A COMMAND that starts with an HTTP method is a request in HTTPie's syntax:\n"
+        "METHOD /PATH [--form] [field=text] [field:=JSON] [parameter==text] [Header:text]",
+    ],
+    "http": ["external services and files"],
+    "set": ["initial data"],
+    "check": ["search"],
+    "first": ["search size"],
+    "dry_run": ["instead of a search"],
+    "trace": [
+        "output",
+        "Lock Lab overwrites only empty files and its own unedited reports. If no\n"
+        "schedule fails, it removes its earlier report, but keeps a .sh test.",
+    ],
+}
+
+
+def _seed(text: str) -> int | None:
+    if text != "none" and not text.isdecimal():
+        raise argparse.ArgumentTypeError(f"expected a whole number or 'none', not {text!r}")
+    return None if text == "none" else int(text)
+
+
+def _option(default: Any, metavar: str | None, text: str, **settings: Any) -> Any:
+    """Declare an option. The default () makes it repeatable."""
+    return field(default=default, metadata={"metavar": metavar, "help": text, **settings})
+
+
+def _switch(text: str) -> Any:
+    return field(default=False, metadata={"action": "store_true", "help": text})
+
+
+@dataclass(frozen=True)
+class Options:
+    """Each field is both a flag of the command and a keyword of `assert_holds`."""
+
+    program: Sequence[str] = _option(
+        (),
+        "COMMAND",
+        'the program to run, such as "php worker.php"; to give each worker its own program, write '
+        '"A=php a.php" "B=php b.php"',
+    )
+    worker: Sequence[str] = _option((), "COMMAND", "another way to pass COMMAND (repeatable)")
+    workers: str = _option(
+        "AB",
+        "LETTERS",
+        "one capital letter per worker, such as ABC for three workers (default: %(default)s)",
+    )
+    after: Sequence[str] = _option(
+        (),
+        "B=A:CAUSE",
+        "start worker B only after A's request to a stub, as in B=A:PROVIDER_URL for a webhook, or "
+        "after A's marker, as in 'B=A:note sent'; 'none' states that the workers are independent "
+        "(repeatable)",
+    )
+    seed: int | None = _option(
+        0,
+        "N",
+        "seed for the workers' random values, or 'none' for no seeding (default: %(default)s)",
+        type=_seed,
+    )
+    start: str | None = _option(
+        None,
+        "TIME",
+        "when the virtual clock starts, as an ISO 8601 date (UTC) or a Unix time (default: just "
+        "after the creation and due times in the initial data)",
+    )
+    real_time: bool = _switch(
+        "run the program on the real clock instead of virtual time; this can miss bugs in code "
+        "that reads the clock"
+    )
+
+    app: str | None = _option(
+        None,
+        "APP",
+        "the application that receives the requests: a PHP front controller such as "
+        "public/index.php, or a server command such as 'uvicorn main:app --port {PORT}'",
+    )
+    before: Sequence[str] = _option(
+        (),
+        "[WORKERS=]REQUEST",
+        "a preparatory request such as a login, sent once after --setup; each worker keeps its "
+        "cookies and CSRF token; 'A=...' is only for worker A, and 'AB=...' lets A and B share a "
+        "session (repeatable)",
+    )
+
+    http: Sequence[str] = _option(
+        (),
+        "VARIABLE=FILE",
+        "set this environment variable to the URL of a stub that replies with FILE; each request "
+        "is a step, and a POST, PUT, PATCH or DELETE is a side effect that counts once per "
+        "Idempotency-Key; 'VARIABLE GET /orders/*=FILE' answers only those requests (repeatable)",
+    )
+    allow_connect: Sequence[str] = _option(
+        (),
+        "HOST:PORT",
+        "let the program connect to this address, which then receives real requests in every run "
+        "(repeatable)",
+    )
+    ignore_file: Sequence[str] = _option(
+        (),
+        "PATTERN",
+        "a file or directory that the program changes, but that cannot affect any worker, such as "
+        "'exports/*.pdf' (repeatable)",
+    )
+
+    set: Sequence[str] = _option(
+        (), "KEY=VALUE", "set a Redis key before the workers start (repeatable)"
+    )
+    redis: str = _option(
+        "redis-7",
+        "VERSION",
+        "the server to simulate: %(choices)s (default: %(default)s)",
+        choices=list(FLAG_VALUES),
+    )
+    sql: Sequence[str] = _option(
+        (),
+        "FILE",
+        "give the program a scratch database, loaded from a file such as schema.sql or dump.sql.gz "
+        "or a folder of migrations (repeatable; at most 50 MB of SQL), or copied from a URL such "
+        "as mysql://me@localhost/test; the program finds it in DATABASE_URL, or in DB_HOST, "
+        "DB_PORT, DB_DATABASE, DB_USERNAME and DB_PASSWORD",
+    )
+    setup: Sequence[str] = _option(
+        (),
+        "COMMAND",
+        "run this once after --set and --sql, with the environment of a worker, to migrate, seed "
+        "or dispatch a job (repeatable); with --dialect and no --sql, it gets an empty database",
+    )
+    dialect: str | None = _option(
+        None,
+        None,
+        "the database server for the --sql file (default: detected from its contents, otherwise "
+        "mariadb)",
+        choices=list(DIALECTS),
+    )
+    sql_host: str | None = _option(
+        None, "HOST", "allow --sql to copy a database from this remote host"
+    )
+
+    check: Sequence[str] = _option(
+        (),
+        "INVARIANT",
+        "an invariant from the list below (repeatable); the default is serializable-outcome: the "
+        "data, results and side effects are the same as if the workers had run one at a time",
+    )
+    ignore: Sequence[str] = _option(
+        (),
+        "PATTERN",
+        "a table, column or Redis key to leave out of the comparison with serial runs, such as "
+        "log, users.seen_at or 'cache:*'; the jobs of an ignored queue may run in any order "
+        "(repeatable)",
+    )
+    output: str = _option(
+        WATCH,
+        "MODE",
+        "'compare' makes what a worker prints its result, and 'ignore' treats it as a log; with "
+        "'watch', output that looks like a wrong result makes the verdict undecided; the same "
+        "applies to a response's body and redirect target (default: %(default)s)",
+        choices=OUTPUT_MODES,
+    )
+    pauses: int = _option(
+        1,
+        "N",
+        "maximum number of process pauses per schedule; during a pause, time passes and locks can "
+        "expire (default: %(default)s)",
+        type=int,
+    )
+    deadline: Sequence[int] = _option(
+        (),
+        "MS",
+        "an additional time that the clock can advance to, in milliseconds from the start; use it "
+        "for a timeout that only your code knows (repeatable)",
+        type=int,
+    )
+    faults: str = _option(
+        "",
+        "?~!d",
+        "failures to inject, each at most once per schedule: ? lost reply, ~ lost request, ! "
+        "worker crash, - late reply, d server outage, f failover, e eviction; write ?? to allow "
+        "two, or A! to crash only worker A",
+    )
+    cut: bool = _switch(
+        "close the connection when a request or reply is lost, instead of letting the client time "
+        "out"
+    )
+
+    first: bool = _switch("stop at the first violation, without looking for a shorter one")
+    moves: int = _option(
+        200, "N", "maximum number of steps per schedule (default: %(default)s)", type=int
+    )
+    seconds: float = _option(
+        300,
+        "S",
+        "time limit, including the time to start and load the database (default: %(default)s)",
+        type=float,
+    )
+
+    dry_run: bool = _switch(
+        "run each worker alone, and list its commands, its cost and the obstacles to a search; its "
+        "side effects really happen"
+    )
+    replay: str | None = _option(
+        None,
+        "SCHEDULE",
+        'run one schedule, such as "A t B A" (a letter is one step of that worker, and t lets time '
+        "pass)",
+    )
+
+    trace: bool = _switch("print every step of the failing schedule, not only the conflicting ones")
+    json: bool = _switch("print the result as JSON")
+    html: Path | None = _option(None, "FILE", "save the failing schedule as a web page", type=Path)
+    save: Sequence[Path] = _option(
+        (),
+        "FILE",
+        "save the failing schedule as a picture (.svg), a web page (.html), a pull request comment "
+        "(.md) or a regression test (.sh) (repeatable)",
+        type=Path,
+    )
+
+    @classmethod
+    def parsed(cls, namespace: argparse.Namespace) -> Options:
+        return cls(**{each.name: getattr(namespace, each.name) for each in fields(cls)})
+
+    def adding(self, name: str, value: str | bool) -> Options:
+        """Set an option, or repeat it. Raise LabkitError if the command would reject the value."""
+        option = self.__dataclass_fields__[name]
+        try:
+            typed = _converted(option, value)
+        except argparse.ArgumentTypeError as error:
+            raise LabkitError(f"locklab explore: argument {flag_of(name)}: {error}") from None
+        if option.default == ():
+            typed = (*getattr(self, name), typed)
+        return replace(self, **{name: typed})
+
+    @property
+    def has_database(self) -> bool:
+        return bool(self.sql or (self.setup and self.dialect))
+
+    @property
+    def report_files(self) -> list[Path]:
+        return [*self.save, *filter(None, [self.html])]
+
+
+def _converted(option: Field[Any], value: str | bool) -> Any:
+    is_switch, choices = option.default is False, option.metadata.get("choices")
+    convert = option.metadata.get("type", bool if is_switch else str)
+    if isinstance(value, bool) != is_switch:
+        problem = "expected True or False" if is_switch else "expected one argument"
+    elif choices and value not in choices:
+        problem = f"invalid choice: {value!r} (choose from {', '.join(map(repr, choices))})"
+    else:
+        with contextlib.suppress(ValueError):
+            return convert(value)
+        problem = f"invalid {convert.__name__} value: {value!r}"
+    raise argparse.ArgumentTypeError(problem)
+
+
+def flag_of(name: str) -> str:
+    return f"--{name.replace('_', '-')}"
 
 
 def add_to(parser: argparse.ArgumentParser) -> None:
@@ -90,292 +359,13 @@ def add_to(parser: argparse.ArgumentParser) -> None:
     parser.usage = "%(prog)s COMMAND [COMMAND ...] [options]"
     parser.description = _DESCRIPTION
     parser.epilog = _EPILOG
-    _add_worker_options(parser)
-    _add_request_options(parser)
-    _add_external_options(parser)
-    _add_data_options(parser)
-    _add_search_options(parser)
-    _add_limit_options(parser)
-    _add_mode_options(parser)
-    _add_output_options(parser)
-
-
-def _add_worker_options(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group("workers")
-    group.add_argument(
-        "program",
-        nargs="*",
-        metavar="COMMAND",
-        help='the program to run, such as "php worker.php"; to give each worker its own program, '
-        'write "A=php a.php" "B=php b.php"',
-    )
-    group.add_argument(
-        "--worker",
-        action="append",
-        default=[],
-        metavar="COMMAND",
-        help="another way to pass COMMAND (repeatable)",
-    )
-    group.add_argument(
-        "--workers",
-        default="AB",
-        metavar="LETTERS",
-        help="one capital letter per worker, such as ABC for three workers (default: %(default)s)",
-    )
-    group.add_argument(
-        "--after",
-        action="append",
-        default=[],
-        metavar="B=A:CAUSE",
-        help="start worker B only after A's request to a stub, as in B=A:PROVIDER_URL for a "
-        "webhook, or after A's marker, as in 'B=A:note sent'; 'none' states that the workers are "
-        "independent (repeatable)",
-    )
-    group.add_argument(
-        "--seed",
-        type=_seed,
-        default=0,
-        metavar="N",
-        help="seed for the workers' random values, or 'none' for no seeding (default: %(default)s)",
-    )
-    group.add_argument(
-        "--start",
-        metavar="TIME",
-        help="when the virtual clock starts, as an ISO 8601 date (UTC) or a Unix time "
-        "(default: just after the creation and due times in the initial data)",
-    )
-    group.add_argument(
-        "--real-time",
-        action="store_true",
-        help="run the program on the real clock instead of virtual time; this can miss bugs in "
-        "code that reads the clock",
-    )
-
-
-def _add_request_options(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group(
-        "requests",
-        "A COMMAND that starts with an HTTP method is a request in HTTPie's syntax:\n"
-        "METHOD /PATH [--form] [field=text] [field:=JSON] [parameter==text] [Header:text]",
-    )
-    group.add_argument(
-        "--app",
-        metavar="APP",
-        help="the application that receives the requests: a PHP front controller such as "
-        "public/index.php, or a server command such as 'uvicorn main:app --port {PORT}'",
-    )
-    group.add_argument(
-        "--before",
-        action="append",
-        default=[],
-        metavar="[WORKERS=]REQUEST",
-        help="a preparatory request such as a login, sent once after --setup; each worker keeps "
-        "its cookies and CSRF token; 'A=...' is only for worker A, and 'AB=...' lets A and B share "
-        "a session (repeatable)",
-    )
-
-
-def _add_external_options(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group("external services and files")
-    group.add_argument(
-        "--http",
-        action="append",
-        default=[],
-        metavar="VARIABLE=FILE",
-        help="set this environment variable to the URL of a stub that replies with FILE; each "
-        "request is a step, and a POST, PUT, PATCH or DELETE is a side effect that counts once per "
-        "Idempotency-Key; 'VARIABLE GET /orders/*=FILE' answers only those requests (repeatable)",
-    )
-    group.add_argument(
-        "--allow-connect",
-        action="append",
-        default=[],
-        metavar="HOST:PORT",
-        help="let the program connect to this address, which then receives real requests in every"
-        " run (repeatable)",
-    )
-    group.add_argument(
-        "--ignore-file",
-        action="append",
-        default=[],
-        metavar="PATTERN",
-        help="a file or directory that the program changes, but that cannot affect any worker, "
-        "such as 'exports/*.pdf' (repeatable)",
-    )
-
-
-def _add_data_options(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group("initial data")
-    group.add_argument(
-        "--set",
-        action="append",
-        default=[],
-        metavar="KEY=VALUE",
-        help="set a Redis key before the workers start (repeatable)",
-    )
-    group.add_argument(
-        "--redis",
-        choices=list(FLAG_VALUES),
-        default="redis-7",
-        metavar="VERSION",
-        help="the server to simulate: %(choices)s (default: %(default)s)",
-    )
-    group.add_argument(
-        "--sql",
-        action="append",
-        metavar="FILE",
-        help="give the program a scratch database, loaded from a file such as schema.sql or "
-        "dump.sql.gz or a folder of migrations (repeatable; at most 50 MB of SQL), or "
-        "copied from a URL such as mysql://me@localhost/test; the program finds it in "
-        "DATABASE_URL, or in DB_HOST, DB_PORT, DB_DATABASE, DB_USERNAME and DB_PASSWORD",
-    )
-    group.add_argument(
-        "--setup",
-        action="append",
-        default=[],
-        metavar="COMMAND",
-        help="run this once after --set and --sql, with the environment of a worker, to migrate, "
-        "seed or dispatch a job (repeatable); with --dialect and no --sql, it gets an empty "
-        "database",
-    )
-    group.add_argument(
-        "--dialect",
-        choices=list(DIALECTS),
-        help="the database server for the --sql file (default: detected from its contents, "
-        "otherwise mariadb)",
-    )
-    group.add_argument(
-        "--sql-host", metavar="HOST", help="allow --sql to copy a database from this remote host"
-    )
-
-
-def _add_search_options(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group("search")
-    group.add_argument(
-        "--check",
-        action="append",
-        default=[],
-        metavar="INVARIANT",
-        help="an invariant from the list below (repeatable); the default is serializable-outcome: "
-        "the data, results and side effects are the same as if the workers had run one at a time",
-    )
-    group.add_argument(
-        "--ignore",
-        action="append",
-        default=[],
-        metavar="PATTERN",
-        help="a table, column or Redis key to leave out of the comparison with serial runs, such "
-        "as log, users.seen_at or 'cache:*'; the jobs of an ignored queue may run in any order "
-        "(repeatable)",
-    )
-    group.add_argument(
-        "--output",
-        choices=OUTPUT_MODES,
-        default=WATCH,
-        metavar="MODE",
-        help="'compare' makes what a worker prints its result, and 'ignore' treats it as a log; "
-        "with 'watch', output that looks like a wrong result makes the verdict undecided; the same "
-        "applies to a response's body and redirect target "
-        "(default: %(default)s)",
-    )
-    group.add_argument(
-        "--pauses",
-        type=int,
-        default=1,
-        metavar="N",
-        help="maximum number of process pauses per schedule; during a pause, time passes and "
-        "locks can expire (default: %(default)s)",
-    )
-    group.add_argument(
-        "--deadline",
-        action="append",
-        type=int,
-        metavar="MS",
-        help="an additional time that the clock can advance to, in milliseconds from the start; "
-        "use it for a timeout that only your code knows (repeatable)",
-    )
-    group.add_argument(
-        "--faults",
-        default="",
-        metavar="?~!d",
-        help="failures to inject, each at most once per schedule: ? lost reply, ~ lost request, !"
-        " worker crash, - late reply, d server outage, f failover, e eviction; write ?? to allow"
-        " two, or A! to crash only worker A",
-    )
-    group.add_argument(
-        "--cut",
-        action="store_true",
-        help="close the connection when a request or reply is lost, instead of letting the client"
-        " time out",
-    )
-
-
-def _add_mode_options(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group("instead of a search")
-    group.add_argument(
-        "--dry-run",
-        action="store_true",
-        help="run each worker alone, and list its commands, its cost and "
-        "the obstacles to a search; its side effects really happen",
-    )
-    group.add_argument(
-        "--replay",
-        metavar="SCHEDULE",
-        help='run one schedule, such as "A t B A" (a letter is one step of '
-        "that worker, and t lets time pass)",
-    )
-
-
-def _add_limit_options(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group("search size")
-    group.add_argument(
-        "--first",
-        action="store_true",
-        help="stop at the first violation, without looking for a shorter one",
-    )
-    group.add_argument(
-        "--moves",
-        type=int,
-        default=200,
-        metavar="N",
-        help="maximum number of steps per schedule (default: %(default)s)",
-    )
-    group.add_argument(
-        "--seconds",
-        type=float,
-        default=300,
-        metavar="S",
-        help="time limit, including the time to start and load the database (default: %(default)s)",
-    )
-
-
-def _add_output_options(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group(
-        "output",
-        "Lock Lab overwrites only empty files and its own unedited reports. If no\n"
-        "schedule fails, it removes its earlier report, but keeps a .sh test.",
-    )
-    group.add_argument(
-        "--trace",
-        action="store_true",
-        help="print every step of the failing schedule, not only the conflicting ones",
-    )
-    group.add_argument("--json", action="store_true", help="print the result as JSON")
-    group.add_argument(
-        "--html", type=Path, metavar="FILE", help="save the failing schedule as a web page"
-    )
-    group.add_argument(
-        "--save",
-        type=Path,
-        action="append",
-        default=[],
-        metavar="FILE",
-        help="save the failing schedule as a picture (.svg), a web page (.html), a pull request "
-        "comment (.md) or a regression test (.sh) (repeatable)",
-    )
-
-
-def _seed(text: str) -> int | None:
-    if text != "none" and not text.isdecimal():
-        raise argparse.ArgumentTypeError(f"expected a whole number or 'none', not {text!r}")
-    return None if text == "none" else int(text)
+    for option in fields(Options):
+        name, settings = option.name, option.metadata
+        if name in _SECTIONS:
+            section = parser.add_argument_group(*_SECTIONS[name])
+        if name == "program":
+            section.add_argument(name, nargs="*", **settings)
+        elif option.default == ():
+            section.add_argument(flag_of(name), action="append", default=[], **settings)
+        else:
+            section.add_argument(flag_of(name), default=option.default, **settings)

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 import re
 from collections.abc import Mapping
 from typing import Any
 
 from locklab.command.database import DECLARATIONS, NAME, load_database
+from locklab.command.explore_options import Options
 from locklab.command.invariants import key_and_value
 from locklab.command.signals import enforce_time_limit
 from locklab.engine.model.errors import SchemaError
-from locklab.engine.model.start_time import ChosenStart
+from locklab.engine.model.start_time import ChosenStart, Start
 from locklab.engine.program import Program
 from locklab.engine.redis.versions import dialect
 from locklab.engine.runtime.handles import Lab
@@ -35,10 +35,6 @@ _STILL_PREPARING = (
 )
 
 
-def has_database(args: argparse.Namespace) -> bool:
-    return bool(args.sql or (args.setup and args.dialect))
-
-
 def _split_names(text: str) -> tuple[str, str]:
     """Split the argument of --before into the workers' names, if any, and the request."""
     match = re.fullmatch(r"([A-Z]+)=(.*)", text, re.S)
@@ -49,31 +45,31 @@ class InitialState:
     """The `setup` function of the search, and its `start` time."""
 
     def __init__(
-        self, args: argparse.Namespace, workers: Mapping[str, Any], stubs: Mapping[str, HttpStub]
+        self, options: Options, workers: Mapping[str, Any], stubs: Mapping[str, HttpStub]
     ) -> None:
-        self._args, self._stubs = args, stubs
-        self._pairs = [key_and_value("--set", text) for text in args.set]
-        self._preparation = plan_preparation(workers, list(map(_split_names, args.before)))
+        self._options, self._stubs = options, stubs
+        self._pairs = [key_and_value("--set", text) for text in options.set]
+        self._preparation = plan_preparation(workers, list(map(_split_names, options.before)))
         self._database: mariadb | postgres | None = None
         self._commands: SetupCommands | None = None
-        self.start = args.start
+        self.start: Start | None = options.start
         # After a timeout, `setup` raises OutOfTime again, and the search reports that it gave up.
         with contextlib.suppress(OutOfTime):
-            if args.sql:
+            if options.sql:
                 with enforce_time_limit(_STILL_LOADING):
-                    self._database = load_database(args.sql, args.sql_host, args.dialect)
-        if args.setup or self._preparation:
+                    self._database = load_database(options.sql, options.sql_host, options.dialect)
+        if options.setup or self._preparation:
             self._add_commands(workers)
 
     def _add_commands(self, workers: Mapping[str, Any]) -> None:
-        args = self._args
+        options = self._options
         commands = SetupCommands(
-            args.setup,
-            has_database=has_database(args),
-            redis_version=dialect(args.redis).name,
-            real_time=args.real_time,
-            allow_connect=args.allow_connect,
-            seed=args.seed,
+            options.setup,
+            has_database=options.has_database,
+            redis_version=dialect(options.redis).name,
+            real_time=options.real_time,
+            allow_connect=options.allow_connect,
+            seed=options.seed,
             http=self._stubs,
             preparation=self._preparation,
         )
@@ -83,12 +79,12 @@ class InitialState:
         self._commands = commands
         if self._database is not None:
             self._database.statements += (commands.migration,)
-        elif has_database(args) and not args.sql:
-            self._database = DECLARATIONS[args.dialect](commands.migration)
+        elif options.has_database and not options.sql:
+            self._database = DECLARATIONS[options.dialect](commands.migration)
 
     def setup(self, lab: Lab) -> None:
-        lab.server = self._args.redis
-        if self._args.sql and self._database is None:
+        lab.server = self._options.redis
+        if self._options.sql and self._database is None:
             raise OutOfTime(_STILL_LOADING)
         for key, value in self._pairs:
             lab.redis.set(key, value)

@@ -7,7 +7,7 @@ must return no rows. The functions built here return a message for a violation, 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 from locklab.command.database import NAME
 from locklab.compat.aliases import RENAMED_INVARIANTS
@@ -62,7 +62,7 @@ def parse_invariant(text: str) -> Property:
     )
 
 
-def with_ignored(invariants: list[Property], patterns: list[str]) -> list[Property]:
+def with_ignored(invariants: list[Property], patterns: Sequence[str]) -> list[Property]:
     """Apply the patterns of --ignore to the invariants that compare data with serial runs."""
     result = [
         check.ignoring(*patterns)

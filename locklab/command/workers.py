@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import argparse
 import re
 import shlex
 from collections.abc import Mapping, Sequence
 from typing import Any
 
 from locklab.command.database import NAME
-from locklab.command.initial_state import has_database
+from locklab.command.explore_options import Options
 from locklab.engine.model.errors import LabkitError
 from locklab.programs.web.request_worker import request
 from locklab.programs.web.syntax import EXAMPLE, is_request
@@ -20,42 +19,40 @@ from locklab.stores.http_stub import HttpStub
 _Text = str | Sequence[str]
 
 
-def build_workers(
-    args: argparse.Namespace, stubs: Mapping[str, HttpStub]
-) -> dict[str, ExternalWorker]:
+def build_workers(options: Options, stubs: Mapping[str, HttpStub]) -> dict[str, ExternalWorker]:
     """Map each worker's name to its program or request."""
-    texts = _texts_by_names(args)
+    texts = _texts_by_names(options)
     requests = {names: _joined(text) for names, text in texts.items() if is_request(_joined(text))}
-    _check_application(args, list(requests.values()))
-    options: dict[str, Any] = {
-        "cut": args.cut,
-        "real_time": args.real_time,
-        "database": NAME if has_database(args) else "",
-        "allow_connect": args.allow_connect,
+    _check_application(options, list(requests.values()))
+    shared: dict[str, Any] = {
+        "cut": options.cut,
+        "real_time": options.real_time,
+        "database": NAME if options.has_database else "",
+        "allow_connect": options.allow_connect,
         "http": stubs,
-        "seed": args.seed,
-        "ignore_files": args.ignore_file,
-        "output": args.output,
-        "after": args.after,
+        "seed": options.seed,
+        "ignore_files": options.ignore_file,
+        "output": options.output,
+        "after": options.after,
     }
     workers: dict[str, ExternalWorker] = {}
     for names, text in texts.items():
-        if names in requests:
-            workers |= dict.fromkeys(names, request(args.app, requests[names], **options))
+        if options.app is not None and names in requests:
+            workers |= dict.fromkeys(names, request(options.app, requests[names], **shared))
         else:
-            workers |= dict.fromkeys(names, process(text, **options))
+            workers |= dict.fromkeys(names, process(text, **shared))
     return workers
 
 
-def _texts_by_names(args: argparse.Namespace) -> dict[str, _Text]:
+def _texts_by_names(options: Options) -> dict[str, _Text]:
     """Map the names of the workers that share a program or request, such as "AB", to it."""
-    texts = [*args.program, *args.worker]
+    texts = [*options.program, *options.worker]
     named = [re.fullmatch(r"([A-Z])=(.+)", text, re.S) for text in texts]
-    if not named and args.app is not None:
+    if not named and options.app is not None:
         return {}
     if not named:
         raise LabkitError('No program was given. Example: locklab explore "php worker.php".')
-    names = "".join(match[1] for match in named if match) if all(named) else args.workers
+    names = "".join(match[1] for match in named if match) if all(named) else options.workers
     if not re.fullmatch("[A-Z]+", names) or len(set(names)) < len(names):
         raise LabkitError(
             f'"{names}" is not a valid list of workers. Use a different capital letter '
@@ -63,7 +60,7 @@ def _texts_by_names(args: argparse.Namespace) -> dict[str, _Text]:
         )
     if all(named):
         return {match[1]: match[2] for match in named if match}
-    if not any(named) and " " not in texts[0] and not args.worker:  # an unquoted command
+    if not any(named) and " " not in texts[0] and not options.worker:  # an unquoted command
         return {names: texts}
     if len(texts) == 1:
         return {names: texts[0]}
@@ -81,15 +78,15 @@ def _joined(text: _Text) -> str:
     return text if isinstance(text, str) else shlex.join(text)
 
 
-def _check_application(args: argparse.Namespace, requests: Sequence[str]) -> None:
-    if requests and args.app is None:
+def _check_application(options: Options, requests: Sequence[str]) -> None:
+    if requests and options.app is None:
         raise LabkitError(
             f'"{requests[0]}" is a request, so it needs an application. Add a PHP front '
             "controller, as in --app public/index.php, or a server command, as in "
             '--app "uvicorn main:app --port {PORT}".'
         )
-    if not requests and (args.app is not None or args.before):
-        flag = "--before" if args.app is None else "--app"
+    if not requests and (options.app is not None or options.before):
+        flag = "--before" if options.app is None else "--app"
         raise LabkitError(
             f"{flag} is given, but no worker sends a request. Write a worker as a method and a "
             f'path, such as "{EXAMPLE}", or remove {flag}.'

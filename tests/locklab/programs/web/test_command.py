@@ -81,6 +81,10 @@ def test_a_request_and_an_application_need_each_other(run, words, message):
     [
         ("true", {"pause": 0}, "Did you mean --pauses?"),
         ("true", {"pauses": "many"}, "invalid int value"),
+        ("true", {"pauses": 1.5}, "invalid int value"),
+        ("true", {"pauses": True}, "expected one argument"),
+        ("true", {"first": "no"}, "expected True or False"),
+        ("true", {"dialect": "oracle"}, "invalid choice: 'oracle'"),
         ("true", {"dry_run": True}, "always searches"),
         ("true", {"setup": lambda lab: None}, "Python objects need a setup function"),
         ("true", {"check": mutual_exclusion.on("lock:*")}, "as for --check"),
