@@ -19,6 +19,7 @@ from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
+from locklab.engine.blind_spots import find_blind_spots
 from locklab.engine.confirmation import confirm, trace_of
 from locklab.engine.invariants.checks import is_built_in
 from locklab.engine.invariants.vacuity import CONTENDED, Evidence
@@ -29,7 +30,7 @@ from locklab.engine.model.verdict import Coverage, Effort, Phase, Stop, StopReas
 from locklab.engine.program import Program
 from locklab.engine.progress import INITIAL_DELAY_S, ProgressDisplay, cpu_clock, plain_preview
 from locklab.engine.replay import Execution
-from locklab.engine.report import Bounds, Counterexample, Exploration
+from locklab.engine.report import BlindSpots, Bounds, Counterexample, Exploration
 from locklab.engine.runtime import interrupts, time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.breadth_first import Layers, best_schedule
@@ -115,6 +116,7 @@ class BoundedSearch:
         self._truncated: dict[State, int] = {}  # unfinished at the step limit, with path counts
         self._stop: Stop | None = None
         self._assessment = Assessment()
+        self._blind_spots = BlindSpots()
         self.needs_long_pauses = False
 
         self._phase = Phase.EXHAUSTIVE
@@ -308,6 +310,7 @@ class BoundedSearch:
             agreeing=tuple(sorted(program.checks.agreement.agreeing)),
             differing=tuple(sorted(program.checks.agreement.differing)),
             effort=effort,
+            blind_spots=self._blind_spots,
         )
 
     def _expand(self, layer: Mapping[State, int]) -> None:
@@ -346,6 +349,8 @@ class BoundedSearch:
             self._try_few_switches()  # constant reads may have used up the probe's limits
             if (probes := self._probes()).reads.per_worker:
                 self._assessment = probes.assess()
+        if not (self.needs_long_pauses or self._assessment.doubt):
+            self._blind_spots = find_blind_spots(self._program, self._space, self._evidence.data)
 
     def _probes(self) -> Probes:
         tally = self._tally

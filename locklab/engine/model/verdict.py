@@ -242,7 +242,7 @@ _MESSAGES = {
         "before the next search.{advice}"
     ),
     Reason.UNSIMULATED_SQL: "{message}",
-    Reason.DATABASE_UNUSED: "The program has never sent a statement to the database of --sql.",
+    Reason.DATABASE_UNUSED: "The program has never sent a statement to {database}.",
     Reason.COMMAND_REJECTED: (
         '{server} rejected "{command}": {error}. The code that depends on it was not checked.'
     ),
