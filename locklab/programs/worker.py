@@ -69,15 +69,18 @@ class ExternalWorker(ExternalProgram):
 
     Attributes:
         options: the keyword arguments of `process` that differ from their defaults.
+        has_sent_sql: whether the program has sent an SQL statement in any schedule.
         may_stay_idle: whether it may end without connecting. Usually that means a wrong address.
         keeps_recordings: whether a search may trust the actions that earlier ones recorded, instead
             of running them again. The program, its files and the schema must then stay the same.
     """
 
     options: Mapping[str, Any] = MappingProxyType({})
+    has_sent_sql = False
     may_stay_idle = False
     keeps_recordings = False
     shares_memory = False
+    _doubt: Doubt | None = None
     section = (
         'Print the lines "labkit: enter" and "labkit: leave" around the critical section, and '
         "flush the output after each."
@@ -111,7 +114,6 @@ class ExternalWorker(ExternalProgram):
         self._http_timeouts: set[tuple[str, int]] = set()
         self._absolute_sleeps_ms: set[int] = set()
         self._parallel_reads = ParallelReads()
-        self._doubt: Doubt | None = None
         self._redis_version = REDIS_7
         self._random_sources: list[RandomSource] = []
         self._limiter = OutputLimiter()
@@ -277,6 +279,7 @@ class ExternalWorker(ExternalProgram):
             self._redis_version, self._trees = version, {}
 
     def _record(self, command: Command) -> None:
+        self.has_sent_sql |= command.statement is not None
         if (
             self.real_clock_reason
             and not self.timestamped_command
