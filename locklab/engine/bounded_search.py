@@ -303,6 +303,8 @@ class BoundedSearch:
             printed=any(event.printed for node in space.reply_tree.nodes for event in node.events),
             retry_loop=retry_loop,
             compared=self._probes().compared(),
+            guesses=self._probes().guesses(),
+            start_is_guessed=not program.user_chose_start,
             servers=space.store_states.server_versions,
             server_notices=space.store_states.descriptions("server_notice"),
             probe_doubt=probe_doubt,

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Mapping
 
 from locklab.engine.invariants.data_access import Write, writes_between
 from locklab.engine.invariants.incidental import moves_timestamp
-from locklab.engine.invariants.name_guesses import is_bookkeeping, is_cache
+from locklab.engine.invariants.name_guesses import explain_guess, is_bookkeeping, is_cache
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.comparison.records import Record
@@ -32,21 +32,28 @@ _EFFECT = "an external system"
 _NUMBERS = re.compile(r"[0-9*]+")
 
 
-def find_later_work(serial: SerialExecutions) -> Doubt | None:
-    """Report a worker that does more if it starts later. One that does less has met an expiry."""
+def find_later_work(serial: SerialExecutions, guesses: set[str]) -> Doubt | None:
+    """Report a worker that does more if it starts later. One that does less has met an expiry.
+
+    Args:
+        guesses: receives a sentence for the work that goes unreported because of its name.
+    """
     for start in later_starts(serial.contents(serial.start)):
         now = {worker: _work(serial, worker, 0) for worker in sorted(serial.worker_names)}
-        reached = set[str]().union(*now.values())
+        reached = {name for work in now.values() for name in work}
         for worker in now:
             later = _work(serial, worker, (start - start_s()) * 1_000)
-            if later - reached and later >= now[worker]:
+            added = later.keys() - reached
+            guesses.update(later[name] for name in added)
+            data = [name for name in added if not later[name]]
+            if data and all(guess or name in later for name, guess in now[worker].items()):
                 time = format_start(start)
-                details = {"worker": worker, "data": min(later - reached), "time": time}
+                details = {"worker": worker, "data": min(data), "time": time}
                 return Doubt(Reason.WORK_NOT_DUE, details, retry_with={"start": time})
     return None
 
 
-def _work(serial: SerialExecutions, worker: str, delay_ms: int) -> set[str]:
+def _work(serial: SerialExecutions, worker: str, delay_ms: int) -> dict[str, str]:
     stores = serial.space.store_states
     state = stores.advance_time(serial.start, delay_ms).store_state if delay_ms else serial.start
     try:
@@ -54,9 +61,9 @@ def _work(serial: SerialExecutions, worker: str, delay_ms: int) -> set[str]:
     except OutOfTime:
         raise
     except LabkitError:  # an error outside the bounds must not abort the search
-        return set()
+        return {}
     if run is None:
-        return set()
+        return {}
     writes = list(writes_between(serial.contents(state), serial.contents(run.store_state)))
     if delay_ms and _has_same_outcome(run, serial.run_alone(worker, serial.start)):
         expired = _expired_values(serial, state)
@@ -86,10 +93,14 @@ def _is_refill(write: Write, expired: Mapping[Location, Record]) -> bool:
     return old is not None and old.cells == record.cells and record.expires_at_ms is not None
 
 
-def _targets(writes: Iterable[Write], events: Iterable[str]) -> set[str]:
-    """Name the business data. Numbers are masked, because a key may contain the date."""
-    return {
-        f"{_NUMBERS.sub('*', pattern_for(write.record))}.{write.column}".rstrip(".")
-        for write in writes
-        if not (is_bookkeeping(write.record) or is_cache(write.record) or moves_timestamp(write))
-    } | ({_EFFECT} if "effect" in events else set())
+def _targets(writes: Iterable[Write], events: Iterable[str]) -> dict[str, str]:
+    """Map the changed data to the guess by which it is not business data, or to ""."""
+    targets = {_EFFECT: ""} if "effect" in events else {}
+    for write in writes:
+        if not moves_timestamp(write):
+            record = write.record
+            name = _NUMBERS.sub("*", pattern_for(record))  # a key may contain the date
+            guessed = [record] if is_bookkeeping(record) or is_cache(record) else []
+            guess = explain_guess(guessed, "work on it that is not yet due was not checked")
+            targets[f"{name}.{write.column}".rstrip(".")] = guess
+    return targets

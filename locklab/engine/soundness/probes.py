@@ -92,6 +92,10 @@ class Probes:
         names = (need.compared(check, self.evidence) for check, need in self.checks.data_needs)
         return tuple(sorted(set[str]().union(*names)))
 
+    def guesses(self) -> tuple[str, ...]:
+        """Return a sentence for each guess from a name on which "holds" would depend."""
+        return tuple(sorted((self.checks.agreement.guesses | self.evidence.data.guesses) - {""}))
+
     def _record_solo_runs(self) -> None:
         serial = SerialExecutions(self.space)
         for worker in self.space.worker_names:
@@ -123,7 +127,7 @@ class Probes:
             yield Doubt(Reason.NO_WORK_COMPLETED)
         yield from self.checks.doubts
         if active and evidence.tracks_data and not self.explicit_start:
-            yield find_later_work(SerialExecutions(self.space))
+            yield find_later_work(SerialExecutions(self.space), evidence.data.guesses)
         for check, need in self._needs():
             yield from self._check_need(check, need, active=active)
         if active and not self.explicit_start and start_s() != EPOCH_S:

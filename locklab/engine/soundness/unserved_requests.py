@@ -6,12 +6,17 @@ request may still have one, for example in its count of failed logins, so such a
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from locklab.engine.invariants.data_access import writes_between
+from locklab.engine.invariants.data_access import Write, writes_between
 from locklab.engine.invariants.incidental import moves_timestamp
-from locklab.engine.invariants.name_guesses import is_cache, is_log, is_session
+from locklab.engine.invariants.name_guesses import (
+    explain_guess,
+    is_cache,
+    is_log,
+    is_login_page,
+    is_session,
+)
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model import resp
 from locklab.engine.model.errors import LabkitError
@@ -20,7 +25,6 @@ from locklab.engine.search.state_space import StateSpace
 
 _NOT_ROUTED = {404, 405, 419}
 _NOT_ACCEPTED = {400, 401, 403, 415, 422}
-_LOGIN_PAGE = re.compile(r"[^?]*\b(log|sign)[-_]?in\b", re.IGNORECASE)
 _REDIRECTED = (
     "It changed at most its session, a log or a cache, as after a failed validation. Check its "
     "fields against the initial data. The application may give its reason if you add the header "
@@ -59,7 +63,9 @@ def describe_unserved(runs: Sequence[SoloRun]) -> str | None:
     if first.is_redirect and is_constant:
         if any(map(_does_work, runs)):  # a sign-up, for example, redirects to the login page too
             return None
-        advice = likely_cause(first.status) if _LOGIN_PAGE.match(first.location) else _REDIRECTED
+        advice = likely_cause(first.status) if is_login_page(first.location) else _REDIRECTED
+        guess = explain_guess(write.record for write in _writes(runs[0]))
+        advice = f"{advice} {guess}".rstrip()
     elif all(map(_is_rejection, responses)) or (is_constant and first.is_refusal):
         advice = likely_cause(first.status)
     else:
@@ -92,11 +98,14 @@ def _is_rejection(response: Response) -> bool:
 
 def _does_work(run: SoloRun) -> bool:
     """Whether a run has an effect, or changes more than middleware does on every request."""
-    writes = writes_between(run.steps[0].before, run.steps[-1].after) if run.steps else ()
     return any(event.name == "effect" for event in run.events) or not all(
         is_session(write.record)
         or is_log(write.record)
         or is_cache(write.record)
         or moves_timestamp(write)
-        for write in writes
+        for write in _writes(run)
     )
+
+
+def _writes(run: SoloRun) -> Iterable[Write]:
+    return writes_between(run.steps[0].before, run.steps[-1].after) if run.steps else ()
