@@ -6,7 +6,6 @@ vacuity          detects invariants that hold only because nothing exercised the
 data_access      records which data the workers read and changed
 name_guesses     the guesses from English names, and the verdicts that each may change
 incidental       cache fills, heartbeats and errors, which are no evidence of work
-sessions         recognizes the stored sessions of web frameworks
 business_data    requires that the workers reached the data that an invariant is about
 ownership        infers which worker owns each lock in Redis
 capacity         measures how many additional workers can enter the critical section

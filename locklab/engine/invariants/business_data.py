@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from locklab.engine.invariants.data_access import Write
 from locklab.engine.invariants.incidental import printed_error, substantial_writes
-from locklab.engine.invariants.name_guesses import is_bookkeeping, is_failed_job
+from locklab.engine.invariants.name_guesses import explain_guess, is_bookkeeping, is_failed_job
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
 from locklab.engine.invariants.serial.exclusions import SerialCheck
@@ -43,12 +43,14 @@ class DataNeed(ABC):
 
     def __call__(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
         failures = [
-            _names(write for write in writes if is_failed_job(write.record))
+            [write for write in writes if is_failed_job(write.record)]
             for writes in evidence.data.solo_writes
         ]
         if failures and all(failures):
-            cause = f"each worker records a failure in {min(failures[0])}, even when it runs alone"
-            yield _doubt(cause, "Run the job by itself, and fix the error that it records.")
+            name = min(_names(failures[0]))
+            cause = f"each worker records a failure in {name}, even when it runs alone"
+            hint = "Run the job by itself, and fix the error that it records."
+            yield _doubt(cause, hint, discounted=failures[0])
         if not evidence.changed and "effect" not in evidence.events:
             yield Doubt(Reason.NO_DATA_CHANGED, hint=_REACH_HINT)
         yield from self._unreached(invariant, evidence)
@@ -69,23 +71,30 @@ class BusinessData(DataNeed):
             cause = f'each worker prints an error, even when it runs alone: "{error}"'
             yield _doubt(cause, "Fix it or, if it is expected, use a check of the final state.")
         changed = _business(invariant, substantial_writes(data))
-        tables = (
+        unchanged = evidence.tables - set(map(_table, data.writes()))
+        tables = [
             Write(Record(Kind.ROW, f"{store}.{table}", "", ()), "")
             for table, store in data.queried.items()
-            if table in evidence.tables
-        )
-        queried = set(map(_table, _business(invariant, tables))) - set(map(_table, data.writes()))
+            if table in unchanged
+        ]
+        queried = set(map(_table, _business(invariant, tables)))
+        written = list(_not_ignored(invariant, data.writes()))
         # A table that is only appended to, and never read, may be a log under any name.
         worked_on = [write for write in changed if write.old or _table(write) in data.read]
-        if queried and queried.isdisjoint(data.found) and not any(map(_table, worked_on)):
-            yield _doubt(f"no worker found or changed a row in {_listed(queried)}")
+        has_rows = not queried.isdisjoint(data.found) or any(map(_table, worked_on))
+        if queried and not has_rows:
+            cause = f"no worker found or changed a row in {_listed(queried)}"
+            yield _doubt(cause, discounted=filter(_table, written))
         elif not changed:
             names = _listed(_names(data.writes()) or data.changed_names)
             cause = (
                 "the workers changed only locks, logs, queues, cache fills, heartbeats, "
                 f"failure records or ignored data ({names})"
             )
-            yield _doubt(cause, f"{_REACH_HINT} {_OTHER_INVARIANT_HINT}")
+            yield _doubt(cause, f"{_REACH_HINT} {_OTHER_INVARIANT_HINT}", discounted=written)
+        elif not has_rows and data.found.isdisjoint(unchanged):
+            empty = (write.record for write in _not_ignored(invariant, tables))
+            data.guesses.add(explain_guess(empty, "no worker had to find a row there"))
 
 
 @dataclass(frozen=True)
@@ -103,9 +112,11 @@ class QueriedTables(DataNeed):
         if any(not write.column or write.column.lower() in self.query.names for write in writes):
             return
         # A view hides its tables, and correct code may never write to a log of failures.
-        if tables - evidence.tables or all(
-            is_bookkeeping(Record(Kind.ROW, f".{table}", "", ())) for table in tables
-        ):
+        records = [Record(Kind.ROW, f".{table}", "", ()) for table in tables]
+        if tables - evidence.tables or all(map(is_bookkeeping, records)):
+            if tables <= evidence.tables:
+                guess = explain_guess(records, "no worker had to change what the query reads")
+                evidence.data.guesses.add(guess)
             yield from BusinessData()(invariant, evidence)
         else:
             part = "a column that the query names" if writes else "a row"
@@ -152,5 +163,6 @@ def _listed(names: Iterable[str]) -> str:
     return ", ".join(sorted(names))
 
 
-def _doubt(cause: str, hint: str = _REACH_HINT) -> Doubt:
-    return Doubt(Reason.DATA_NOT_REACHED, {"cause": cause}, hint=hint)
+def _doubt(cause: str, hint: str = _REACH_HINT, discounted: Iterable[Write] = ()) -> Doubt:
+    guess = explain_guess(write.record for write in discounted)
+    return Doubt(Reason.DATA_NOT_REACHED, {"cause": cause}, hint=f"{guess} {hint}".lstrip())

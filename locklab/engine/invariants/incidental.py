@@ -8,10 +8,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from locklab.engine.invariants.data_access import DataAccess, Write
-from locklab.engine.invariants.name_guesses import is_cache, is_error_message, is_failed_status
+from locklab.engine.invariants.name_guesses import (
+    is_cache,
+    is_error_message,
+    is_failed_status,
+    is_session,
+)
 from locklab.engine.invariants.serial.comparison.atoms import DAY_MS, split
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
-from locklab.engine.invariants.sessions import is_session
 
 
 def printed_error(data: DataAccess) -> str | None:

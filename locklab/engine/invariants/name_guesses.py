@@ -1,21 +1,27 @@
 """The guesses that the invariants make from English names and messages.
 
 A guess should only ever turn a verdict into "undecided", because the same program may use other
-names. These guesses keep to that rule:
+names. A report names each guess that has changed its verdict, in a sentence from `explain_guess`.
+These guesses keep to the rule:
 
     guess                        used by                   may change
     is_log, is_history,          comparison.bookkeeping    violated -> undecided
-      is_queue, is_cache
-    is_queue                     job_claims                violated -> undecided
+      is_queue, is_cache,
+      is_session
+    is_queue                     job_claims, job_turns     violated -> undecided
     is_cache, is_error_message,  incidental                holds -> undecided
-      is_failed_status
+      is_failed_status,
+      is_session
+    is_log, is_cache, is_session unserved_requests         any verdict -> an error
     is_bookkeeping,              business_data             holds -> undecided
       is_failed_job
     is_log                       comparison.states         only which difference a report quotes
     is_queue_name, is_lock_name  command.report.diagnosis  only the explanation and the advice
+    is_queue, is_queue_name      leftover_jobs             only a note
+    is_login_page                unserved_requests         only the advice
 
-These are the exceptions, in which a name can lead to "holds". test_name_guesses.py has a program
-for each.
+These are the exceptions, in which a name can lead to "holds". The passing report then says so, and
+test_name_guesses.py has a program for each.
 
     is_lease_row                 comparison.states         violated -> holds
         A lock row that was never released does not count as a difference.
@@ -34,13 +40,17 @@ One more exception is defined in a lower layer, which cannot import this module:
         Names such as `due_at` and `closed_at` choose the start time of external programs, and the
         stored times that count as deadlines. `soundness.later_work` reports a start that is too
         early, and `soundness.earlier_work` one that is too late, but each tries only three times.
+
+The guesses from the shape of a value are in `model.value_guesses`.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 
 from locklab.engine.invariants.serial.comparison.atoms import split
+from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
 
 _LOGS = {"log", "logs", "audit", "audits", "telescope", "watchdog"}
@@ -51,6 +61,11 @@ _LOCKS = {"lock", "locks", "mutex", "semaphore"}
 #: Names of locks that are known to expire. Otherwise, a lease may be a rental contract.
 LEASE_NAMES = _LOCKS | {"lease", "leases"}
 _FAILURES = {"failed", "failure", "failures", "error", "errors", "exceptions"}
+_SESSIONS = {"sess", "session", "sessions"}
+#: A table without such a column may hold the sessions of a conference or a therapist.
+_PAYLOAD_COLUMNS = {"payload", "session_data", "sess_data", "sess", "data"}
+#: Laravel names a session's key like any other entry of its cache.
+_LARAVEL_PAYLOAD = "_flash"
 
 _LOCK_NAME = re.compile(f"(?i)(?<![a-z])({'|'.join(sorted(LEASE_NAMES))})")
 _EXPIRY_COLUMN = re.compile("expir|until")
@@ -58,6 +73,34 @@ _ERROR_MESSAGE = re.compile(
     r"\w(Exception|Error): |SQLSTATE\[|\bERROR[:\]]|(?i:^(\w+ )?(error|exception|failed): +[a-z])"
 )
 _FAILED_STATUS = re.compile(r"fail(ed|ure)?|error(ed)?", re.IGNORECASE)
+_LOGIN_PAGE = re.compile(r"[^?]*\b(log|sign)[-_]?in\b", re.IGNORECASE)
+
+
+def explain_guess(records: Iterable[Record], consequence: str = "") -> str:
+    """Say what these tables and keys were taken for. Return "" if no name suggests anything.
+
+    >>> explain_guess(Record(Kind.ROW, name, "", ()) for name in ("db.print_jobs", "db.orders"))
+    'Because of its name, print_jobs was taken for a queue.'
+    """
+    roles = {pattern_for(record): role for record in records if (role := _role(record))}
+    if not roles:
+        return ""
+    ground = "its name" if len(roles) == 1 else "their names"
+    clauses = " and ".join(f"{name} was taken for {roles[name]}" for name in sorted(roles))
+    return f"Because of {ground}, {clauses}{consequence and f', so {consequence}'}."
+
+
+def _role(record: Record) -> str:
+    if is_session(record):
+        return "session data"
+    fits = {
+        "a log": is_log(record),
+        "a queue": is_queue(record),
+        "a cache": is_cache(record),
+        "lock data": not _LOCKS.isdisjoint(record.words) or is_lease_row(record),
+        "a record of failures": not _FAILURES.isdisjoint(record.words),
+    }
+    return " or ".join(role for role in fits if fits[role])
 
 
 def is_bookkeeping(record: Record) -> bool:
@@ -89,6 +132,20 @@ def is_queue_name(name: str) -> bool:
 def is_cache(record: Record) -> bool:
     """Whether the name is that of a cache."""
     return not _CACHES.isdisjoint(record.words)
+
+
+def is_session(record: Record) -> bool:
+    """Whether a row or a key looks like the stored session of a browser."""
+    is_named = not _SESSIONS.isdisjoint(record.words)
+    if record.kind is Kind.ROW:
+        return is_named and any(cell.column.lower() in _PAYLOAD_COLUMNS for cell in record.cells)
+    has_payload = any(_LARAVEL_PAYLOAD in (cell.text or "") for cell in record.cells)
+    return record.expires_at_ms is not None and (is_named or has_payload)
+
+
+def is_login_page(url: str) -> bool:
+    """Whether the path of a redirect's target is named like a login page."""
+    return bool(_LOGIN_PAGE.match(url))
 
 
 def is_failed_job(record: Record) -> bool:

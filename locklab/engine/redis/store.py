@@ -12,6 +12,7 @@ import fnmatch
 import functools
 import math
 import re
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
@@ -66,6 +67,7 @@ _NONDETERMINISTIC = {"LASTSAVE", "RANDOMKEY", "SRANDMEMBER", "SPOP", "HRANDFIELD
 NULL_ARRAY = b"*-1\r\n"
 #: Commands whose reply order depends on Python's hash seed, so it has to be normalized.
 _UNORDERED_REPLIES = {b"SMEMBERS", b"SINTER", b"SUNION", b"SDIFF"}
+_TTL_READS = {b"TTL", b"PTTL", b"EXPIRETIME", b"PEXPIRETIME"}
 
 
 @dataclass(frozen=True, eq=False)
@@ -125,6 +127,7 @@ class FakeRedis:
 
     Attributes:
         channels: the Pub/Sub activity of the whole search. Snapshots do not include it.
+        ttl_reads: the keys whose TTL each request of the search has read, even in a script.
         overwritten_keys: the keys that the last command overwrote, even with the same value.
         rejection: set if any part of the last command was unknown or malformed.
     """
@@ -134,6 +137,7 @@ class FakeRedis:
     def __init__(self, server: str = REDIS_7) -> None:
         self.dialect: Dialect = dialect(server)
         self.channels = Channels()
+        self.ttl_reads: defaultdict[tuple[Argv, ...], set[str]] = defaultdict(set)
         self.waiters: list[Waiter] = []
         self.unblocked_replies: UnblockedReplies = ()
         self.overwritten_keys: frozenset[str] = frozenset()
@@ -158,7 +162,7 @@ class FakeRedis:
     def execute(self, command: Command, now_ms: int) -> bytes | Waiting:
         """Return a command's RESP reply, or a wait. A transaction's replies are concatenated."""
         session = self._session(command.session)
-        session.errors, session.channels = (), self.channels
+        session.errors, session.channels, session.scripted = (), self.channels, ()
         with self._clock.at(start_s() + now_ms / 1000), self._record_writes() as writes:
             session.use(command.db, command.protocol)
             reply = b"".join(session.run(self._normalize(argv)) for argv in command.argvs)
@@ -171,6 +175,10 @@ class FakeRedis:
             self.unblocked_replies = (
                 tuple(_serve_waiters(self.waiters, writes, self._session)) if writes else ()
             )
+        for name, *arguments in (*command.argvs, *session.scripted):
+            if name.upper() in _TTL_READS and arguments:
+                key = in_database(command.db, arguments[0].decode("utf-8", "backslashreplace"))
+                self.ttl_reads[command.argvs].add(key)
         if reply.startswith(b"-ERR unknown command"):
             raise NotModelled(self._unsupported_message(command, reply))
         error = next(filter(is_redis_rejection, session.errors), None)
@@ -342,6 +350,7 @@ class Session(streams.StreamConnection):
         random: the random number generator for Lua scripts.
         block_timeout_s: the last command's timeout if it blocked (0 means forever), else None.
         errors: the error messages of the current request, without Lua stack traces.
+        scripted: the commands that the scripts of the current request have run.
     """
 
     dialect: Dialect
@@ -349,6 +358,7 @@ class Session(streams.StreamConnection):
     random: lua.Random
     block_timeout_s: float | None = None
     errors: tuple[str, ...] = ()
+    scripted: tuple[Argv, ...] = ()
     _in_read_only_script = False
 
     def run(self, argv: Argv) -> bytes:
@@ -401,6 +411,7 @@ class Session(streams.StreamConnection):
             if (read := streams.StreamRead.parse(argv)) and b"BLOCK" in read.options:
                 raise NotModelled("Servers differ in how they treat BLOCK in a script. Remove it.")
             self.channels.observe(argv)
+            self.scripted += (argv,)
             return _normalize_nonblocking(argv)
         except NotModelled as error:
             self._rejection = error  # `run` raises it, because the script's pcall would catch it

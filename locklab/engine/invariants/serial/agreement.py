@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 from locklab.engine.invariants.data_access import writes_between
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.serial.comparison.records import delta
 from locklab.engine.invariants.serial.serializability import SerialExecutions, closest_differences
 from locklab.engine.model.verdict import Doubt, Reason
 
@@ -29,10 +30,14 @@ class Agreement:
     Attributes:
         compared: those that were changed in a final state, and compared.
         differing: those that differed from the closest serial execution in some final state.
+        uncompared_ttls: the changed keys that have a TTL whose length was not compared.
+        guesses: a sentence for each guess from a name that has let a final state pass.
     """
 
     compared: set[str] = field(default_factory=set)
     differing: set[str] = field(default_factory=set)
+    uncompared_ttls: set[str] = field(default_factory=set)
+    guesses: set[str] = field(default_factory=set)
     _opaque: set[str] = field(default_factory=set)
 
     @property
@@ -55,10 +60,17 @@ class Agreement:
             self.differing.update(pattern_for(each.record) for each in differences)
         self._opaque |= serial.comparison.opaque
         ignored = Ignored(serial.comparison.ignored.patterns, set())
-        writes = writes_between(serial.contents(serial.start), serial.contents(store_state))
+        start, end = serial.contents(serial.start), serial.contents(store_state)
         self.compared.update(
             pattern_for(record)
-            for record, column, _ in writes
+            for record, column, _ in writes_between(start, end)
             if not (ignored.covers(record) or ignored.covers_column(record, column))
             and record.location not in serial.locks  # a lock that will expire is not compared
+        )
+        self.uncompared_ttls.update(
+            pattern_for(record)
+            for record in delta(start, end).added
+            if record.expires_at_ms is not None
+            and record.location[0] not in serial.comparison.extended_keys
+            and not (ignored.covers(record) or record.location in serial.locks)
         )

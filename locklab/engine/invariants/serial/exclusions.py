@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from locklab.engine.invariants.name_guesses import explain_guess
 from locklab.engine.invariants.serial.agreement import Agreement
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.serial.serializability import SerialExecutions
@@ -56,6 +57,12 @@ class CheckWithExclusions:
         finding = _check(check, serial, memory, state)
         if self._space.has_external_worker:  # this would slow down a search of Python workers
             self.agreement.record(serial, state[STORE_STATE], finding)
+        if finding is None:
+            self.agreement.guesses |= serial.comparison.guesses
+            ignored = serial.comparison.ignored
+            if ignored.patterns and all(map(ignored.covers, serial.queue)):
+                guess = explain_guess(serial.queue, "its jobs were allowed to run in any order")
+                self.agreement.guesses.add(guess)
         finding = finding or self._vacuity
         if finding is None and serial.comparison.opaque:
             return Doubt(Reason.OPAQUE_VALUE, {"data": min(serial.comparison.opaque)})
@@ -102,10 +109,13 @@ def _check(
     fewest_first = sorted(candidates, key=lambda each: (len(each), each))
     for patterns in fewest_first:
         if passes(patterns, any_job_order=False):
-            details = {"data": ", ".join(patterns), "difference": str(candidates[patterns])}
-            return Doubt(Reason.BOOKKEEPING_DIFFERS, details, retry_with={"ignore": patterns})
+            examples = candidates[patterns]
+            details = {"data": ", ".join(patterns), "difference": str(examples[0])}
+            hint = explain_guess(each.record for each in examples)
+            return Doubt(Reason.BOOKKEEPING_DIFFERS, details, None, {"ignore": patterns}, hint)
     for patterns in [(), *fewest_first] if serial.queue else []:
         if passes(patterns, any_job_order=True):
             retry = {"ignore": _with_queue(patterns, serial)}
-            return Doubt(Reason.JOB_ORDER_DIFFERS, {"difference": finding}, retry_with=retry)
+            hint = explain_guess(serial.queue) or None
+            return Doubt(Reason.JOB_ORDER_DIFFERS, {"difference": finding}, None, retry, hint)
     return finding

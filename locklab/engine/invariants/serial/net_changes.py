@@ -57,6 +57,8 @@ class Change(NamedTuple):
 
 #: A pseudo-location which records that a worker has done more than update counters.
 NON_COUNTER_WRITE = ("", "")
+#: A pseudo-member of a key whose TTL a worker has changed. It counts as an incremented counter.
+TTL = "(ttl)"
 
 
 def track_changes(memory: frozenset[Change], transition: Transition) -> frozenset[Change]:
@@ -139,6 +141,8 @@ def _after_step(memory: frozenset[Change], transition: Transition) -> frozenset[
         if transition.before.get(key) == transition.after.get(key) or may_acquire(command):
             own[key, ""] = Change(worker, (key, ""), None, _UNKNOWN, None)
             own[NON_COUNTER_WRITE] = Change(worker, NON_COUNTER_WRITE)
+        else:
+            own[key, TTL] = Change(worker, (key, TTL), delta=1)
     return frozenset(others | set(own.values()))
 
 

@@ -5,7 +5,10 @@ import datetime
 import pytest
 
 from locklab import explore, serializable, serializable_outcome
+from locklab.engine.invariants.business_data import QueriedTables
+from locklab.engine.invariants.vacuity import needing
 from locklab.engine.model.verdict import Verdict
+from locklab.sql import MYSQL, parse
 from locklab.stores import sqlite
 
 
@@ -32,14 +35,36 @@ def only_write(name):
     return explore(worker, check=serializable_outcome, pauses=0)
 
 
+def atomic_update(name):
+    def worker(me):
+        me.shared.db.execute(f"UPDATE {name} SET total = total + 1")
+
+    setup = database(f"CREATE TABLE {name} (total INT)", f"INSERT INTO {name} VALUES (0)")
+    return explore(worker, check=serializable_outcome, setup=setup, pauses=0)
+
+
+def duplicate_insert(name):
+    def worker(me):
+        me.redis.incr("balance")
+        if not me.shared.db.execute(f"SELECT * FROM {name}").rows:
+            me.shared.db.execute(f"INSERT INTO {name} VALUES ('welcome')")
+
+    setup = database(f"CREATE TABLE {name} (entry TEXT)")
+    return explore(worker, check=serializable, setup=setup, pauses=0)
+
+
 def another_job_order(name):
+    return overtaking_job(name, serializable_outcome.ignoring(name))
+
+
+def overtaking_job(name, check=serializable_outcome):
     def worker(me):
         me.redis.append("served", me.redis.lpop(name))
 
     def enqueue(lab):
         lab.redis.rpush(name, "Ana", "Ben")
 
-    return explore(worker, check=serializable_outcome.ignoring(name), setup=enqueue, pauses=0)
+    return explore(worker, check=check, setup=enqueue, pauses=0)
 
 
 def row_left_behind(name):
@@ -68,6 +93,12 @@ def empty_table(name):
     return explore(worker, check=serializable_outcome, setup=setup, pauses=0)
 
 
+def unchanged_queried_table(name):
+    check = needing(QueriedTables(parse(f"SELECT * FROM {name}", MYSQL)))(lambda lab: None)
+    setup = database(f"CREATE TABLE {name} (id INT)")
+    return explore(lambda me: me.redis.incr("runs"), check=check, setup=setup, pauses=0)
+
+
 def work_not_due(name):
     """The lost update is never reached, because the search starts too early."""
 
@@ -82,18 +113,26 @@ def work_not_due(name):
     return explore(worker, check=serializable_outcome, setup=setup, pauses=0)
 
 
+def assert_changes_verdict(program, english, spanish, without_guess, with_guess):
+    plain, guessed = program(spanish), program(english)
+    assert (plain.verdict, guessed.verdict) == (without_guess, with_guess)
+    assert f"Because of its name, {english} was taken for" in str(guessed)
+    assert "Because of" not in str(plain)
+
+
 @pytest.mark.parametrize(
     ("program", "english", "spanish", "without_guess"),
     [
         (interleaved_entries, "audit_log", "registro", Verdict.VIOLATED),
         (only_write, "errors", "errores", Verdict.HOLDS),
+        (overtaking_job, "jobs", "tareas", Verdict.VIOLATED),
+        (atomic_update, "print_jobs", "impresiones", Verdict.HOLDS),
+        (atomic_update, "lock_fees", "tarifas", Verdict.HOLDS),
+        (duplicate_insert, "audit_log", "registro", Verdict.VIOLATED),
     ],
 )
 def test_a_guess_turns_a_verdict_into_undecided(program, english, spanish, without_guess):
-    assert (program(spanish).verdict, program(english).verdict) == (
-        without_guess,
-        Verdict.UNDECIDED,
-    )
+    assert_changes_verdict(program, english, spanish, without_guess, Verdict.UNDECIDED)
 
 
 @pytest.mark.parametrize(
@@ -102,9 +141,10 @@ def test_a_guess_turns_a_verdict_into_undecided(program, english, spanish, witho
         (row_left_behind, "leases", "alquileres", Verdict.VIOLATED),
         (another_job_order, "jobs", "tareas", Verdict.VIOLATED),
         (empty_table, "jobs", "tareas", Verdict.UNDECIDED),
+        (unchanged_queried_table, "failures", "fallos", Verdict.UNDECIDED),
         (work_not_due, "failures", "fallos", Verdict.UNDECIDED),
     ],
 )
 def test_the_documented_exceptions_lead_to_holds(program, english, spanish, without_guess):
     """If one of these is fixed, remove it here and from the docstring of `name_guesses`."""
-    assert (program(spanish).verdict, program(english).verdict) == (without_guess, Verdict.HOLDS)
+    assert_changes_verdict(program, english, spanish, without_guess, Verdict.HOLDS)

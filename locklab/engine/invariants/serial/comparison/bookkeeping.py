@@ -19,14 +19,19 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Sequence
 
-from locklab.engine.invariants.name_guesses import is_cache, is_history, is_log, is_queue
+from locklab.engine.invariants.name_guesses import (
+    is_cache,
+    is_history,
+    is_log,
+    is_queue,
+    is_session,
+)
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.atoms import split
 from locklab.engine.invariants.serial.comparison.differences import Difference
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.comparison.matching import Item
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
-from locklab.engine.invariants.sessions import is_session
 
 
 class Bookkeeping:
@@ -60,7 +65,7 @@ class Bookkeeping:
 
     def _is_harmless(self, difference: Difference) -> bool:
         if difference.actual and difference.expected and not difference.cells:
-            return False  # a lost TTL
+            return False  # a lost TTL, or a lost extension
         if (
             self._has_requests
             and difference.record.kind is Kind.ROW

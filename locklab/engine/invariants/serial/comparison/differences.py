@@ -20,8 +20,8 @@ class Difference:
     Attributes:
         actual: the record at the end of the schedule, or None if it is missing.
         expected: the record after the serial execution, or None if there is none.
-        cells: the indexes of the cells that differ. If both records exist and this is empty, only
-            one of them expires.
+        cells: the indexes of the cells that differ. If both records exist and this is empty, they
+            differ in when or whether they expire.
     """
 
     actual: Record | None
@@ -87,6 +87,8 @@ class Difference:
             return f"has {items}", f"have {items}"
         if not self.cells:
             ttl = "no TTL" if record.expires_at_ms is None else "a TTL"
+            if other and other.expires_at_ms is not None and record.expires_at_ms is not None:
+                ttl += f" until second {record.expires_at_ms / 1_000:.12g}"
             return (f"has {ttl}", f"have {ttl}") if other else ("exists", "exist")
         if record.kind is not Kind.ROW:
             text = _excerpt(record, other, 0)

@@ -5,6 +5,8 @@ Rows and keys are compared cell by cell, including whether a key expires. These 
 * new IDs, random tokens, and hashes of those or of the time, if one renaming fits them all;
 * timestamps, by at most the time that passed in either run, except for numbers that only look like
   a Unix time and stay the same when the workers start later;
+* the length of a TTL, unless a worker reads it and then writes the key, as it does to extend it.
+  That key's expiry is compared like a timestamp;
 * unreleased locks that will expire, and keys of the serial result that would have expired by now;
 * an absent key and one of `FREE_VALUES`, unless the state has that value as data, as a cache does.
 """
@@ -16,7 +18,7 @@ from collections import Counter
 from collections.abc import Collection, Container, Hashable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from locklab.engine.invariants.name_guesses import is_lease_row, is_log
+from locklab.engine.invariants.name_guesses import explain_guess, is_lease_row, is_log, is_session
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.atoms import DAY, NUMBER, TOKEN, Atom, split
 from locklab.engine.invariants.serial.comparison.bookkeeping import Bookkeeping
@@ -37,12 +39,12 @@ from locklab.engine.invariants.serial.comparison.records import (
     records_of,
 )
 from locklab.engine.invariants.serial.comparison.references import Place, References
-from locklab.engine.invariants.serial.net_changes import Change
-from locklab.engine.invariants.sessions import is_session
+from locklab.engine.invariants.serial.net_changes import TTL, Change
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import scan
 from locklab.engine.model.formatting import OPAQUE_SUFFIX
 from locklab.engine.model.response import response_in
+from locklab.engine.model.store import Contents
 
 if TYPE_CHECKING:
     from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
@@ -54,6 +56,8 @@ _Field = tuple[str, str | None, int]
 
 #: Workers' clocks differ by some microseconds, so time varies even without a pause.
 _MIN_DELAY_MS = 1
+#: The TTL command rounds to seconds, which can shift an expiry once time has passed.
+_TTL_ROUNDING_MS = 1_000
 #: From this many records on, it pays to cancel the equal ones before the others are matched.
 _MANY_RECORDS = 100
 
@@ -64,6 +68,7 @@ class Comparison:
     Attributes:
         ignored: the data that is currently excluded.
         opaque: the tables and keys in which a value could not be compared.
+        guesses: a sentence for each guess from a name that has hidden a difference.
     """
 
     def __init__(self, serial: SerialExecutions) -> None:
@@ -73,6 +78,7 @@ class Comparison:
         self._python_workers = {name for name in tree.workers if not tree.is_external(name)}
         self.ignored = Ignored((), set())
         self.opaque: set[str] = set()
+        self.guesses: set[str] = set()
         self._delta = functools.cache(lambda state: delta(self._initial, serial.contents(state)))
         self._is_initial_token = functools.cache(self._find_initial_token)
         self._new_ids = functools.cache(self._find_new_ids)
@@ -98,7 +104,8 @@ class Comparison:
         ours += self._free_values(actual)
         present = {record.location for record in ours}
         theirs += (record for record in self._free_values(expected) if record.location in present)
-        excluded = {*skipped, *self._transient(ours, theirs, self._serial.now_ms(actual))}
+        transient = set(self._transient(ours, theirs, self._serial.now_ms(actual)))
+        excluded = transient.union(skipped)
         left, right = (
             [record for record in records if record.location not in excluded]
             + [output(*pair) for pair in texts.items()]
@@ -113,9 +120,49 @@ class Comparison:
             self._items(right, expected, elapsed_ms, exact),
             renaming,
         )
-        found = explain(extra, missing, renaming)
+        found = list(explain(extra, missing, renaming))
+        differing = {each.record.location for each in found}
+        expiries = self._expiry_differences(actual, expected, skipped, elapsed_ms)
+        found += (each for each in expiries if each.record.location not in differing)
+        if not found:
+            leases = (each for each in ours if each.table and each.location in transient)
+            self.guesses.add(explain_guess(leases, "a row that stayed in it was not compared"))
         # A report quotes the first difference, and a log entry is only a symptom of the damage.
         return sorted(found, key=lambda each: (is_log(each.record), each.sort_key))
+
+    @functools.cached_property
+    def extended_keys(self) -> set[str]:
+        """The keys that a worker writes in some serial run after it has read their TTL."""
+        serial, found = self._serial, set()
+        reads = serial.space.store_states.redis.ttl_reads
+        for run in {run for each in serial.results(serial.worker_names) for run in each.runs}:
+            known: set[str] = set()
+            for step in run.steps:
+                names = reads.get(step.command.argvs, ()) if step.command else ()
+                known.update(name for name in names if _expiry(step.before, name) is not None)
+                found |= known & step.overwritten_keys
+        return found - {name for name, _ in serial.locks}
+
+    def _expiry_differences(
+        self, actual: int, expected: int, skipped: Collection[Location], elapsed_ms: int
+    ) -> Iterator[Difference]:
+        """Yield the `extended_keys` whose expiries are further apart than the time that passed.
+
+        If a worker that `expected` omits has changed such a key, the expiry must instead be that
+        of some serial run of all workers.
+        """
+        serial, contents = self._serial, self._serial.contents(actual)
+        tolerance_ms = elapsed_ms and elapsed_ms + _TTL_ROUNDING_MS
+        for name in sorted(self.extended_keys):
+            states = {expected}
+            if any(name == key for key, _ in skipped):
+                states = serial.final_states(serial.worker_names, serial.now_ms(actual))
+            sides = [contents, *map(serial.contents, sorted(states))]
+            ours, *theirs = (_expiry(side, name) for side in sides)
+            if ours and theirs and all(at and abs(ours - at) > tolerance_ms for at in theirs):
+                record, other = (next(records_of(name, side[name], omit=())) for side in sides[:2])
+                if not self.ignored.covers(record):
+                    yield Difference(record, other, ())
 
     def _without_plain_pairs(
         self, left: list[Record], right: list[Record], states: tuple[int, int]
@@ -135,8 +182,8 @@ class Comparison:
 
     def bookkeeping(
         self, actual: int, results: Collection[int]
-    ) -> dict[tuple[str, ...], Difference]:
-        """Map the patterns for what differs harmlessly from each serial result to an example."""
+    ) -> dict[tuple[str, ...], list[Difference]]:
+        """Map the patterns for what differs harmlessly from each serial result to examples."""
         ids = set[Symbol]().union(*map(self._new_ids, [actual, *results]))
         records = [record for state in results for record in self._changed(state, actual)]
         records += (record for state in results for record in self._free_values(state))
@@ -153,7 +200,7 @@ class Comparison:
             harmless = bookkeeping.patterns(differences)
             equal = logs.keys() - {pattern_for(each.record) for each in differences}
             found += [harmless, harmless | {pattern: logs[pattern] for pattern in equal}]
-        return {tuple(sorted(each)): each[min(each)] for each in found if each}
+        return {tuple(sorted(each)): [each[key] for key in sorted(each)] for each in found if each}
 
     def _logs_without_a_worker(self, actual: int) -> dict[str, Difference]:
         """Return, by pattern, how logs differ from the closest serial result that omits a worker.
@@ -183,14 +230,20 @@ class Comparison:
         return any(response_in(run.ended) for result in results for run in result.runs)
 
     def ignores(self, store_state: int, change: Change) -> bool:
-        """Whether the patterns exclude all of the row, key, member or tables that were written."""
+        """Whether the patterns exclude all of the row, key, member or tables that were written.
+
+        A change to a TTL whose length is not compared is excluded too.
+        """
         location, name = change.location, change.location[0]
+        if location[1] == TTL and name not in self.extended_keys:
+            return True
         if change.tables:
             rows = (Record(Kind.ROW, f"{name}.{table}", "", ()) for table in change.tables)
             return all(map(self.ignored.covers, rows))
         key = self._serial.contents(store_state).get(name) or self._initial.get(name)
         records = records_of(name, key) if key and self.ignored.patterns else ()
-        return any(self.ignored.covers(record) for record in records if record.location == location)
+        written = (each for each in records if each.location == location or location[1] == TTL)
+        return any(map(self.ignored.covers, written))
 
     def ignores_all_changes(self, store_states: Iterable[int]) -> bool:
         """Whether these states have changes, but only in data that is excluded."""
@@ -355,6 +408,10 @@ class Comparison:
     def _find_initial_token(self, token: str) -> bool:
         candidates = scan(self._initial, lambda page: token in page.text)
         return any(token in _tokens(records_of(name, key)) for name, key in candidates)
+
+
+def _expiry(contents: Contents, name: str) -> int | None:
+    return contents[name].expires_at_ms if name in contents else None
 
 
 def _is_plain(record: Record) -> bool:
