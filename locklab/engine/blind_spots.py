@@ -16,6 +16,7 @@ Python workers are left out, because they report their effects to the checker th
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence, Set
 from itertools import permutations
 from typing import NamedTuple
@@ -94,7 +95,7 @@ class _Run(NamedTuple):
                 replies.insert(0, (step.command, step.reply))
             for answered, reply in replies:
                 if isinstance(reply, bytes) and reply != READ_STEP_DONE:
-                    command, sent_in = sent[answered.session]
+                    command, sent_in = sent.get(answered.session, (answered, number))
                     calls.append(_Call(command, reply, sent_in))
             ended = next((turn.ended for turn in turns if turn.ended), ended)
         return cls(calls, ended)
@@ -180,10 +181,16 @@ def _repeated_paths(
             execution = _overtake(Execution(program, space), slow, head_start, fast)
             steps = [step.transition for step in execution.steps]
             ours, theirs = (path.taken_in(_Run.of(name, steps)) for name, path in paths.items())
-            common = {call.target for call in ours} & {call.target for call in theirs}
+            # Workers that divide a batch between them send no more writes than one does alone.
+            alone = _count(paths[slow].writes) | _count(paths[fast].writes)
+            common = _count(ours) & _count(theirs) & (_count(ours + theirs) - alone)
             if common:
                 numbers = sorted(call.step for call in (*ours, *theirs) if call.target in common)
                 yield RepeatedPath(execution.trace(partial=True), tuple(numbers))
+
+
+def _count(calls: Iterable[_Call]) -> Counter[str]:
+    return Counter(call.target for call in calls)
 
 
 def _overtake(execution: Execution, slow: str, head_start: int, fast: str) -> Execution:

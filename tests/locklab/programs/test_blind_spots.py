@@ -1,0 +1,96 @@
+"""A passing report says what the search could not see."""
+
+import sys
+
+import pytest
+
+from locklab import explore, request, serializable_outcome
+from locklab.command.report.terminal import Style
+from locklab.command.result import render_exploration
+
+pytestmark = pytest.mark.needs("php")
+
+REMIND = """
+if (!$redis->get('reminded')) {
+    $redis->set('reminded', 'yes');
+}"""
+LOCKED = """
+if (!$redis->get('reminded') && $redis->set('lock', $name, ['nx'])) {
+    if (%s) { $redis->set('reminded', 'yes'); }
+    $redis->del('lock');
+}"""
+SERVER = """import http.server, os, socket
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        redis = socket.create_connection((os.environ["REDIS_HOST"], int(os.environ["REDIS_PORT"])))
+        redis.sendall(b"*2\\r\\n$4\\r\\nINCR\\r\\n$1\\r\\nn\\r\\n")
+        redis.recv(100)
+        self.send_response(204)
+        self.end_headers()
+http.server.HTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()
+"""
+
+
+def setup(lab):
+    lab.redis.set("token", "t")
+    lab.redis.rpush("todo", 1, 2, 3)
+
+
+def passing(worker, check=serializable_outcome):
+    result = explore(worker, setup=setup, check=check, pauses=0)
+    assert result.verdict == "holds within bounds", result
+    return result
+
+
+def test_a_branch_that_both_workers_take_is_shown_first_with_its_line(php):
+    worker = php(REMIND)
+    found = passing(worker)
+    assert str(found).splitlines()[1].startswith("Warning: A and B can both take the branch")
+    result = render_exploration(found, {"A": worker, "B": worker})
+    _, caution, *rest = result.text(Style()).split("\n\n")
+    assert "\n  SET reminded yes\n" in caution
+    assert "worker.php:7" in caution
+    assert "Warning" not in str(rest)
+    (write,) = result.data["repeated_writes"]
+    assert write["source"][0]["code"] == "$redis->set('reminded', 'yes');"
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "if (!$redis->get('reminded')) { $redis->setnx('reminded', 'yes'); }",
+        "if ($redis->get('token')) { $redis->del('token'); }",
+        "$redis->set('seen', 'yes'); $redis->incr('n');",
+        "if (!$redis->get('menu')) { $redis->setex('menu', 60, 'soup'); } $redis->incr('n');",
+        "while ($id = $redis->lPop('todo')) { $redis->set(\"done:$id\", 'yes'); }",
+    ],
+    ids=["refused", "other reply", "no branch", "cache fill", "divided batch"],
+)
+def test_no_branch_is_shown_unless_both_workers_win(php, code):
+    assert passing(php(code)).repeated_path is None
+
+
+def test_ignored_data_is_no_branch(php):
+    worker = php(REMIND + "$redis->incr('n');")
+    assert passing(worker, serializable_outcome.ignoring("reminded")).repeated_path is None
+
+
+@pytest.mark.parametrize("checks_again", [True, False])
+def test_a_lock_helps_only_if_the_worker_checks_again(php, checks_again):
+    code = LOCKED % ("!$redis->get('reminded')" if checks_again else "true")
+    path = passing(php(code)).repeated_path
+    assert (path and list(path.writes)) == (None if checks_again else ["SET reminded yes"])
+
+
+def test_the_keys_whose_ttl_was_not_compared_are_named(php):
+    found = passing(php("$redis->incr('n'); $redis->incr('hits'); $redis->expire('hits', 60);"))
+    assert "\nNot compared: the length of the TTL of hits.\n" in str(found)
+    assert render_exploration(found).data["uncompared_ttls"] == ["hits"]
+
+
+@pytest.mark.parametrize("is_php", [True, False])
+def test_shared_memory_is_listed_as_not_tried_except_for_php(php, tmp_path, is_php):
+    php("$redis->incr('n');")
+    (tmp_path / "server.py").write_text(SERVER)
+    app = tmp_path / "worker.php" if is_php else f"{sys.executable} {tmp_path / 'server.py'}"
+    assert ("shared memory" in str(passing(request(app, "POST /")))) != is_php
