@@ -4,6 +4,7 @@ Sphinx lists and searches only its own documents. Each interactive page therefor
 version here, whose HTML `lockcourse.site.build_site` later overwrites.
 """
 
+import posixpath
 import re
 from collections.abc import Iterable
 from pathlib import Path
@@ -24,9 +25,10 @@ def pages(root: Path) -> dict[str, str]:
     parts = {
         "Course": ["notebooks/*"],
         "Tools": ["decide", "patterns", "faults", "quiz"],
-        "Manual": [f"docs/{name}" for name in manual_order(root / "docs")],
-        "Appendix": list(APPENDIX),
+        **manual_groups(root / "docs"),
     }
+    listed = {page for entries in parts.values() for page in entries}
+    parts["Appendix"] = [page for page in APPENDIX if page not in listed]
     return {
         "index.md": _page("Lock Lab", (_toctree(*part) for part in parts.items())),
         "decide.md": _page("Checklist", [DESCRIPTION]),
@@ -37,12 +39,23 @@ def pages(root: Path) -> dict[str, str]:
     }
 
 
-def manual_order(docs: Path) -> list[str]:
-    """List the manual: README.md, the pages that it links to in that order, then all others."""
-    names = sorted(path.relative_to(docs).as_posix() for path in docs.rglob("*.md"))
-    names = [name for name in names if "/." not in f"/{name}"]
-    linked = re.findall(r"\]\((?:\./)?([^)#]+)", (docs / "README.md").read_text("utf-8"))
-    return [name for name in dict.fromkeys(["README.md", *linked, *names]) if name in names]
+def manual_groups(docs: Path) -> dict[str, list[str]]:
+    """Group the manual's pages as the lists under the headings of its README.md do.
+
+    The first group has README.md itself and any page that it does not list.
+    """
+    _, *sections = (docs / "README.md").read_text("utf-8").split("\n## ")
+    groups = {
+        section.partition("\n")[0]: [
+            posixpath.normpath(f"docs/{link}")
+            for link in re.findall(r"(?m)^- \[.+?\]\(([^)#]+)", section)
+        ]
+        for section in sections
+    }
+    listed = {"docs/README.md"}.union(*groups.values())
+    names = sorted(f"docs/{path.relative_to(docs).as_posix()}" for path in docs.rglob("*.md"))
+    others = [name for name in names if name not in listed and "/." not in name]
+    return {"Manual": ["docs/README.md", *others], **groups}
 
 
 def _page(title: str, paragraphs: Iterable[str]) -> str:

@@ -1,6 +1,6 @@
 """Read `agendas.toml`, and give each activity of a workshop its start time.
 
-`python -m lockcourse.kit.agendas` prints the tables for the trainer's guide.
+`python -m lockcourse.kit.agendas` prints the table for the trainer's guide.
 """
 
 import tomllib
@@ -76,26 +76,18 @@ def clock(minutes: int) -> str:
     return f"{minutes // 60}:{minutes % 60:02}"
 
 
-def guide_tables() -> list[str]:
-    """Return, as Markdown, an overview of the agendas and the rows of the shortest one."""
-    agendas = load()
+def guide_table() -> str:
+    """Return an overview of the agendas as Markdown."""
     overview = [
         "| Agenda | Covers | Exercises | Discussion | Talk | Buffer | Breaks |",
         "|---|---|--:|--:|--:|--:|--:|",
     ]
     kinds: tuple[Kind, ...] = ("exercise", "discussion", "talk", "buffer", "break")
-    for agenda in agendas:
+    for agenda in load():
         times = " | ".join(clock(agenda.minutes(kind)) for kind in kinds)
         overview.append(f"| {agenda.title} ({clock(agenda.length)}) | {agenda.covers} | {times} |")
-    shortest = ["| Start | Minutes | Kind | What happens |", "|--:|--:|---|---|"]
-    for activity in agendas[0].activities:
-        title = activity.title + ("" if activity.title[-1] in "?”" else ".")
-        shortest.append(
-            f"| {clock(activity.start)} | {activity.minutes} | {activity.kind.capitalize()} "
-            f"| **{title}** {activity.what} |"
-        )
-    return ["\n".join(overview), "\n".join(shortest)]
+    return "\n".join(overview)
 
 
 if __name__ == "__main__":
-    print(*guide_tables(), sep="\n\n")
+    print(guide_table())

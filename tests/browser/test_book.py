@@ -92,10 +92,17 @@ def test_released_anchors_still_exist(book):
         assert anchors.keys() <= parse(book / f"notebooks/{chapter}.html").ids
 
 
-def test_the_manual_is_ordered_by_its_readme(tmp_path):
-    for name in ("README", "a", "b", "c"):
-        (tmp_path / f"{name}.md").write_text("[c](c.md#top) [up](../a.md) [b](./b.md) [c](c.md)")
-    assert contents.manual_order(tmp_path) == ["README.md", "c.md", "b.md", "a.md"]
+def test_the_manual_is_grouped_by_its_readme(tmp_path):
+    for name in "abc":
+        (tmp_path / f"{name}.md").touch()
+    (tmp_path / "README.md").write_text(
+        "# Manual\n## Start\n- [c](c.md#top), [b](b.md)\n## More\n- [up](../a.md)\n- [b](./b.md)"
+    )
+    assert list(contents.manual_groups(tmp_path).items()) == [
+        ("Manual", ["docs/README.md", "docs/a.md"]),
+        ("Start", ["docs/c.md"]),
+        ("More", ["a.md", "docs/b.md"]),
+    ]
 
 
 def test_the_front_page_leads_into_the_course(visit):

@@ -71,8 +71,7 @@ def test_a_deck_numbers_its_slides_and_names_an_activity_that_has_none():
         decks.agenda_deck(agenda, slides_of | {"race": []})
 
 
-def test_the_guide_has_the_current_tables_and_calls_them_estimates():
+def test_the_guide_has_the_current_table_and_calls_its_times_estimates():
     guide = (ROOT / "docs/trainers-guide.md").read_text("utf-8")
-    for table in agendas.guide_tables():
-        assert table in guide, "Paste the output of `python -m lockcourse.kit.agendas`."
+    assert agendas.guide_table() in guide, "Paste the output of `python -m lockcourse.kit.agendas`."
     assert "The durations are estimates" in guide

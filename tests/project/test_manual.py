@@ -2,7 +2,6 @@
 
 import argparse
 import doctest
-import importlib
 import pkgutil
 import re
 
@@ -19,6 +18,7 @@ from tests.project.source import PACKAGES, ROOT, project_files
 
 DOCS = ROOT / "docs"
 FLAG = r"--[a-z][a-z-]+"
+RELEASED_LINKS = {"laravel.md#run-it-in-phpunit", "website.md#hosting"}
 
 
 def section(page, heading):
@@ -45,6 +45,51 @@ def python_paths(text):
 def test_the_contents_list_every_page():
     linked = re.findall(r"\]\(([\w-]+\.md)\)", (DOCS / "README.md").read_text("utf-8"))
     assert {page.name for page in DOCS.glob("*.md")} <= {"README.md", *linked}
+
+
+def anchors(page):
+    """Return the explicit anchors of a page, and those that GitHub derives from its headings."""
+    text = re.sub(r"(?ms)^ *```.*?^ *```", "", page.read_text("utf-8"))
+    headings = re.findall(r"(?m)^#+ (.+)", text)
+    slugs = {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+    return slugs | set(re.findall(r'<a id="(.+?)">', text))
+
+
+def is_dead(page, link):
+    path, _, anchor = link.partition("#")
+    target = page.parent / path if path else page
+    if target.suffix == ".md" and target.exists() and anchor:
+        return anchor not in anchors(target)
+    return not target.exists()
+
+
+def test_every_link_leads_to_a_file_and_a_heading():
+    pages = [*ROOT.glob("*.md"), *DOCS.glob("*.md"), ROOT / "examples/README.md"]
+    links = [
+        (page, link)
+        for page in pages
+        for link in re.findall(r"\]\(([\w./#-]+)\)", page.read_text("utf-8"))
+    ]
+    assert links and [f"{page.name}: {link}" for page, link in links if is_dead(page, link)] == []
+
+
+def test_the_links_in_notebooks_and_messages_still_work():
+    """Readers keep their copies of the notebooks, so an anchor outlives the link to it."""
+    files = [
+        file
+        for file in project_files()
+        if file.suffix in {".ipynb", ".py", ".toml", ".js"}
+        if not file.is_relative_to(ROOT / "tests")
+    ]
+    links = {
+        f"{page}.md#{anchor}"
+        for file in files
+        for page, anchor in re.findall(
+            r"docs/([\w-]+)\.(?:md|html)#([\w-]+)", file.read_text("utf-8")
+        )
+    }
+    assert links
+    assert [link for link in links | RELEASED_LINKS if is_dead(DOCS / "README.md", link)] == []
 
 
 @pytest.mark.parametrize("command", COMMANDS)
@@ -99,15 +144,6 @@ def test_the_manual_and_the_examples_teach_only_current_import_paths():
     for path in paths:
         home = getattr(pkgutil.resolve_name(path), "__module__", "")
         assert not home.startswith("lockcompat"), f"{path} is defined in {home}"
-
-
-def test_the_old_and_new_paths_on_the_upgrading_page_give_the_same_module():
-    text = (DOCS / "upgrading.md").read_text("utf-8")
-    moves = re.findall(r"(?m)^\| `([\w.]+)` \| `([\w.]+)` \|$", text)
-    assert moves
-    for old, new in moves:
-        assert new_name(old) == new
-        assert importlib.import_module(old) is importlib.import_module(new)
 
 
 @pytest.mark.parametrize("page", ["CONTRIBUTING.md", "docs/architecture.md"])

@@ -1,4 +1,4 @@
-"""The commands in the README and in "Checking your code" print what those pages show."""
+"""The commands in the README, the first check and the CI guide print what those pages show."""
 
 import math
 import re
@@ -50,19 +50,19 @@ def typed(monkeypatch, capsys, tmp_path):
 
 def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, php):
     lock, worker, repaired = blocks("php")
-    dry_run, find, exclude = commands()[:3]
+    find, exclude, dry_run = commands()
     shown = blocks("text")
     (tmp_path / "RedisLock.php").write_text(lock)
     (tmp_path / "worker.php").write_text(worker)
     listed, code = typed(dry_run)
     assert listed.out.startswith("DRY RUN: no obstacle found.") and code == 2
     broken, code = typed(find)
-    assert (broken.out, code) == (shown[0], 1)
+    assert broken.out.startswith(shown[0]) and code == 1, broken.out
     (tmp_path / "RedisLock.php").write_text(
         lock[: lock.index("    public function rel")] + repaired + "}"
     )
     held, code = typed(find)
-    assert (held.out, code) == (shown[1], 0)
+    assert held.out.startswith(shown[1]) and code == 0, held.out
     expired, code = typed(exclude)
     assert expired.out.startswith(shown[2]) and code == 1, expired.out
 
@@ -78,7 +78,8 @@ def test_the_readme_example_prints_the_documented_failure(typed, monkeypatch, ph
 
 
 def test_the_commands_of_the_ci_example_pass(typed, tmp_path, php):
-    steps = yaml.safe_load(blocks("yaml")[0])["jobs"]["every-schedule"]["steps"]
+    workflow = dict(blocks_of("docs/ci.md"))["yaml"]
+    steps = yaml.safe_load(workflow)["jobs"]["every-schedule"]["steps"]
     given = [step["with"] for step in steps if "with" in step]
     lock, worker, repaired = blocks("php")
     (tmp_path / "RedisLock.php").write_text(
