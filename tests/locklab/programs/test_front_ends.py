@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from lockcourse.exercises.php import DB, REDIS, PhpAnswer
 from locklab import assert_holds, explore, process
 from locklab.__main__ import main
 from locklab.command.invariants import parse_invariant
@@ -81,6 +82,14 @@ def test_it_is_enough_that_one_worker_uses_the_database():
 
     workers = {"A": process(program(COUNT), database="db"), "B": insert}
     assert assert_holds(workers, setup=declaring(db=mariadb(SCHEMA))).verdict == HOLDS
+
+
+@pytest.mark.needs("mariadb")
+def test_an_answer_that_is_handed_its_connection_need_not_use_it():
+    """The course's graders connect for the learner, so the address cannot be wrong."""
+    Path("answer.php").write_text("<?php function count_it($db, $redis) { $redis->incr('n'); }")
+    worker = PhpAnswer(Path("answer.php").resolve()).function("count_it", DB, REDIS)()
+    assert assert_holds(worker, setup=declaring(db=mariadb(SCHEMA))).verdict == HOLDS
 
 
 def test_a_stub_remembers_nothing_from_an_earlier_search():

@@ -26,10 +26,10 @@ else { $redis->set('order', $redis->get('order') . ' paid'); }
 @pytest.fixture
 def program(php):
     def arguments(code, after):
-        stub = HttpStub(b"{}", "application/json")
+        stubs = {"PAY_URL": HttpStub(b"{}", "application/json")} if "PAY_URL" in code else {}
         return {
-            "worker": php(code, http={"PAY_URL": stub}, after=after),
-            "setup": lambda lab: setattr(lab.shared, "PAY_URL", stub),
+            "worker": php(code, http=stubs, after=after),
+            "setup": lambda lab: [setattr(lab.shared, *item) for item in stubs.items()],
         }
 
     return arguments
