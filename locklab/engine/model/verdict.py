@@ -302,8 +302,7 @@ _MESSAGES = {
         'print "labkit: returned busy").'
     ),
     Reason.UNEXPLAINED_STOP: (
-        "Worker {worker} stopped without doing its work, although it was not refused a lock or a "
-        "guarded write (it {ending})."
+        "Worker {worker} stopped without doing its work, although {circumstance} (it {ending})."
     ),
     Reason.OUTCOME_DIFFERS: "The stored data matches a serial run. However, {difference}. "
     + _DATA_ONLY,

@@ -102,7 +102,7 @@ def test_ignoring_the_output_leaves_only_the_status():
     assert search(racy_redemption(home, Response(403, output="ignore"))).verdict == "violated"
 
 
-@pytest.mark.parametrize("status", [409, 422, 423, 429, 503])
+@pytest.mark.parametrize("status", [409, 423, 429, 503])
 def test_a_request_that_is_refused_a_lock_may_give_up(status):
     result = search(locked_increment(OK, Response(status)))
     assert (result.verdict, result.excused) == ("holds within bounds", ("A", "B"))

@@ -1,9 +1,8 @@
 """Check that a schedule's outcome matches that of some serial execution.
 
 Among the serial executions that end with the same data, one must also have the same side effects,
-and each of its workers must end in the same way. A worker that it omits needs an excuse. It does
-not matter which worker performed an effect, or how a worker ended after an injected fault, unless
-it wrongly reported success.
+and each of its workers must end in the same way. A worker that it omits, or that ends otherwise,
+needs one of the `excuses`. It does not matter which worker performed an effect.
 """
 
 from __future__ import annotations
@@ -14,14 +13,12 @@ from collections.abc import Iterator
 from functools import partial
 
 from locklab.engine.invariants.effects import SideEffect, add_effects
-from locklab.engine.invariants.serial.outcome.data_check import (
-    SERIALLY,
-    DataCheck,
-    FinalState,
-    phrase,
-)
-from locklab.engine.invariants.serial.outcome.history import Conflicts, History
-from locklab.engine.invariants.serial.outcome.http_rules import HttpRules
+from locklab.engine.invariants.serial.outcome.data_check import DataCheck
+from locklab.engine.invariants.serial.outcome.endings import SERIALLY, FinalState, phrase
+from locklab.engine.invariants.serial.outcome.evidence import Evidence
+from locklab.engine.invariants.serial.outcome.excuses import ENDS_OTHERWISE, EVERY_WORKER, judge
+from locklab.engine.invariants.serial.outcome.history import History
+from locklab.engine.invariants.serial.outcome.http_rules import excess_successes
 from locklab.engine.invariants.serial.outcome.response_content import (
     Agrees,
     ResponseContent,
@@ -35,7 +32,7 @@ from locklab.engine.invariants.serial.serializability import (
     SoloRun,
     matching_results,
 )
-from locklab.engine.model.commands import NOT_STARTED, RAISED, RETURNED, Ended
+from locklab.engine.model.commands import NOT_STARTED, RAISED, Ended
 from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
 
@@ -49,26 +46,26 @@ class OutcomeCheck(DataCheck):
     def __init__(self, serial: SerialExecutions) -> None:
         serial.outputs_of = _outputs_of
         super().__init__(serial)
-        self._http = HttpRules(serial, self._stops)
         self._content = ResponseContent(serial)
 
     def _check(self, final: FinalState) -> str | Doubt | None:
-        history = final.history
-        if failure := self._http.unexpected_failure(final):
-            return failure
-        for worker, ended in final.endings.items():
-            if failure := self._stops.fatal_failure(worker, ended, history.conflicts_of(worker)):
-                return failure
+        for worker in final.endings:
+            evidence = Evidence(self._baseline, final, worker)
+            if objection := judge(evidence, EVERY_WORKER):
+                return objection.finding(evidence)
         return (
-            self._excess_effects(history, final.store_state)
-            or self._http.excess_successes(final)
+            self._excess_effects(final.history, final.store_state)
+            or excess_successes(self._baseline, final)
             or self._content.decide(partial(super()._check, final))
         )
 
     def _reservation(
         self, final: FinalState, omitted: frozenset[str], result: SerialResult
     ) -> Doubt | None:
-        doubt = super()._reservation(final, omitted, result)
+        kept = final.endings.keys() - omitted
+        doubt = self._find_final_refusal(final, kept) or super()._reservation(
+            final, omitted, result
+        )
         if doubt or not self._space.has_external_worker:
             return doubt
         serial = self._serial
@@ -92,9 +89,10 @@ class OutcomeCheck(DataCheck):
         self, final: FinalState, omitted: frozenset[str], result: SerialResult
     ) -> None:
         super()._record_pass(final, omitted, result)
-        self._space.excused_workers.update(
-            run.worker for run in result.runs if self._http.gave_up_instead(final, run)
-        )
+        for run in result.runs:
+            evidence = Evidence(self._baseline, final, run.worker, result)
+            if not evidence.faulted and not judge(evidence, ENDS_OTHERWISE):
+                self._space.excused_workers.add(run.worker)
         if _printing_otherwise(final, result):
             matches = matching_results(final.history.changes, self._serial, final.store_state)
             alternatives = [each for others, each in matches if others == omitted]
@@ -128,24 +126,17 @@ class OutcomeCheck(DataCheck):
         if not agrees(_as_outputs(history.effects), _as_outputs(effects)):
             difference = _describe_effects(history.effects, effects)
             yield _doubt(difference) if _awaits_retry(history, effects) else difference
-        serial_runs = {run.worker: run for run in result.runs}
-        # Workers that skip what another has claimed divide the work as no serial run does.
-        shared_work = any(
-            self._stops.contended_refusals(worker, history.conflicts_of(worker))
-            for worker in serial_runs
-        )
         responses = []
         for worker, ended in endings.items():
-            conflicts, run = history.conflicts_of(worker), serial_runs.get(worker)
-            is_compared = not conflicts.faulted or self._stops.reports_success(worker, ended)
-            if run is None:
+            evidence = Evidence(self._baseline, final, worker, result)
+            if (run := evidence.run) is None:
                 yield from super()._objections(final, frozenset({worker}), result)
-            elif not is_compared or self._http.gave_up_instead(final, run):
+            elif not (if_different := judge(evidence, ENDS_OTHERWISE)):
                 continue
             elif not agrees({worker: _summary(ended)}, {worker: _summary(run.ended)}):
-                yield self._object_to_ending(run, ended, conflicts, shared_work)
-            elif response_in(ended):
-                is_certain = not (conflicts.faulted or shared_work)
+                yield if_different.finding(evidence)
+            elif evidence.response:
+                is_certain = not (evidence.faulted or evidence.may_have_shared_work())
                 responses.append(ResponsePair(worker, ended.value, run.ended.value, is_certain))
         states = store_state, result.store_state
         yield from self._content.objections(responses, states, agrees)
@@ -165,19 +156,6 @@ class OutcomeCheck(DataCheck):
             return True
 
         return agrees
-
-    def _object_to_ending(
-        self, run: SoloRun, ended: Ended, conflicts: Conflicts, shared_work: bool
-    ) -> str | Doubt:
-        """Judge a worker whose data matches its serial `run`, but whose ending does not."""
-        difference = (
-            f"worker {run.worker} {phrase(ended)}, but would have {phrase(run.ended)} {SERIALLY}"
-        )
-        if conflicts.faulted or (shared_work and ended.how == run.ended.how == RETURNED):
-            return _doubt(difference)
-        if self._stops.gave_up_needless_work(run, ended, conflicts):
-            return _doubt(f"{difference}. It was refused a lock or a guarded write")
-        return difference
 
 
 def _printing_otherwise(final: FinalState, result: SerialResult) -> list[str]:

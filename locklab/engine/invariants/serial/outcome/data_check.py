@@ -6,12 +6,13 @@ A worker that the serial execution omits needs an excuse, and the report names i
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
-from typing import NamedTuple
+from typing import cast
 
-from locklab.engine.invariants.serial.outcome.excuses import StopClassifier
+from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending, FinalState
+from locklab.engine.invariants.serial.outcome.evidence import Evidence
+from locklab.engine.invariants.serial.outcome.excuses import AFTER_EXCUSE, OMISSION, judge
 from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.outcome.webhooks import find_doubtful_order
 from locklab.engine.invariants.serial.serializability import (
@@ -20,13 +21,11 @@ from locklab.engine.invariants.serial.serializability import (
     closest_difference,
     matching_results,
 )
-from locklab.engine.model.commands import NOT_STARTED, RAISED, RETURNED, Ended, final_outcome
+from locklab.engine.model.commands import NOT_STARTED, final_outcome
 from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, State
 
-SERIALLY = "if the workers ran one at a time"
-_ADDRESS = re.compile(r" at 0x[0-9A-Fa-f]+")
 _DATA_MATCHES = (
     "If that is intended, check the invariant serializable, as the data is not affected."
 )
@@ -36,21 +35,13 @@ _DATA_DIFFERS = (
 )
 
 
-class FinalState(NamedTuple):
-    """How a schedule ended."""
-
-    store_state: int
-    history: History
-    endings: Mapping[str, Ended]
-
-
 class DataCheck:
     """The final-state check of `serializable` for one state space."""
 
     def __init__(self, serial: SerialExecutions) -> None:
         self._space = serial.space
         self._serial = serial
-        self._stops = StopClassifier(serial)
+        self._baseline = Baseline(serial)
 
     def __call__(self, history: History, state: State) -> str | Doubt | None:
         nodes = [self._space.reply_tree.nodes[local] for local in state[WORKERS:]]
@@ -88,7 +79,7 @@ class DataCheck:
         successes = {
             worker
             for worker, ended in final.endings.items()
-            if response_in(ended) and self._stops.reports_success(worker, ended)
+            if response_in(ended) and self._baseline.classify(worker, ended) is Ending.SUCCEEDED
         }
         has_all_work = False
         matches = matching_results(final.history.changes, self._serial, final.store_state)
@@ -102,21 +93,24 @@ class DataCheck:
     ) -> Iterator[str | Doubt]:
         """Yield the objections to a serial execution whose data matches."""
         for worker in sorted(omitted):
-            ended, conflicts = final.endings[worker], final.history.conflicts_of(worker)
-            if ended.how == NOT_STARTED:
-                continue
-            if failure := self._stops.fatal_failure(worker, ended, conflicts):
-                yield failure
-            elif (excuse := self._stops.may_omit(worker, ended, conflicts)) is not True:
-                yield (
-                    excuse or f"worker {worker} {phrase(ended)}, which would not happen {SERIALLY}"
-                )
+            evidence = Evidence(self._baseline, final, worker)
+            if evidence.ended.how != NOT_STARTED and (objection := judge(evidence, OMISSION)):
+                yield objection.finding(evidence)
 
     def _reservation(
         self, final: FinalState, omitted: frozenset[str], result: SerialResult
     ) -> Doubt | None:
         """Return what only the user can decide about a serial execution that otherwise fits."""
-        return find_doubtful_order(self._serial, final.history, result)
+        return self._find_final_refusal(final, omitted) or find_doubtful_order(
+            self._serial, final.history, result
+        )
+
+    def _find_final_refusal(self, final: FinalState, workers: Iterable[str]) -> Doubt | None:
+        for worker in sorted(workers):
+            evidence = Evidence(self._baseline, final, worker)
+            if objection := judge(evidence, AFTER_EXCUSE):
+                return cast(Doubt, objection.finding(evidence))
+        return None
 
     def _weigh(self, final: FinalState, doubts: list[Doubt]) -> str | Doubt:
         """Give the result if the best serial executions leave only doubts."""
@@ -143,13 +137,3 @@ def _with_advice(doubt: Doubt, has_all_work: bool) -> Doubt:
     if doubt.reason not in (Reason.SWALLOWED_FAILURE, Reason.UNEXPLAINED_STOP):
         return doubt
     return replace(doubt, hint=_DATA_MATCHES if has_all_work else _DATA_DIFFERS)
-
-
-def phrase(ended: Ended) -> str:
-    """Say how a worker ended, as the predicate of a sentence."""
-    if response := response_in(ended):
-        return response.describe()
-    if ended.how == RETURNED and ended.value is None:
-        return "finished normally"
-    text = _ADDRESS.sub("", str(ended)).rstrip(".")
-    return text if ended.how in (RETURNED, RAISED, NOT_STARTED) else ended.reason

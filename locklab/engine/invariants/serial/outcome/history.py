@@ -6,6 +6,8 @@ replies they received.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from functools import reduce
 from typing import NamedTuple
 
 from locklab.engine.invariants.effects import SideEffect, add_effects
@@ -89,6 +91,11 @@ def track_history(history: History, transition: Transition) -> History:
         started,
         requests,
     )
+
+
+def conflicts_in(worker: str, steps: Iterable[Transition]) -> Conflicts:
+    """Return what gets in the way of a worker during these steps."""
+    return reduce(track_history, steps, History()).conflicts_of(worker)
 
 
 def is_within(location: Location, target: str) -> bool:

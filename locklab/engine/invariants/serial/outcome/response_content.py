@@ -17,7 +17,7 @@ from typing import NamedTuple
 from locklab.engine.invariants.name_guesses import is_cache
 from locklab.engine.invariants.serial.comparison.atoms import TOKEN, split
 from locklab.engine.invariants.serial.comparison.records import delta
-from locklab.engine.invariants.serial.outcome.data_check import SERIALLY
+from locklab.engine.invariants.serial.outcome.endings import SERIALLY
 from locklab.engine.invariants.serial.outcome.varying_words import VaryingWords
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.formatting import excerpt

@@ -1,0 +1,142 @@
+"""Classify how a worker ended, whether it is a request, a program or a function.
+
+How success looks, and what counts as a lock or as work, is learned from the serial runs.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Mapping
+from enum import Flag, auto
+from typing import NamedTuple
+
+from locklab.engine.invariants.data_access import writes_between
+from locklab.engine.invariants.name_guesses import is_session
+from locklab.engine.invariants.ownership import Location
+from locklab.engine.invariants.serial.net_changes import changed_locations
+from locklab.engine.invariants.serial.outcome.conflicts import Request
+from locklab.engine.invariants.serial.outcome.history import Conflicts, History, conflicts_in
+from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
+from locklab.engine.model.commands import NOT_STARTED, RAISED, RETURNED, Ended
+from locklab.engine.model.response import response_in
+
+SERIALLY = "if the workers ran one at a time"
+_ADDRESS = re.compile(r" at 0x[0-9A-Fa-f]+")
+
+
+class Ending(Flag):
+    """What a worker tells its caller. `Baseline.classify` gives each worker exactly one."""
+
+    SUCCEEDED = auto()  # It reports what it reports after doing its work undisturbed.
+    REFUSED = auto()  # It is a request that gets 4xx or 503.
+    FAILED = auto()  # It raises, exits with an error, or gets another 5xx.
+    UNCLEAR = auto()  # It returns anything else, such as "busy" or nothing, or does not finish.
+
+
+class FinalState(NamedTuple):
+    """How a schedule ended."""
+
+    store_state: int
+    history: History
+    endings: Mapping[str, Ended]
+
+
+class Baseline:
+    """What the workers do without concurrency.
+
+    Attributes:
+        temporary: the locations with a temporary value, such as a lock or the status "processing".
+        written: the locations that some worker changes.
+        writers: the workers that change something or have a side effect.
+        runs: each worker's serial runs, with the conflicts that it meets even there.
+    """
+
+    def __init__(self, serial: SerialExecutions) -> None:
+        self.serial = serial
+        self.temporary: set[Location] = set()
+        self.written: set[Location] = set()
+        self.writers: set[str] = set()
+        self.runs: dict[str, dict[SoloRun, Conflicts]] = defaultdict(dict)
+        for run in {run for result in serial.results(serial.worker_names) for run in result.runs}:
+            writes = _changes_in(run)
+            self.temporary |= {location for location, count in writes.items() if count > 1}
+            self.written.update(writes)
+            if writes or any(event.name == "effect" for event in run.events):
+                self.writers.add(run.worker)
+            self.runs[run.worker][run] = conflicts_in(run.worker, run.steps)
+        #: Requests that change nothing even without other workers, such as an idle cleanup.
+        self._uncontended_noops = {
+            (worker, request)
+            for worker in serial.worker_names
+            if (alone := self.alone(worker))
+            for request, _ in conflicts_in(worker, alone.steps).refusals
+        }
+
+    def alone(self, worker: str) -> SoloRun | None:
+        """Return the run of a worker that comes first, unless it never finishes."""
+        return self.serial.run_alone(worker, self.serial.start)
+
+    def classify(self, worker: str, ended: Ended) -> Ending:
+        """Return what a worker tells its caller by ending in this way."""
+        response = response_in(ended)
+        if ended.how == RAISED or (response and response.is_failure):
+            return Ending.FAILED
+        if response and response.is_refusal:
+            return Ending.REFUSED
+        runs = [self.alone(worker)]
+        if worker in self.serial.space.start_order.causes:  # Alone, it may find no work to do.
+            runs += (run for run in self.runs[worker] if self._amount_of_work(run))
+        if worker in self.writers and any(_same_report(ended, run.ended) for run in runs if run):
+            return Ending.SUCCEEDED
+        return Ending.UNCLEAR
+
+    def contended_refusals(
+        self, worker: str, conflicts: Conflicts
+    ) -> dict[Request, Request | None]:
+        """Map each request that was refused because of another worker to the request after it."""
+        return dict(
+            pair for pair in conflicts.refusals if (worker, pair[0]) not in self._uncontended_noops
+        )
+
+    def skips_work(self, run: SoloRun) -> bool:
+        """Whether a worker does less in this serial run than when it runs first."""
+        alone = self.alone(run.worker)
+        return alone is not None and self._amount_of_work(run) < self._amount_of_work(alone)
+
+    def _amount_of_work(self, run: SoloRun) -> int:
+        """Count a run's effects and the locations that it changed, other than locks."""
+        effects = sum(event.name == "effect" for event in run.events)
+        return len(_changes_in(run).keys() - self.serial.locks) + effects
+
+
+def phrase(ended: Ended) -> str:
+    """Say how a worker ended, as the predicate of a sentence."""
+    if response := response_in(ended):
+        return response.describe()
+    if ended.how == RETURNED and ended.value is None:
+        return "finished normally"
+    text = _ADDRESS.sub("", str(ended)).rstrip(".")
+    return text if ended.how in (RETURNED, RAISED, NOT_STARTED) else ended.reason
+
+
+def _changes_in(run: SoloRun) -> Counter[Location]:
+    """Count the changes of each location, except the session that a request keeps."""
+    changes = Counter(place for step in run.steps for place in changed_locations(step))
+    if not response_in(run.ended):
+        return changes
+    writes = (write for step in run.steps for write in writes_between(step.before, step.after))
+    sessions = {write.record.location[0] for write in writes if is_session(write.record)}
+    return Counter({place: count for place, count in changes.items() if place[0] not in sessions})
+
+
+def _same_report(ended: Ended, success: Ended) -> bool:
+    """Whether both return the same value or, without one, end with the same printed message."""
+    if (response := response_in(ended)) and (usual := response_in(success)):
+        return response.resembles(usual)
+    if ended.how != RETURNED or str(ended) != str(success):
+        return False
+    ours, theirs = ended.output, success.output
+    return ended.value is not None or (
+        bool(ours) and ours[-1:] == theirs[-1:] and set(ours) <= set(theirs)
+    )

@@ -1,0 +1,140 @@
+"""Establish the facts about one worker of a schedule that the table in `excuses` asks for."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+
+from locklab.engine.invariants.serial.outcome.conflicts import DUPLICATE_KEY, Request
+from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending, FinalState
+from locklab.engine.invariants.serial.outcome.history import is_within
+from locklab.engine.invariants.serial.serializability import SerialResult
+from locklab.engine.model.commands import RETURNED, Ended
+from locklab.engine.model.response import response_in
+from locklab.engine.model.value_guesses import IN_MESSAGE
+
+_READS = {"SELECT", "GET", "MGET", "HGET", "HMGET", "HGETALL", "LRANGE", "SMEMBERS"}
+
+
+class Evidence:
+    """One worker of a schedule, beside a serial `result` that has the same data.
+
+    Attributes:
+        run: its part of that result, unless it is left out.
+        refusals: the locks and guarded writes that it was refused because of another worker.
+        failure: its aborted statement, unless that only means that a row used as a lock exists.
+        met_conflict: whether it was refused, had a statement aborted, or found a lock held.
+    """
+
+    def __init__(
+        self, baseline: Baseline, final: FinalState, worker: str, result: SerialResult | None = None
+    ) -> None:
+        self._baseline, self._final, self.worker = baseline, final, worker
+        self._runs = {run.worker: run for run in result.runs} if result else {}
+        self.run = self._runs.get(worker)
+        self.ended = final.endings[worker]
+        self.ending = baseline.classify(worker, self.ended)
+        self.response = response_in(self.ended)
+        self.conflicts = conflicts = final.history.conflicts_of(worker)
+        self.faulted = conflicts.faulted
+        self.is_writer = worker in baseline.writers
+        self.saw_temporary_value = bool(conflicts.contended & baseline.temporary)
+        self.refusals = baseline.contended_refusals(worker, conflicts)
+        locks, failure = baseline.serial.locks, conflicts.failure
+        self.met_conflict = bool(self.refusals or failure or conflicts.contended & locks)
+        is_lock_row = (
+            failure is not None
+            and failure[0] == DUPLICATE_KEY
+            and any(is_within(lock, failure[1].target) for lock in locks)
+        )
+        self.failure = None if is_lock_row else failure
+
+    def has_new_status(self) -> bool:
+        """Whether it is a request that gets this status in no serial run."""
+        serial = self._baseline.serial
+        return self.response is not None and not any(
+            (usual := response_in(run.ended)) and usual.status == self.response.status
+            for result in serial.results(serial.worker_names, self._elapsed_ms())
+            for run in result.runs
+            if run.worker == self.worker
+        )
+
+    def has_status_of_success(self) -> bool:
+        """Whether only the user can tell if the rest of the response says "busy"."""
+        alone = self._baseline.alone(self.worker)
+        ours, usual = self.response, alone and response_in(alone.ended)
+        return bool(ours and usual and ours.status == usual.status and ours.output != "compare")
+
+    def has_other_message(self) -> bool:
+        """Whether it is a request whose response says something else than in its serial run."""
+        usual = self.run and response_in(self.run.ended)
+        return bool(self.response and usual and not self.response.resembles(usual))
+
+    def timed_out(self) -> bool:
+        """Whether time passed while a lock was unavailable. Few applications handle that."""
+        return bool(self.refusals) and self._elapsed_ms() > 0
+
+    def has_serial_failure(self) -> bool:
+        """Whether the same statement is aborted in a serial run, and it then fails or not alike."""
+        failed = self.ending is Ending.FAILED
+        return any(
+            conflicts.failure == self.failure
+            and (self._baseline.classify(self.worker, run.ended) is Ending.FAILED) == failed
+            for run, conflicts in self._baseline.runs[self.worker].items()
+        )
+
+    def has_new_failure(self) -> bool:
+        """Whether only a race aborted its statement, and it did not end as if it found the row."""
+        if not self.failure or self.has_serial_failure():
+            return False
+        serial = (_wording(run.ended) for run in self._baseline.runs[self.worker])
+        return self.failure[0] != DUPLICATE_KEY or _wording(self.ended) not in serial
+
+    def lost_needless_work(self) -> bool:
+        """Whether a conflict stopped it, and it is refused or skips work in its serial run too.
+
+        For example, it times out on the lock of a slot that it would have found taken. A worker
+        that fails after doing all its work does not qualify, because a retry would repeat it.
+        """
+        was_stopped = self.met_conflict if self.ending is Ending.REFUSED else self.refusals
+        if not was_stopped or self.run is None:
+            return False
+        serial_ending = self._baseline.classify(self.worker, self.run.ended)
+        return serial_ending is Ending.REFUSED or self._baseline.skips_work(self.run)
+
+    def may_have_shared_work(self) -> bool:
+        """Workers that skip what another has claimed divide the work as no serial run does."""
+        if self.run is None or not self.ended.how == self.run.ended.how == RETURNED:
+            return False
+        conflicts_of = self._final.history.conflicts_of
+        return any(self._baseline.contended_refusals(w, conflicts_of(w)) for w in self._runs)
+
+    def ignored_refusal(self) -> bool:
+        """Whether it read the data behind a refused lock, or ignored a refused last write."""
+        alone, ended, refused = self._baseline.alone(self.worker), self.ended, self.refusals
+        if not alone or ended.how != RETURNED or self.response:  # A response says if it succeeded.
+            return False
+        sent = (Request.of(step.command) for step in alone.steps if step.command)
+        requests = [each for each in sent if each.target or each in refused]
+        writes = [request for request in requests if request.verb not in _READS]
+        ignored_last_write = (
+            bool(writes)
+            and writes[-1] in refused
+            and writes.count(writes[-1]) == 1  # otherwise the first may have acquired a lock
+            and (str(ended), ended.output) == (str(alone.ended), alone.ended.output)
+            and all(event.name == "note" for event in alone.events)
+        )
+        return ignored_last_write or any(
+            refused.get(first) == second
+            and second.verb in _READS
+            and any(is_within(location, second.target) for location in self._baseline.written)
+            for first, second in pairwise(requests)
+        )
+
+    def _elapsed_ms(self) -> int:
+        return self._baseline.serial.now_ms(self._final.store_state)
+
+
+def _wording(ended: Ended) -> str:
+    """Return an ending as text, without the values in a response's message."""
+    response = response_in(ended)
+    return f"{response.status} {IN_MESSAGE.sub('#', response.quoted())}" if response else str(ended)

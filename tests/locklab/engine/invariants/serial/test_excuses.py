@@ -1,0 +1,90 @@
+"""The table of excuses: the manual prints it, and a request's refusal must be truthful."""
+
+import sqlite3
+from pathlib import Path
+
+import pytest
+
+from locklab import explore, serializable, serializable_outcome
+from locklab.engine.invariants.serial.outcome.excuses import as_markdown
+from locklab.engine.model.commands import FailedAfterResponse
+from locklab.engine.model.response import Response
+from locklab.stores import sqlite
+
+HOLDS = "holds within bounds"
+CREATED, TAKEN = Response(201), Response(422, body="The name has already been taken.")
+
+
+def test_the_manual_prints_the_table():
+    manual = Path(__file__).parents[5] / "docs" / "verdicts.md"
+    table = as_markdown()
+    assert f"\n\n{table}\n\n" in manual.read_text(encoding="utf-8"), f"Paste this:\n{table}"
+
+
+def sign_up(names, on_duplicate, in_serial_run=TAKEN, check=serializable_outcome):
+    """Two customers conflict over their number, and also over their name if that is the same."""
+
+    def setup(lab):
+        lab.shared.db = sqlite("CREATE TABLE customers (name TEXT UNIQUE, number INT UNIQUE)")
+
+    def worker(me):
+        name = names[me.name == "B"]
+        customers = [row[0] for row in me.shared.db.execute("SELECT name FROM customers").rows]
+        if name in customers:
+            return in_serial_run
+        try:
+            me.shared.db.execute("INSERT INTO customers VALUES (?, ?)", name, len(customers))
+        except sqlite3.IntegrityError:
+            return on_duplicate
+        return CREATED
+
+    return explore(worker, setup=setup, check=check, pauses=0)
+
+
+@pytest.mark.parametrize("check", [serializable, serializable_outcome], ids=["data", "outcome"])
+def test_a_final_refusal_that_no_serial_run_gives_is_not_excused(check):
+    doubt = sign_up(["ana", "ben"], TAKEN, check=check).cause
+    assert doubt.reason == "unexplained_stop"
+    assert "although no serial run refuses it with this status (it got 422" in str(doubt)
+
+
+@pytest.mark.parametrize("status", [408, 409, 412, 423, 425, 429, 503])
+def test_a_refusal_that_asks_for_a_retry_is_excused(status):
+    assert sign_up(["ana", "ben"], Response(status)).verdict == HOLDS
+
+
+@pytest.mark.parametrize(
+    ("in_serial_run", "expected"),
+    [(TAKEN, HOLDS), (Response(403), "unexplained_stop"), (Response(200), "unexplained_stop")],
+)
+def test_a_final_refusal_needs_the_status_of_a_serial_run_but_not_its_words(
+    in_serial_run, expected
+):
+    result = sign_up(["ana", "ana"], Response(422, body="Duplicate name."), in_serial_run)
+    assert (result.cause.reason if result.cause else result.verdict) == expected
+
+
+@pytest.mark.parametrize(("status", "expected"), [(403, "undecided"), (409, HOLDS)])
+def test_the_same_rule_applies_to_a_refused_request_that_has_written(status, expected):
+    def book(me):
+        me.redis.set(f"customer:{me.name}", "new")
+        if not me.redis.set("lock", me.name, nx=True):
+            return Response(status)
+        is_free = me.redis.setnx("slot", me.name)
+        me.redis.delete("lock")
+        return CREATED if is_free else TAKEN
+
+    assert explore(book, check=serializable_outcome, pauses=0).verdict == expected
+
+
+@pytest.mark.parametrize(
+    ("error", "expected"), [(FailedAfterResponse, "violated"), (TimeoutError, HOLDS)]
+)
+def test_a_busy_lock_does_not_excuse_a_failure_that_the_client_cannot_see(error, expected):
+    def count(me):
+        if not me.redis.set("lock", me.name, nx=True):
+            raise error
+        me.redis.incrby("n", 2)
+        me.redis.delete("lock")
+
+    assert explore(count, check=serializable_outcome, pauses=0).verdict == expected
