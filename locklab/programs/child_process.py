@@ -475,18 +475,6 @@ class ChildProcess:
             )
         return self._sandbox.rejection
 
-    def peek_other_connections(
-        self, connection: socket.socket
-    ) -> list[tuple[socket.socket, bytes]]:
-        """Return the unread data on all other connections, without consuming it."""
-        self._accept_connections()
-        others = [sock for sock in self._connections if sock is not connection]
-        return [(sock, sock.recv(_MAX_READ_BYTES, socket.MSG_PEEK)) for sock in _readable(others)]
-
-    def opening_connections(self) -> list[socket.socket]:
-        """Return the new SQL connections that `receive` has yet to report."""
-        return list(self._awaiting_greeting)
-
     def terminate(self) -> None:
         """Kill the process group and release its sockets and files. Safe to call twice."""
         if self._terminated:

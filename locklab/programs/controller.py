@@ -2,9 +2,12 @@
 
 The controller serves the program's sockets until the program sends a command, sleeps or exits. It
 then suspends the program, by withholding the reply or leaving it asleep, until the search resumes
-it. For commands that are pending on several connections at a time, see `parallel_reads`.
+it.
 
 Socket I/O takes real time, so it runs in a separate greenlet, outside the worker's virtual time.
+Each proxy call has a greenlet too, which stops at a command. The other connections are then served
+until they are idle or have a command of their own, so a handshake cannot hide that two commands
+overlap. `parallel_reads` decides what an overlap means for the verdict.
 """
 
 from __future__ import annotations
@@ -16,6 +19,7 @@ import socket
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any, Protocol
 
 from greenlet import getcurrent, greenlet
@@ -38,7 +42,9 @@ from locklab.engine.model.errors import (
     NotModelled,
     WorkerStuckInPython,
 )
+from locklab.engine.model.log import LogLine
 from locklab.engine.model.response import Response
+from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.redis.versions import REDIS_7
 from locklab.engine.runtime import time_limit
 from locklab.programs.capture import time_limited
@@ -52,6 +58,7 @@ from locklab.programs.proxies.http_proxy import HttpProxy, TimedOutInPause
 from locklab.programs.proxies.parallel_reads import are_unrelated, is_read
 from locklab.programs.proxies.redis_proxy import RedisProxy
 from locklab.programs.proxies.sql_proxy import SqlProxy
+from locklab.programs.web.threads import blocked_threads
 from locklab.stores.sql_commands import extract_values, without_types
 
 #: Seconds that a program may take from a reply to its next command.
@@ -60,6 +67,7 @@ _SLOW_COMMAND_S = 10.0  # after this long, a time-limit message names the worker
 _POLL_INTERVALS_S = 0.002, 0.1  # initial and maximum time between checks for a sleep
 _BLOCK_TIMEOUT_S = 5.0  # how long a process may take to block after sending a command
 _STABLE_WAIT_S = 0.003  # how long an unrecognized wait must last to count as blocked
+_REAL_CLOCK_GRACE_S = 0.05  # how long an answer may take if threads cannot be inspected
 _RESIDUAL_TIMER_MS = 5.0  # see `Controller._skip_if_due`
 
 TWO_THREADS_MESSAGE = (
@@ -107,9 +115,6 @@ class ConnectionProxy(Protocol):
     def feed(self, data: bytes) -> None:
         """Buffer data that the client sent while an earlier command was pending."""
 
-    def is_housekeeping(self, data: bytes) -> bool:
-        """Return whether the data only manages the connection and needs no step."""
-
 
 @dataclass(frozen=True, slots=True)
 class Action:
@@ -121,8 +126,9 @@ class Action:
         clock_read: whether it read its clock.
         subscriptions: its Pub/Sub subscriptions so far.
         output: the last few lines that it printed.
+        logged: the lines that it appended to files or, as a server, printed.
         parallel_reads: the pairs of commands that it has just had pending together.
-        listed_clients: whether it has sent CLIENT LIST.
+        doubt: something that it has done which rules out "holds", such as sending CLIENT LIST.
         result: the response of a server that has finished its request.
     """
 
@@ -132,8 +138,9 @@ class Action:
     subscriptions: tuple[Argv, ...] = ()
     output: tuple[str, ...] = ()
     parallel_reads: tuple[tuple[Command, Command], ...] = ()
-    listed_clients: bool = False
+    doubt: Doubt | None = None
     result: Response | None = None
+    logged: tuple[LogLine, ...] = ()
 
     @property
     def signature(self) -> tuple[Argv, ...]:
@@ -224,7 +231,8 @@ class Controller:
         self._redis_version = redis_version
         self._scripts: dict[bytes, bytes] = {}
         self._connection_note = ""  # trace note about a second or later connection
-        self._current_connection: socket.socket | None = None
+        #: The commands that await their step, each with the proxy call that takes its reply.
+        self._pending: dict[socket.socket, tuple[Command, greenlet]] = {}
         self._awaiting_handshake: set[socket.socket] = set()  # no data in either direction yet
         self._awaiting_reply: socket.socket | None = None
         self._unanswered: socket.socket | None = None  # the connection whose reply was dropped
@@ -242,6 +250,7 @@ class Controller:
             self.run.clock.now_ms = now_ms
         self._now_ms = now_ms
         self.run.unread_replies = 0
+        self.run.files.logs.wake()
         awaits_http = self._awaiting_reply in self.run.http_connections and self._timer_ms is None
         if self.run.clock is not None and self._greenlet:
             self.run.clock.count_step()
@@ -262,8 +271,9 @@ class Controller:
         action = Action(pending, tuple(events), clock_read, self._subscriptions, output)
         reads, self._parallel_reads = tuple(self._parallel_reads), []
         listed = any(proxy.listed_clients for proxy in self._redis_proxies)
-        action = replace(action, parallel_reads=reads, listed_clients=listed)
-        return action.canonicalized(self.value_map)
+        doubt = Doubt(Reason.CLIENT_LIST) if listed else None
+        action = replace(action, parallel_reads=reads, doubt=doubt)
+        return replace(action, logged=self.run.take_logged()).canonicalized(self.value_map)
 
     @property
     def title(self) -> str:
@@ -274,11 +284,12 @@ class Controller:
         return [proxy for proxy in self._proxies.values() if isinstance(proxy, RedisProxy)]
 
     @property
-    def _in_transaction(self) -> bool:
-        return any(
-            isinstance(proxy, SqlProxy) and proxy.in_transaction and connection.fileno() >= 0
+    def _open_sql_proxies(self) -> list[SqlProxy]:
+        return [
+            proxy
             for connection, proxy in self._proxies.items()
-        )
+            if isinstance(proxy, SqlProxy) and connection.fileno() >= 0
+        ]
 
     @property
     def _subscriptions(self) -> tuple[Argv, ...]:
@@ -322,21 +333,61 @@ class Controller:
                 raise NotModelled(self.report(_ORPHAN_MESSAGE))
             if isinstance(received, int):
                 return self._exit_outcome(received)
-            self._current_connection, data = received
-            proxy = self._proxy_for(self._current_connection)
-            try:
-                response = proxy.respond(data)
-                if data or response:
-                    self._awaiting_handshake.discard(self._current_connection)
-                else:
-                    self._awaiting_handshake.add(self._current_connection)
-                self.run.send(self._current_connection, response)
-                if proxy.closed:
-                    self.run.close(self._current_connection)
-            except TimeoutError:
-                self._drop_reply(self._current_connection)
-            except ConnectionError:
-                self.run.reset(self._current_connection)
+            greenlet(self._respond).switch(*received)
+            while self._pending:
+                self._take_step()
+
+    def _respond(self, connection: socket.socket, data: bytes) -> None:
+        """Pass data to a proxy and send its response. Runs in a greenlet of its own."""
+        self._unanswered = None
+        proxy = self._proxy_for(connection)
+        try:
+            response = proxy.respond(data)
+            if data or response:
+                self._awaiting_handshake.discard(connection)
+            else:
+                self._awaiting_handshake.add(connection)
+            self.run.send(connection, response)
+            if proxy.closed:
+                self.run.close(connection)
+        except TimeoutError:
+            self._drop_reply(connection)
+        except ConnectionError:
+            self.run.reset(connection)
+
+    def _await_step(self, connection: socket.socket, command: Command) -> bytes | Lost:
+        """Stop a proxy until `_take_step` has the reply to its command."""
+        self._pending[connection] = command, getcurrent()
+        reply: bytes | Lost = self._greenlet.switch()
+        return reply
+
+    def _serve_other_connections(self) -> bool:
+        """Serve the connections that have no pending command. Return whether any needed it."""
+        received = self.run.receive_now(self._pending)
+        if received is None:
+            return False
+        deadline = time.monotonic() + COMMAND_TIMEOUT_S
+        while received is not None:
+            time_limit.check()
+            if time.monotonic() > deadline:
+                raise NotModelled(self.report(f"keeps sending data {_CONCURRENT_MESSAGE}"))
+            greenlet(self._respond).switch(*received)
+            received = self._await_more_input()
+        return True
+
+    def _await_more_input(self) -> tuple[socket.socket, bytes] | None:
+        """Return the next input of another connection, or None once all threads are blocked."""
+        run = self.run
+        deadline = time.monotonic() + (_BLOCK_TIMEOUT_S if run.clock else _REAL_CLOCK_GRACE_S)
+        while True:
+            is_over = time.monotonic() > deadline or (
+                run.clock is not None
+                and blocked_threads(clock.session_members(run.pid), run.has_data_in_flight)
+                is not None
+            )
+            if (received := run.receive_now(self._pending)) is not None or is_over:
+                return received
+            time.sleep(_POLL_INTERVALS_S[0])
 
     def _has_orphans(self, has_exited: bool) -> bool:
         return self.run.has_active_descendants() if has_exited else self.run.has_survivors()
@@ -350,7 +401,6 @@ class Controller:
             received = self.run.receive(interval_s, self.wait_until_blocked)
             self._check_limits()
             if received is not None:
-                self._unanswered = None
                 return received
             wait = self.run.current_wait()
             if self._unanswered is not None and wait == previous_wait and _is_endless(wait):
@@ -458,9 +508,10 @@ class Controller:
         if connection in self._proxies:
             return self._proxies[connection]
         session = f"{self.name}{len(self._proxies) + 1}"
+        ask = partial(self._await_step, connection)
         if variable := self.run.http_connections.get(connection):
             stub = self.run.http[variable]
-            self._proxies[connection] = HttpProxy(self._request_reply, session, variable, stub)
+            self._proxies[connection] = HttpProxy(ask, session, variable, stub)
         else:
             is_sql = connection in self.run.sql_connections
             same_store = [
@@ -472,25 +523,28 @@ class Controller:
                 any_open = any(other.fileno() >= 0 for other in same_store)
                 self._connection_note = "opens another connection" if any_open else "connects again"
             if is_sql and self._make_sql_proxy is not None:
-                self._proxies[connection] = self._make_sql_proxy(self._request_reply, session)
+                self._proxies[connection] = self._make_sql_proxy(ask, session)
             else:
                 self._proxies[connection] = RedisProxy(
-                    self._request_reply, session, self._scripts, self._redis_version
+                    ask, session, self._scripts, self._redis_version
                 )
         return self._proxies[connection]
 
-    def _request_reply(self, command: Command) -> bytes | Lost:
-        """Suspend until the search executes the command, and return the reply."""
+    def _take_step(self) -> None:
+        """Suspend until the search executes one pending command, and pass on the reply.
+
+        The oldest connection goes first, unless the client has quit another one. Even a sequential
+        program does not wait for the rollback after a disconnect, so that is no overlap.
+        """
         wait = self.wait_until_blocked()
-        if (
-            wait is not None
-            and wait.kind == clock.EVENT_LOOP
-            and self._current_connection is not None
-        ):
+        if self._serve_other_connections():
+            wait = self.wait_until_blocked()
+        waiting = [each for each in self._proxies if each in self._pending]
+        connection = next((each for each in waiting if self._proxies[each].closed), waiting[0])
+        command, proxy_call = self._pending[connection]
+        if wait is not None and wait.kind == clock.EVENT_LOOP:
             # Include any commands that the event loop has pipelined behind this one.
-            self._proxies[self._current_connection].feed(
-                self.run.read_available(self._current_connection)
-            )
+            self._proxies[connection].feed(self.run.read_available(connection))
         to_redis = command.store == "redis"  # any other lost reply breaks the connection
         if wait is not None and not math.isinf(wait.ms) and not self._reset_on_loss and to_redis:
             command = replace(command, read_timeout_ms=math.ceil(wait.ms))
@@ -498,14 +552,18 @@ class Controller:
         if self.run.clock is not None and wait is not None and wait.kind == clock.EVENT_LOOP:
             has_timer = not math.isinf(wait.ms)
             self._timer_ms = self.run.clock.now_ms + int(wait.ms) - 1 if has_timer else None
-        assert self._current_connection is not None
-        self._check_overlap(command, self._current_connection)
-        self._awaiting_reply = self._current_connection
+        self._check_overlap(command, connection)
+        self._awaiting_reply = connection
         reply = self._suspend(command)
         self._awaiting_reply = None
-        assert isinstance(reply, bytes | Lost)
-        self._record_waiting(command, self._current_connection)
-        return self.value_map.translate_reply(reply) if isinstance(reply, bytes) else reply
+        self._serve_other_connections()  # on the real clock, the program may have sent more since
+        del self._pending[connection]
+        for other in self._pending:
+            if not (self._proxies[connection].closed or self._proxies[other].closed):
+                self._overtaken_by.setdefault(other, []).append(command)
+        proxy_call.switch(
+            self.value_map.translate_reply(reply) if isinstance(reply, bytes) else reply
+        )
 
     def _advance_clock_for_http(self, virtual: clock.Clock) -> None:
         """Let a pause end before an HTTP response, unless the client would time out.
@@ -541,25 +599,12 @@ class Controller:
         the connection that would release it is not served until then.
         """
         canonical = self.value_map.canonical_command
-        for earlier in self._overtaken_by.get(connection, ()):
+        in_transaction = any(proxy.in_transaction for proxy in self._open_sql_proxies)
+        for earlier in self._overtaken_by.pop(connection, ()):
             only_reads = is_read(earlier) and is_read(command)
-            if not only_reads and (self._in_transaction or not are_unrelated(earlier, command)):
+            if not only_reads and (in_transaction or not are_unrelated(earlier, command)):
                 raise NotModelled(self.report(f'sends "{command}" {_CONCURRENT_MESSAGE}'))
             self._parallel_reads.append((canonical(earlier), canonical(command)))
-
-    def _record_waiting(self, command: Command, connection: socket.socket) -> None:
-        """Remember which other connections were waiting while a command ran."""
-        if self._proxies[connection].closed:
-            return  # even a sequential program does not wait for the rollback after a disconnect
-        busy = [
-            other
-            for other, data in self.run.peek_other_connections(connection)
-            if data and not self._proxy_for(other).is_housekeeping(data)
-        ]
-        self._overtaken_by = {
-            other: [*self._overtaken_by.get(other, []), command]
-            for other in (*busy, *self.run.opening_connections())
-        }
 
     def wait_until_blocked(self) -> clock.Wait | None:
         """Wait for the process to block, and return the call, or None if it is unknown.

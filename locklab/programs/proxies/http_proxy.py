@@ -53,9 +53,6 @@ class HttpProxy:
         if data:  # h11 would take empty data for the end of the stream
             self._connection.receive_data(data)
 
-    def is_housekeeping(self, data: bytes) -> bool:
-        return not data
-
     def respond(self, data: bytes) -> bytes:
         """Return the response once the request is complete.
 

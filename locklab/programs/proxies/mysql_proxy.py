@@ -53,12 +53,6 @@ _MYSQL_OPTION_MULTI_STATEMENTS_ON = b"\0\0"
 COM_RESET_CONNECTION = 0x1F
 #: SSLRequest, GSSENCRequest and protocol 3.0: how a PostgreSQL client opens a connection.
 _POSTGRESQL_STARTUP_CODES = {b"\x04\xd2\x16\x2f", b"\x04\xd2\x16\x30", b"\x00\x03\x00\x00"}
-_HOUSEKEEPING_COMMANDS = {
-    COMMAND.COM_QUIT,
-    COMMAND.COM_PING,
-    COMMAND.COM_STMT_CLOSE,
-    COMMAND.COM_STMT_RESET,
-}
 _COMMAND_NAMES = {number: name for name, number in vars(COMMAND).items() if isinstance(number, int)}
 
 
@@ -108,6 +102,10 @@ class Proxy(SqlProxy):
     def in_transaction(self) -> bool:
         return bool(self._status & IN_TRANSACTION)
 
+    @property
+    def holds_session_lock(self) -> bool:
+        return self._state.holds_named_locks
+
     # -- packet framing ---------------------------------------------------------------------------
 
     def respond(self, data: bytes) -> bytes:
@@ -133,14 +131,6 @@ class Proxy(SqlProxy):
             else:
                 responses.append(protocol.frame_packets(self._dispatch(packet)))
         return b"".join(responses)
-
-    def is_housekeeping(self, data: bytes) -> bool:
-        """Return whether the data contains only connection-management commands."""
-        while len(data) > 4:
-            if data[4] not in _HOUSEKEEPING_COMMANDS:
-                return False
-            data = data[4 + int.from_bytes(data[:3], "little") :]
-        return True
 
     def _take_packets(self) -> Iterator[tuple[int, bytes]]:
         """Remove each complete packet from the buffer, and yield its sequence ID and payload."""

@@ -98,6 +98,7 @@ class Proxy(SqlProxy):
         #: The session settings that take effect if the open transaction commits.
         self._uncommitted: ClientSettings | None = None
         self._transaction_status = IDLE
+        self._holds_locks = False
         self._prepared: dict[bytes, PreparedStatement] = {}
         self._portals: dict[bytes, Portal] = {}
         self._cursors = Cursors()
@@ -105,6 +106,10 @@ class Proxy(SqlProxy):
     @property
     def in_transaction(self) -> bool:
         return self._transaction_status != IDLE
+
+    @property
+    def holds_session_lock(self) -> bool:
+        return self._holds_locks
 
     # -- message framing --------------------------------------------------------------------------
 
@@ -125,10 +130,6 @@ class Proxy(SqlProxy):
         if self._startup_done:
             responses += [self._dispatch(kind, body) for kind, body in self._take_messages()]
         return b"".join(responses)
-
-    def is_housekeeping(self, data: bytes) -> bool:
-        """Return whether the data is a Terminate message."""
-        return data[:1] == b"X"
 
     def _take_messages(self) -> Iterator[tuple[bytes, bytes]]:
         """Remove each complete message from the buffer, and yield its type and body."""
@@ -489,6 +490,8 @@ class Proxy(SqlProxy):
         reply = self._request_reply(parse(sql, POSTGRESQL), values, client.encoded, display_text)
         if isinstance(reply, Reply):
             self._transaction_status = reply.state
+            if reply.holds_locks is not None:
+                self._holds_locks = reply.holds_locks
             if reply.state == IDLE:
                 self._cursors.end_transaction(committed=reply.tag == b"COMMIT")
             return reply

@@ -16,7 +16,7 @@ from locklab.engine.model.commands import Argv, SendCommand
 from locklab.engine.model.errors import NotModelled
 from locklab.engine.redis.versions import REDIS_7, Dialect, dialect
 from locklab.engine.runtime.connection import WorkerSocket
-from locklab.programs.proxies.subscriptions import SUBSCRIPTION_COMMANDS, Subscriptions
+from locklab.programs.proxies.subscriptions import Subscriptions
 
 #: The INFO fields that client libraries check on connecting, by section.
 _INFO = {
@@ -47,21 +47,6 @@ _UNMODELLED_CLIENT_SUBCOMMANDS = {
     b"REPLY",
     b"TRACKING",
     b"UNBLOCK",
-}
-
-
-_HOUSEKEEPING_COMMANDS = {
-    b"HELLO",
-    b"AUTH",
-    b"CLIENT",
-    b"SELECT",
-    b"SCRIPT",
-    b"PING",
-    b"ECHO",
-    b"INFO",
-    b"COMMAND",
-    b"QUIT",
-    *SUBSCRIPTION_COMMANDS,
 }
 
 
@@ -111,12 +96,6 @@ class RedisProxy(WorkerSocket):
             self._sent.extend(self._commands.feed(data))
         except hiredis.ProtocolError as error:
             raise NotModelled(f"The program sent invalid RESP: {data[:40]!r}.") from error
-
-    def is_housekeeping(self, data: bytes) -> bool:
-        """Return whether the data contains only commands that access no keys."""
-        return all(
-            argv[0].upper() in _HOUSEKEEPING_COMMANDS for argv in resp.CommandReader().feed(data)
-        )
 
     def _next_reply(self) -> bytes:
         argv = self._sent[0]

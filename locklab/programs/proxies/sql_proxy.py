@@ -35,11 +35,25 @@ class SqlProxy:
         self._ask, self._session, self._store = ask, session, store
         self._rejections = rejections
         self._buffer = b""
+        self._last_statement = self._last_lock_request = ""
 
     @property
     def in_transaction(self) -> bool:
         """Whether the session has an open transaction."""
         raise NotImplementedError
+
+    @property
+    def holds_session_lock(self) -> bool:
+        """Whether the session holds a named or advisory lock. Asked only outside a transaction."""
+        raise NotImplementedError
+
+    def describe_unreleased(self) -> str:
+        """Name the transaction or lock that would end with the connection, or return ""."""
+        if self.in_transaction:
+            return f'an open transaction, whose last statement was "{self._last_statement}"'
+        if self.holds_session_lock:
+            return f'a session lock, last requested by "{self._last_lock_request}"'
+        return ""
 
     def feed(self, data: bytes) -> None:
         """Buffer data from the client without processing it."""
@@ -78,6 +92,9 @@ class SqlProxy:
             argvs=((*request.argvs[0], client_settings),),
             text=display_text or request.text,
         )
+        self._last_statement = str(request)
+        if any(name == "get_lock" or "advisory_lock" in name for name in statement.functions):
+            self._last_lock_request = self._last_statement
         reply = self._ask(request)
         if reply == READ_STEP_DONE:
             description = (

@@ -14,8 +14,9 @@ from collections.abc import Callable, Generator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended, Lost, Reply, Waiting
+from locklab.engine.model.commands import RAISED, RETURNED, Ended, Reply, Waiting
 from locklab.engine.model.errors import LabkitError, NotModelled, WorkerStuckInPython
+from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.runtime import time_limit
 from locklab.programs import controller
 from locklab.programs.child_process import PortTaken
@@ -23,6 +24,7 @@ from locklab.programs.controller import Action, Controller
 from locklab.programs.determinism import clock
 from locklab.programs.determinism.clock import Wait
 from locklab.programs.isolation.endpoints import Endpoint
+from locklab.programs.proxies.sql_proxy import SqlProxy
 from locklab.programs.web.exchange import Exchange, InvalidResponse, RawResponse
 from locklab.programs.web.results import result_of
 from locklab.programs.web.server_process import ServerProcess
@@ -42,6 +44,11 @@ _PORT_ADVICE = "Put {PORT} in the command, or make the server read the variable 
 _TIMER_MESSAGE = (
     "sends a command from a timer after its response, and the time of that command is not known. "
     "Remove the delay or the periodic job for this check, or check that work as a separate worker"
+)
+_UNRELEASED_MESSAGE = (
+    "A request has finished, but its database connection is still open and has {}. Lock Lab ends "
+    "that connection, whereas a real server keeps it for later requests. Release the lock or end "
+    "the transaction on every path of the request, or close the connection."
 )
 
 
@@ -65,6 +72,7 @@ class RequestController(Controller):
         self._has_lost_reply = self._is_finished = False
         self._unreported_ms = 0  # how far `_wake` has moved the clock ahead of the search
         self._startup_ms = self._wakeups = self._skips = 0
+        self._unreleased: dict[SqlProxy, str] = {}  # by connection that outlived the request
 
     @property
     def title(self) -> str:
@@ -81,6 +89,9 @@ class RequestController(Controller):
             action = super().resume(reply, now_ms)
         if self._response is None or not isinstance(action.pending, Ended):
             return action
+        if unreleased := next(filter(None, self._unreleased.values()), None):
+            message = _UNRELEASED_MESSAGE.format(unreleased)
+            action = replace(action, doubt=Doubt(Reason.SIMULATION_ERROR, {"message": message}))
         return replace(action, result=result_of(self._response, self.run, self.value_map))
 
     def _receive(self) -> tuple[socket.socket, bytes] | int:
@@ -91,7 +102,6 @@ class RequestController(Controller):
             received = self.run.receive(interval_s, self.wait_until_blocked)
             self._check_limits()
             if received is not None:
-                self._unanswered = None
                 return received
             interval_s = min(2 * interval_s, _POLL_INTERVALS_S[1])
             if self._advance():
@@ -214,6 +224,8 @@ class RequestController(Controller):
             self._hand_over(response)
         if self._next_request is not None:
             return self._send_next(threads)
+        # An entry stays if a pool's idle timer closes the connection: a busy server would reuse it.
+        self._unreleased |= {each: each.describe_unreleased() for each in self._open_sql_proxies}
         if not self._skips and (sleeps := self.run.background_sleeps(threads)):
             self._skips += 1
             return self._wake(sleeps, _SKIP_MS)
@@ -246,11 +258,11 @@ class RequestController(Controller):
             clock.end_wait(wait)
         return True
 
-    def _request_reply(self, command: Command) -> bytes | Lost:
+    def _take_step(self) -> None:
         if self._skips:
             raise NotModelled(self.report(_TIMER_MESSAGE))
         self._report_sleep()
-        return super()._request_reply(command)
+        super()._take_step()
 
     def _report_sleep(self) -> None:
         """Report the time that `_wake` has let pass, as one sleep."""

@@ -125,6 +125,7 @@ class Reply(ServerReply):
         error: the encoded ErrorResponse, if any.
         state: the transaction status afterwards: I (idle), T (in a transaction) or E (failed).
         binary: whether the values use the binary format.
+        holds_locks: whether the session has a transaction or an advisory lock afterwards, if known.
     """
 
     columns: tuple[Column, ...]
@@ -133,6 +134,7 @@ class Reply(ServerReply):
     error: bytes
     state: bytes
     binary: int
+    holds_locks: bool | None = None
 
     @classmethod
     def of(cls, result: PGresult, resp_reply: bytes, state: bytes, binary: int) -> Reply:
@@ -156,7 +158,15 @@ class Reply(ServerReply):
 
     @property
     def _comparison_key(self) -> tuple[Any, ...]:
-        return self.columns, self.rows, self.tag, self.error, self.state, self.binary
+        return (
+            self.columns,
+            self.rows,
+            self.tag,
+            self.error,
+            self.state,
+            self.binary,
+            self.holds_locks,
+        )
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Reply) and self._comparison_key == other._comparison_key

@@ -165,6 +165,8 @@ class Database(ServerDatabase):
         replies = super()._apply(entry, now_ms)
         for session, reply in replies.items():
             reject_guard_error(BoundStatement.of(latest[session]), reply)
+            if isinstance(reply, Reply):
+                reply.holds_locks = session in self._current.sessions
             if latest[session][0] == _OPEN_CURSOR and reply.startswith(resp.OK):
                 replies[session] = READ_STEP_DONE
         for session in {entry.session, *replies} - self._sessions.waiting.keys():

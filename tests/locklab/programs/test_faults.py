@@ -11,6 +11,7 @@ from locklab.engine.model.schedule import Move
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.program import Program
 from locklab.engine.replay import executing
+from locklab.programs.child_process import _readable
 from locklab.programs.controller import Controller
 from locklab.programs.determinism import clock
 from locklab.programs.isolation.sandbox import Sandbox
@@ -174,9 +175,11 @@ def try_with_timeout(impatient):
 
 def wait_for_reconnect(controller):
     """Wait until the client has timed out, reconnected and sent its next command."""
-    while not controller.run.peek_other_connections(controller.awaited_connection):
-        assert controller.run.is_running, controller.run.last_lines
+    run = controller.run
+    while not _readable(set(run._connections) - {controller.awaited_connection}):
+        assert run.is_running, run.last_lines
         time.sleep(0.01)
+        run._accept_connections()
 
 
 #: A client that times out when a file named after its process ID appears. A real timeout could

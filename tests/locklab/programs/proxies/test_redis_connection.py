@@ -1,8 +1,10 @@
 """What a program learns about its server and connection, and idle subscriptions."""
 
+import sys
+
 import pytest
 
-from locklab import explore, replay, serializable
+from locklab import explore, process, replay, serializable
 from tests.locklab.engine.programs import anything
 
 pytestmark = pytest.mark.needs("php")
@@ -84,3 +86,34 @@ def test_info_and_client_list_describe_the_server_and_the_connection(php):
     )
     assert "SET me 7.0.0" in str(replay({"A": worker}, "A"))
     assert "SET me 8.4.0" in str(replay({"A": worker}, "A", setup=setup))
+
+
+#: The second connection answers its handshake slowly, while the first has a command pending.
+HANDSHAKE = r"""
+import os, socket, threading
+def connect(): return socket.create_connection(("127.0.0.1", os.environ["REDIS_PORT"]))
+def call(connection, *words):
+    items = (b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
+    connection.sendall(b"*%d\r\n" % len(words) + b"".join(items))
+    return connection.recv(99)
+def open_second():
+    call(second, b"PING"), sum(range(10**6)), call(second, b"SELECT", b"0")
+    if OVERLAPS: call(second, b"INCR", b"b")
+first, second = connect(), connect()
+threads = [
+    threading.Thread(target=call, args=(first, b"INCR", b"a")),
+    threading.Thread(target=open_second),
+]
+[thread.start() for thread in threads], [thread.join() for thread in threads]
+if not OVERLAPS: call(second, b"INCR", b"b")
+"""
+
+
+@pytest.mark.needs("virtual-time")
+@pytest.mark.parametrize("overlaps", [True, False], ids=["overlap", "warm-up"])
+def test_a_handshake_does_not_hide_an_overlap(tmp_path, overlaps):
+    (tmp_path / "worker.py").write_text(f"OVERLAPS = {overlaps}{HANDSHAKE}")
+    worker = process([sys.executable, "-S", str(tmp_path / "worker.py")])
+    result = explore(worker, check=serializable, pauses=0)
+    assert result.verdict == ("undecided" if overlaps else "holds within bounds")
+    assert not overlaps or '"INCR a" and "INCR b" concurrently' in result.undecided
