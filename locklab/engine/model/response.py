@@ -1,7 +1,8 @@
 """An HTTP response, which is the result of a worker that sends a request.
 
 Its *parts* are compared with those of a serial run: the target of a redirect, the whole body or
-each of its JSON fields, each cookie, and the session file. See `outcome.response_content`.
+each of its JSON fields, each header and cookie, and the session file.
+See `outcome.response_content`.
 """
 
 from __future__ import annotations
@@ -23,8 +24,13 @@ from locklab.engine.model.value_guesses import IN_MESSAGE
 
 _ORIGIN = re.compile(r"https?://(?:127\.0\.0\.1|localhost)(?::\d+)?")
 _MAX_VISIBLE, _MAX_EXTRACT = 500_000, 120
-#: The names of parts. Those of JSON fields and cookies continue, as in "cookie.cart".
-LOCATION, BODY, FIELD, COOKIE, SESSION = "location", "body", "response", "cookie", "sessions"
+#: The names of parts. Those of JSON fields, headers and cookies continue, as in "cookie.cart".
+LOCATION, BODY, SESSION = "location", "body", "sessions"
+FIELD, HEADER, COOKIE = "response", "header", "cookie"
+#: These headers describe the transfer or a rate limit, whose count is read after the work is done.
+_UNCOMPARED_HEADER = re.compile(
+    r"date|host|connection|keep-alive|content-length|transfer-encoding|(x-)?rate-?limit.*"
+)
 #: Where frameworks put the explanation in a JSON error.
 _MESSAGE_FIELDS = ("message", "detail", "error", "title")
 
@@ -59,14 +65,14 @@ class Response:
         >>> Response.of(403, [], b'{"message": "Already used", "code": 7}').describe()
         'got 403 ("Already used")'
         """
-        decoded = [(name.lower(), value.decode("latin-1")) for name, value in headers]
+        decoded = [(name.lower().decode(), value.decode("latin-1")) for name, value in headers]
         values = dict(decoded)
-        location = values.get(b"location", "")
+        location = values.get("location", "")
         if location and 300 <= status < 400:  # a client does not show the body
             location, body = _tidy(location) or "/", b""
-        text, summary, parts = _read_body(body, values.get(b"content-type", ""))
+        text, summary, parts = _read_body(body, values.get("content-type", ""))
         parts = {LOCATION: unquote(location), **parts}
-        parts.update(_cookie(value) for name, value in decoded if name == b"set-cookie")
+        parts.update(_header_parts(decoded))
         parts[SESSION] = session.decode(errors="backslashreplace")
         summary = strip_terminal_codes(_tidy(apply_display_names(summary)))
         return cls(
@@ -168,9 +174,15 @@ def _tidy(text: str) -> str:
     return " ".join(_ORIGIN.sub("", text).split())
 
 
-def _cookie(header: str) -> tuple[str, str]:
-    name, _, value = header.partition(";")[0].partition("=")
-    return f"{COOKIE}.{name.strip()}", unquote(value)
+def _header_parts(headers: Iterable[tuple[str, str]]) -> dict[str, str]:
+    values = defaultdict(list)
+    for name, text in headers:
+        if name == "set-cookie":
+            cookie, _, value = text.partition(";")[0].partition("=")
+            values[f"{COOKIE}.{cookie.strip()}"].append(unquote(value))
+        elif name != LOCATION and not _UNCOMPARED_HEADER.fullmatch(name):
+            values[f"{HEADER}.{name}"].append(text)
+    return {name: ", ".join(texts) for name, texts in values.items()}
 
 
 def _read_body(body: bytes, content_type: str) -> tuple[str, str, dict[str, str]]:

@@ -271,6 +271,7 @@ class SerialExecutions:
         worker: str,
         store_state: int,
         claim: Claim | None = None,
+        stall_ms: int = 0,
     ) -> SoloRun | None:
         """Run one worker alone, from its start or its claim. Return None if it does not finish."""
         root = space.reply_tree.begin(worker, space.store_states.now_ms(store_state))
@@ -287,6 +288,10 @@ class SerialExecutions:
         events += (event for step in steps for turn in step.turns for event in turn.events)
         for _ in range(_MAX_STEPS):
             run = next(iter(space.runnable(state)), None)
+            if run and stall_ms:
+                at_ms = self.now_ms(state[STORE_STATE]) + stall_ms
+                later = space.store_states.advance_time(state[STORE_STATE], at_ms)
+                state = (later.store_state, *state[1:])
             move = run or PASS_TIME
             if (next_state := space.after(state, move)) is None:
                 local = state[WORKERS + space.worker_names.index(worker)]
@@ -342,9 +347,9 @@ class SerialExecutions:
         space = self._reseeded_space(programs=False) if delay_ms else self._serial_space
         return list(dict.fromkeys(self._experiment(space, counters, delay_ms).values()))
 
-    def runs_after(self, delay_ms: int) -> RunsByOrder:
-        """Run the workers in every order, and vary nothing but the start time."""
-        return self._experiment(self._serial_space, None, delay_ms)
+    def runs_after(self, delay_ms: int, stall_ms: int = 0) -> RunsByOrder:
+        """Run the workers in every order, starting later and stalling before each step."""
+        return self._experiment(self._serial_space, None, delay_ms, stall_ms)
 
     def reseeded_runs(self) -> RunsByOrder:
         """Run the workers in every order with other IDs and other random values."""
@@ -352,14 +357,20 @@ class SerialExecutions:
         return self._experiment(self._reseeded_space(programs=True), counters, 0)
 
     def _experiment(
-        self, space: StateSpace, counters: Mapping[Location, Command] | None, delay_ms: int
+        self,
+        space: StateSpace,
+        counters: Mapping[Location, Command] | None,
+        delay_ms: int,
+        stall_ms: int = 0,
     ) -> RunsByOrder:
         stores, start = self.space.store_states, self.start
         if self.ids and counters is not None:
             start = skip_ids(stores, start, counters)
         if delay_ms:
             start = stores.advance_time(start, delay_ms).store_state
-        run_alone = functools.cache(functools.partial(self._run_alone, space, GeneratedIds()))
+        run_alone = functools.cache(
+            functools.partial(self._run_alone, space, GeneratedIds(), stall_ms=stall_ms)
+        )
         runs = {}
         for order in self._orders(self.worker_names):
             store_state = start

@@ -46,12 +46,14 @@ def random_text():
 HIDING_PLACES = {
     "time": (lambda n: as_json(slot=f"10:{n}5"), "the field slot"),
     "date": (lambda n: as_json(slot=f"2030-01-02T1{n}:00:00Z"), "the field slot"),
+    "time from now": (lambda n: as_json(due=f"{time.time() + 60 * n:.3f}"), "the field due"),
     "duration": (lambda n: as_page(f"Your pass lasts {n}0 seconds"), "the body"),
     "digest": (lambda n: as_json(seats=[{"code": digest(n)}]), "the field seats.code"),
     "hidden field": (lambda n: as_page(f'<input type="hidden" value="{n}">'), "the body"),
     "script": (lambda n: as_page(f'<script>t="{random_text()}";n={n}</script>'), "the body"),
-    "end of a long page": (lambda n: as_page("<p>text</p>" * 3000 + f"<p>{n}</p>"), "the body"),
+    "end of a long page": (lambda n: as_page("text " * 5000 + f"<p>{n}</p>"), "the body"),
     "cookie": (with_cookie, "the cookie cart"),
+    "header": (lambda n: Response.of(200, [(b"ETag", b"v%d" % n)], b"ok"), "the header etag"),
     "session": (lambda n: Response.of(200, [], b"ok", b"seat|i:%d;" % n), "its session"),
 }
 
@@ -75,6 +77,7 @@ def test_a_number_that_is_read_back_shows_wherever_it_is(place):
     [
         ("cookie", "cookie.cart", HOLDS),
         ("session", "sessions", HOLDS),
+        ("header", "header.ETag", HOLDS),
         ("digest", "response.seats", HOLDS),
         ("digest", "response.*.code", HOLDS),
         ("digest", "*.code", "undecided"),
@@ -133,9 +136,11 @@ def test_an_id_and_a_value_made_from_it_may_differ_after_a_gap():
 @pytest.mark.parametrize(("is_atomic", "verdict"), [(True, HOLDS), (False, "undecided")])
 def test_the_time_may_differ_after_a_pause_but_the_rest_may_not(is_atomic, verdict):
     def worker(me):
+        started = time.time()
         count = me.redis.incr("n")
         latest = int(me.redis.get("n"))
         shown = time.strftime("%b %d, %H:%M:%S", time.gmtime(time.time()))
-        return as_page(f"<p>Ticket {count if is_atomic else latest}, issued {shown}</p>")
+        footer = f"Issued {shown} in {time.time() - started:.0f} s"
+        return as_page(f"<p>Ticket {count if is_atomic else latest}</p><p>{footer}</p>")
 
     assert search(worker, pauses=1, deadline=90_000).verdict == verdict

@@ -3,7 +3,7 @@
 A table matches as "log" or "db.log", and a column as "users.seen_at" or "*.seen_at". A hash field
 matches like a column of its key. A pattern without a dot never matches a column, so "log*" cannot
 hide "users.login_count". The parts of a response match as "response.meta.took" (a JSON field, with
-everything inside it), "cookie.cart" and "sessions" (a session file).
+everything inside it), "header.etag", "cookie.cart" and "sessions" (a session file).
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ class Ignored:
             for pattern in self.patterns
             if pattern.partition(".")[0] == name.partition(".")[0]
             and (pattern == SESSION or "." in pattern)
-            and (matches(name, pattern) or matches(name, f"{pattern}.*"))
+            and (matches(f"{name.lower()}.", f"{pattern.lower()}.*"))
         }
         self.matched |= found
         return bool(found)

@@ -22,7 +22,7 @@ from locklab.engine.invariants.serial.outcome.varying_words import VaryingWords
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.formatting import excerpt
 from locklab.engine.model.option_names import option
-from locklab.engine.model.response import COOKIE, FIELD, SESSION, Response, response_in
+from locklab.engine.model.response import COOKIE, FIELD, HEADER, SESSION, Response, response_in
 from locklab.engine.model.verdict import Doubt, Reason
 
 Finding = str | Doubt | None
@@ -84,7 +84,7 @@ class ResponseContent:
         if not parts or agrees(actual, expected):
             return
         self._has_objected = True
-        for label in sorted(parts, key=lambda label: _is_client_state(parts[label][1])):
+        for label in sorted(parts, key=lambda label: _is_hidden(parts[label][1])):
             if not agrees({label: actual[label]}, {label: expected[label]}):
                 yield self._objection(*parts[label], states)
                 return
@@ -134,7 +134,7 @@ class ResponseContent:
     def _objection(self, pair: ResponsePair, name: str, states: tuple[int, int]) -> str | Doubt:
         ours, theirs = (each.compared_parts().get(name, "") for each in (pair.actual, pair.serial))
         start = f"worker {pair.worker} got {pair.actual.status} with"
-        is_certain = pair.is_certain and not _is_client_state(name)
+        is_certain = pair.is_certain and not _is_hidden(name)
         if is_certain and (token := self._overwritten_token(ours, theirs, states)):
             return (
                 f"{start} {token} in {_place(name)}, and that value is not stored at the end. It "
@@ -147,7 +147,7 @@ class ResponseContent:
             difference += f"but would have got {_quoted(theirs, ours)} {SERIALLY}"
         if is_certain and pair.actual.output == "compare":
             return difference
-        if _is_client_state(name) or name.startswith(f"{FIELD}."):
+        if _is_hidden(name) or name.startswith(f"{FIELD}."):
             hint = f"To leave out only that part, add {option('ignore', (glob.escape(name),))}."
         else:
             switch = option("output", '"ignore"')
@@ -159,14 +159,15 @@ def _label(name: str, worker: str) -> str:
     return f"{name} of {worker}"
 
 
-def _is_client_state(name: str) -> bool:
-    return name == SESSION or name.startswith(f"{COOKIE}.")
+def _is_hidden(name: str) -> bool:
+    """Whether a user does not see this part. A difference there is never more than a doubt."""
+    return name.partition(".")[0] in (HEADER, COOKIE, SESSION)
 
 
 def _place(name: str) -> str:
     kind, _, own_name = name.partition(".")
-    places = {COOKIE: f"the cookie {own_name}", FIELD: f"the field {own_name}"}
-    return "its session" if name == SESSION else places.get(kind, f"the {name}")
+    places = {FIELD: "the field", SESSION: "its session"}
+    return f"{places.get(kind, f'the {kind}')} {own_name}".strip()
 
 
 def _quoted(text: str, other: str) -> str:

@@ -1,15 +1,15 @@
 """Find out by experiment which words of a response may differ between equivalent runs.
 
-The serial runs are repeated twice, and each response is compared with its repetition:
+The serial runs are repeated three times, and each response is compared with its repetitions:
 
-    repetition                      a word that changes, such as        is then
-    started later                   "10:42" or a signed expiry date     not compared
-    with other IDs and random       a CSRF token or an encrypted ID     renamed, like a token
-    values
+    repetition                          a word that changes, such as       is then
+    after a delay                       "10:42" or a signed expiry date    not compared
+    with a delay before each step       a measured duration                not compared
+    with other IDs and random values    a CSRF token or an encrypted ID    renamed, like a token
 
-The delay is the time that passed in the schedule, so without a pause, a time must be exact. It is
-at least 1 ms, which still reveals unseeded values and measured durations. A word that is also in
-the data never counts, because it must be renamed together with the data.
+The delay is 1 ms more than the time that passed in the schedule, so without a pause, a time of day
+must be exact. A timestamp and a word that is also in the data never count, because the comparison
+of the data has stricter rules for them.
 """
 
 from __future__ import annotations
@@ -26,9 +26,10 @@ from locklab.engine.invariants.serial.serializability import (
     SoloRun,
 )
 from locklab.engine.model.response import response_in
+from locklab.engine.model.timestamps import find_timestamps
 
-#: A time of day or a decimal, a run of the characters of Base64 and URLs, or a separator.
-_WORD = re.compile(r"\d+(?:[:.]\d+)+|[\w+/=%-]+|.", re.DOTALL)
+#: A time of day, a run of the characters of Base64 and URLs, or a separator.
+_WORD = re.compile(r"\d+(?::\d+)+|[\w+/=%-]+|.", re.DOTALL)
 #: A shorter value is not renamed, because it could be an amount that depends on a random number.
 _LONG_VALUE = re.compile(r"[\w-]{8,}")
 _NUMBER = re.compile(r"\d+")
@@ -59,7 +60,7 @@ class VaryingWords:
     ) -> tuple[str, str]:
         """Replace the varying words in the actual and the serial text of a part."""
         runs = self._runs_after(0)
-        serial_words = set(_WORD.findall(texts[1]))
+        serial_words = set(_split(texts[1]))
         closest = min(
             (order for order in runs if order[-1] == worker),
             key=lambda order: len(serial_words.symmetric_difference(_words(runs[order], name))),
@@ -72,7 +73,7 @@ class VaryingWords:
         return actual, serial
 
     def _replace(self, text: str, template: _Template) -> Iterator[str]:
-        for indexes, phrase in _aligned(template.words, _WORD.findall(text)):
+        for indexes, phrase in _aligned(template.words, _split(text)):
             is_replacement = bool(indexes and phrase) and len(indexes) <= _MAX_PHRASE
             if is_replacement and template.ignored.issuperset(indexes):
                 yield from (template.words[index] for index in indexes)
@@ -91,9 +92,7 @@ class VaryingWords:
                 return
             for indexes, phrase in _aligned(words, _words(other, name)):
                 for index in indexes if len(indexes) <= _MAX_PHRASE else ():
-                    values = _LONG_VALUE.findall(words[index])
-                    is_stored = any(each in stored and each not in phrase for each in values)
-                    if phrase and words[index] != phrase and not is_stored:
+                    if _has_varied(words[index], phrase, stored):
                         yield index, phrase
 
         renamed = {
@@ -101,18 +100,37 @@ class VaryingWords:
             for index, other in changes(self._reseeded_runs())
             if _is_long(words[index]) and not _differ_only_in_numbers(words[index], other)
         }
-        later = {index for index, _ in changes(self._runs_after(elapsed_ms + 1))}
+        delayed = self._runs_after(elapsed_ms + 1), self._runs_after(0, elapsed_ms + 1)
+        later = {index for repetition in delayed for index, _ in changes(repetition)}
         return _Template(words, later if elapsed_ms else later - renamed, renamed)
 
 
 def _words(run: SoloRun, name: str) -> list[str]:
     response = response_in(run.ended)
-    return _WORD.findall(response.compared_parts().get(name, "")) if response else []
+    return _split(response.compared_parts().get(name, "")) if response else []
+
+
+def _split(text: str) -> list[str]:
+    words, position = [], 0
+    for timestamp in find_timestamps(text):
+        if timestamp.start >= position:
+            words += (
+                *_WORD.findall(text, position, timestamp.start),
+                text[timestamp.start : timestamp.end],
+            )
+            position = timestamp.end
+    return words + _WORD.findall(text, position)
 
 
 def _status(run: SoloRun) -> int | None:
     response = response_in(run.ended)
     return response.status if response else None
+
+
+def _has_varied(word: str, replacement: str, stored: str) -> bool:
+    if replacement in ("", word) or find_timestamps(word):
+        return False
+    return all(each in replacement or each not in stored for each in _LONG_VALUE.findall(word))
 
 
 def _is_long(word: str) -> bool:
