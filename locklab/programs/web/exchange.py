@@ -19,6 +19,8 @@ from locklab.programs.web.syntax import Request
 HOST = "localhost"
 _MAX_BODY_MIB = 16
 _READ_BYTES = 1 << 16
+#: Written by the stand-in for `fastcgi_finish_request()`. The client would get nothing after it.
+_END_OF_RESPONSE = b"\0labkit: end of response\0"
 
 
 class InvalidResponse(Exception):
@@ -120,10 +122,8 @@ class Exchange:
                 elif isinstance(event, h11.Data):
                     self._body += event.data
                 elif isinstance(event, h11.EndOfMessage):
-                    head = self._head
-                    self.response = RawResponse(
-                        head.status_code, tuple(head.headers), bytes(self._body)
-                    )
+                    head, body = self._head, bytes(self._body).partition(_END_OF_RESPONSE)[0]
+                    self.response = RawResponse(head.status_code, tuple(head.headers), body)
         except h11.RemoteProtocolError as error:
             if data:
                 raise InvalidResponse(
