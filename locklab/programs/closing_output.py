@@ -19,6 +19,7 @@ class ClosingOutput:
     """The last lines since a program's first refusal or, without one, since its first reply."""
 
     def __init__(self) -> None:
+        self.has_lost_reply = False
         self.lines: tuple[str, ...] = ()
         self._has_reply = self._was_refused = False
 
@@ -29,6 +30,7 @@ class ClosingOutput:
 
     def add_reply(self, pending: Pending, reply: Reply) -> None:
         self._has_reply = True
+        self.has_lost_reply |= not isinstance(reply, bytes | None)
         if self._was_refused or not isinstance(pending, Command):
             return
         if isinstance(reply, bytes) and is_refusal(pending, reply):

@@ -57,19 +57,19 @@ class LogRecorder:
         self._lookup = ""
         self._misses: dict[str, bool] = {}  # with whether other data has been read since
         self._fills: set[str] = set()
-        self.has_lost_reply = False
 
     @property
     def log(self) -> Log | None:
         conflicts = tuple(self._refusals.items()), tuple(sorted(self._fills))
         return Log(tuple(self._lines), *conflicts) if self._lines else None
 
-    def add_lines(self, lines: Iterable[LogLine]) -> None:
+    def add_lines(self, lines: Iterable[LogLine], following: Pending) -> None:
+        if isinstance(following, Command) and Request.of(following).target == self._lookup:
+            self._lookup = ""  # the lines lie between a check and the act that it guards
         self._lines += (line._replace(lookup=self._lookup) for line in lines)
 
     def add_reply(self, pending: Pending, reply: Reply) -> None:
         self._lookup = ""
-        self.has_lost_reply |= not isinstance(reply, bytes | None)
         if not isinstance(pending, Command) or not isinstance(reply, bytes):
             return
         request = Request.of(pending)

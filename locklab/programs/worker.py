@@ -45,7 +45,14 @@ from locklab.programs.isolation.reaper import run_folder
 from locklab.programs.php.loaded_files import LoadedFiles
 from locklab.programs.php.php_settings import Opcache
 from locklab.programs.php.uncaught import watching_exceptions, would_notice_wrapper
-from locklab.programs.printed_output import COMPARE, IGNORE, OUTPUT_MODES, WATCH, comparable_lines
+from locklab.programs.printed_output import (
+    COMPARE,
+    IGNORE,
+    OUTPUT_MODES,
+    WATCH,
+    LogRecorder,
+    comparable_lines,
+)
 from locklab.programs.proxies.http_proxy import TimedOutInPause
 from locklab.programs.proxies.parallel_reads import ParallelReads
 from locklab.programs.reply_tree import Node, ReplyTree
@@ -256,7 +263,7 @@ class ExternalWorker(ExternalProgram):
             related = next(iter(self._trees.values()), None)
             start = partial(self._start_run, *key)
             self._trees[key] = ReplyTree(start, key[1], related=related)
-        tree = self._trees[key]
+        tree, log = self._trees[key], LogRecorder()
         node = tree.first
         while True:
             action = self._action_at(tree, node)
@@ -264,14 +271,17 @@ class ExternalWorker(ExternalProgram):
             self._parallel_reads.pairs.update(action.parallel_reads)
             self._doubt = self._doubt or action.doubt
             output.add_lines(action.output)
+            log.add_lines(action.logged, action.pending)
             yield action
             if isinstance(action.pending, Ended):
+                me.process.log = log.log if self._output_mode != IGNORE else None
                 return
             if isinstance(action.pending, Command):
                 self._record(action.pending)
             node = node.child(_perform(me, action), me.process.now_ms)
             self._parallel_reads.record(action.pending, node.reply)
             output.add_reply(action.pending, node.reply)
+            log.add_reply(action.pending, node.reply)
 
     def _select_redis(self, version: str) -> None:
         """Discard the actions recorded for another version, whose INFO and HELLO differ."""
@@ -445,6 +455,7 @@ def process(
             cannot report "holds".
         seed: determines each worker's random values, on Linux. None turns seeding off.
         ignore_files: shell patterns for changed files or directories that cannot affect a worker.
+            The lines that it appends to any other file are watched like its output.
         http: stubs of HTTP services, by the environment variable that receives the URL. The setup
             must assign each stub to `lab.shared` under the same name.
         output: "compare" makes what the program prints its result, and "ignore" treats it as a

@@ -13,7 +13,7 @@ class LogLine(NamedTuple):
     """A line in comparable form.
 
     Attributes:
-        lookup: the key or table that the program has read in the command before, if any.
+        lookup: the key or table that the program has just read, unless it goes on to use it again.
     """
 
     file: str

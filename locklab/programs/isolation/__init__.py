@@ -9,5 +9,6 @@ endpoints     parses HOST:PORT
 shared_files  decides which changed files carry state between workers
 file_calls    decodes the system calls that change files
 read_watch    detects reads of append-only files
+log_reader    finds out which run has appended which lines
 seccomp       intercepts system calls
 """

@@ -21,7 +21,6 @@ class LogReader:
     def __init__(self) -> None:
         self._offsets: dict[str, int] = {}
         self._is_awake = threading.Event()
-        self._is_awake.set()  # TEMP
 
     def add(self, path: str) -> None:
         """Follow a file that the run is about to open. This blocks while the run is suspended."""

@@ -11,16 +11,20 @@ from __future__ import annotations
 import contextlib
 import math
 import os
+import re
 import signal
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from locklab.engine.model.formatting import strip_terminal_codes
+from locklab.engine.model.log import SERVER_OUTPUT, LogLine
 from locklab.programs.child_process import ChildProcess
 from locklab.programs.determinism import clock
 from locklab.programs.determinism.clock import Wait
 from locklab.programs.isolation.endpoints import Endpoint
 from locklab.programs.isolation.own_listeners import tcp_listeners
+from locklab.programs.printed_output import log_lines
 from locklab.programs.web import listeners
 from locklab.programs.web.application import Application
 from locklab.programs.web.exchange import Exchange
@@ -29,6 +33,8 @@ from locklab.programs.web.syntax import Request
 from locklab.programs.web.threads import Thread, ancestors, blocked_threads
 
 _ROUNDING_MS = 1.5  # event loops round their timeouts to whole milliseconds
+#: The lines of an access log only repeat the response, and ports differ in every run.
+_ABOUT_CONNECTION = re.compile(r'127\.0\.0\.1:\d| HTTP/1\.[01]"')
 
 
 class ServerProcess(ChildProcess):
@@ -53,6 +59,7 @@ class ServerProcess(ChildProcess):
         self.port, self._reservation = listeners.reserve_port()
         self.exchange: Exchange | None = None
         self.sessions = SessionCopies()
+        self._printed: list[str] = []
         self._idle_sites: dict[tuple[int, str, str], float] = {}  # with their timeouts
         self._supervisors: set[int] = set()  # such as gunicorn's master, or npm
         self._idle_period_ms = self._idle_timer_ms = math.inf
@@ -164,6 +171,15 @@ class ServerProcess(ChildProcess):
         wait, threads = self.current_wait(), self._blocked_threads() or []
         pids = {thread.wait.pid: thread.pid for thread in threads}
         return pids.get(wait.pid, self.pid) if wait else self.pid
+
+    def _record(self, batch: list[str]) -> None:
+        super()._record(batch)
+        self._printed += (line for line in batch if not _ABOUT_CONNECTION.search(line))
+
+    def take_logged(self) -> tuple[LogLine, ...]:
+        """A server's result is its response, so what it prints is a log too."""
+        printed, self._printed = map(strip_terminal_codes, self._printed), []
+        return (*super().take_logged(), *log_lines(SERVER_OUTPUT, printed))
 
     def _tcp_ports(self) -> list[int]:
         return [*super()._tcp_ports(), self.port]
