@@ -8,7 +8,15 @@ from typing import NamedTuple
 
 from locklab.engine.model.commands import Ended, Pending
 from locklab.engine.model.formatting import ELLIPSIS, apply_display_names, strip_terminal_codes
-from locklab.engine.model.response import BODY, COOKIE, FIELD, SESSION, Response, response_in
+from locklab.engine.model.response import (
+    BODY,
+    COOKIE,
+    FIELD,
+    HEADER,
+    SESSION,
+    Response,
+    response_in,
+)
 from locklab.engine.model.value_guesses import IN_MESSAGE
 
 #: Responses by worker. Those of a serial run are in its order.
@@ -30,7 +38,7 @@ class _Difference(NamedTuple):
 
     @property
     def is_hidden(self) -> bool:
-        return self.part.startswith((COOKIE, SESSION))
+        return self.part.startswith((HEADER, COOKIE, SESSION))
 
     def label(self, response: Response) -> str:
         """Return the status of any response, with what it has in this place."""
