@@ -3,5 +3,5 @@
 php_sessions  recognizes and removes the file sessions that PHP creates
 php_settings  additional ini files, and the cache of compiled PHP code
 loaded_files  records the files that a PHP program loads
-uncaught      notices a program that dies in its exception handler
+uncaught      notices a program that dies in its exception handler, or after its response
 """

@@ -1,6 +1,9 @@
 <?php
 // Reports an exception that reaches the handler of set_exception_handler; see uncaught.py.
 // The script is required at the top level, so that its variables stay global.
+if (PHP_SAPI === 'cli-server') {
+    require_once __DIR__ . '/after_response.php';
+}
 if (get_cfg_var('locklab.earlier_prepend_file')) {
     require get_cfg_var('locklab.earlier_prepend_file');
 }

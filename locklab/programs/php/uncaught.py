@@ -2,6 +2,7 @@
 
 PHP then exits with 0, and has no hook that shows the exception. So a prepended file runs the script
 inside a `try` block, prints the marker "labkit: uncaught", and calls the handler as PHP would.
+Under `php -S`, it loads `after_response.php` instead, and `router.php` has the `try` block.
 """
 
 from __future__ import annotations
@@ -27,7 +28,9 @@ def would_notice_wrapper(command: Sequence[str]) -> bool:
     return any(_FILE_LIST.search(source) for _, source in sources(command))
 
 
-def watching_exceptions(environment: Mapping[str, str], folder: Path) -> dict[str, str]:
+def watching_exceptions(
+    environment: Mapping[str, str], folder: Path, *, is_server: bool = False
+) -> dict[str, str]:
     """Return a program's environment with the wrapper, whose settings go in a private folder."""
     settings = folder / _FOLDER_NAME
     if not settings.exists():
@@ -35,5 +38,5 @@ def watching_exceptions(environment: Mapping[str, str], folder: Path) -> dict[st
         (settings / "uncaught.ini").write_text(_SETTINGS)
     return with_ini_folder(environment, settings) | {
         "LABKIT_EXCEPTION_WRAPPER": str(WRAPPER),
-        "LABKIT_WATCH_EXCEPTIONS": "1",
+        "LABKIT_WATCH_EXCEPTIONS": "" if is_server else "1",
     }

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from locklab.engine.model.commands import RAISED, Ended
+from locklab.engine.model.commands import RAISED, Ended, FailedAfterResponse
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.option_names import option
 from locklab.engine.model.response import Response
@@ -26,6 +27,8 @@ from locklab.programs.web.syntax import Request, parse_request
 from locklab.programs.worker import ExternalWorker, build_worker, emit_events
 
 _LOG_LINES = 8
+#: If a shutdown function fails, PHP runs no other that could report it, and only logs this line.
+_FATAL_ERROR = re.compile(r"\[[^]]*\] PHP (?:Fatal|Parse) error: +(.*?)(?: in /.*)?")
 
 
 class ServerFailed(Exception):
@@ -48,7 +51,7 @@ class RequestWorker(ExternalWorker):
         self.app, self.request, self.before = app, request, tuple(before)
         self.sessions: dict[str, Session] = {}
         self.shares_memory = not app.is_php
-        self._watches_exceptions = False  # the status shows them
+        self._watches_exceptions = False  # `ServerProcess` adds the wrapper
 
     @property
     def environment(self) -> dict[str, str]:
@@ -67,13 +70,20 @@ class RequestWorker(ExternalWorker):
     def __call__(self, me: Me) -> Response:
         """Perform the server's actions, and return its response."""
         log: tuple[str, ...] = ()
-        for action in self.actions(me, ClosingOutput()):
+        output, errors = ClosingOutput(), list[str]()
+        for action in self.actions(me, output):
             emit_events(me, action)
+            matches = (_FATAL_ERROR.fullmatch(line.text) for line in action.logged)
+            errors += (match[1] for match in matches if match)
+            errors += (str(details[0][1]) for name, details in action.events if name == "uncaught")
             log = (*log, *action.output)[-_LOG_LINES:]
         assert isinstance(action.pending, Ended)
         if action.pending.how == RAISED:
             raise ServerFailed(action.pending.reason)
         assert action.result is not None
+        # After an injected fault, a worker may fail. What counts is whether it claimed success.
+        if errors and action.result.status < 500 and not output.has_lost_reply:
+            raise FailedAfterResponse(f"{errors[0]}, after the status {action.result.status}")
         text = "\n".join(log) if action.result.status >= 500 else ""
         return replace(action.result, output=self._output_mode, log=text)
 

@@ -23,7 +23,15 @@ if (
 if (ini_get('auto_prepend_file')) {
     require_once ini_get('auto_prepend_file');
 }
-require $_SERVER['SCRIPT_FILENAME'];
+try {
+    require $_SERVER['SCRIPT_FILENAME'];
+} catch (Throwable $locklabError) {
+    // An exception handler can no longer turn a late error into a response.
+    if (headers_sent()) {
+        file_put_contents('php://stderr', "\nlabkit: uncaught " . get_class($locklabError) . "\n");
+    }
+    throw $locklabError;
+}
 if (ini_get('auto_append_file') && PHP_VERSION_ID < 80400) {
     require ini_get('auto_append_file');
 }

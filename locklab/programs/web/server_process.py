@@ -24,6 +24,7 @@ from locklab.programs.determinism import clock
 from locklab.programs.determinism.clock import Wait
 from locklab.programs.isolation.endpoints import Endpoint
 from locklab.programs.isolation.own_listeners import tcp_listeners
+from locklab.programs.php.uncaught import watching_exceptions
 from locklab.programs.printed_output import log_lines
 from locklab.programs.web import listeners
 from locklab.programs.web.application import Application
@@ -64,6 +65,7 @@ class ServerProcess(ChildProcess):
         self._supervisors: set[int] = set()  # such as gunicorn's master, or npm
         self._idle_period_ms = self._idle_timer_ms = math.inf
         environment = {**app.environment, **extra_environment, "PORT": str(self.port)}
+        environment = watching_exceptions(environment, folder, is_server=True)
         super().__init__(command, name, folder, environment, *arguments, **options)
         self.command = app.text
         self._pids = [self.pid]
