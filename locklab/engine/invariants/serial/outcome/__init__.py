@@ -1,13 +1,16 @@
 """The final-state checks of the invariants `serializable` and `serializable_outcome`.
 
-conflicts   recognizes replies that refuse a lock or a write, or that report a failure
-history     the monitor, which records each worker's conflicts and all side effects
-endings     classifies each worker as succeeded, refused, failed or unclear
-evidence    establishes what got in the way of one worker
-excuses     the table that decides whether a worker may end otherwise than in a serial run
-webhooks    doubts a serial order in which a worker may precede its cause
-responses   doubts printed output that combines the responses of different serial runs
-http_rules  notices that more requests succeed than in any serial run
-data_check  compares the final data with that of the serial executions
-check       also compares how each worker ended, and the side effects
+conflicts         recognizes replies that refuse a lock or a write, or that report a failure
+history           the monitor, which records each worker's conflicts and all side effects
+endings           classifies each worker as succeeded, refused, failed or unclear
+evidence          establishes what got in the way of one worker
+excuses           the table that decides whether a worker may end otherwise than in a serial run
+webhooks          doubts a serial order in which a worker may precede its cause
+responses         doubts printed output that combines the responses of different serial runs
+varying_words     finds out by experiment which words of a response vary
+response_content  compares the bodies, cookies and sessions of responses
+response_summary  describes the responses of a schedule beside those of the serial runs
+http_rules        notices that more requests succeed than in any serial run
+data_check        compares the final data with that of the serial executions
+check             also compares how each worker ended, and the side effects
 """
