@@ -1,13 +1,14 @@
 """The guesses that the invariants make from English names and messages.
 
 A guess should only ever turn a verdict into "undecided", because the same program may use other
-names. A report names each guess that has changed its verdict, in a sentence from `explain_guess`.
+names. A report names a guess that has changed its verdict, in a sentence from `explain_guess`.
 These guesses keep to the rule:
 
     guess                        used by                   may change
     is_log, is_history,          comparison.bookkeeping    violated -> undecided
       is_queue, is_cache,
       is_session
+    is_cache                     outcome.response_content  violated -> undecided
     is_queue                     job_claims, job_turns     violated -> undecided
     is_cache, is_error_message,  incidental                holds -> undecided
       is_failed_status,
@@ -18,6 +19,7 @@ These guesses keep to the rule:
     is_log                       comparison.states         only which difference a report quotes
     is_queue_name, is_lock_name  command.report.diagnosis  only the explanation and the advice
     is_queue, is_queue_name      leftover_jobs             only a note
+    is_bookkeeping               dry_run                   only a note
     is_login_page                unserved_requests         only the advice
 
 These are the exceptions, in which a name can lead to "holds". The passing report then says so, and
@@ -32,6 +34,14 @@ test_name_guesses.py has a program for each.
         provided that other data changes.
     is_bookkeeping, is_cache     soundness.later_work      undecided -> holds
         Work that is not yet due goes unreported if it changes only such data.
+
+Two guesses are about what frameworks do in every request, so reports do not name them:
+
+    is_session                   outcome.endings           any verdict
+        Writing the session does not count as work when a request's ending is classified. The
+        session's contents are still compared.
+    the paths of session files   web.session_files         undecided -> any verdict
+        Such a file is not shared state. Each run gets a copy, which is part of its response.
 
 One more exception is defined in a lower layer, which cannot import this module:
 

@@ -111,11 +111,11 @@ def _check(
         if passes(patterns, any_job_order=False):
             examples = candidates[patterns]
             details = {"data": ", ".join(patterns), "difference": str(examples[0])}
-            hint = explain_guess(each.record for each in examples)
-            return Doubt(Reason.BOOKKEEPING_DIFFERS, details, None, {"ignore": patterns}, hint)
+            retry, hint = {"ignore": patterns}, explain_guess(each.record for each in examples)
+            return Doubt(Reason.BOOKKEEPING_DIFFERS, details, retry_with=retry, hint=hint)
     for patterns in [(), *fewest_first] if serial.queue else []:
         if passes(patterns, any_job_order=True):
             retry = {"ignore": _with_queue(patterns, serial)}
-            hint = explain_guess(serial.queue) or None
-            return Doubt(Reason.JOB_ORDER_DIFFERS, {"difference": finding}, None, retry, hint)
+            details, hint = {"difference": finding}, explain_guess(serial.queue)
+            return Doubt(Reason.JOB_ORDER_DIFFERS, details, retry_with=retry, hint=hint or None)
     return finding
