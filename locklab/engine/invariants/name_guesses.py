@@ -40,7 +40,7 @@ Two guesses are about what frameworks do in every request, so reports do not nam
     is_session                   outcome.endings           any verdict
         Writing the session does not count as work when a request's ending is classified. The
         session's contents are still compared.
-    the paths of session files   web.session_files         undecided -> any verdict
+    SESSION_FILE                 web.session_files         undecided -> any verdict
         Such a file is not shared state. Each run gets a copy, which is part of its response.
 
 One more exception is defined in a lower layer, which cannot import this module:
@@ -84,6 +84,12 @@ _ERROR_MESSAGE = re.compile(
 )
 _FAILED_STATUS = re.compile(r"fail(ed|ure)?|error(ed)?", re.IGNORECASE)
 _LOGIN_PAGE = re.compile(r"[^?]*\b(log|sign)[-_]?in\b", re.IGNORECASE)
+#: The session files of PHP and Symfony, of Laravel, and of Django.
+SESSION_FILE = re.compile(
+    r"/(sess_[\w,-]{22,}|framework/sessions/[A-Za-z0-9]{40}|sessionid[a-z0-9]{32})$"
+)
+#: PHP's own new sessions need no copy, because `php_sessions` gives each run a different ID.
+NEW_SESSION_FILE = re.compile(r"/(framework/sessions/[A-Za-z0-9]{40}|sessionid[a-z0-9]{32})$")
 
 
 def explain_guess(records: Iterable[Record], consequence: str = "") -> str:

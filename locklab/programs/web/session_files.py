@@ -9,24 +9,17 @@ from __future__ import annotations
 
 import contextlib
 import os
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
+from locklab.engine.invariants.name_guesses import NEW_SESSION_FILE, SESSION_FILE
 from locklab.programs.isolation.shared_files import FileLedger, Run
-
-#: The session files of PHP and Symfony, of Laravel, and of Django.
-_SESSION_FILE = re.compile(
-    r"/(sess_[\w,-]{22,}|framework/sessions/[A-Za-z0-9]{40}|sessionid[a-z0-9]{32})$"
-)
-#: PHP's own new sessions need no copy, because `php_sessions` gives each run a different ID.
-_NEW_SESSION_FILE = re.compile(r"/(framework/sessions/[A-Za-z0-9]{40}|sessionid[a-z0-9]{32})$")
 
 
 def take_session_files(changed: Iterable[str]) -> dict[str, bytes]:
     """Return the contents of the session files among these paths, and remove the files."""
     contents = {}
-    for path in filter(_SESSION_FILE.search, changed):
+    for path in filter(SESSION_FILE.search, changed):
         with contextlib.suppress(FileNotFoundError):
             contents[path] = Path(path).read_bytes()
             os.unlink(path)
@@ -62,7 +55,7 @@ class SessionCopies:
             yield
         finally:
             if self.owns_new_files:
-                self.paths.update(filter(_NEW_SESSION_FILE.search, tuple(run.holds)))
+                self.paths.update(filter(NEW_SESSION_FILE.search, tuple(run.holds)))
             for path in self.paths:
                 ledger.sessions.owners.setdefault(path, run)  # this makes it a private file
                 with contextlib.suppress(FileNotFoundError):

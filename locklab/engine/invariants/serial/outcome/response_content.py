@@ -14,7 +14,7 @@ import glob
 from collections.abc import Callable, Container, Iterator, Sequence
 from typing import NamedTuple
 
-from locklab.engine.invariants.name_guesses import is_cache
+from locklab.engine.invariants.name_guesses import explain_guess, is_cache
 from locklab.engine.invariants.serial.comparison.atoms import TOKEN, split
 from locklab.engine.invariants.serial.comparison.records import delta
 from locklab.engine.invariants.serial.outcome.endings import SERIALLY
@@ -152,6 +152,11 @@ class ResponseContent:
         else:
             switch = option("output", '"ignore"')
             hint = f"Or add {switch}, which compares the data and the status."
+        if is_certain and (tokens := self._labels_in(theirs)):
+            serial = self._serial
+            stored = delta(serial.contents(serial.start), serial.contents(states[1])).added
+            caches = (each for each in stored if is_cache(each) and tokens[0] in str(each))
+            hint = f"{hint} {explain_guess(caches, 'a value in it may be replaced')}".rstrip()
         return Doubt(Reason.OUTCOME_DIFFERS, {"difference": difference}, hint=hint)
 
 

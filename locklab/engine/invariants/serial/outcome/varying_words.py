@@ -111,7 +111,8 @@ def _words(run: SoloRun, name: str) -> list[str]:
 
 
 def _split(text: str) -> list[str]:
-    words, position = [], 0
+    words: list[str] = []
+    position = 0
     for timestamp in find_timestamps(text):
         if timestamp.start >= position:
             words += (
