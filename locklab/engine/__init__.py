@@ -10,6 +10,7 @@ injected faults. Workers must be deterministic and communicate only through the 
     program         validate the workers, setup and invariants
     bounded_search  visit the states within the bounds, and count schedules
     confirmation    replay a counterexample to confirm it
+    blind_spots     find what a passing search could not see
     report          the result of a search, and its text
     result_html     display a result in a notebook
     progress        display the progress of a long search

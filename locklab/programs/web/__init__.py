@@ -15,4 +15,5 @@ The modules, starting from the entry point:
     threads             what each of the server's threads is blocked in
     listeners           finds the ports on which the server listens
     exchange            one request and its response
+    results             collects a request's result
 """
