@@ -102,10 +102,6 @@ class Proxy(SqlProxy):
     def in_transaction(self) -> bool:
         return bool(self._status & IN_TRANSACTION)
 
-    @property
-    def holds_session_lock(self) -> bool:
-        return self._state.holds_named_locks
-
     # -- packet framing ---------------------------------------------------------------------------
 
     def respond(self, data: bytes) -> bytes:
@@ -357,6 +353,7 @@ class Proxy(SqlProxy):
         if isinstance(reply, Reply):
             self._status = reply.state & ~AUTOCOMMIT | self._status & AUTOCOMMIT
             self._state.apply(reply.changes)
+            self.holds_session_lock = self._state.holds_named_locks
         return packets
 
     # -- prepared statements ---------------------------------------------------------------------

@@ -98,7 +98,6 @@ class Proxy(SqlProxy):
         #: The session settings that take effect if the open transaction commits.
         self._uncommitted: ClientSettings | None = None
         self._transaction_status = IDLE
-        self._holds_locks = False
         self._prepared: dict[bytes, PreparedStatement] = {}
         self._portals: dict[bytes, Portal] = {}
         self._cursors = Cursors()
@@ -106,10 +105,6 @@ class Proxy(SqlProxy):
     @property
     def in_transaction(self) -> bool:
         return self._transaction_status != IDLE
-
-    @property
-    def holds_session_lock(self) -> bool:
-        return self._holds_locks
 
     # -- message framing --------------------------------------------------------------------------
 
@@ -491,7 +486,7 @@ class Proxy(SqlProxy):
         if isinstance(reply, Reply):
             self._transaction_status = reply.state
             if reply.holds_locks is not None:
-                self._holds_locks = reply.holds_locks
+                self.holds_session_lock = reply.holds_locks
             if reply.state == IDLE:
                 self._cursors.end_transaction(committed=reply.tag == b"COMMIT")
             return reply

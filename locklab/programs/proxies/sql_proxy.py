@@ -25,9 +25,10 @@ class SqlProxy:
 
     Attributes:
         closed: whether the client has ended the session.
+        holds_session_lock: whether it holds a named or advisory lock, if no transaction is open.
     """
 
-    closed = False
+    closed = holds_session_lock = False
 
     def __init__(
         self, ask: SendCommand, session: str, store: str, rejections: list[Rejection]
@@ -40,11 +41,6 @@ class SqlProxy:
     @property
     def in_transaction(self) -> bool:
         """Whether the session has an open transaction."""
-        raise NotImplementedError
-
-    @property
-    def holds_session_lock(self) -> bool:
-        """Whether the session holds a named or advisory lock. Asked only outside a transaction."""
         raise NotImplementedError
 
     def describe_unreleased(self) -> str:

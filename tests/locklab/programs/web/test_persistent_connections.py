@@ -67,3 +67,11 @@ def test_a_transaction_that_outlives_the_request_hides_no_violation(search, writ
     result = search(code, mariadb)
     assert result.verdict == verdict
     assert verdict == "violated" or "an open transaction, whose last" in result.undecided
+
+
+@pytest.mark.needs("mariadb")
+def test_closing_a_connection_releases_its_lock_before_the_next_command(search):
+    redis = "$r = new Redis(); $r->connect(getenv('REDIS_HOST'), getenv('REDIS_PORT'));"
+    code = f"""<?php {redis} $r->ping(); ?>{CONNECT % ("mysql", "false")}
+    {queries("SELECT GET_LOCK('n', 5)")} $n = $r->get('n'); $db = null; $r->set('n', $n + 1);"""
+    assert search(code, mariadb).verdict == "violated"
