@@ -26,7 +26,7 @@ _ORIGIN = re.compile(r"https?://(?:127\.0\.0\.1|localhost)(?::\d+)?")
 _MAX_VISIBLE, _MAX_EXTRACT = 500_000, 120
 #: The names of parts. Those of JSON fields, headers and cookies continue, as in "cookie.cart".
 LOCATION, BODY, SESSION = "location", "body", "sessions"
-FIELD, HEADER, COOKIE = "response", "header", "cookie"
+FIELD, HEADER, COOKIE, KEY_ORDER = "response", "header", "cookie", "(keys)"
 #: These headers describe the transfer or a rate limit, whose count is read after the work is done.
 _UNCOMPARED_HEADER = re.compile(
     r"date|host|connection|keep-alive|content-length|transfer-encoding|(x-)?rate-?limit.*"
@@ -80,7 +80,7 @@ class Response:
             _tidy(location),
             _tidy(text),
             extract=summary if len(summary) <= _MAX_EXTRACT else f"{summary[:_MAX_EXTRACT]}...",
-            parts=tuple((name, _tidy(part)) for name, part in parts.items() if part),
+            parts=tuple((_tidy(name), _tidy(part)) for name, part in parts.items() if part),
         )
 
     def __repr__(self) -> str:
@@ -171,7 +171,7 @@ def likely_cause(status: int) -> str:
 
 def _tidy(text: str) -> str:
     """Collapse whitespace, and remove the server's address, whose port differs in every run."""
-    return " ".join(_ORIGIN.sub("", text).split())
+    return " ".join(_ORIGIN.sub("", text).split()).encode(errors="backslashreplace").decode()
 
 
 def _header_parts(headers: Iterable[tuple[str, str]]) -> dict[str, str]:
@@ -216,6 +216,8 @@ def _leaves(value: Any, name: str, indexes: str) -> Iterator[tuple[str, str]]:
     if isinstance(value, dict) and value:
         for key, item in value.items():
             yield from _leaves(item, f"{name}.{key}", indexes)
+        if len(value) > 1:  # PHP sends a ranking as an object
+            yield f"{name}.{KEY_ORDER}", indexes + " ".join(value)
     elif isinstance(value, list) and value:
         for index, item in enumerate(value):
             yield from _leaves(item, name, f"{indexes}[{index}] ")

@@ -48,6 +48,9 @@ HIDING_PLACES = {
     "date": (lambda n: as_json(slot=f"2030-01-02T1{n}:00:00Z"), "the field slot"),
     "time from now": (lambda n: as_json(due=f"{time.time() + 60 * n:.3f}"), "the field due"),
     "duration": (lambda n: as_page(f"Your pass lasts {n}0 seconds"), "the body"),
+    "countdown": (lambda n: as_json(days=int(30 * n - time.time() % 1 * 9)), "the field days"),
+    "link": (lambda n: as_json(link=f"/pay/{random_text()}/seat/{n}"), "the field link"),
+    "order of keys": (lambda n: as_json(**dict.fromkeys(("ab", "ba")[n - 1])), "the field (keys)"),
     "digest": (lambda n: as_json(seats=[{"code": digest(n)}]), "the field seats.code"),
     "hidden field": (lambda n: as_page(f'<input type="hidden" value="{n}">'), "the body"),
     "script": (lambda n: as_page(f'<script>t="{random_text()}";n={n}</script>'), "the body"),
@@ -111,6 +114,15 @@ def test_a_client_must_get_the_key_that_is_stored(make, show, verdict):
 
     assert search(lambda me: get_or_create(me, False)).verdict == verdict
     assert search(lambda me: get_or_create(me, True)).verdict == HOLDS
+
+
+def test_a_status_that_depends_on_an_id_is_no_token():
+    def worker(me):
+        me.shared.db.execute("INSERT INTO orders (code) VALUES ('x')")
+        last = me.shared.db.execute("SELECT MAX(id) FROM orders").rows[0][0]
+        return as_json(status="confirmed" if last == 1 else "waitlisted")
+
+    assert "waitlisted" in str(search(worker).cause)
 
 
 def test_random_values_may_differ_after_a_retry_has_drawn_more():

@@ -20,9 +20,17 @@ from locklab.engine.invariants.serial.comparison.records import delta
 from locklab.engine.invariants.serial.outcome.endings import SERIALLY
 from locklab.engine.invariants.serial.outcome.varying_words import VaryingWords
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
-from locklab.engine.model.formatting import excerpt
+from locklab.engine.model.formatting import excerpt, strip_terminal_codes
 from locklab.engine.model.option_names import option
-from locklab.engine.model.response import COOKIE, FIELD, HEADER, SESSION, Response, response_in
+from locklab.engine.model.response import (
+    COOKIE,
+    FIELD,
+    HEADER,
+    KEY_ORDER,
+    SESSION,
+    Response,
+    response_in,
+)
 from locklab.engine.model.verdict import Doubt, Reason
 
 Finding = str | Doubt | None
@@ -75,11 +83,12 @@ class ResponseContent:
         for pair in pairs:
             ours, theirs = pair.actual.compared_parts(), pair.serial.compared_parts()
             for name in ours | theirs:
-                if not self._serial.comparison.ignored.covers_part(name):
-                    label, texts = _label(name, pair.worker), (ours.get(name), theirs.get(name))
+                texts = ours.get(name, ""), theirs.get(name, "")
+                if self._is_compared(name, texts):
+                    label = _label(name, pair.worker)
                     parts[label] = pair, name
                     actual[label], expected[label] = self._prepared(
-                        pair.worker, name, (texts[0] or "", texts[1] or ""), states
+                        pair.worker, name, texts, states
                     )
         if not parts or agrees(actual, expected):
             return
@@ -88,6 +97,12 @@ class ResponseContent:
             if not agrees({label: actual[label]}, {label: expected[label]}):
                 yield self._objection(*parts[label], states)
                 return
+
+    def _is_compared(self, name: str, texts: tuple[str, str]) -> bool:
+        """An extra key is a part of its own, which may be ignored, so it is no other order."""
+        if name.endswith(KEY_ORDER) and set(texts[0].split()) != set(texts[1].split()):
+            return False
+        return not self._serial.comparison.ignored.covers_part(name)
 
     def _prepared(
         self, worker: str, name: str, texts: tuple[str, str], states: tuple[int, int]
@@ -176,4 +191,4 @@ def _place(name: str) -> str:
 
 
 def _quoted(text: str, other: str) -> str:
-    return f"'{excerpt(text, other, _EXCERPT_LENGTH)}'" if text else "nothing"
+    return f"'{strip_terminal_codes(excerpt(text, other, _EXCERPT_LENGTH))}'" if text else "nothing"
