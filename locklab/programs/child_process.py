@@ -380,7 +380,12 @@ class ChildProcess:
     def take_logged(self) -> tuple[LogLine, ...]:
         """End the step that `files.logs.wake` began, and return the lines that were logged."""
         texts = self.files.logs.suspend()
-        return tuple(line for path in texts for line in log_lines(path, texts[path].splitlines()))
+        logs = (log_lines(path, text.splitlines(), self._own_pids) for path, text in texts.items())
+        return tuple(line for log in logs for line in log)
+
+    @property
+    def _own_pids(self) -> list[int]:
+        return [self.pid]
 
     @property
     def last_lines(self) -> list[str]:

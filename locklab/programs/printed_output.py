@@ -18,9 +18,7 @@ from locklab.programs.proxies.parallel_reads import is_read
 #: "watch" is undecided if the output looks like a wrong result; see `outcome.responses`.
 WATCH, COMPARE, IGNORE = OUTPUT_MODES = "watch", "compare", "ignore"
 #: The dates of RFC 5322, of ctime and of access logs, as in "Tue, 01 Jan" and "01/Jan/2030".
-_DATE_IN_WORDS = re.compile(
-    r"\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun),? +\w+ +\w+|\b\d\d[/-][A-Z][a-z]{2}[/-]\d{4}"
-)
+_DATE_IN_WORDS = r"\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun),? +\w+ +\w+|\b\d\d[/-][A-Z][a-z]{2}[/-]\d{4}"
 _DATE_IN_NAME = re.compile(r"\d[\d_-]{4,}\d")  # or a process ID
 
 
@@ -36,15 +34,19 @@ def comparable_lines(lines: Iterable[str]) -> tuple[str, ...]:
     return tuple(IN_PRINTED_LINE.sub(lambda match: match["kept"] or "#", text) for text in texts)
 
 
-def log_lines(path: str, lines: Iterable[str]) -> Iterator[LogLine]:
-    """Like `comparable_lines`. The files of a daily log get one name, which is a shell pattern.
+def log_lines(path: str, lines: Iterable[str], pids: Iterable[int]) -> Iterator[LogLine]:
+    """Like `comparable_lines`, and mask the run's process IDs.
 
-    >>> [line[:2] for line in log_lines("/logs/app-2030-01-01.log", ["Date: Tue, 01 Jan 2030"])]
-    [('/logs/app-*.log', 'Date: # 2030')]
+    The files of a daily log get one name, which is a shell pattern.
+
+    >>> lines = log_lines("/logs/app-2030-01-01.log", ["[57] Date: Tue, 01 Jan 2030"], [57])
+    >>> [line[:2] for line in lines]
+    [('/logs/app-*.log', '[#] Date: # 2030')]
     """
     folder, name = os.path.split(path)
     file = os.path.join(folder, _DATE_IN_NAME.sub("*", name))
-    texts = comparable_lines(_DATE_IN_WORDS.sub("#", line) for line in lines)
+    varying = re.compile("|".join([_DATE_IN_WORDS, *(rf"\b{pid}\b" for pid in pids)]))
+    texts = comparable_lines(varying.sub("#", line) for line in lines)
     return (LogLine(file, sys.intern(text)) for text in texts)  # every run repeats them
 
 

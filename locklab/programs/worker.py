@@ -176,9 +176,13 @@ class ExternalWorker(ExternalProgram):
     def reseeded(self) -> ExternalWorker:
         other = copy.copy(self)
         other._trees = {}
-        other._start_run = lambda name, now_ms, variant: self._start(
-            name, now_ms, variant + VARIANTS.stop
-        )
+
+        def start(name: str, now_ms: int, variant: int) -> Controller:
+            if other._seed is None:  # its file names have collided
+                self._seed = None
+            return self._start(name, now_ms, variant + VARIANTS.stop)
+
+        other._start_run = start
         return other
 
     def reply_trees(self, name: str) -> list[ReplyTree]:

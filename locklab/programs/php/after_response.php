@@ -12,7 +12,11 @@ if (!function_exists('fastcgi_finish_request')) {
             @ob_end_flush();
         }
         ignore_user_abort(true);
-        echo "\0labkit: end of response\0"; // Lock Lab discards the rest; see web/exchange.py
+        if (ob_get_level() === 0) {
+            echo "\0labkit: end of response\0"; // Lock Lab discards the rest; see web/exchange.py
+        } else {
+            ob_start(static function () { return ''; }); // a buffer that is compressing cannot be removed
+        }
         flush();
         return $isFinished = true;
     }

@@ -35,7 +35,7 @@ from locklab.programs.web.threads import Thread, ancestors, blocked_threads
 
 _ROUNDING_MS = 1.5  # event loops round their timeouts to whole milliseconds
 #: The lines of an access log only repeat the response, and ports differ in every run.
-_ABOUT_CONNECTION = re.compile(r'127\.0\.0\.1:\d| HTTP/1\.[01]"')
+_ABOUT_CONNECTION = re.compile(r'^\[[^]]*\] 127\.0\.0\.1:\d+ | HTTP/1\.[01]"')
 
 
 class ServerProcess(ChildProcess):
@@ -181,7 +181,11 @@ class ServerProcess(ChildProcess):
     def take_logged(self) -> tuple[LogLine, ...]:
         """A server's result is its response, so what it prints is a log too."""
         printed, self._printed = map(strip_terminal_codes, self._printed), []
-        return (*super().take_logged(), *log_lines(SERVER_OUTPUT, printed))
+        return (*super().take_logged(), *log_lines(SERVER_OUTPUT, printed, self._own_pids))
+
+    @property
+    def _own_pids(self) -> list[int]:
+        return self._pids
 
     def _tcp_ports(self) -> list[int]:
         return [*super()._tcp_ports(), self.port]

@@ -51,10 +51,11 @@ def test_a_repeated_line_is_doubted_until_its_file_is_ignored(php, tmp_path):
         (ATTEMPT.replace("TEXT", "Subject: Reminder"), "emails that the workers log is 2"),
         ("if (!$redis->get('sent')) { $redis->setnx('sent', 1); $log('text'); }", 'logs "text"'),
         (CACHE, None),
+        ("$redis->get('n'); $redis->incr('n'); $log('[' . getmypid() . '] counted');", None),
         (COOLDOWN, 'logs "text"'),
         (NUMBERED, 'logs "reminder / attempt #"'),
     ],
-    ids=["attempt", "email", "ignored refusal", "cache", "cooldown", "numbered"],
+    ids=["attempt", "email", "ignored refusal", "cache", "process ID", "cooldown", "numbered"],
 )
 def test_attempts_and_cache_misses_are_told_from_actions(php, code, doubt):
     found = doubt_of(php(LOG + code))
@@ -99,7 +100,7 @@ def post(tmp_path):
 
 @pytest.mark.slow
 def test_what_a_server_prints_is_a_log(post):
-    code = "if (!$redis->get('sent')) { error_log('reminder'); $redis->set('sent', 1); }"
+    code = "if (!$redis->get('sent')) { error_log('Pay at 127.0.0.1:80'); $redis->set('sent', 1); }"
     assert "The lines are in the server's output" in doubt_of(post(code))
 
 

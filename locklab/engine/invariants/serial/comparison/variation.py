@@ -64,7 +64,7 @@ def _quoted(text: str, mark: str) -> str:
 def reseeded(worker: Worker, programs: bool = False) -> Worker:
     """Return a worker that draws other random values. A program does so only if `programs`."""
     if found := external_programs([worker]):
-        return found[0].reseeded() if programs else worker
+        return (programs and found[0].reseeded()) or worker
     functions = worker if isinstance(worker, Sequence) else [worker]
     return [functools.partial(_call_reseeded, function) for function in functions]
 
