@@ -145,6 +145,11 @@ def response_in(ended: Ended) -> Response | None:
     return ended.value if isinstance(ended.value, Response) else None
 
 
+def is_hidden(part: str) -> bool:
+    """Whether a user does not see this part. A difference there is never more than a doubt."""
+    return part.partition(".")[0] in (HEADER, COOKIE, SESSION)
+
+
 def likely_cause(status: int) -> str:
     """Advise on a request that gets this status even without concurrency."""
     login = option("before", '"POST /login email=... password=..."')

@@ -11,12 +11,10 @@ from __future__ import annotations
 from locklab.engine.invariants.data_access import writes_between
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.commands import Command
-from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import WORD_WITH_DIGIT
 from locklab.engine.model.start_time import earlier_starts, format_start
 from locklab.engine.model.timestamps import as_text, start_s
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.sql.tokens import Kind
 
 
@@ -47,12 +45,7 @@ def _work(serial: SerialExecutions, worker: str, at_ms: int) -> list[Command]:
     """Return the commands of a worker that runs alone. An early run must have an effect."""
     stores = serial.space.store_states
     state = stores.advance_time(serial.start, at_ms).store_state if at_ms else serial.start
-    try:
-        run = serial.run_alone(worker, state)
-    except OutOfTime:
-        raise
-    except LabkitError:  # an error outside the bounds must not abort the search
-        return []
+    run = serial.try_alone(worker, state)
     if run is None or (at_ms and not _has_effect(serial, run)):
         return []
     return [step.command for step in run.steps if step.command is not None]

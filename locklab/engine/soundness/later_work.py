@@ -22,11 +22,9 @@ from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.comparison.records import Record
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
-from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.start_time import format_start, later_starts
 from locklab.engine.model.timestamps import start_s
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.engine.runtime.time_limit import OutOfTime
 
 _EFFECT = "an external system"
 _NUMBERS = re.compile(r"[0-9*]+")
@@ -56,12 +54,7 @@ def find_later_work(serial: SerialExecutions, guesses: set[str]) -> Doubt | None
 def _work(serial: SerialExecutions, worker: str, delay_ms: int) -> dict[str, str]:
     stores = serial.space.store_states
     state = stores.advance_time(serial.start, delay_ms).store_state if delay_ms else serial.start
-    try:
-        run = serial.run_alone(worker, state)
-    except OutOfTime:
-        raise
-    except LabkitError:  # an error outside the bounds must not abort the search
-        return {}
+    run = serial.try_alone(worker, state)
     if run is None:
         return {}
     writes = list(writes_between(serial.contents(state), serial.contents(run.store_state)))

@@ -78,7 +78,8 @@ class Probes:
         """Probe actively, ending with the expensive searches beyond the bounds."""
         if self.evidence.tracks_data:
             self._record_solo_runs()
-        if doubt := self._first_doubt(active=True) or find_ignored_failure(self.space):
+        doubts = filter(None, self._run_in_order(active=True))
+        if doubt := next(doubts, None) or find_ignored_failure(self.space):
             return Assessment(doubt)
         assessment = self._try_longer_pauses()
         if assessment.doubt or not any(self._limits_occupancy(need) for _, need in self._needs()):
@@ -108,9 +109,6 @@ class Probes:
 
     def _limits_occupancy(self, need: Need) -> TypeGuard[Contention]:
         return isinstance(need, Contention) and need.applies(self.evidence)
-
-    def _first_doubt(self, *, active: bool) -> Doubt | None:
-        return next(filter(None, self._run_in_order(active=active)), None)
 
     def _run_in_order(self, *, active: bool) -> Iterator[Doubt | None]:
         evidence = self.evidence

@@ -10,7 +10,6 @@ from dataclasses import dataclass, field
 
 from locklab.engine.invariants.data_access import writes_between
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
-from locklab.engine.invariants.serial.comparison.records import delta
 from locklab.engine.invariants.serial.serializability import SerialExecutions, closest_differences
 from locklab.engine.model.verdict import Doubt, Reason
 
@@ -69,7 +68,7 @@ class Agreement:
         )
         self.uncompared_ttls.update(
             pattern_for(record)
-            for record in delta(start, end).added
+            for record in serial.comparison.delta(store_state).added
             if record.expires_at_ms is not None
             and record.location[0] not in serial.comparison.extended_keys
             and not (ignored.covers(record) or record.location in serial.locks)

@@ -49,7 +49,7 @@ class Claims:
         changed = {
             record.table.lower() or record.location[0]
             for step in steps
-            for record in _changes(step)
+            for record in changed_records(step)
             if not is_queue(record)
         }
         commands = (step.command for claim in self.by_worker.values() for step in claim.steps)
@@ -72,20 +72,20 @@ def claim_jobs(space: StateSpace, runs: Mapping[str, Sequence[Transition]]) -> C
             if (step.command, step.reply) != (expected.command, expected.reply):
                 return None
             steps.append(step)
-            queue += _changes(step)
+            queue += changed_records(step)
         claims[worker] = Claim(tuple(steps), state[WORKERS + space.worker_names.index(worker)])
     return Claims(state[STORE_STATE], claims, queue)
 
 
 def _claim_in(steps: Sequence[Transition]) -> Sequence[Transition]:
     for count, step in enumerate(steps, 1):
-        if changes := _changes(step):
+        if changes := changed_records(step):
             takes_job = delta(step.before, step.after).removed and all(map(is_queue, changes))
             return steps[:count] if takes_job else ()
     return ()
 
 
-def _changes(step: Transition) -> list[Record]:
+def changed_records(step: Transition) -> list[Record]:
     return [record for side in delta(step.before, step.after) for record in side]
 
 

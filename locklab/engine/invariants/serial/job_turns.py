@@ -21,7 +21,7 @@ from typing import NamedTuple
 
 from locklab.engine.invariants.name_guesses import is_queue
 from locklab.engine.invariants.serial.comparison.records import Record, delta
-from locklab.engine.invariants.serial.job_claims import Claim, Claims
+from locklab.engine.invariants.serial.job_claims import Claim, Claims, changed_records
 from locklab.engine.model.commands import IDLE_END, NOT_STARTED, Ended
 from locklab.engine.model.events import Event
 from locklab.engine.model.transitions import Transition
@@ -112,7 +112,7 @@ class JobTurns:
             return []
         turns = (turn for each in self.executions(workers, True) for turn in each.turns)
         steps = {id(step): step for turn in turns if turn.is_claim for step in turn.steps}
-        return [record for step in steps.values() for record in _changes(step)]
+        return [record for step in steps.values() for record in changed_records(step)]
 
     def executions(self, workers: frozenset[str], any_job_order: bool) -> Iterator[Execution]:
         """Yield the complete executions. Of those that reach the same state, only one continues."""
@@ -237,16 +237,12 @@ def _key(execution: Execution) -> object:
     return execution.store_state, execution.idle_ms, workers
 
 
-def _changes(step: Transition) -> list[Record]:
-    return [record for side in delta(step.before, step.after) for record in side]
-
-
 def _is_claim(steps: tuple[Transition, ...]) -> bool:
     """Whether the last step took something from a queue, and no step changed anything else."""
     return (
         bool(steps)
         and bool(delta(steps[-1].before, steps[-1].after).removed)
-        and all(is_queue(record) for step in steps for record in _changes(step))
+        and all(is_queue(record) for step in steps for record in changed_records(step))
     )
 
 

@@ -58,6 +58,7 @@ from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.engine.model.events import Event
 from locklab.engine.model.store import Contents
 from locklab.engine.model.transitions import Transition
+from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.reply_dependence import ignores_reply
 from locklab.engine.search.state_space import (
     BUDGET,
@@ -142,6 +143,15 @@ class SerialExecutions:
         """Return the value at a location, or None if it is absent or free."""
         key = self.contents(store_state).get(location[0])
         return values_by_location({location[0]: key}).get(location) if key else None
+
+    def try_alone(self, worker: str, store_state: int) -> SoloRun | None:
+        """Like `run_alone`, for a probe. An error outside the bounds must not abort the search."""
+        try:
+            return self.run_alone(worker, store_state)
+        except OutOfTime:
+            raise
+        except LabkitError:
+            return None
 
     def final_states(self, worker_names: frozenset[str], max_idle_ms: float = math.inf) -> set[int]:
         """Return the final store states of all serial orders of these workers.

@@ -69,17 +69,18 @@ class Comparison:
         ignored: the data that is currently excluded.
         opaque: the tables and keys in which a value could not be compared.
         guesses: a sentence for each guess from a name that has hidden a difference.
+        delta: returns what has changed between the start and a store state.
     """
 
     def __init__(self, serial: SerialExecutions) -> None:
         self._serial = serial
         self._initial = serial.contents(serial.start)
         tree = serial.space.reply_tree
-        self._python_workers = {name for name in tree.workers if not tree.is_external(name)}
+        self.python_workers = {name for name in tree.workers if not tree.is_external(name)}
         self.ignored = Ignored((), set())
         self.opaque: set[str] = set()
         self.guesses: set[str] = set()
-        self._delta = functools.cache(lambda state: delta(self._initial, serial.contents(state)))
+        self.delta = functools.cache(lambda state: delta(self._initial, serial.contents(state)))
         self._is_initial_token = functools.cache(self._find_initial_token)
         self._new_ids = functools.cache(self._find_new_ids)
         self._is_plain = functools.cache(_is_plain)
@@ -209,7 +210,7 @@ class Comparison:
         then refused from being omitted. So does the session, which every request writes.
         """
         serial, workers = self._serial, self._serial.worker_names
-        if not any(map(self._is_incidental, self._delta(actual).added)):
+        if not any(map(self._is_incidental, self.delta(actual).added)):
             return {}
         partial = [
             self.differences(actual, state)
@@ -251,7 +252,7 @@ class Comparison:
         for state in store_states:
             added, removed = (
                 [record for record in side.elements() if not self._is_lock(record)]
-                for side in self._delta(state)
+                for side in self.delta(state)
             )
             changed = changed or bool(added or removed)
             if any(unmatched(self._items(added, state), self._items(removed, state), Renaming(0))):
@@ -260,8 +261,8 @@ class Comparison:
 
     def _changed(self, store_state: int, other: int) -> list[Record]:
         """Return the records of a state, except the initial ones that both states still have."""
-        added, removed = self._delta(store_state)
-        return [*added.elements(), *(self._delta(other).removed - removed).elements()]
+        added, removed = self.delta(store_state)
+        return [*added.elements(), *(self.delta(other).removed - removed).elements()]
 
     def _free_values(self, store_state: int) -> Iterator[Record]:
         """Yield the data that `_changed` omits because it looks like a free lock."""
@@ -349,14 +350,14 @@ class Comparison:
         """Return the IDs of the new rows and keys. A dangling reference is not renamed."""
         return {
             symbol
-            for record in self._delta(store_state).added
+            for record in self.delta(store_state).added
             if self._serial.value(self._serial.start, record.location) is None
             for symbol in self._references.defined_by(record)
         }
 
     def _records_after(self, runs: Iterable[SoloRun]) -> Iterator[Record]:
         for run in runs:
-            yield from self._delta(run.store_state).added
+            yield from self.delta(run.store_state).added
             yield from (output(*pair) for pair in self._serial.outputs_of(run).items())
 
     @functools.cached_property
@@ -374,7 +375,7 @@ class Comparison:
     def _is_renamable(self, atom: Atom, elapsed_ms: int) -> bool:
         if atom.kind != TOKEN or self._is_initial_token(atom.text):
             return False
-        is_label = atom.is_label(self._python_workers)
+        is_label = atom.is_label(self.python_workers)
         return is_label or atom.text not in self._stable_tokens(elapsed_ms)
 
     def _find_stable_tokens(self, elapsed_ms: int) -> set[str]:

@@ -16,19 +16,17 @@ from typing import NamedTuple
 
 from locklab.engine.invariants.name_guesses import explain_guess, is_cache
 from locklab.engine.invariants.serial.comparison.atoms import TOKEN, split
-from locklab.engine.invariants.serial.comparison.records import delta
 from locklab.engine.invariants.serial.outcome.endings import SERIALLY
 from locklab.engine.invariants.serial.outcome.varying_words import VaryingWords
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.formatting import excerpt, strip_terminal_codes
 from locklab.engine.model.option_names import option
 from locklab.engine.model.response import (
-    COOKIE,
     FIELD,
-    HEADER,
     KEY_ORDER,
     SESSION,
     Response,
+    is_hidden,
     response_in,
 )
 from locklab.engine.model.verdict import Doubt, Reason
@@ -60,8 +58,7 @@ class ResponseContent:
 
     def __init__(self, serial: SerialExecutions) -> None:
         self._serial = serial
-        tree = serial.space.reply_tree
-        self._functions = {name for name in tree.workers if not tree.is_external(name)}
+        self._functions = serial.comparison.python_workers
         self._stored = functools.cache(self._stored_text)
         self._varying = VaryingWords(serial, self._stored)
         self._has_objected = self._may_experiment = False
@@ -93,7 +90,7 @@ class ResponseContent:
         if not parts or agrees(actual, expected):
             return
         self._has_objected = True
-        for label in sorted(parts, key=lambda label: _is_hidden(parts[label][1])):
+        for label in sorted(parts, key=lambda label: is_hidden(parts[label][1])):
             if not agrees({label: actual[label]}, {label: expected[label]}):
                 yield self._objection(*parts[label], states)
                 return
@@ -127,11 +124,9 @@ class ResponseContent:
 
     def _stored_text(self, store_state: int, caches: bool = True) -> str:
         """Return the names and values of everything that the workers have stored."""
-        serial = self._serial
-        records = delta(serial.contents(serial.start), serial.contents(store_state)).added
         return " ".join(
             text or ""
-            for record in records
+            for record in self._serial.comparison.delta(store_state).added
             if caches or not is_cache(record)
             for text in (record.name, *(cell.text for cell in record.cells))
         )
@@ -149,7 +144,7 @@ class ResponseContent:
     def _objection(self, pair: ResponsePair, name: str, states: tuple[int, int]) -> str | Doubt:
         ours, theirs = (each.compared_parts().get(name, "") for each in (pair.actual, pair.serial))
         start = f"worker {pair.worker} got {pair.actual.status} with"
-        is_certain = pair.is_certain and not _is_hidden(name)
+        is_certain = pair.is_certain and not is_hidden(name)
         if is_certain and (token := self._overwritten_token(ours, theirs, states)):
             return (
                 f"{start} {token} in {_place(name)}, and that value is not stored at the end. It "
@@ -162,14 +157,13 @@ class ResponseContent:
             difference += f"but would have got {_quoted(theirs, ours)} {SERIALLY}"
         if is_certain and pair.actual.output == "compare":
             return difference
-        if _is_hidden(name) or name.startswith(f"{FIELD}."):
+        if is_hidden(name) or name.startswith(f"{FIELD}."):
             hint = f"To leave out only that part, add {option('ignore', (glob.escape(name),))}."
         else:
             switch = option("output", '"ignore"')
             hint = f"Or add {switch}, which compares the data and the status."
         if is_certain and (tokens := self._labels_in(theirs)):
-            serial = self._serial
-            stored = delta(serial.contents(serial.start), serial.contents(states[1])).added
+            stored = self._serial.comparison.delta(states[1]).added
             caches = (each for each in stored if is_cache(each) and tokens[0] in str(each))
             hint = f"{hint} {explain_guess(caches, 'a value in it may be replaced')}".rstrip()
         return Doubt(Reason.OUTCOME_DIFFERS, {"difference": difference}, hint=hint)
@@ -177,11 +171,6 @@ class ResponseContent:
 
 def _label(name: str, worker: str) -> str:
     return f"{name} of {worker}"
-
-
-def _is_hidden(name: str) -> bool:
-    """Whether a user does not see this part. A difference there is never more than a doubt."""
-    return name.partition(".")[0] in (HEADER, COOKIE, SESSION)
 
 
 def _place(name: str) -> str:

@@ -8,15 +8,7 @@ from typing import NamedTuple
 
 from locklab.engine.model.commands import Ended, Pending
 from locklab.engine.model.formatting import ELLIPSIS, apply_display_names, strip_terminal_codes
-from locklab.engine.model.response import (
-    BODY,
-    COOKIE,
-    FIELD,
-    HEADER,
-    SESSION,
-    Response,
-    response_in,
-)
+from locklab.engine.model.response import BODY, FIELD, Response, is_hidden, response_in
 from locklab.engine.model.value_guesses import IN_MESSAGE
 
 #: Responses by worker. Those of a serial run are in its order.
@@ -35,10 +27,6 @@ class _Difference(NamedTuple):
     part: str
     position: int
     in_values: bool
-
-    @property
-    def is_hidden(self) -> bool:
-        return self.part.startswith((HEADER, COOKIE, SESSION))
 
     def label(self, response: Response) -> str:
         """Return the status of any response, with what it has in this place."""
@@ -136,7 +124,7 @@ def _differences(actual: Responses, serial: Responses) -> list[_Difference]:
                 found.append(
                     _Difference(response.status, name, len(commonprefix(texts)), in_values)
                 )
-    return sorted(found, key=lambda each: (each.is_hidden, each.in_values))
+    return sorted(found, key=lambda each: (is_hidden(each.part), each.in_values))
 
 
 def _distance(differences: list[_Difference]) -> tuple[int, list[_Difference]]:
