@@ -17,6 +17,9 @@ from locklab.engine.model.timestamps import as_text, start_s
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.sql.tokens import Kind
 
+#: A worker sends these when it finds nothing to do, so they are no sign of other work.
+_GIVING_UP = {"ROLLBACK", "UNWATCH"}
+
 
 def find_earlier_work(serial: SerialExecutions) -> Doubt | None:
     """Report a worker that changes something if it starts earlier, and sends other commands then.
@@ -29,7 +32,7 @@ def find_earlier_work(serial: SerialExecutions) -> Doubt | None:
         known = {_shape(command) for worker in workers for command in _work(serial, worker, 0)}
         for worker in workers:
             for command in _work(serial, worker, (start - start_s()) * 1_000):
-                if _shape(command) not in known:
+                if _shape(command) not in known and command.name not in _GIVING_UP:
                     time = format_start(start)
                     details = {
                         "worker": worker,

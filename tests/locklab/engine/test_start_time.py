@@ -93,6 +93,7 @@ else:
     [
         ("ask(b'SET', b'bids', b'%d' % (ask(b'GET', b'bids') + 1))", True),
         ("ask(b'INCR', b'bids')", False),
+        ("ask(b'UNWATCH'); ask(b'INCR', b'bids')", False),
     ],
 )
 def test_a_name_that_moves_the_start_past_a_deadline_cannot_hide_a_race(while_open, has_race):
