@@ -194,7 +194,7 @@ class Options:
         (),
         "PATTERN",
         "a file or directory that the program changes, but that cannot affect any worker, such as "
-        "'exports/*.pdf' (repeatable)",
+        "'exports/*.pdf', or a log whose lines are not to be compared (repeatable)",
     )
 
     set: Sequence[str] = _option(
@@ -223,8 +223,7 @@ class Options:
     dialect: str | None = _option(
         None,
         None,
-        "the database server for the --sql file (default: detected from its contents, otherwise "
-        "mariadb)",
+        "the database server to start (default: detected from the --sql file, otherwise mariadb)",
         choices=list(DIALECTS),
     )
     sql_host: str | None = _option(
@@ -240,9 +239,9 @@ class Options:
     ignore: Sequence[str] = _option(
         (),
         "PATTERN",
-        "a table, column or Redis key to leave out of the comparison with serial runs, such as "
-        "log, users.seen_at or 'cache:*'; the jobs of an ignored queue may run in any order "
-        "(repeatable)",
+        "a table, column, Redis key or part of a response to leave out of the comparison with "
+        "serial runs, such as log, users.seen_at, 'cache:*', response.took or cookie.cart; the "
+        "jobs of an ignored queue may run in any order (repeatable)",
     )
     output: str = _option(
         WATCH,

@@ -1,4 +1,4 @@
-"""Reads a recipe's TOML file. docs/checklist.md describes the format."""
+"""Reads a recipe's TOML file. docs/extending-the-checklist.md describes the format."""
 
 from typing import Any
 

@@ -1,6 +1,6 @@
 """Worked pull requests: diffs to examples/laravel-app that Laravel teams get instead of a listing.
 
-Each folder has a `change.diff` and a `text.toml`. docs/checklist.md describes the format.
+Each folder has a `change.diff` and a `text.toml`. docs/extending-the-checklist.md has the format.
 """
 
 import functools
