@@ -21,7 +21,7 @@ RACES = {
     "invoice-numbers": ["number 42"],
     "job-before-commit": ["ModelNotFoundException"],
     "last-item": ["stock -1"],
-    "overlapping-bookings": ["and B got 201", "The room is taken."],
+    "overlapping-bookings": ["both got 201", "The room is taken."],
 }
 
 

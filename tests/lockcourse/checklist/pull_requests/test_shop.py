@@ -160,7 +160,7 @@ def test_without_its_guard_a_booking_inside_a_transaction_would_overlap(tmp_path
     application = Application(tmp_path, "overlapping-bookings")
     application.replace("app/Http/Controllers/BookingController.php", "? 1 : 0", "? 1 : 1")
     application.wrap_controllers_in_a_transaction()
-    search(application, "overlapping-bookings").expect("violated", "and B got 201")
+    search(application, "overlapping-bookings").expect("violated", "both got 201")
 
 
 @needs("mysql")
