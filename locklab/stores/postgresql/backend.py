@@ -116,9 +116,14 @@ class Backend:
         Raises:
             QueryError: if a statement fails.
         """
-        with self._translate_errors():
-            self._libpq.send_query(sql.encode())
-        results = self.results()
+        try:
+            with self._translate_errors():
+                self._libpq.send_query(sql.encode())
+            results = self.results()
+        except KeyboardInterrupt:
+            if self._libpq.is_busy():  # the signal came before `results` began to wait
+                self._cancel()
+            raise
         if results[-1].status not in (ExecStatus.COMMAND_OK, ExecStatus.TUPLES_OK):
             raise QueryError(resp.decode(encode_result(results[-1])))
         return [
@@ -178,15 +183,19 @@ class Backend:
         try:
             while (result := self._next_result()) is not None:
                 results.append(result)
-        except KeyboardInterrupt:  # stop the statement, and leave the connection usable
-            with contextlib.suppress(psycopg.OperationalError):
-                self._libpq.get_cancel().cancel()
-                while self._next_result() is not None:
-                    pass
+        except KeyboardInterrupt:
+            self._cancel()
             raise
         if self._libpq.status != ConnStatus.OK:
             raise self._server.unavailable_error(self._libpq.get_error_message())
         return results
+
+    def _cancel(self) -> None:
+        """Stop the running statement, and leave the connection usable."""
+        with contextlib.suppress(psycopg.OperationalError):
+            self._libpq.get_cancel().cancel()
+            while self._next_result() is not None:
+                pass
 
     def _next_result(self) -> PGresult | None:
         """Wait in Python, because signal handlers cannot run while libpq blocks."""
