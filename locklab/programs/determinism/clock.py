@@ -29,6 +29,7 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
@@ -92,6 +93,8 @@ TIMER_ABSTIME = 1
 _SYS_FUTEX = "202" if platform.machine() == "x86_64" else "98"  # its fourth argument is a timeout
 _STRACE_TIMEOUT_S = 5.0
 _VOLUNTARY_SWITCHES = re.compile(r"\nvoluntary_ctxt_switches:\s*(\d+)")
+_PROC_FILE_BYTES = 65_536
+_KERNEL_LISTS_CHILDREN = os.path.exists("/proc/thread-self/children")  # CONFIG_PROC_CHILDREN
 #: The C library, for system calls that Python does not wrap.
 LIBC = ctypes.CDLL(None) if sys.platform == "linux" else None
 PR_SET_PTRACER, PR_SET_PTRACER_ANY = 0x59616D61, ctypes.c_ulong(-1)
@@ -342,8 +345,7 @@ def current_wait(pid: int, *, follow_child: bool = True) -> Wait | None:
 
 
 def _inspect_wait(pid: int, follow_child: bool) -> Wait | None:
-    syscall = Path(f"/proc/{pid}/syscall")
-    line = syscall.read_text()
+    line = read_proc(f"{pid}/syscall")
     number, *arguments = line.split()
     if not number.isdigit():  # "running", or "-1" if blocked outside a system call
         return None
@@ -358,14 +360,14 @@ def _inspect_wait(pid: int, follow_child: bool) -> Wait | None:
     wait = _decode_wait(pid, call, int(number), arguments)
     # The timeout is read from the process's memory, which is reused as soon as the call returns.
     # It is valid only if the process was blocked in this same call the whole time.
-    if syscall.read_text() != line or _times_blocked(pid) != serial:
+    if read_proc(f"{pid}/syscall") != line or _times_blocked(pid) != serial:
         return None
     return wait._replace(serial=serial) if wait.kind == SLEEP else wait
 
 
 def _times_blocked(pid: int) -> int:
     """The number of voluntary context switches of a process's main thread."""
-    (count,) = _VOLUNTARY_SWITCHES.findall(Path(f"/proc/{pid}/status").read_text())
+    (count,) = _VOLUNTARY_SWITCHES.findall(read_proc(f"{pid}/status"))
     return int(count)
 
 
@@ -386,20 +388,17 @@ def _decode_wait(pid: int, call: WaitSyscall, number: int, arguments: list[str])
 
 def is_busy(pid: int) -> bool:
     """Return whether any thread of a process is runnable or waiting for disk I/O."""
-    for path in Path(f"/proc/{pid}/task").glob("*/stat"):
+    for thread in _thread_ids(pid):
         with contextlib.suppress(OSError):
-            if path.read_text().rpartition(")")[2].split()[0] in "RD":
+            if stat_fields(thread)[0] in "RD":
                 return True
     return False
 
 
-def idle_switch_counts(pid: int) -> tuple[str, ...] | None:
+def idle_switch_counts(pid: int) -> tuple[int, ...] | None:
     """Return each thread's count of voluntary context switches, or None if a thread is busy."""
     try:
-        counts = tuple(
-            _VOLUNTARY_SWITCHES.findall(path.read_text())[0]
-            for path in sorted(Path(f"/proc/{pid}/task").glob("*/status"))
-        )
+        counts = tuple(map(_times_blocked, _thread_ids(pid)))
     except OSError:  # a thread has just ended
         return None
     return None if is_busy(pid) else counts
@@ -407,37 +406,70 @@ def idle_switch_counts(pid: int) -> tuple[str, ...] | None:
 
 def other_thread_sleeps(pid: int) -> bool:
     """Return whether a thread other than the main thread is in a sleep or a timed futex wait."""
-    for path in Path(f"/proc/{pid}/task").glob("*/syscall"):
+    for thread in _thread_ids(pid):
         with contextlib.suppress(OSError):
-            number, *arguments = path.read_text().split()
+            number, *arguments = read_proc(f"{thread}/syscall").split()
             has_timeout = number == _SYS_FUTEX and int(arguments[3], 16)
             sleeps = (
                 number.isdigit() and _WAIT_SYSCALLS.get(int(number), _OTHER_SYSCALL).kind == SLEEP
             )
-            if path.parent.name != str(pid) and (has_timeout or sleeps):
+            if thread != pid and (has_timeout or sleeps):
                 return True
     return False
 
 
 def find_child(pid: int) -> int:
-    """Return the ID of a child of this process, or 0 if it has none."""
-    for path in Path("/proc").glob("[0-9]*/stat"):
-        with contextlib.suppress(OSError):
-            if int(path.read_text().rpartition(")")[2].split()[1]) == pid:
-                return int(path.parent.name)
-    return 0
+    """Return the lowest ID of a child of this process, or 0 if it has none."""
+    children: list[int] = []
+    if _KERNEL_LISTS_CHILDREN:
+        for thread in _thread_ids(pid):
+            with contextlib.suppress(OSError):  # it has just ended
+                children += map(int, read_proc(f"{pid}/task/{thread}/children").split())
+    else:
+        for other in _process_ids():
+            with contextlib.suppress(OSError):
+                children += [other] if int(stat_fields(other)[1]) == pid else []
+    return min(children, default=0)
 
 
 def session_members(pid: int) -> list[int]:
-    """Return the live processes in the session that `pid` leads."""
+    """Return the live processes in the session that `pid` leads.
+
+    Following the lists of children would miss an orphan, which the kernel gives to another parent.
+    """
     members = []
-    for other in map(int, glob.glob("[0-9]*", root_dir="/proc")):
-        with contextlib.suppress(OSError):
-            if os.getsid(other) == pid:  # much cheaper than reading every process's status
-                state = Path(f"/proc/{other}/stat").read_text().rpartition(")")[2].split()[0]
-                if state != "Z":
-                    members.append(other)
+    for other in _process_ids():
+        try:  # `contextlib.suppress` would cost more than the system call
+            if os.getsid(other) == pid and stat_fields(other)[0] != "Z":
+                members.append(other)
+        except OSError:  # it has just ended
+            continue
     return members
+
+
+def _process_ids() -> Iterator[int]:
+    names = os.listdir("/proc") if sys.platform == "linux" else []
+    return map(int, filter(str.isdigit, names))
+
+
+def _thread_ids(pid: int) -> list[int]:
+    with contextlib.suppress(OSError):  # it has ended, or this is not Linux
+        return sorted(map(int, os.listdir(f"/proc/{pid}/task")))
+    return []
+
+
+def stat_fields(thread: int) -> list[str]:
+    """Return a thread's state, its parent's ID, and the fields that follow in proc_pid_stat(5)."""
+    return read_proc(f"{thread}/task/{thread}/stat").rpartition(")")[2].split()
+
+
+def read_proc(name: str) -> str:
+    """Read a short file in /proc, in a fifth of the time that `Path.read_text` takes."""
+    fd = os.open(f"/proc/{name}", os.O_RDONLY)
+    try:
+        return os.read(fd, _PROC_FILE_BYTES).decode("latin-1")
+    finally:
+        os.close(fd)
 
 
 def _timespec_ms(pid: int, address: int) -> float:
