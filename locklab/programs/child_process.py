@@ -36,6 +36,7 @@ from locklab.programs.isolation import reaper, seccomp
 from locklab.programs.isolation.policy import Policy
 from locklab.programs.isolation.sandbox import Sandbox
 from locklab.programs.isolation.shared_files import Run
+from locklab.programs.isolation.socket_table import CONNECTION_STATES, TCP_SYN_SENT, tcp_sockets
 from locklab.programs.markers import MARKER_PREFIX, may_be_event
 from locklab.programs.php import php_sessions
 from locklab.programs.printed_output import log_lines
@@ -51,8 +52,6 @@ _ERROR_PATTERNS = "rror: ", "xception: "  # no first letter, so that either case
 _NEEDS_PARSING = re.compile(r"[Ll](?i:abkit)|rror:|xception:|\x1b")
 _SOURCE_LOCATION = re.compile(r" in \S+(:| on line )\d+$")
 _MAX_READ_BYTES = 1 << 20
-#: TCP states as they appear in /proc/net/tcp.
-_TCP_SYN_SENT, _TCP_LISTEN = "02", "0A"
 _EXIT_POLL_MS = 20  # how often to check for an exit on systems without pidfd
 #: Stay below the ephemeral port range, which Jupyter kernels use. A client that tries to reconnect
 #: to a dead kernel would otherwise be mistaken for the program.
@@ -301,13 +300,12 @@ class ChildProcess:
 
     def has_data_in_flight(self) -> bool:
         """Return whether TCP data or a connection is pending. Even loopback is not instant."""
-        ports = {f"{port:04X}" for port in self._tcp_ports()}
-        for line in Path("/proc/net/tcp").read_text().splitlines()[1:]:
-            _, local, remote, state, queues, *_ = line.split()
-            unacknowledged = state != _TCP_LISTEN and int(queues.partition(":")[0], 16)
-            if ports & {local[-4:], remote[-4:]} and (unacknowledged or state == _TCP_SYN_SENT):
-                return True
-        return False
+        ports = set(self._tcp_ports())
+        return any(
+            ports & {end.port, end.remote_port}
+            and (end.unacknowledged or end.state == TCP_SYN_SENT)
+            for end in tcp_sockets(socket.AF_INET, CONNECTION_STATES)
+        )
 
     def _tcp_ports(self) -> list[int]:
         return [sock.getsockname()[1] for sock in self._tcp_listeners]

@@ -4,6 +4,7 @@ setup_policy  keeps setup commands away from local servers and SQLite databases
 reaper        kills the processes if the checker dies
 sandbox       handles the intercepted system calls of one run
 own_listeners recognizes the servers that a run has started itself
+socket_table  lists the TCP sockets of all processes
 policy        decides which real servers a program may reach
 endpoints     parses HOST:PORT
 shared_files  decides which changed files carry state between workers

@@ -6,20 +6,18 @@ carry state to another run. The sandbox sees every `listen` call of the run and 
 
 from __future__ import annotations
 
-import contextlib
 import ipaddress
 import os
-import struct
+import socket
 from collections.abc import Iterator
-from pathlib import Path
 from typing import NamedTuple
 
 from locklab.programs.isolation.endpoints import Endpoint
 from locklab.programs.isolation.policy import Destination, is_local
 from locklab.programs.isolation.seccomp import Notification
+from locklab.programs.isolation.socket_table import TCP_LISTEN, proc_rows, tcp_sockets
 
-#: Socket states as they appear in /proc/net.
-_TCP_LISTEN, _SS_UNCONNECTED = "0A", "01"
+_SS_UNCONNECTED = "01"  # as it appears in /proc/net/unix
 
 
 class Listener(NamedTuple):
@@ -52,32 +50,16 @@ class OwnListeners:
 
 def tcp_listeners() -> Iterator[Listener]:
     """Yield the listening TCP sockets of all processes."""
-    for row in (*_rows("tcp"), *_rows("tcp6")):
-        _, local, _, state, _, _, _, _, _, inode, *_ = row.split()
-        if state == _TCP_LISTEN:
-            yield Listener(_decode_endpoint(local), int(inode))
-
-
-def _decode_endpoint(text: str) -> Endpoint:
-    """Decode an address of /proc/net/tcp, which prints 32-bit words in the machine's byte order."""
-    words, _, port = text.partition(":")
-    count = len(words) // 8
-    packed = struct.pack(f"={count}I", *struct.unpack(f">{count}I", bytes.fromhex(words)))
-    address = ipaddress.ip_address(packed)
-    loopback = "127.0.0.1" if address.version == 4 else "::1"
-    return Endpoint(loopback if address.is_unspecified else str(address), int(port, 16))
+    for family, loopback in (socket.AF_INET, "127.0.0.1"), (socket.AF_INET6, "::1"):
+        for each in tcp_sockets(family, [TCP_LISTEN]):
+            host = str(ipaddress.ip_address(each.address)) if any(each.address) else loopback
+            yield Listener(Endpoint(host, each.port), each.inode)
 
 
 def _unix_sockets(name: str) -> Iterator[int]:
     """Yield the inode of each socket with this name. A relative path identifies none."""
-    for row in _rows("unix") if name.startswith(("/", "@")) else ():
+    for row in proc_rows("unix") if name.startswith(("/", "@")) else ():
         if row.endswith(f" {name}"):
             _, _, _, _, _, state, inode, *_ = row.split()
             if state == _SS_UNCONNECTED:  # accepted connections are listed under the name too
                 yield int(inode)
-
-
-def _rows(table: str) -> list[str]:
-    with contextlib.suppress(FileNotFoundError):  # IPv6 is disabled
-        return os.fsdecode(Path("/proc/net", table).read_bytes()).splitlines()[1:]
-    return []

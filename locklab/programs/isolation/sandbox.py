@@ -28,9 +28,9 @@ from locklab.programs.isolation.own_listeners import OwnListeners
 from locklab.programs.isolation.policy import DNS_PORT, Destination, Policy, is_local
 from locklab.programs.isolation.seccomp import Notification
 from locklab.programs.isolation.shared_files import Run
+from locklab.programs.isolation.socket_table import TCP_SYN_SENT
 from locklab.programs.php.php_sessions import SessionIds
 
-TCP_SYN_SENT = 2
 _TCP_INFO = struct.Struct("B119xQ")  # tcpi_state and tcpi_bytes_acked
 _POLL_INTERVAL_MS = 2
 _EXIT_WAIT_S = 0.02
