@@ -10,6 +10,10 @@ The modules, starting from the entry point:
     command_line      parses and validates that command
     reply_tree        memoizes what a program does after each sequence of replies
     controller        advances one process from command to command
+    action            what a program does in one step
+    connections       a process's sockets, with their proxies and pending commands
+    timers            a process's clock, sleeps and timers
+    restarts          when a run is discarded and repeated
     seeded_tokens     tells seeded tokens from constants
     known_values      what earlier runs have shown about a value
     start_after       parses the order in which workers start

@@ -16,7 +16,8 @@ from typing import Any
 
 from locklab.engine.model.commands import Command, Ended, Reply
 from locklab.engine.model.errors import NondeterminismError, NotModelled
-from locklab.programs.controller import Action, Controller
+from locklab.programs.action import Action
+from locklab.programs.controller import Controller
 from locklab.programs.determinism import random_values
 from locklab.programs.determinism.encoded_values import decode
 from locklab.programs.known_values import KnownValues

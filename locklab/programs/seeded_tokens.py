@@ -15,7 +15,8 @@ from typing import NamedTuple
 from locklab.engine.model.commands import Reply
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.runtime.time_limit import OutOfTime
-from locklab.programs.controller import Action, Controller
+from locklab.programs.action import Action
+from locklab.programs.controller import Controller
 from locklab.programs.determinism import seeding
 from locklab.programs.determinism.random_values import (
     MEASURED,

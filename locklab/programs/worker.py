@@ -30,11 +30,13 @@ from locklab.engine.redis.store import FakeRedis
 from locklab.engine.redis.versions import REDIS_7
 from locklab.engine.runtime import watchdog
 from locklab.engine.runtime.handles import Me
+from locklab.programs.action import Action
 from locklab.programs.capture import OutputLimiter
 from locklab.programs.child_process import ChildProcess, PortTaken, defer_sigint
 from locklab.programs.closing_output import ClosingOutput
 from locklab.programs.command_line import parse_command
-from locklab.programs.controller import Action, ConnectionProxy, Controller
+from locklab.programs.connections import ConnectionProxy
+from locklab.programs.controller import Controller
 from locklab.programs.determinism import clock, clock_use
 from locklab.programs.determinism.random_values import ValueMap
 from locklab.programs.determinism.seeding import VARIANTS, NameCollision, RandomSource
@@ -56,6 +58,7 @@ from locklab.programs.printed_output import (
 from locklab.programs.proxies.http_proxy import TimedOutInPause
 from locklab.programs.proxies.parallel_reads import ParallelReads
 from locklab.programs.reply_tree import Node, ReplyTree
+from locklab.programs.restarts import RunHistory
 from locklab.programs.start_after import parse_causes
 from locklab.stores.http_stub import HttpService
 
@@ -118,8 +121,7 @@ class ExternalWorker(ExternalProgram):
         self._policy = Policy(allowed, self.has_database, ignored_files)
         self._seed, self._http = seed, http
         self._output_mode, self.causes = output, causes
-        self._http_timeouts: set[tuple[str, int]] = set()
-        self._absolute_sleeps_ms: set[int] = set()
+        self._history = RunHistory()
         self._parallel_reads = ParallelReads()
         self._redis_version = REDIS_7
         self._random_sources: list[RandomSource] = []
@@ -359,9 +361,8 @@ class ExternalWorker(ExternalProgram):
             self._reset_on_loss,
             make_sql_proxy,
             redis_version=self._redis_version,
-            http_timeouts=self._http_timeouts,
+            history=self._history,
             may_stay_idle=self.may_stay_idle or now_ms != 0,
-            absolute_sleeps_ms=self._absolute_sleeps_ms,
         )
 
     def _new_process(self, *arguments: Any, **options: Any) -> ChildProcess:

@@ -19,8 +19,9 @@ from locklab.engine.model.errors import LabkitError, NotModelled, WorkerStuckInP
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.runtime import time_limit
 from locklab.programs import controller
+from locklab.programs.action import Action
 from locklab.programs.child_process import PortTaken
-from locklab.programs.controller import Action, Controller
+from locklab.programs.controller import Controller
 from locklab.programs.determinism import clock
 from locklab.programs.determinism.clock import Wait
 from locklab.programs.isolation.endpoints import Endpoint
@@ -108,7 +109,7 @@ class RequestController(Controller):
                 interval_s, silent_since = _POLL_INTERVALS_S[0], time.monotonic()
             if self._is_finished:
                 return 0
-        if self._reset_unanswered():
+        if self.connections.reset_unanswered():
             return self._receive()
         raise self._stuck(f"{controller.COMMAND_TIMEOUT_S:g} s")
 
@@ -128,10 +129,10 @@ class RequestController(Controller):
         waits, loops = self.run.working_waits(threads), self.run.event_loops(threads)
         if self._sleep_in(waits):
             return True
-        if threads and self._unanswered is not None:
+        if threads and self.connections.unanswered is not None:
             wait = self.run.current_wait()
             if wait is not None and math.isinf(wait.ms):
-                return self._reset_unanswered()
+                return self.connections.reset_unanswered()
         if exchange.response is None and not exchange.is_closed:
             return bool(loops) and self._await_response(loops, waits)
         if threads and not exchange.is_closed:
@@ -167,7 +168,7 @@ class RequestController(Controller):
             if thread.wait.kind in (clock.SLEEP, clock.EVENT_LOOP) and thread.wait.ms < math.inf
         ]
         if not timers:
-            return self._reset_unanswered()
+            return self.connections.reset_unanswered()
         wait = min(timers, key=lambda wait: wait.ms)
         self._startup_ms += math.ceil(wait.ms)
         if self._startup_ms > _PATIENCE_MS:
@@ -195,7 +196,7 @@ class RequestController(Controller):
         for sleep in sleeps:
             assert self.run.clock is not None
             self._report_sleep()
-            self._pass_time(self.run.clock.as_requested(sleep) or sleep)
+            self.timers.pass_time(self.run.clock.as_requested(sleep) or sleep)
         return bool(sleeps)
 
     def _await_response(self, loops: Sequence[Wait], waits: Sequence[Wait]) -> bool:
@@ -210,7 +211,7 @@ class RequestController(Controller):
             if self._unreported_ms > _PATIENCE_MS:
                 raise self._stuck(f"{_PATIENCE_MS // 1000} s of virtual time")
             return self._wake(loops, loop.ms)
-        self._pass_time(loop)
+        self.timers.pass_time(loop)
         return True
 
     def _follow_up(
@@ -225,7 +226,9 @@ class RequestController(Controller):
         if self._next_request is not None:
             return self._send_next(threads)
         # An entry stays if a pool's idle timer closes the connection: a busy server would reuse it.
-        self._unreleased |= {each: each.describe_unreleased() for each in self._open_sql_proxies}
+        self._unreleased |= {
+            each: each.describe_unreleased() for each in self.connections.open_sql_proxies
+        }
         if not self._skips and (sleeps := self.run.background_sleeps(threads)):
             self._skips += 1
             return self._wake(sleeps, _SKIP_MS)
@@ -270,13 +273,6 @@ class RequestController(Controller):
             self._unreported_ms = 0
             self._suspend(Waiting(ms, "sleeps"))
 
-    def _reset_unanswered(self) -> bool:
-        """Make a client without a timeout notice that its reply was lost."""
-        connection, self._unanswered = self._unanswered, None
-        if connection is not None and connection.fileno() >= 0:
-            self.run.reset(connection)
-        return connection is not None
-
     def _check_port(self) -> None:
         if self.run.is_port_taken():
             self.terminate()
@@ -317,6 +313,6 @@ class RequestController(Controller):
 
     def _failure(self, problem: str) -> Ended:
         """Fail the worker, unless the server would fail in this way in every schedule."""
-        if not self._has_lost_reply and (self.run.exchange is None or not self._proxies):
+        if not self._has_lost_reply and (self.run.exchange is None or not self.connections.proxies):
             raise LabkitError(self.report(problem))
         return Ended(RAISED, reason=f"the server {problem}")

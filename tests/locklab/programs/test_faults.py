@@ -12,6 +12,7 @@ from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.program import Program
 from locklab.engine.replay import executing
 from locklab.programs.child_process import _readable
+from locklab.programs.connections import Connections
 from locklab.programs.controller import Controller
 from locklab.programs.determinism import clock
 from locklab.programs.isolation.sandbox import Sandbox
@@ -202,7 +203,7 @@ send("*2\r\n\$3\r\nGET\r\n\$4\r\nlock\r\n");
 @pytest.mark.parametrize("checker_stalls", [False, True])
 def test_a_program_falls_back_to_real_time(php, monkeypatch, tmp_path, checker_stalls):
     """If the checker stalls, the client reconnects before the checker has dropped the reply."""
-    resume, drop_reply = Controller.resume, Controller._drop_reply
+    resume, drop_reply = Controller.resume, Connections._drop_reply
 
     def stall_and_resume(controller, reply, now_ms):
         if checker_stalls and isinstance(reply, Lost):
@@ -210,12 +211,12 @@ def test_a_program_falls_back_to_real_time(php, monkeypatch, tmp_path, checker_s
             wait_for_reconnect(controller)
         return resume(controller, reply, now_ms)
 
-    def drop_reply_and_time_out(controller, connection):
-        drop_reply(controller, connection)
-        (tmp_path / str(controller.run.pid)).touch()
+    def drop_reply_and_time_out(connections, connection):
+        drop_reply(connections, connection)
+        (tmp_path / str(connections._run.pid)).touch()
 
     monkeypatch.setattr(Controller, "resume", stall_and_resume)
-    monkeypatch.setattr(Controller, "_drop_reply", drop_reply_and_time_out)
+    monkeypatch.setattr(Connections, "_drop_reply", drop_reply_and_time_out)
     monkeypatch.setattr(clock, "unavailable_reason", lambda: "switched off for this test")
     assert replay(php(TIMES_OUT_ON_DEMAND, ""), "A? A", workers="A").steps[1].reply == '"A"'
 

@@ -130,7 +130,7 @@ def test_unmodelled_sql_is_undecided_with_a_reason(explored, code, why):
 
 
 def test_a_mysql_client_on_postgresql_is_diagnosed(explored, monkeypatch):
-    monkeypatch.setattr(controller, "_BLOCK_TIMEOUT_S", 0.5)
+    monkeypatch.setattr(controller, "BLOCK_TIMEOUT_S", 0.5)
     output, code = explored('new PDO("mysql:host=127.0.0.1;port=" . getenv("DB_PORT"));')
     assert "is waiting for a MySQL handshake" in output and code == 2
 
