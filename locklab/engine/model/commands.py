@@ -82,7 +82,7 @@ REDIS_READS = frozenset({
 })  # fmt: skip
 STREAM_READS = frozenset({"XREAD", "XREADGROUP"})
 #: Supported Redis commands that can block until data is available.
-BLOCKING = frozenset({"BLPOP", "BRPOP", "BLMOVE", *STREAM_READS})
+BLOCKING = frozenset({"BLPOP", "BRPOP", "BLMOVE", "BRPOPLPUSH", *STREAM_READS})
 
 #: An SQL statement that reads before it writes takes two steps. READ_STEP_DONE is the reply to the
 #: first, and the command WRITE_STEP runs the second.

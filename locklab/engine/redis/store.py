@@ -50,7 +50,6 @@ from locklab.engine.redis.script_flags import split_shebang
 from locklab.engine.redis.versions import REDIS_7, Dialect, dialect
 
 _UNSUPPORTED_BLOCKING = {
-    "BRPOPLPUSH",
     "BZPOPMIN",
     "BZPOPMAX",
     "BLMPOP",
@@ -369,7 +368,11 @@ class Session(streams.StreamConnection):
         self.sendall(resp.encode(argv))
         if self._rejection is not None:
             raise self._rejection
-        return b"".join(self._replies)
+        reply = b"".join(self._replies)
+        if self._command_name == b"BLMOVE" and resp.decode(reply) is None:
+            # fakeredis does not block BLMOVE on an empty list. BLPOP waits for the same event.
+            return self.run((b"BLPOP", argv[1], argv[-1]))
+        return reply
 
     def use(self, db: int, protocol: int) -> None:
         self.protocol = protocol
@@ -452,7 +455,8 @@ class Waiter(NamedTuple):
     def keys(self) -> tuple[bytes, ...]:
         if read := streams.StreamRead.parse(self.argv):
             return read.keys
-        return self.argv[1:2] if self.command.name == "BLMOVE" else self.argv[1:-1]
+        has_destination = self.command.name in ("BLMOVE", "BRPOPLPUSH")
+        return self.argv[1:2] if has_destination else self.argv[1:-1]
 
     def as_waiting(self, now_ms: int) -> Waiting:
         """Return the worker's view: the remaining time, and the reply after a timeout."""
@@ -489,6 +493,8 @@ def _retry(waiter: Waiter, session: Session) -> bytes:
     """Retry a blocked command. Return its reply, or b"" if it is still blocked."""
     session.use(waiter.command.db, waiter.command.protocol)
     ready = [key for key in waiter.keys if session.has_list(key)]
+    if not ready and waiter.command.name not in STREAM_READS:
+        return b""
     if len(ready) > 1:
         # Redis 7.0 serves the key that was pushed first, and Valkey the key that is listed first.
         raise NotModelled(

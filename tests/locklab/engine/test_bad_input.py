@@ -430,7 +430,6 @@ def test_an_unsupported_command_suggests_a_real_server(words):
 
 BLOCKING = [
     ("WAIT", 1, 0),
-    ("BRPOPLPUSH", "a", "b", 0),
     ("BLMPOP", 0, 1, "a", "LEFT"),
     ("BZPOPMIN", "z", 0),
     ("SUBSCRIBE", "c"),

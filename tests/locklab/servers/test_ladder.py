@@ -182,6 +182,14 @@ def mover(me):
     return me.redis.blmove("q", "other", 0.06), me.redis.lrange("other", 0, -1)
 
 
+def older_mover(me):
+    return me.redis.brpoplpush("q", "other", 0.06), me.redis.lrange("other", 0, -1)
+
+
+def follower(me):
+    return me.redis.blpop("other", 0.05), me.redis.brpop("q", 0)
+
+
 def library(me):
     lock = redis_lock.Lock(me.redis, "lock", expire=2)
     if not lock.acquire(timeout=1):
@@ -194,7 +202,8 @@ def library(me):
 
 WAITS = {
     "consumers and a producer": Case({"A": consumer, "B": consumer, "C": producer}, faults="?!"),
-    "moving on": Case({"A": mover, "B": consumer, "C": producer}, faults="?!"),
+    "moving on": Case({"A": mover, "B": follower, "C": producer}, faults="?!"),
+    "BRPOPLPUSH": Case({"A": older_mover, "B": follower, "C": producer}, faults="?!"),
     "python-redis-lock": Case(library, check=mutual_exclusion, faults="?!"),
 }
 
@@ -214,6 +223,24 @@ def test_blocking_commands_match_the_simulation(server, name):
         if turn.unblocked
     ]
     assert len(answered) >= 5
+
+
+@pytest.mark.parametrize(
+    "move", ["BRPOPLPUSH q other", "BLMOVE q other RIGHT LEFT", "BRPOPLPUSH q q"]
+)
+def test_a_move_waits_for_a_list_at_its_source(server, move):
+    def waits(me):
+        return me.redis.execute_command(*move.split(), 0), me.redis.lrange("other", 0, -1)
+
+    def pushes(me):
+        me.redis.rpush("other", "old")
+        me.redis.set("q", "no list")
+        me.redis.delete("q")
+        me.redis.rpush("q", "x", "y")
+
+    trace = replay_on(server, {"A": waits, "B": pushes}, "A B B B B A")
+    assert trace.steps[4].notes[-1].startswith(f"A's {move}")
+    assert trace.pending["A"].value[0] == "y"
 
 
 def test_waiters_are_served_in_fifo_order(server):
