@@ -69,15 +69,20 @@ class Action:
         command_count = len(self.pending.argvs)
         return (*self.signature[:-command_count], *map(extract_values, self.pending.argvs))
 
-    def canonicalized(self, value_map: ValueMap) -> Action:
-        """Return a copy in which run-specific values are replaced by their canonical values."""
+    def canonicalized(self, value_map: ValueMap, repeated: Pending | None = None) -> Action:
+        """Return a copy in which run-specific values are replaced by their canonical values.
+
+        Args:
+            repeated: what was pending at this point in another run.
+        """
         events = tuple(
             (name, tuple((key, _canonical_text(value, value_map)) for key, value in details))
             for name, details in time_limited(self.events)
         )
         pending = self.pending
         if isinstance(pending, Command):
-            pending = value_map.canonical_command(pending)
+            other = repeated if isinstance(repeated, Command) else None
+            pending = value_map.canonical_command(pending, other)
         elif isinstance(pending, Ended):
             pending = replace(pending, reason=_canonical_text(pending.reason, value_map))
         subscriptions = self.subscriptions and value_map.canonicalize(self.subscriptions)

@@ -206,11 +206,12 @@ class ReplyTree:
     ) -> Action | None:
         """Return an action's canonical form, or None if a second run is needed to find it."""
         value_map = controller.value_map
-        candidates = value_map.possibly_random(action.values) - self._known.constants
-        if not candidates:
-            return action
+        candidates = value_map.possibly_random(action.values)
         if any(map(value_map.has_process_id, candidates)):
             return None
+        candidates -= self._known.constants
+        if not candidates:
+            return action
         found = self._known.predict_differences(
             action.signature,
             candidates,
@@ -259,7 +260,7 @@ class ReplyTree:
         _label_encoded_timestamps(constants - self._known.constants, node, controller)
         self._known.constants |= constants
         self._known.record_clock_readings(action.signature, found)
-        return action.canonicalized(controller.value_map)
+        return action.canonicalized(controller.value_map, other.pending)
 
     def _label_seeded_tokens(self, node: Node, controller: Controller) -> None:
         """Find out which of the constants that first appear at this node depend on the seed."""

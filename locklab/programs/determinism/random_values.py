@@ -25,6 +25,7 @@ from locklab.programs.determinism.clock import offset_us
 from locklab.programs.determinism.encoded_values import decode, is_text
 from locklab.sql import parse
 from locklab.stores.http_stub import HttpRequest
+from locklab.stores.sql_commands import without_types
 
 #: A time of day, with an optional date and fractional seconds.
 _TIME = re.compile(rb"((?:\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(?:[.,]\d+)?)")
@@ -303,12 +304,15 @@ class ValueMap:
         self._actual_values: dict[bytes, bytes] = {}  # keyed by canonical value
 
     def possibly_random(self, lines: tuple[Argv, ...]) -> set[bytes]:
-        """Return the unmapped parts that might vary. Only a second run can show whether they do."""
+        """Return the unmapped parts that might vary. Only a second run can show whether they do.
+
+        An argument that equals the process ID never counts as mapped, because it may be a price.
+        """
         all_parts = {
             part for line in time_limited(lines) for word in line for part in split_parts(word)
         }
         pid = _number_pattern(self.pid)
-        return {
+        return {self.pid for line in lines if self.pid in line} | {
             part
             for part in time_limited(all_parts - self._actual_values.keys())
             if pid.search(part) or (looks_random(part) and not _is_virtual_timestamp(part))
@@ -398,19 +402,31 @@ class ValueMap:
         )
         return tuple(tuple(map(substitute, line)) for line in lines)
 
-    def canonical_command(self, command: Command) -> Command:
-        """Return a command with canonical values in its arguments and its display text."""
-        argvs, actual_pid = (
-            self.canonicalize(command.argvs),
-            self._actual_values.get(self.canonical_pid),
-        )
+    def canonical_command(self, command: Command, repeated: Command | None = None) -> Command:
+        """Return a command with canonical values in its arguments and its display text.
+
+        Args:
+            repeated: the same command in another run. An argument that equals this run's process
+                ID is taken for it only if it differs there.
+        """
+        lines, other_lines = _arguments(command), _arguments(repeated or command)
+
+        def with_pid(pid: bytes) -> tuple[Argv, ...]:
+            def choose(word: bytes, other: bytes, canonical: bytes) -> bytes:
+                if word != self.pid:
+                    return canonical
+                return word if word == other else pid
+
+            versions = zip(lines, other_lines, self.canonicalize(lines), strict=True)
+            return tuple(tuple(map(choose, *line)) for line in versions)
+
+        argvs = with_pid(self.canonical_pid)
         if request := HttpRequest.of(replace(command, argvs=argvs)):
             rebuilt = request.command(command.store, command.session)
             return replace(command, argvs=argvs, text=rebuilt.text, effect=rebuilt.effect)
         if command.statement:
-            verb, sql, *_ = argvs[0]
+            verb, sql, *values = argvs[0]
             typed = command.argvs[0][2:]  # the first byte of a parameter is its type
-            (values,) = self.canonicalize((tuple(word[1:] for word in typed),))
             parameters = [word[:1] + value for word, value in zip(typed, values, strict=True)]
             statement = parse(sql.decode(), command.statement.dialect)
             argvs = ((verb, SqlText.of(statement), *parameters),)
@@ -418,15 +434,9 @@ class ValueMap:
             text = self.canonicalize(((command.text.encode(),),))[0][0].decode()
             return replace(command, argvs=argvs, text=text)
         # A short PID is labelled only in this command. Elsewhere, the same number may be a price.
-        has_short_pid = actual_pid == self.pid and len(actual_pid) < MIN_DIGITS
-        if has_short_pid and any(self.canonical_pid in line for line in argvs):
-            name = b"pid-" + self._worker.encode()
-            displayed = (
-                tuple(name if word == self.canonical_pid else word for word in line)
-                for line in argvs
-            )
-            return replace(command, argvs=argvs, text=describe(tuple(displayed)))
-        return replace(command, argvs=argvs)
+        labelled = with_pid(b"pid-" + self._worker.encode()) if repeated else argvs
+        text = command.text if labelled == argvs else describe(labelled)
+        return replace(command, argvs=argvs, text=text)
 
     def translate_reply(self, reply: bytes) -> bytes:
         """Replace the canonical values in a reply by this run's, preserving the reply's types."""
@@ -440,6 +450,10 @@ class ValueMap:
         if not any(canonical in reply for canonical in replacements):
             return reply
         return _rewrite_resp(reply, _replacer(replacements))
+
+
+def _arguments(command: Command) -> tuple[Argv, ...]:
+    return tuple(map(without_types, command.argvs)) if command.statement else command.argvs
 
 
 def _number_pattern(number: bytes) -> re.Pattern[bytes]:

@@ -2,6 +2,7 @@
 
 import pickle
 import struct
+import subprocess
 import sys
 
 import pytest
@@ -139,6 +140,24 @@ def test_a_token_can_contain_the_process_id(php):
         if ($redis->get("lock") === $token) $redis->del("lock");
     """)
     assert replay(worker, "A A A", workers="A").steps[-1].command == "DEL lock"
+
+
+def test_a_number_that_equals_the_process_id_stays_a_number(php):
+    """Both runs of the comparison find their own process ID among the tickets."""
+    worker = php("""
+        $redis->set("owner", getmypid());
+        $first = (int) $redis->get("first");
+        $redis->rawCommand("RPUSH", "tickets", getmypid(), ...range($first, $first + 1999));
+        if ($redis->get("owner") == getmypid()) $redis->del("owner");
+    """)
+    first = int(subprocess.check_output(["sh", "-c", "echo $$"]))
+    trace = replay(
+        worker, "A A A A A", workers="A", setup=lambda lab: lab.redis.set("first", first)
+    )
+    _, *tickets = trace.steps[2].transition.after["tickets"].value
+    assert list(map(int, tickets)) == list(range(first, first + 2000))
+    assert trace.steps[2].command.startswith(f"RPUSH tickets pid-A {first} ")
+    assert trace.steps[-1].command == "DEL owner"
 
 
 def difference(first, second, **more):
