@@ -45,9 +45,9 @@ database=$SQL
 if [[ $OPTIONS == *--dialect* || $OPTIONS == *--sql* ]]; then database=yes; fi
 
 if command -v apt-get >/dev/null; then
-    if ! dpkg --status libfaketime strace &>/dev/null; then
+    if ! dpkg --status libfaketime &>/dev/null; then
         apt_get update
-        install_packages "libfaketime, strace"
+        install_packages "libfaketime"
     fi
     if [[ -n $database ]] && ! command -v mariadbd >/dev/null && [[ ! -x /usr/sbin/mariadbd ]]; then
         apt_get update

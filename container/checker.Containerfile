@@ -4,7 +4,7 @@ RUN apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends \
         php-cli php-redis php-mysql php-pgsql php-sqlite3 php-mbstring php-xml php-curl \
         php-bcmath php-intl php-zip \
-        libfaketime strace mariadb-server-core python3-venv \
+        libfaketime mariadb-server-core python3-venv \
     && rm -rf /var/lib/apt/lists/*
 # The build reads .gitignore to leave out files such as examples/node/node_modules.
 COPY pyproject.toml README.md LICENSE .gitignore /source/

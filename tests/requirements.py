@@ -126,7 +126,7 @@ REQUIREMENTS = {
     "chromium": Requirement("Chromium", Tier.FULL, _chromium),
     "redis-server": Requirement("redis-server", Tier.FULL, _succeeds("redis-server", "--version")),
     "redis-8": Requirement("Redis 8.4 or later", Tier.FULL, (REDIS_8 / "redis-server").exists),
-    "virtual-time": Requirement("libfaketime and strace", Tier.FULL, _virtual_time),
+    "virtual-time": Requirement("libfaketime", Tier.FULL, _virtual_time),
     "node": Requirement(
         "Node.js with node-redis",
         Tier.FULL,

@@ -190,7 +190,6 @@ class ChildProcess:
         inherited = dict(os.environ)
         for name in ("LABKIT_MYSQL_URL", "LABKIT_POSTGRES_URL"):
             inherited.pop(name, None)  # these credentials reach beyond the scratch databases
-        must_opt_in = self.clock is not None and clock.has_yama()
         with open(os.devnull, "r+b") as no_input:  # DEVNULL would be opened under the filter
             popen: Callable[..., Any] = functools.partial(
                 subprocess.Popen,
@@ -201,7 +200,7 @@ class ChildProcess:
                 stdout=self._output.fd,
                 stderr=subprocess.STDOUT,
             )
-            process = self._sandbox.spawn(popen, clock.allow_ptrace if must_opt_in else None)
+            process = self._sandbox.spawn(popen)
         reaper.pid_file(self._socket_path.parent, process.pid).touch()
         return process
 

@@ -3,7 +3,7 @@
 libfaketime is preloaded into the program and reads the current time from a file. That time stands
 still until the checker changes it, so no reading depends on the speed of the machine. libfaketime
 also makes every sleep or timeout 10,000 times as long, which lets the checker find it in /proc and
-read its duration. When virtual time reaches the end of that wait, strace makes the system call
+read its duration. When virtual time reaches the end of that wait, ptrace makes the system call
 return as if it had timed out.
 
 This assumes that the program reads the time through a dynamically linked C library. Other programs,
@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import errno
 import functools
 import glob
 import itertools
@@ -22,19 +23,18 @@ import os
 import platform
 import re
 import shutil
-import signal
 import struct
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
+from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.timestamps import start_s
-from locklab.programs.determinism import busy_waits
+from locklab.programs.determinism import busy_waits, ptrace
 
 _LIBRARIES = "/usr/lib*/faketime/libfaketime.so.1", "/usr/lib/*/faketime/libfaketime.so.1"
 _SLOWDOWN = 10_000
@@ -42,7 +42,7 @@ _RUN_COUNTER = itertools.count()
 _MAX_STEPS_US = 250  # keeps the clocks of the workers apart; see `offset_us`
 _STARTUP_MS = 2_500  # real time that may pass until libfaketime has been loaded
 _SHORT_WAIT_MS = 50  # in real time
-_ATTACH_MS = 500  # real time that strace may need to attach on a busy machine
+_ATTACH_MS = 500  # real time that attaching may take on a busy machine
 
 
 class WaitSyscall(NamedTuple):
@@ -55,6 +55,7 @@ class WaitSyscall(NamedTuple):
         in_ms: whether that argument is in milliseconds. Otherwise it points to a timespec.
         restarted_as: the call that the kernel uses to resume after an interruption, if any.
         fd_count_index: the position of the descriptor count. A count of 0 makes the call a sleep.
+        timed_out: what the call returns when it times out.
     """
 
     kind: str
@@ -62,11 +63,14 @@ class WaitSyscall(NamedTuple):
     in_ms: bool
     restarted_as: str
     fd_count_index: int | None = None
+    timed_out: int = 0
 
 
 SLEEP, POLL, EVENT_LOOP = "sleep", "poll", "event loop"
 _OTHER_SYSCALL = WaitSyscall("", 0, False, "")
 _RESTART_SYSCALL = "restart_syscall"
+#: A wait for a lock or an event with a timeout, such as a `threading.Timer`.
+TIMED_FUTEX = WaitSyscall("futex", 3, False, _RESTART_SYSCALL, timed_out=-errno.ETIMEDOUT)
 #: The blocking calls of this machine's architecture, by system call number.
 _WAIT_SYSCALLS = {
     "x86_64": {
@@ -91,13 +95,17 @@ _CHILD_WAIT_SYSCALLS = {61, 247, 0} if platform.machine() == "x86_64" else {260,
 _SYS_CLOCK_NANOSLEEP = {230, 115}  # on x86-64 and ARM64
 TIMER_ABSTIME = 1
 _SYS_FUTEX = "202" if platform.machine() == "x86_64" else "98"  # its fourth argument is a timeout
-_STRACE_TIMEOUT_S = 5.0
+_BLOCK_TIMEOUT_S = 5.0
+_CANNOT_TRACE_MESSAGE = (
+    "Lock Lab could not end a worker's sleep or timeout, because it may not trace the process with "
+    "ptrace ({}). Detach any debugger or other tracer from it, or use the real clock: "
+    "--real-time, or real_time=True."
+)
 _VOLUNTARY_SWITCHES = re.compile(r"\nvoluntary_ctxt_switches:\s*(\d+)")
 _PROC_FILE_BYTES = 65_536
 _KERNEL_LISTS_CHILDREN = os.path.exists("/proc/thread-self/children")  # CONFIG_PROC_CHILDREN
 #: The C library, for system calls that Python does not wrap.
 LIBC = ctypes.CDLL(None) if sys.platform == "linux" else None
-PR_SET_PTRACER, PR_SET_PTRACER_ANY = 0x59616D61, ctypes.c_ulong(-1)
 
 
 class Wait(NamedTuple):
@@ -109,6 +117,7 @@ class Wait(NamedTuple):
         serial: for a sleep, how often the process has blocked. It distinguishes successive sleeps.
         is_absolute: whether it is a sleep until a given time, such as Python's `time.sleep`.
         other_syscall: the number of the system call, if `call` does not describe it.
+        return_address: the address of the instruction after the call.
     """
 
     pid: int
@@ -117,6 +126,7 @@ class Wait(NamedTuple):
     serial: int = 0
     is_absolute: bool = False
     other_syscall: int | None = None
+    return_address: int = 0
 
     @property
     def kind(self) -> str:
@@ -124,7 +134,7 @@ class Wait(NamedTuple):
 
     @property
     def is_short(self) -> bool:
-        """Whether the wait ends before strace could attach, so strace would hit the next one."""
+        """Whether the wait ends by itself so soon that it is not worth a step."""
         return self.ms * _SLOWDOWN <= _SHORT_WAIT_MS
 
     def has_elapsed(self) -> bool:
@@ -141,15 +151,11 @@ def unavailable_reason() -> str:
     if sys.platform != "linux" or not _WAIT_SYSCALLS:
         return "it requires Linux on x86-64 or ARM64"
     missing = [] if _library() else ["libfaketime"]
-    missing += [] if shutil.which("strace") else ["strace"]
     missing += [] if shutil.which("sleep") else ["coreutils"]
     if missing:
         return f"on Debian and Ubuntu: sudo apt-get install {' '.join(missing)}"
     if not _can_end_a_sleep():
-        return (
-            "strace is not allowed to trace processes here; in a container, --cap-add "
-            "SYS_PTRACE allows it"
-        )
+        return "ptrace is not allowed here; in a container, --cap-add SYS_PTRACE allows it"
     with tempfile.TemporaryDirectory() as folder:
         try:
             clock = Clock(Path(folder, "clock"), "A")
@@ -172,33 +178,15 @@ def real_clock_reason(program: str, requested: bool) -> str | None:
 
 
 def _can_end_a_sleep() -> bool:
-    sleeper = subprocess.Popen(["sleep", "60"], preexec_fn=allow_ptrace if has_yama() else None)
-    deadline = time.monotonic() + _STRACE_TIMEOUT_S
-    try:
-        while time.monotonic() < deadline:
-            wait = current_wait(sleeper.pid)
-            if wait is not None and wait.kind == SLEEP:
-                return end_wait(wait)
-            time.sleep(0.001)
-        return False
-    finally:
+    deadline = time.monotonic() + _BLOCK_TIMEOUT_S
+    with subprocess.Popen(["sleep", "60"]) as sleeper:
+        with contextlib.suppress(NotModelled):
+            while sleeper.poll() is None and time.monotonic() < deadline:
+                if (wait := current_wait(sleeper.pid)) is not None and wait.kind == SLEEP:
+                    end_wait(wait)
+                time.sleep(0.001)
         sleeper.kill()
-        sleeper.wait()
-
-
-def has_yama() -> bool:
-    """Return whether processes may need `allow_ptrace`."""
-    return os.path.exists("/proc/sys/kernel/yama")
-
-
-def allow_ptrace() -> None:
-    """Allow strace to attach to the calling process.
-
-    Under Yama's ptrace_scope=1, the default on Ubuntu, only an ancestor may trace a process unless
-    the process opts in. The call has no effect on kernels without Yama.
-    """
-    if LIBC is not None:
-        LIBC.prctl(PR_SET_PTRACER, PR_SET_PTRACER_ANY)
+    return sleeper.returncode == 0
 
 
 @functools.cache
@@ -362,6 +350,7 @@ def _inspect_wait(pid: int, follow_child: bool) -> Wait | None:
     # It is valid only if the process was blocked in this same call the whole time.
     if read_proc(f"{pid}/syscall") != line or _times_blocked(pid) != serial:
         return None
+    wait = wait._replace(return_address=int(arguments[-1], 16))
     return wait._replace(serial=serial) if wait.kind == SLEEP else wait
 
 
@@ -376,19 +365,19 @@ def _decode_wait(pid: int, call: WaitSyscall, number: int, arguments: list[str])
         call = call._replace(kind=SLEEP)
     value = int(arguments[call.timeout_index], 16)
     if number in _SYS_CLOCK_NANOSLEEP and int(arguments[1], 16) & TIMER_ABSTIME:
-        remaining_ms = _timespec_ms(pid, value) - time.clock_gettime(int(arguments[0], 16)) * 1000
+        remaining_ms = timespec_ms(pid, value) - time.clock_gettime(int(arguments[0], 16)) * 1000
         call = call._replace(restarted_as="clock_nanosleep")
         return Wait(pid, call, max(remaining_ms, 0) / _SLOWDOWN, is_absolute=True)
     if call.in_ms:
         ms = math.inf if value >= 2**31 else value  # a negative int means no timeout
     else:
-        ms = _timespec_ms(pid, value) if value else math.inf
+        ms = timespec_ms(pid, value) if value else math.inf
     return Wait(pid, call, ms / _SLOWDOWN)
 
 
 def is_busy(pid: int) -> bool:
     """Return whether any thread of a process is runnable or waiting for disk I/O."""
-    for thread in _thread_ids(pid):
+    for thread in thread_ids(pid):
         with contextlib.suppress(OSError):
             if stat_fields(thread)[0] in "RD":
                 return True
@@ -398,7 +387,7 @@ def is_busy(pid: int) -> bool:
 def idle_switch_counts(pid: int) -> tuple[int, ...] | None:
     """Return each thread's count of voluntary context switches, or None if a thread is busy."""
     try:
-        counts = tuple(map(_times_blocked, _thread_ids(pid)))
+        counts = tuple(map(_times_blocked, thread_ids(pid)))
     except OSError:  # a thread has just ended
         return None
     return None if is_busy(pid) else counts
@@ -406,7 +395,7 @@ def idle_switch_counts(pid: int) -> tuple[int, ...] | None:
 
 def other_thread_sleeps(pid: int) -> bool:
     """Return whether a thread other than the main thread is in a sleep or a timed futex wait."""
-    for thread in _thread_ids(pid):
+    for thread in thread_ids(pid):
         with contextlib.suppress(OSError):
             number, *arguments = read_proc(f"{thread}/syscall").split()
             has_timeout = number == _SYS_FUTEX and int(arguments[3], 16)
@@ -422,7 +411,7 @@ def find_child(pid: int) -> int:
     """Return the lowest ID of a child of this process, or 0 if it has none."""
     children: list[int] = []
     if _KERNEL_LISTS_CHILDREN:
-        for thread in _thread_ids(pid):
+        for thread in thread_ids(pid):
             with contextlib.suppress(OSError):  # it has just ended
                 children += map(int, read_proc(f"{pid}/task/{thread}/children").split())
     else:
@@ -452,8 +441,9 @@ def _process_ids() -> Iterator[int]:
     return map(int, filter(str.isdigit, names))
 
 
-def _thread_ids(pid: int) -> list[int]:
-    with contextlib.suppress(OSError):  # it has ended, or this is not Linux
+def thread_ids(pid: int) -> list[int]:
+    """Return the threads of a process, or none if it has ended."""
+    with contextlib.suppress(OSError):
         return sorted(map(int, os.listdir(f"/proc/{pid}/task")))
     return []
 
@@ -472,56 +462,32 @@ def read_proc(name: str) -> str:
         os.close(fd)
 
 
-def _timespec_ms(pid: int, address: int) -> float:
+def timespec_ms(pid: int, address: int) -> float:
     with open(f"/proc/{pid}/mem", "rb", buffering=0) as memory:
         memory.seek(address)
         seconds, nanoseconds = struct.unpack("qq", memory.read(16))
     return seconds * 1000 + nanoseconds / 1e6
 
 
-def end_wait(wait: Wait) -> bool:
-    """Make a blocked call return as if it had timed out. Return whether that succeeded.
+def end_wait(wait: Wait) -> None:
+    """Make a blocked call return as if it had timed out.
 
-    The process stays stopped until strace has detached, because detaching would otherwise interrupt
-    its next wait too.
+    Raises:
+        NotModelled: if the thread may not be traced.
     """
     assert wait.call is not None
-    # strace ends whichever wait it finds. After a sleep, that could be the wait for a reply.
+    # A sleep that is about to end by itself could be confused with the next one.
     if wait.kind == SLEEP and wait.ms * _SLOWDOWN <= _ATTACH_MS:
-        deadline = time.monotonic() + _STRACE_TIMEOUT_S
+        deadline = time.monotonic() + _BLOCK_TIMEOUT_S
         while not wait.has_elapsed() and time.monotonic() < deadline:
             time.sleep(0.001)
-    if wait.has_elapsed():
-        return True
-    call = wait.call.restarted_as
-    if not call:  # epoll returns EINTR, and the event loop then checks its timers
-        os.kill(wait.pid, signal.SIGSTOP)
-        os.kill(wait.pid, signal.SIGCONT)
-        return True
-    tracer = subprocess.Popen(
-        [
-            "strace",
-            "-qq",
-            "-p",
-            str(wait.pid),
-            "-e",
-            f"trace={call}",
-            "-e",
-            f"inject={call}:retval=0:signal=STOP:when=1",
-        ],
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.DEVNULL,
-        stderr=subprocess.PIPE,
-    )
-    assert tracer.stderr is not None
-    watchdog = threading.Timer(_STRACE_TIMEOUT_S, tracer.kill)
-    watchdog.start()
-    stopped = any(b"stopped by" in line for line in tracer.stderr)
-    watchdog.cancel()
-    tracer.terminate()
-    tracer.communicate()
-    os.kill(wait.pid, signal.SIGCONT)
-    return stopped
+    try:
+        if not wait.has_elapsed():
+            ptrace.time_out(wait.pid, wait.return_address, wait.call.timed_out)
+    except ProcessLookupError:
+        pass  # the caller will see the exit
+    except OSError as error:
+        raise NotModelled(_CANNOT_TRACE_MESSAGE.format(error.strerror)) from None
 
 
 def remove_shared_memory(pid: int) -> None:

@@ -80,29 +80,18 @@ class Sandbox:
         self._thread: threading.Thread | None = None
         self._connecting: list[tuple[socket.socket, Notification, Destination]] = []
 
-    def spawn(
-        self, popen: Callable[..., subprocess.Popen[bytes]], preexec_fn: Callable[[], None] | None
-    ) -> subprocess.Popen[bytes]:
+    def spawn(self, popen: Callable[[], subprocess.Popen[bytes]]) -> subprocess.Popen[bytes]:
         """Call `popen`, and supervise the process that it starts.
 
         Running Python in the child rules out vfork, and a fork of a large checker takes as long as
-        a short run. So unless there is a `preexec_fn`, the process inherits the filter from a
-        thread that exists only to start it. Nothing answers that thread, so `popen` must make no
-        filtered call, such as opening a file for writing.
+        a short run. So the process inherits the filter from a thread that exists only to start it.
+        Nothing answers that thread, so `popen` must make no filtered call, such as opening a file
+        for writing.
         """
-
-        def prepare_child() -> None:
-            if preexec_fn is not None:
-                preexec_fn()
-            self._filter.install()
-
         try:
-            if preexec_fn is not None:
-                process = popen(preexec_fn=prepare_child)
-            else:
-                with _without_garbage_collection(), ThreadPoolExecutor(max_workers=1) as thread:
-                    thread.submit(prepare_child).result()
-                    process = thread.submit(popen).result()
+            with _without_garbage_collection(), ThreadPoolExecutor(max_workers=1) as thread:
+                thread.submit(self._filter.install).result()
+                process = thread.submit(popen).result()
             self._files.pid = process.pid
             return process
         finally:

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import platform
 from collections.abc import Callable, Iterable, Sequence
-from pathlib import Path
 from typing import NamedTuple
 
+from locklab.engine.model.timestamps import start_s
 from locklab.programs.determinism import clock
 from locklab.programs.determinism.clock import Wait
 
@@ -33,6 +34,9 @@ _SYSCALLS = {
     "restart_syscall": (219, 128),
 }
 _SYSCALL_NAMES = {str(numbers[_COLUMN]): name for name, numbers in _SYSCALLS.items()}
+#: glibc passes these to futex(2) when it waits until a given time.
+_FUTEX_WAIT_BITSET, _FUTEX_BITSET_MATCH_ANY = 9, 0xFFFF_FFFF
+_FUTEX_PRIVATE_FLAG, _FUTEX_CLOCK_REALTIME = 128, 256
 
 
 class Thread(NamedTuple):
@@ -43,16 +47,29 @@ class Thread(NamedTuple):
         sites: two ways to recognize this wait: by its place in the code, and by its call and first
             argument. The place changes, for example, when glibc stops assuming a single thread.
         is_parked: whether only another thread can wake it, like an idle member of a pool.
+        deadline_ms: when its wait for a lock or an event times out, if it does; see `timer`.
     """
 
     pid: int
     wait: Wait
     sites: frozenset[tuple[int, str, str]]
     is_parked: bool
+    deadline_ms: float | None
 
     @property
     def is_main(self) -> bool:
         return self.wait.pid == self.pid
+
+    def timer(self, now_ms: int) -> Wait | None:
+        """Return its wait for a lock or an event, if that has a timeout.
+
+        libfaketime does not translate the deadline of sem_clockwait, which Python uses, so that is
+        a virtual time. The duration of any other wait, or an overdue one, is unknown: infinity.
+        """
+        if self.deadline_ms is None:
+            return None
+        ms = math.floor(self.deadline_ms - start_s() * 1_000 - now_ms)
+        return self.wait._replace(call=clock.TIMED_FUTEX, ms=ms if ms >= 0 else math.inf)
 
 
 def blocked_threads(pids: Sequence[int], may_wake: Callable[[], bool]) -> list[Thread] | None:
@@ -79,7 +96,7 @@ def blocked_threads(pids: Sequence[int], may_wake: Callable[[], bool]) -> list[T
 
 
 def _inspect(pid: int, thread_id: int) -> Thread | None:
-    number, *arguments = Path(f"/proc/{thread_id}/syscall").read_text().split()
+    number, *arguments = clock.read_proc(f"{thread_id}/syscall").split()
     wait = clock.current_wait(thread_id, follow_child=False)
     name = _SYSCALL_NAMES.get(number)
     if wait is None or not number.isdigit() or (wait.call is None and name is None):
@@ -91,7 +108,18 @@ def _inspect(pid: int, thread_id: int) -> Thread | None:
     # After a signal, some calls continue under another number.
     call = name or (wait.call is not None and wait.call.restarted_as) or number
     sites = (thread_id, program_counter, stack_pointer), (thread_id, call, first_argument)
-    return Thread(pid, wait, frozenset(sites), is_parked)
+    wait = wait._replace(return_address=int(program_counter, 16))
+    deadline_ms = _deadline_ms(pid, arguments) if name in ("futex", "restart_syscall") else None
+    return Thread(pid, wait, frozenset(sites), is_parked, deadline_ms)
+
+
+def _deadline_ms(pid: int, arguments: Sequence[str]) -> float | None:
+    """Decode the arguments of a futex call, which stay in place if the call is restarted."""
+    _, operation, _, timeout, _, bitset = (int(each, 16) for each in arguments[:6])
+    command = operation & ~(_FUTEX_PRIVATE_FLAG | _FUTEX_CLOCK_REALTIME)
+    if not timeout or command != _FUTEX_WAIT_BITSET or ~bitset & _FUTEX_BITSET_MATCH_ANY:
+        return None
+    return 0 if operation & _FUTEX_CLOCK_REALTIME else clock.timespec_ms(pid, timeout)
 
 
 def ancestors(pids: Iterable[int]) -> set[int]:
@@ -100,10 +128,6 @@ def ancestors(pids: Iterable[int]) -> set[int]:
     for pid in pids:
         with contextlib.suppress(OSError):  # one has just ended
             ancestor = pid
-            while ancestor := int(_status_fields(ancestor)[1]):
+            while ancestor := int(clock.stat_fields(ancestor)[1]):
                 found.add(ancestor)
     return found
-
-
-def _status_fields(pid: int) -> list[str]:
-    return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()

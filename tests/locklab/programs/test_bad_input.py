@@ -45,7 +45,6 @@ def test_a_missing_script_is_reported():
 
 @pytest.mark.needs("virtual-time")
 def test_virtual_time_requires_the_sleep_program(tmp_path, monkeypatch):
-    (tmp_path / "strace").symlink_to(sys.executable)
     monkeypatch.setenv("PATH", str(tmp_path))
     assert (
         clock.unavailable_reason.__wrapped__()

@@ -2,6 +2,7 @@
 
 import contextlib
 import math
+import os
 import signal
 import subprocess
 import sys
@@ -10,8 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from locklab import explore, process
-from locklab.programs.determinism import clock
+from locklab import explore, process, replay
+from locklab.engine.model.errors import NotModelled
+from locklab.programs.determinism import clock, ptrace
 from tests.locklab.programs import python_program
 
 pytestmark = pytest.mark.needs("virtual-time")
@@ -36,7 +38,7 @@ libc.sleep(3000)
 def started(code):
     """Run Python code, and wait for its first line of output."""
     command = [sys.executable, "-S", "-c", code]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, preexec_fn=clock.allow_ptrace) as child:
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as child:
         try:
             child.stdout.readline()
             yield child
@@ -65,7 +67,7 @@ def finish_first_sleep(child):
 
 def test_the_duration_of_a_finished_sleep_is_not_read_from_reused_memory(monkeypatch):
     """MariaDB's client library, for example, sleeps for 1 µs while it connects."""
-    read_duration = clock._timespec_ms
+    read_duration = clock.timespec_ms
     with started(SLEEPER) as child:
         assert current_sleep(child).ms == 100
 
@@ -73,7 +75,7 @@ def test_the_duration_of_a_finished_sleep_is_not_read_from_reused_memory(monkeyp
             finish_first_sleep(child)
             return read_duration(pid, address)
 
-        monkeypatch.setattr(clock, "_timespec_ms", read_late)
+        monkeypatch.setattr(clock, "timespec_ms", read_late)
         assert clock.current_wait(child.pid) is None
 
 
@@ -87,6 +89,36 @@ def test_ending_a_finished_sleep_does_not_end_the_next_wait():
         clock.end_wait(second)
         child.stdout.readline()
         assert current_sleep(child).ms == 300
+
+
+def test_a_wait_is_ended_by_the_checker_itself(tmp_path, monkeypatch):
+    """Yama lets only an ancestor trace a forked worker, so a tool such as strace is refused."""
+    (tmp_path / "strace").symlink_to("/bin/false")
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    code = "if os.fork(): os.wait()\nelse: time.sleep(60); incr()"
+    worker = process(python_program.command("import os, time\n" + code))
+    assert replay(worker, "A t A", workers="A").steps[-1].reply == "2"
+
+
+def test_a_process_that_cannot_be_traced_is_reported():
+    with started(SLEEPER) as child:
+        wait = current_sleep(child)
+        ptrace._ptrace(ptrace.PTRACE_SEIZE, child.pid)  # a process can have only one tracer
+        with pytest.raises(NotModelled, match=r"not permitted\). Detach any debugger"):
+            clock.end_wait(wait)
+
+
+@pytest.mark.parametrize("listed", [clock._KERNEL_LISTS_CHILDREN, False])
+def test_an_orphan_is_no_child_but_stays_in_the_session(listed, monkeypatch):
+    monkeypatch.setattr(clock, "_KERNEL_LISTS_CHILDREN", listed)
+    command = ["sh", "-c", "(sleep 60 & echo $!); sleep 60 & echo $!; wait"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True) as shell:
+        try:
+            orphan, child = int(shell.stdout.readline()), int(shell.stdout.readline())
+            assert clock.find_child(shell.pid) == child
+            assert set(clock.session_members(shell.pid)) == {shell.pid, orphan, child}
+        finally:
+            os.killpg(shell.pid, signal.SIGKILL)
 
 
 def test_a_process_that_waits_for_its_own_busy_thread_is_running():

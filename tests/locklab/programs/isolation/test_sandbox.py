@@ -10,8 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from locklab import LabkitError, explore, process, replay
-from locklab.programs.determinism import clock
+from locklab import LabkitError, explore, process
 from locklab.programs.isolation import sandbox, seccomp
 from locklab.programs.isolation.endpoints import Endpoint, parse_endpoints
 from locklab.programs.isolation.policy import Policy
@@ -177,20 +176,6 @@ def test_a_local_proxy_is_blocked_unless_allowed(server, address, capsys):
 
 
 @needs_seccomp
-@pytest.mark.needs("virtual-time")
-def test_a_program_is_supervised_alike_with_and_without_yama(address, monkeypatch):
-    def run():
-        code = connect(*address) + "\nprint('labkit: returned', os.urandom(2)[0])"
-        worker = process(command(code))
-        value = replay(worker, "A", workers="A").pending["A"].value
-        return value, explore(worker, check=lambda lab: None, workers="A").undecided
-
-    value, reason = expected = run()
-    assert value is not None and str(address) in reason
-    monkeypatch.setattr(clock, "has_yama", lambda: True)
-    assert run() == expected
-
-
 @needs_seccomp
 def test_the_checker_itself_is_not_filtered():
     before = re.findall("(?:Seccomp|NoNewPrivs).*", Path("/proc/self/status").read_text())
