@@ -18,7 +18,7 @@ from locklab.engine.model.errors import WorkerStuckInPython
 
 _POLL_INTERVAL_S = 0.25
 _cpu_s = time.process_time  # wall-clock time would give false alarms on a busy or suspended host
-_real_sleep = time.sleep
+_real_sleep, _real_ident = time.sleep, threading.get_ident  # a worker sees simulated ones
 _deadlines: dict[int, float] = {}  # OS thread ID -> the CPU time at which to interrupt it
 _thread: threading.Thread | None = None
 _needs_thread = True
@@ -41,7 +41,7 @@ def guard(worker: str, limit_s: float) -> contextlib.AbstractContextManager[None
 def limit(limit_s: float, message: str) -> Iterator[None]:
     """Raise `WorkerStuckInPython` if the block takes more than `limit_s` seconds of CPU time."""
     _ensure_started()
-    ident = threading.get_ident()
+    ident = _real_ident()
     outer = _deadlines.get(ident)
     _deadlines[ident] = _cpu_s() + limit_s
     try:
@@ -57,7 +57,7 @@ def limit(limit_s: float, message: str) -> Iterator[None]:
 @contextlib.contextmanager
 def paused() -> Iterator[None]:
     """Do not count the block towards an enclosing `limit`."""
-    ident, start = threading.get_ident(), _cpu_s()
+    ident, start = _real_ident(), _cpu_s()
     deadline = _deadlines.pop(ident, None)
     try:
         yield
