@@ -154,6 +154,10 @@ def likely_cause(status: int) -> str:
     """Advise on a request that gets this status even without concurrency."""
     login = option("before", '"POST /login email=... password=..."')
     form = option("before", '"GET /page-with-the-form"')
+    fields = (
+        "Check the request's fields against the initial data. They are sent as JSON, unless the "
+        "request contains --form."
+    )
     if status >= 500:
         return (
             "The application has failed. Check that its tables exist and that it takes its "
@@ -167,11 +171,8 @@ def likely_cause(status: int) -> str:
         405: "The route does not accept this method.",
         415: "The route expects another type of body. Add or remove --form in the request.",
         419: f"The CSRF token is missing or invalid. Fetch one with {form}.",
-    }.get(
-        status,
-        "Check the request's fields against the initial data. They are sent as JSON, unless the "
-        "request contains --form.",
-    )
+        422: f"{fields} In Rails, 422 can also mean a missing CSRF token. Fetch one with {form}.",
+    }.get(status, fields)
 
 
 def _tidy(text: str) -> str:

@@ -13,10 +13,8 @@ import h11
 
 from locklab.engine.model.response import Response
 from locklab.programs.isolation.endpoints import Endpoint
-from locklab.programs.web.syntax import Request
+from locklab.programs.web.syntax import HOST, Request
 
-#: The port differs in every run, so the application must not see it in this header.
-HOST = "localhost"
 _MAX_BODY_MIB = 16
 _READ_BYTES = 1 << 16
 #: Written by the stand-in for `fastcgi_finish_request()`. The client would get nothing after it.

@@ -17,18 +17,18 @@ from urllib.parse import quote, urljoin, urlsplit
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.response import likely_cause
 from locklab.programs.web.application import Application
-from locklab.programs.web.exchange import HOST, RawResponse
+from locklab.programs.web.exchange import RawResponse
 from locklab.programs.web.forms import Page
 from locklab.programs.web.request_controller import Conversation, RequestFailed
 from locklab.programs.web.request_worker import RequestWorker
 from locklab.programs.web.server_process import ServerProcess
 from locklab.programs.web.session import SAFE_METHODS, Session, path_of
 from locklab.programs.web.session_files import take_session_files
-from locklab.programs.web.syntax import Request, parse_request
+from locklab.programs.web.syntax import HOST, Request, parse_request
 
 _MAX_REDIRECTS = 10
 _REDIRECTS, _REDIRECTS_WITH_BODY = (301, 302, 303, 307, 308), (307, 308)
-_MISSING_TOKEN_STATUSES = 400, 403, 419
+_MISSING_TOKEN_STATUSES = 400, 403, 419, 422  # Laravel answers 419, and Rails 422
 _SHARED_FILE_MESSAGE = (
     "Workers {names} share a session that is stored in a file, and concurrent access to files is "
     "not simulated. Give each worker its own session, or store sessions in Redis or the database "
@@ -179,9 +179,8 @@ def _redirect_target(request: Request, response: RawResponse) -> str | None:
     locations = response.header_values(b"location")
     if response.status not in _REDIRECTS or not locations:
         return None
-    host = next((value for name, value in request.headers if name.lower() == "host"), None) or HOST
     try:
-        base = f"http://{host}{request.target}"
+        base = f"http://{request.host}{request.target}"
         url = urlsplit(urljoin(base, locations[0]))
     except ValueError:
         return None

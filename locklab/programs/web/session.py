@@ -21,6 +21,9 @@ from locklab.programs.web.syntax import Request
 SAFE_METHODS = "GET", "HEAD", "OPTIONS"
 #: The cookies in which Laravel and Django keep the current token, and the headers that return it.
 _TOKEN_COOKIES = {"XSRF-TOKEN": "X-XSRF-TOKEN", "csrftoken": "X-CSRFToken"}
+#: A request with one of these gets no Origin. It names its origin, or it comes from an API client,
+#: or its origin depends on whether the application trusts a proxy.
+_INSTEAD_OF_ORIGIN = re.compile(r"referer|authorization|forwarded|x-forwarded-(?!for$).*", re.I)
 _HEADER_VALUE = re.compile(r"[!-~]+")
 
 
@@ -58,7 +61,7 @@ class Session:
         return page
 
     def completed(self, request: Request) -> Request:
-        """Add the cookies and the token to a request, unless the user has given those headers."""
+        """Add the cookies, the token and the origin, unless the user has given those headers."""
         request = request.with_values(self._values)
         path = path_of(request)
         cookies = {
@@ -79,6 +82,10 @@ class Session:
                 for name, value in fields.items():
                     request = _with_token_field(request, name, value)
             headers |= {name: token for name, token in tokens.items() if _is_header_value(token)}
+            # Sanctum demands a CSRF token once it sees an Origin, so only a browser gets one.
+            is_browser = request.is_form or request.has_header("Cookie") or any(headers.values())
+            if is_browser and not any(_INSTEAD_OF_ORIGIN.fullmatch(h) for h, _ in request.headers):
+                headers["Origin"] = f"http://{request.host}"
         added = [item for item in headers.items() if item[1] and not request.has_header(item[0])]
         return replace(request, headers=(*request.headers, *added))
 

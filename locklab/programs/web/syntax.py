@@ -26,6 +26,10 @@ from locklab.programs.web.nested_json import build_json
 METHODS = ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS")
 EXAMPLE = "POST /vouchers/redeem code=XMAS"
 MAX_FILE_BYTES = 100_000_000
+#: The port differs in every run, so the application must not see it in the Host header.
+HOST = "localhost"
+#: Applications store this in sessions, so it has no version that could change a report.
+USER_AGENT = "LockLab"
 
 _START = re.compile(rf"\s*(?:(?:-f|--form|-j|--json)\s+)*({'|'.join(METHODS)})(?:\s|$)", re.I)
 #: The first separator that is not escaped ends the name, and the longest one wins.
@@ -59,6 +63,10 @@ class Request:
     raw: str | None = None
     is_form: bool = False
     is_json: bool = False
+
+    @property
+    def host(self) -> str:
+        return next((value for name, value in self.headers if name.lower() == "host"), None) or HOST
 
     def has_header(self, name: str) -> bool:
         """Whether the user has set or removed this header."""
@@ -94,7 +102,7 @@ class Request:
     def encode(self) -> tuple[list[tuple[str, str]], bytes]:
         """Return the headers and the body. The caller adds Host and the session's headers."""
         body = self._body().encode(errors="surrogateescape")
-        defaults = {"Accept": "*/*"}
+        defaults = {"User-Agent": USER_AGENT, "Accept": "*/*"}
         if self.is_form:
             defaults["Content-Type"] = "application/x-www-form-urlencoded; charset=utf-8"
         elif body or self.is_json:

@@ -21,7 +21,8 @@ if ($_SERVER['REQUEST_METHOD'] === 'GET') {
     $field = $path === '/login' ? '<input type=password name=password>' : '';
     exit("<form><input type=hidden name=csrf value={$_SESSION['token']}>$field</form>");
 }
-if (($_POST['csrf'] ?? '') !== $_SESSION['token']) exit(http_response_code(403) ? 'Expired' : '');
+$code = $_POST['refusal'] ?? 403;
+if (($_POST['csrf'] ?? '') !== $_SESSION['token']) exit(http_response_code($code) ? 'Expired' : '');
 if ($path === '/login') {
     if ($_POST['password'] !== 'secret') exit(header('Location: /login'));
     session_regenerate_id(true);
@@ -95,6 +96,30 @@ def test_a_form_gets_its_own_token_and_json_gets_a_header():
     assert (headers["X-CSRF-TOKEN"], body) == ("two", b'{"a": "1"}')
 
 
+@pytest.mark.parametrize(
+    ("text", "origin"),
+    [
+        ("POST / -f a=1 X-Forwarded-For:10.0.0.1", "http://localhost"),
+        ("DELETE / Cookie:a=1 host:shop.test:8000", "http://shop.test:8000"),
+        ("POST / -f Origin:https://shop.test", "https://shop.test"),
+        ("POST / -f origin:", None),
+        ("GET / Cookie:a=1", None),
+        ("POST /api/login a=1", None),
+        ("POST / -f 'Authorization:Bearer abc'", None),
+        ("POST / -f X-Forwarded-Proto:https", None),
+        ("POST / -f Referer:http://shop.test/", None),
+    ],
+)
+def test_only_an_unsafe_request_of_a_browser_gets_its_own_origin(text, origin):
+    assert sent(Session(), text)[0].get("Origin") == origin
+
+
+def test_a_cookie_or_a_token_makes_a_client_a_browser():
+    page = '<meta name="csrf-token" content="one">'
+    for session in session_after(cookies=["a=1; path=/"]), session_after(page):
+        assert sent(session, "POST /api/login a=1")[0]["Origin"] == "http://localhost"
+
+
 def test_a_json_response_supplies_placeholders():
     session = session_after('{"data": {"token": "abc"}}', '{"id": 7}')
     completed = session.completed(parse_request("GET /orders/{id} X-Key:{data.token}"))
@@ -112,8 +137,8 @@ def test_only_workers_that_are_named_together_share_a_session(shop):
 
 @slow
 def test_every_run_starts_from_the_file_session_that_the_login_has_left(shop):
-    """B's login counts although the page after it fails."""
-    before = [f"A={LOGIN} user=ana", f"B={LOGIN} user=ben next=/broken", "B=GET /home"]
+    """A is first refused as by Rails. B's login counts although the page after it fails."""
+    before = [f"A={LOGIN} user=ana refusal=422", f"B={LOGIN} user=ben next=/broken", "B=GET /home"]
     assert_holds(
         "POST /visit", app=shop, before=before, check=["final:ana=1", "final:ben=1"], pauses=0
     )

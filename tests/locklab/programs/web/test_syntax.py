@@ -30,6 +30,7 @@ def test_fields_are_sent_as_json(items, body):
     headers, sent = parse_request(f"POST /x {items}").encode()
     assert json.loads(sent) == body
     assert dict(headers) == {
+        "User-Agent": "LockLab",
         "Accept": "application/json, */*;q=0.5",
         "Content-Type": "application/json",
         "Content-Length": str(len(sent)),
@@ -44,7 +45,7 @@ def test_a_form_keeps_its_field_names_and_accepts_a_token(text):
 
 
 def test_parameters_extend_the_query_and_headers_replace_the_defaults():
-    request = parse_request("get '/zoë x?a=1#top' q=='b&c' 'X-Key: 7' Accept: 'Empty;'")
+    request = parse_request("get '/zoë x?a=1#top' q=='b&c' 'X-Key: 7' Accept: user-agent: 'Empty;'")
     assert (request.method, request.target) == ("GET", "/zo%C3%AB%20x?a=1&q=b%26c")
     assert request.encode() == ([("X-Key", "7"), ("Empty", "")], b"")
 
