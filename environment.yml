@@ -20,6 +20,7 @@ dependencies:
   - pytest>=9.0
   - pytest-timeout>=2.4
   # Runtime libraries
+  - cloudpickle>=3.1
   - h11>=0.16
   - greenlet>=3.2
   - matplotlib-base>=3.10  # without Qt, which would double the download

@@ -8,5 +8,4 @@ lets a reader edit a function and run it again.
     process   starts, signals and ends one worker's process
     child     the program that such a process runs
     messages  what the two send to each other
-    pickling  sends a function that was defined in a notebook to another process
 """

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import io
+import marshal
 import os
 import pickle
 import signal
@@ -14,10 +16,10 @@ from collections.abc import Iterator
 from multiprocessing.connection import Connection
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from types import CodeType
 from typing import Any
 
 from locklab.engine.model.errors import LabkitError
-from locklab.servers.real_run import pickling
 from locklab.servers.real_run.messages import Job
 from locklab.stores.server_process import reap_server, spawn_server
 
@@ -76,13 +78,28 @@ class WorkerProcess:
 
 
 def pickled(job: Job) -> bytes:
+    """Pickle a job with its code, which another process cannot import from a notebook.
+
+    Forking would need no pickle, but it is unsafe in a process with threads, such as a Jupyter
+    kernel, and crashes in the system libraries of macOS.
+    """
+    import cloudpickle  # not available in the browser, which imports this module
+
+    class Pickler(cloudpickle.Pickler):
+        def reducer_override(self, value: Any) -> Any:
+            if isinstance(value, CodeType):  # cloudpickle drops the file name, which errors need
+                return marshal.loads, (marshal.dumps(value),)
+            return super().reducer_override(value)
+
+    file = io.BytesIO()
     try:
-        return pickling.dumps(job)
+        Pickler(file).dump(job)
     except (pickle.PicklingError, TypeError, AttributeError, ValueError) as error:
         raise LabkitError(
             f"Worker {job.name} uses something that cannot be sent to another process: {error}. "
             "Create or define it inside the worker's function."
         ) from None
+    return file.getvalue()
 
 
 @contextlib.contextmanager

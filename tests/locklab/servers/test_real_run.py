@@ -1,7 +1,6 @@
 """Worker functions run as real processes, suffer real faults, and leave no process behind."""
 
 import os
-import pickle
 import signal
 import subprocess
 import threading
@@ -10,7 +9,7 @@ import pytest
 
 from lockcourse import shop
 from locklab import LabkitError, mutual_exclusion
-from locklab.servers.real_run import pickling, process, runner
+from locklab.servers.real_run import process, runner
 from locklab.servers.real_run.runner import run_processes
 from locklab.stores import sqlite
 
@@ -203,14 +202,16 @@ def factorial(n):
     global calls
     calls += 1
     return n * factorial(n - 1) if n else 1
-def worker(n=3, *, root=lambda x: math.isqrt(x)):
-    return [factorial(i) for i in (n, root(4))], calls
+class Order:
+    count = 3
+def worker(me, *, root=lambda x: math.isqrt(x)):
+    return [factorial(i) for i in (Order().count, root(4))], calls
 """
 
 
-def test_a_notebook_function_is_pickled_with_the_globals_that_it_uses():
+@pytest.mark.slow
+def test_a_notebook_function_runs_with_the_globals_and_classes_that_it_uses():
     notebook = {"__name__": "__main__"}
     exec(NOTEBOOK, notebook)
-    copy = pickle.loads(pickling.dumps(notebook["worker"]))
-    assert copy() == ([6, 2], 7)
+    assert "A returned ([6, 2], 7)" in lines(run_processes(notebook["worker"], workers="A"))
     assert notebook["calls"] == 0
