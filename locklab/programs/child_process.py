@@ -24,7 +24,6 @@ from itertools import islice
 from pathlib import Path
 from typing import Any
 
-from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import strip_terminal_codes
 from locklab.engine.model.log import LogLine
 from locklab.engine.runtime import time_limit
@@ -42,6 +41,7 @@ from locklab.programs.php import php_sessions
 from locklab.programs.printed_output import log_lines
 from locklab.programs.proxies.database_env import database_environment
 from locklab.programs.proxies.http_proxy import stub_environment
+from locklab.programs.restarts import Disturbed
 from locklab.stores.http_stub import HttpService
 
 _TAIL_LINES, _SUMMARY_LINES = 8, 3
@@ -59,7 +59,7 @@ _PORTS, _PORT_ATTEMPTS = range(20_000, 32_768), 100
 _port_random = random.Random()  # the caller may have seeded the global generator
 
 
-class PortTaken(LabkitError):
+class PortTaken(Disturbed):
     """Another process has taken the port that was chosen for a server, so its run is repeated."""
 
 

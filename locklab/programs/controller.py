@@ -16,6 +16,7 @@ import socket
 import time
 from collections.abc import Callable
 from dataclasses import replace
+from typing import NoReturn
 
 from greenlet import getcurrent, greenlet
 
@@ -43,10 +44,9 @@ from locklab.programs.child_process import ChildProcess
 from locklab.programs.connections import ConnectionProxy, Connections
 from locklab.programs.determinism import clock
 from locklab.programs.determinism.random_values import ValueMap
-from locklab.programs.determinism.seeding import NameCollision
 from locklab.programs.markers import MarkerEvent, parse_events
 from locklab.programs.proxies.parallel_reads import are_unrelated, is_read
-from locklab.programs.restarts import RunHistory
+from locklab.programs.restarts import Disturbed, RunHistory
 from locklab.programs.timers import BLOCK_TIMEOUT_S, POLL_INTERVALS_S, Timers, wait_until_blocked
 
 #: Seconds that a program may take from a reply to its next command.
@@ -153,7 +153,9 @@ class Controller:
 
     @property
     def is_resumable(self) -> bool:
-        """Whether the process is still suspended. Its sleep or timeout can end in real time."""
+        """Whether the process is still suspended, and nothing has disturbed it; see `restarts`."""
+        if self._greenlet.dead or (self._history.names_collide and self.run.randomness):
+            return False
         if self._greenlet and self.run.policy.files.lost_private_file(self.run.files):
             return False
         awaited = self.awaited_connection
@@ -169,6 +171,12 @@ class Controller:
 
     def terminate(self) -> None:
         self.run.terminate()
+
+    def discard(self, problem: str) -> NoReturn:
+        """End a disturbed run, so that another one repeats its step."""
+        message = self.report(problem)
+        self.terminate()
+        raise Disturbed(message)
 
     def wait_until_blocked(self) -> clock.Wait | None:
         return wait_until_blocked(self.run)
@@ -238,8 +246,8 @@ class Controller:
     def _check_limits(self) -> None:
         """Raise an error after a name collision, a blocked connection or too much output."""
         if self.run.files.collided and self.run.randomness is not None:
-            self.terminate()
-            raise NameCollision
+            self._history.names_collide = True
+            self.discard("generated the name of an existing file. Remove it, or use --seed none")
         if reason := self.run.stop_reason:
             raise NotModelled(self.report(reason))
 

@@ -5,6 +5,18 @@ follows a single path from the root. To explore another branch, a new process is
 replies up to the branching point. The program must therefore be deterministic, apart from the
 values that `random_values` translates, and every repeated step is checked for that.
 
+For example, a program reads a counter and writes it back plus one. The search first answers its GET
+with 0, and in another schedule with 1:
+
+    root --start--> GET n --"0"--> SET n 1 --OK--> exit      process 1
+                      |
+                      +-----"1"--> SET n 2                   process 2, suspended
+
+Process 1 had already left "GET n", so process 2 was started, had to send the same GET, and then got
+the new reply. It now waits at "SET n 2", where a further reply costs no start. Any later schedule
+that answers with 0 or 1 reads these actions from the tree. If a process is disturbed on its way,
+the next nearest one takes over; see `restarts`.
+
 Startup dominates a program's running time, so a long search starts the next process in advance.
 """
 
@@ -21,6 +33,7 @@ from locklab.programs.controller import Controller
 from locklab.programs.determinism import random_values
 from locklab.programs.determinism.encoded_values import decode
 from locklab.programs.known_values import KnownValues
+from locklab.programs.restarts import with_restarts
 from locklab.programs.seeded_tokens import Step, TokenFinder
 
 #: How many processes to keep suspended per tree. Each one can save a replay from the root.
@@ -163,32 +176,27 @@ class ReplyTree:
                 return controller.report(f'is about to run "{pending}". {error}')
         return ""
 
-    def _run_to(self, node: Node) -> tuple[Controller, Action]:
+    @with_restarts
+    def _run_to(self, node: Node, twin: Controller | None = None) -> tuple[Controller, Action]:
         """Advance a process to a node, checking it against the actions recorded along the way."""
-        controller, path = self._take_nearest(node)
+        controller, path = self._take_nearest(node, twin)
         for step in reversed(path):
-            try:
-                action = controller.resume(step.reply, step.now_ms)
-            except NotModelled:  # a client that has reconnected seems to send concurrently
-                if not controller.may_have_timed_out or step.timeouts >= _MAX_TIMEOUTS:
-                    raise
-            step.timeouts = step.timeouts + 1 if controller.may_have_timed_out else 0
-            if 0 < step.timeouts <= _MAX_TIMEOUTS:  # the schedule has no such fault, so start over
-                controller.terminate()
-                return self._run_to(node)
-            _check_against_recording(controller, step, action)
+            action = repeat_step(controller, step)
         if isinstance(action.pending, Ended):
             controller.terminate()
         else:
             self._keep_suspended(node, controller)
         return controller, action
 
-    def _take_nearest(self, node: Node) -> tuple[Controller, list[Node]]:
-        """Take the process at the nearest ancestor. Return it and its remaining path, reversed."""
+    def _take_nearest(self, node: Node, twin: Controller | None) -> tuple[Controller, list[Node]]:
+        """Take the process at the nearest ancestor. Return it and its remaining path, reversed.
+
+        Its clock must differ from that of `twin`, or a hash of the time would look constant.
+        """
         ancestor, path = node.parent or self._root, [node]
         while True:
-            while ancestor.suspended:
-                controller = ancestor.suspended.pop()
+            for controller in [c for c in ancestor.suspended[::-1] if not _same_time(c, twin)]:
+                ancestor.suspended.remove(controller)
                 self._suspended.remove((ancestor, controller))
                 if controller.is_resumable:
                     if ancestor is self._root and self._started_count >= self._spare_after:
@@ -230,9 +238,7 @@ class ReplyTree:
         self, node: Node, controller: Controller, action: Action
     ) -> Action:
         """Find an action's run-specific values by repeating it, and return its canonical form."""
-        second_run, other = self._run_to(node)
-        while _read_same_time(controller, second_run):
-            second_run, other = self._run_to(node)
+        second_run, other = self._run_to(node, twin=controller)
         if type(action.pending) is not type(other.pending):
             raise _nondeterminism_error(
                 controller, node, other, (str(action.pending), str(other.pending))
@@ -280,9 +286,9 @@ class ReplyTree:
             controller.terminate()
 
 
-def _read_same_time(first: Controller, second: Controller) -> bool:
-    """Whether the clocks agree to the microsecond, so that a hash of the time looks constant."""
-    clock, other = first.run.clock, second.run.clock
+def _same_time(first: Controller, second: Controller | None) -> bool:
+    """Whether both have virtual clocks that agree to the microsecond."""
+    clock, other = first.run.clock, second.run.clock if second else None
     return clock is not None and other is not None and clock.jitter_us == other.jitter_us
 
 
@@ -296,16 +302,22 @@ def _label_encoded_timestamps(constants: set[bytes], node: Node, controller: Con
 
 def repeat_step(controller: Controller, node: Node) -> Action:
     """Advance a process from a node's parent to the node, and check it against any recording."""
-    action = controller.resume(node.reply, node.now_ms)
-    _check_against_recording(controller, node, action)
+    try:
+        action = controller.resume(node.reply, node.now_ms)
+    except NotModelled:  # a client that has reconnected seems to send concurrently
+        _check_for_timeout(controller, node)
+        raise
+    _check_for_timeout(controller, node)
+    if node.action and (difference := _reconcile(node.action, action, controller.value_map)):
+        raise _nondeterminism_error(controller, node, action, difference)
     return action
 
 
-def _check_against_recording(controller: Controller, node: Node, action: Action) -> None:
-    if node.action is not None:
-        difference = _reconcile(node.action, action, controller.value_map)
-        if difference is not None:
-            raise _nondeterminism_error(controller, node, action, difference)
+def _check_for_timeout(controller: Controller, node: Node) -> None:
+    """Reject a step in which the client timed out, because the schedule has no such fault."""
+    node.timeouts = node.timeouts + 1 if controller.may_have_timed_out else 0
+    if 0 < node.timeouts <= _MAX_TIMEOUTS:
+        controller.discard("keeps timing out. Give its client a longer timeout")
 
 
 def _reconcile(

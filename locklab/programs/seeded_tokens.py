@@ -25,6 +25,7 @@ from locklab.programs.determinism.random_values import (
     Difference,
     differences,
 )
+from locklab.programs.restarts import with_restarts
 
 
 class Step(NamedTuple):
@@ -48,8 +49,6 @@ class TokenFinder:
     def tokens(self, path: Sequence[Step]) -> list[Difference]:
         """Return the tokens in the last step, or none if every variant takes another path."""
         for _ in seeding.VARIANTS:
-            if not self._can_continue(path):
-                self._stop()
             if (found := self._follow(path)) is not None:
                 return [difference for difference in found if difference.kind == RANDOM]
             self._stop()
@@ -73,18 +72,23 @@ class TokenFinder:
 
     def _follow(self, path: Sequence[Step]) -> list[Difference] | None:
         """Return the differences in the last step, or None if the run leaves the path."""
-        found = None
         try:
-            self._run = self._run or self._start_process(self._variants[0])
-            for step in path[len(self._done) :]:
-                if (found := _repeat(self._run, step)) is None:
-                    break
-                self._done.append(step)
-                self._has_differed |= any(each.kind in (RANDOM, UNEXPLAINED) for each in found)
+            return self._advance(path)
         except OutOfTime:
             raise
         except LabkitError:
             return None  # other random choices have led to code that the search does not run
+
+    @with_restarts
+    def _advance(self, path: Sequence[Step]) -> list[Difference] | None:
+        if not self._can_continue(path):
+            self._stop()
+        self._run, found = self._run or self._start_process(self._variants[0]), None
+        for step in path[len(self._done) :]:
+            if (found := _repeat(self._run, step)) is None:
+                break
+            self._done.append(step)
+            self._has_differed |= any(each.kind in (RANDOM, UNEXPLAINED) for each in found)
         return found
 
     def _stop(self) -> None:

@@ -19,10 +19,11 @@ from locklab.programs.child_process import ChildProcess, PortTaken, defer_sigint
 from locklab.programs.command_line import parse_command
 from locklab.programs.controller import Controller
 from locklab.programs.determinism.random_values import ValueMap
-from locklab.programs.determinism.seeding import NameCollision, RandomSource
+from locklab.programs.determinism.seeding import RandomSource
 from locklab.programs.isolation.endpoints import parse_endpoints
 from locklab.programs.isolation.reaper import run_folder
 from locklab.programs.isolation.setup_policy import SetupPolicy
+from locklab.programs.restarts import Disturbed, with_restarts
 from locklab.programs.web.preparation import Preparation
 from locklab.programs.web.request_controller import RequestController
 from locklab.programs.web.server_process import ServerProcess
@@ -99,22 +100,23 @@ class SetupCommands:
                     recording += self._run_program(program, f"before-{number}-", database)
         self._recording = recording
 
+    @with_restarts
     def _run_program(
         self, program: _Program, name: str, database: Recorder | None
     ) -> list[Command]:
-        with contextlib.ExitStack() as cleanup, contextlib.suppress(PortTaken):
-            controller = self._start(program, name, database, cleanup)
+        with contextlib.ExitStack() as cleanup:
+            start = partial(self._start, program, name, database, cleanup)
+            if isinstance(controller := start(), RequestController):
+                controller.start_control = start
             try:
                 return self._run(controller)
-            except NotModelled as error:  # an error, since no search has begun
+            except PortTaken:  # after any other disturbance, a restart would repeat its writes
+                raise
+            except (NotModelled, Disturbed) as error:  # an error, since no search has begun
                 message = str(error)
                 if not message.startswith(controller.title):
                     message = controller.report(f"cannot continue. {message}")
                 raise LabkitError(message) from error
-            except NameCollision:
-                problem = "generated the name of an existing file. Remove it, or use --seed none"
-                raise LabkitError(controller.report(problem)) from None
-        return self._run_program(program, name, database)
 
     def _start(
         self,

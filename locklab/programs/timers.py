@@ -15,8 +15,8 @@ from locklab.engine.model.commands import (
 from locklab.programs.child_process import ChildProcess
 from locklab.programs.determinism import clock
 from locklab.programs.isolation import seccomp
-from locklab.programs.proxies.http_proxy import HttpProxy, TimedOutInPause
-from locklab.programs.restarts import RunHistory
+from locklab.programs.proxies.http_proxy import HttpProxy
+from locklab.programs.restarts import Disturbed, RunHistory
 
 POLL_INTERVALS_S = 0.002, 0.1  # initial and maximum time between checks for a sleep
 BLOCK_TIMEOUT_S = 5.0  # how long a process may take to block after sending a command
@@ -71,6 +71,11 @@ class Timers:
         if self._run.clock is not None and wait is not None and wait.kind == clock.EVENT_LOOP:
             has_timer = not math.isinf(wait.ms)
             self._timer_ms = self._run.clock.now_ms + int(wait.ms) - 1 if has_timer else None
+
+    def hold_clock(self) -> None:
+        """Deliver the awaited reply before any of the event loop's timers can fire."""
+        assert self._run.clock is not None
+        self._timer_ms = self._run.clock.now_ms
 
     def pass_time(self, wait: clock.Wait) -> None:
         """Report a sleep to the search, and wake the program when the search resumes it."""
@@ -139,7 +144,7 @@ class Timers:
                 time.sleep(POLL_INTERVALS_S[0])
         self._history.http_timeouts.add((proxy.session, pause_ms))
         self._run.terminate()
-        raise TimedOutInPause
+        raise Disturbed(f"The HTTP client of {self._run.command} has timed out during a pause.")
 
 
 def wait_until_blocked(run: ChildProcess) -> clock.Wait | None:

@@ -32,14 +32,14 @@ from locklab.engine.runtime import watchdog
 from locklab.engine.runtime.handles import Me
 from locklab.programs.action import Action
 from locklab.programs.capture import OutputLimiter
-from locklab.programs.child_process import ChildProcess, PortTaken, defer_sigint
+from locklab.programs.child_process import ChildProcess, defer_sigint
 from locklab.programs.closing_output import ClosingOutput
 from locklab.programs.command_line import parse_command
 from locklab.programs.connections import ConnectionProxy
 from locklab.programs.controller import Controller
 from locklab.programs.determinism import clock, clock_use
 from locklab.programs.determinism.random_values import ValueMap
-from locklab.programs.determinism.seeding import VARIANTS, NameCollision, RandomSource
+from locklab.programs.determinism.seeding import VARIANTS, RandomSource
 from locklab.programs.isolation import seccomp
 from locklab.programs.isolation.endpoints import Endpoint, parse_endpoints
 from locklab.programs.isolation.policy import Policy
@@ -55,7 +55,6 @@ from locklab.programs.printed_output import (
     LogRecorder,
     comparable_lines,
 )
-from locklab.programs.proxies.http_proxy import TimedOutInPause
 from locklab.programs.proxies.parallel_reads import ParallelReads
 from locklab.programs.reply_tree import Node, ReplyTree
 from locklab.programs.restarts import RunHistory
@@ -154,7 +153,8 @@ class ExternalWorker(ExternalProgram):
 
     @property
     def used_seed(self) -> int | None:
-        return self._seed if any(source.was_used for source in self._random_sources) else None
+        was_used = any(source.was_used for source in self._random_sources)
+        return self._seed if was_used and not self._history.names_collide else None
 
     @property
     def unobserved(self) -> str:
@@ -178,13 +178,7 @@ class ExternalWorker(ExternalProgram):
     def reseeded(self) -> ExternalWorker:
         other = copy.copy(self)
         other._trees = {}
-
-        def start(name: str, now_ms: int, variant: int) -> Controller:
-            if other._seed is None:  # its file names have collided
-                self._seed = None
-            return self._start(name, now_ms, variant + VARIANTS.stop)
-
-        other._start_run = start
+        other._start_run = lambda name, ms, variant: self._start(name, ms, variant + VARIANTS.stop)
         return other
 
     def reply_trees(self, name: str) -> list[ReplyTree]:
@@ -308,11 +302,6 @@ class ExternalWorker(ExternalProgram):
         try:
             with watchdog.paused():  # the controller has its own limit
                 action: Action = greenlet(tree.action_at).switch(node)
-        except NameCollision:  # the recorded actions stay valid, since their tokens are mapped
-            self._seed = None
-            return self._action_at(tree, node)
-        except (TimedOutInPause, PortTaken):
-            return self._action_at(tree, node)
         except LabkitError:
             raise
         except Exception as error:  # a bug in the checker must not be blamed on the program
@@ -321,7 +310,8 @@ class ExternalWorker(ExternalProgram):
 
     def _start(self, name: str, now_ms: int, variant: int) -> Controller:
         randomness = None
-        if self._seed is not None:
+        # After a collision, the recorded actions stay valid, since their tokens are mapped.
+        if self._seed is not None and not self._history.names_collide:
             randomness = RandomSource(self._seed, name, variant)
             self._random_sources.append(randomness)
         try:

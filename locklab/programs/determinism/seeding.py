@@ -10,8 +10,6 @@ from __future__ import annotations
 import hashlib
 from collections import Counter
 
-from locklab.engine.model.errors import LabkitError
-
 GRND_NONBLOCK = 1
 #: The size and flags of the requests that glibc makes for malloc and mkstemp.
 _GLIBC_REQUEST = 8, GRND_NONBLOCK
@@ -20,10 +18,6 @@ _TOKEN_SIZES = range(9, 257)
 #: The variant that changes only tokens, so that the program is likely to make the same choices.
 _TOKENS_ONLY = 2
 VARIANTS = range(1, 7)
-
-
-class NameCollision(LabkitError):
-    """A run could not create a file, probably because one with the same seed has taken the name."""
 
 
 class RandomSource:

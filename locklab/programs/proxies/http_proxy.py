@@ -28,10 +28,6 @@ def stub_environment(ports: Mapping[str, int], inherited: Mapping[str, str]) -> 
     return environment
 
 
-class TimedOutInPause(Exception):
-    """A client counted a pause against its timeout, so its run must be repeated."""
-
-
 class HttpProxy:
     """Serves one connection to the stub in the environment variable `receiver`."""
 

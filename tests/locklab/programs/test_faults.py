@@ -253,6 +253,24 @@ def test_a_timeout_just_before_the_reply_is_not_blamed_on_the_program(
     assert [step.notes for step in trace.steps] == [(), ("A returned",)]
 
 
+@pytest.mark.parametrize(("disturbed_runs", "is_checked"), [(9, True), (10, False)])
+def test_a_disturbed_program_is_restarted_but_not_forever(
+    php, monkeypatch, disturbed_runs, is_checked
+):
+    resume, runs = Controller.resume, set()
+
+    def disturb_or_resume(controller, *arguments):
+        runs.add(controller)
+        if len(runs) <= disturbed_runs:
+            controller.discard("has been disturbed")
+        return resume(controller, *arguments)
+
+    monkeypatch.setattr(Controller, "resume", disturb_or_resume)
+    result = explore(php("$redis->incr('n');"), workers="A", check=lambda lab: None, pauses=0)
+    assert result.verdict == ("holds within bounds" if is_checked else "undecided")
+    assert ("has been disturbed" in str(result)) != is_checked
+
+
 @virtual_time
 def test_a_program_that_waits_for_the_sandbox_is_not_yet_blocked(php, monkeypatch, tmp_path):
     """Its timeout is visible only once it waits for the reply, however slow the sandbox is."""
