@@ -4,8 +4,10 @@ divergence  finds the first read whose reply differs from a serial run
 races       finds the reads in a trace that missed another worker's write
 pauses      measures how long a worker stalls
 diagnosis   names the anomaly, and selects the conflicting steps and the advice
+remedies    chooses the fix for a race, by comparing it with a serial run
 advice      the pattern and the chapter for each kind of bug
 sources     selects the source lines to show for each step
+middleware  recognizes a race within a library's middleware, from the call stacks
 content     what a report says, in any format
 terminal    the report as text
 documents   the report as HTML and Markdown

@@ -23,17 +23,36 @@ class Advice(enum.Enum):
         "In every writer, begin the transaction by locking a common parent row with SELECT ... FOR "
         "UPDATE, and only then check and write.",
     )
+    NO_OVERLAP = (
+        "no_overlap",
+        "05-let-the-database-decide",
+        "In every writer, begin the transaction by locking the row of what is being booked with "
+        "SELECT ... FOR UPDATE, and only then check for an overlap and write.",
+    )
+    SEQUENCE = (
+        "gapless_sequence",
+        "05-let-the-database-decide",
+        "Take the next number from a counter row instead of MAX + 1. Lock and update that row in "
+        "the transaction that saves the record.",
+    )
+    INCREMENT = (
+        "atomic_increment",
+        "05-let-the-database-decide",
+        "Let the database add to the column, as in SET n = n + 1. If your code also compares the "
+        "number with a limit, read it with SELECT ... FOR UPDATE in the same transaction.",
+    )
     CONDITIONAL_UPDATE = (
         "conditional_update",
         "05-let-the-database-decide",
-        "Move the check into the WHERE clause of the write, and continue only if it affected a "
-        "row.",
+        "Move the check into the WHERE clause of the write, and any arithmetic into its SET "
+        "clause. Do the rest of the work only if it affected a row.",
     )
     UNIQUE = (
         "unique_constraint",
         "05-let-the-database-decide",
-        "If the value must be unique, let a unique index reject the second write, and handle the "
-        "duplicate-key error.",
+        "If only one row may have the values that the check looks for, add a unique index on those "
+        "columns, and handle the duplicate-key error. If deleted or inactive rows may repeat them, "
+        "see partial_unique_index instead.",
     )
     HANDLE_DUPLICATE = (
         "unique_constraint",
@@ -51,6 +70,12 @@ class Advice(enum.Enum):
         "02-acquire-and-release",
         "Acquire with SET NX, a TTL and a unique token. Release with a script that compares the "
         "token and deletes the key atomically.",
+    )
+    RENEWAL = (
+        "renewed_redis_lock",
+        "03-outlive-your-lease",
+        "The work outlasts the TTL even without a pause. If a double run only wastes work, renew "
+        "the lock before each step, and stop if that fails.",
     )
     FENCING = (
         "fenced_lease",
@@ -82,7 +107,13 @@ class Advice(enum.Enum):
     IDEMPOTENT_CONSUMER = (
         "idempotent_consumer",
         "07-handle-an-unknown-answer",
-        "Record the message's ID under a unique index, in the same transaction as its changes.",
+        "Insert the ID of the message or operation first, under a unique index, and make its "
+        "changes in the same transaction only if that succeeded.",
+    )
+    MIDDLEWARE = (
+        "",
+        "09-test-and-watch",
+        "Next: To check your own code, repeat the search and ignore the middleware's data.",
     )
     UNKNOWN_OUTCOME = "", "07-handle-an-unknown-answer", ""
     SERVER_FAILURE = "", "08-lose-the-lock-server", ""
@@ -100,7 +131,7 @@ class Advice(enum.Enum):
         """The closing lines of a report."""
         chapter = f"Chapter: {self.chapter}"
         if not self.pattern:
-            return ["Choose a pattern: locklab decide", chapter]
+            return [self.summary or "Choose a pattern: locklab decide", chapter]
         from lockcourse.checklist.model import catalogue
 
         return [

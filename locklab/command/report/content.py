@@ -8,7 +8,8 @@ from itertools import groupby
 from typing import Any
 
 from locklab.command.report.diagnosis import Diagnosis, diagnose
-from locklab.command.report.sources import SourceLine, locate
+from locklab.command.report.middleware import Middleware
+from locklab.command.report.sources import SourceLine, locate, stacks_of
 from locklab.engine.invariants.serial.outcome.response_summary import (
     compare_responses,
     responses_in,
@@ -24,15 +25,21 @@ class Failure:
     trace: Trace
     diagnosis: Diagnosis
     sources: Mapping[int, list[SourceLine]]
+    middleware: Middleware | None = None
 
     @classmethod
     def of(cls, trace: Trace, workers: Mapping[str, Any]) -> Failure:
         """Analyse a trace. This runs the `workers` again, so pass none during a search."""
         try:
             diagnosis = diagnose(trace)
+            stacks = stacks_of(trace, workers, diagnosis.steps)
+            if middleware := Middleware.at_fault(trace, stacks):
+                diagnosis = middleware.explain(trace, diagnosis)
+                stacks.update(middleware.stacks)
         except Exception:  # the counterexample is valid without an explanation
-            diagnosis = Diagnosis({step.number for step in trace.steps})
-        return cls(trace, diagnosis, locate(trace, workers, diagnosis.steps))
+            diagnosis, middleware = Diagnosis({step.number for step in trace.steps}), None
+            stacks = stacks_of(trace, workers, diagnosis.steps)
+        return cls(trace, diagnosis, locate(stacks, diagnosis.steps), middleware)
 
     @property
     def cause(self) -> str:
@@ -72,6 +79,8 @@ class Failure:
             yield self._differing_read
         if self.diagnosis.pause:
             yield self.diagnosis.pause.describe(exploration)
+        if self.middleware:
+            yield str(self.middleware)
 
     def is_relevant(self, step: Step) -> bool:
         return step.number in self.diagnosis.steps
@@ -103,7 +112,8 @@ class Caution:
         steps = path.writes
         senders = {step.move.worker for step in steps.values()}
         rerun = {name: worker for name, worker in workers.items() if name in senders}
-        sources = locate(path.trace, rerun, {step.number for step in steps.values()})
+        numbers = {step.number for step in steps.values()}
+        sources = locate(stacks_of(path.trace, rerun, numbers), numbers)
         return cls(
             path.warning, {text: sources.get(step.number, []) for text, step in steps.items()}
         )

@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterator, Set
 from dataclasses import dataclass, replace
 
+from locklab.command.report import remedies
 from locklab.command.report.advice import Advice
 from locklab.command.report.divergence import Divergence, find_divergences, steps_as_in_serial_runs
 from locklab.command.report.pauses import Pause, longest_pause
@@ -20,7 +21,6 @@ from locklab.engine.invariants.data_access import writes_if_absent
 from locklab.engine.invariants.name_guesses import is_lock_name, is_queue_name
 from locklab.engine.invariants.serial.outcome.conflicts import (
     DEADLOCK,
-    DUPLICATE_KEY,
     Request,
     failure_in,
     is_refusal,
@@ -32,7 +32,6 @@ from locklab.engine.model.contents import removed_names
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.trace import Trace
-from locklab.stores.http_stub import HttpRequest
 
 #: How many steps of each worker to show for a violation without a recognized cause.
 _STEPS_PER_WORKER = 4
@@ -146,7 +145,7 @@ def _duplicate_delivery(trace: Trace, divergence: Divergence) -> Diagnosis | Non
                     " They use the same consumer name, so each sees the other's pending entries. "
                     "Give each worker its own name."
                 )
-            damage = (each for each in operations(trace) if _is_mentioned(each, trace))
+            damage = (each for each in operations(trace) if is_mentioned(each, trace))
             steps = {first.sent.number, *_last_writes(list(damage))}
             return Diagnosis(steps, Advice.IDEMPOTENT_CONSUMER, "duplicate delivery", explanation)
     return None
@@ -208,6 +207,8 @@ def _expired_lease(
         steps.update(deadlock.steps if deadlock else ())
         steps.update(each.step for each in late[:1])
         advice = race.advice if race and race.anomaly else Advice.FENCING
+        if advice is Advice.CHECKLIST and not longest_pause(trace):
+            advice = Advice.RENEWAL
         checks_release = only_the_owner_releases.name in str(trace.rule)
         if checks_release and releases and releases[-1].step == len(trace.steps):
             steps.update(each.step for each in accesses if each.target == first.target)
@@ -260,8 +261,9 @@ def _race(
     races = [
         race
         for race in find_races(accesses, by_step)
-        if _is_mentioned(race.write, trace) or not _takes_another_job(race)
+        if is_mentioned(race.write, trace) or not _takes_another_job(race)
     ]
+    races = [race for race in races if not _follows_another_race(trace, race)] or races
     diagnosis = _damaging_race(trace, accesses, races)
     if not (diagnosis and diagnosis.anomaly):
         # A write that names its row says more than a cascade does.
@@ -272,6 +274,10 @@ def _race(
             if divergence and divergence.wrote_more and race.other_read:
                 diagnosis = _check_then_act(trace, accesses, race)
                 break
+            damage = _damage_after(trace, accesses, race.write)
+            if divergence and damage and remedies.is_lost_update(trace, race):
+                diagnosis = _lost_update(trace, race, damage[0])
+                break
     if diagnosis is None or not diagnosis.anomaly:
         return diagnosis
     shown = (each for step, each in by_step.items() if step in diagnosis.steps)
@@ -279,7 +285,7 @@ def _race(
 
 
 def _damaging_race(trace: Trace, accesses: list[Operation], races: list[Race]) -> Diagnosis | None:
-    damaging = [race for race in races if _is_mentioned(race.write, trace)]
+    damaging = [race for race in races if is_mentioned(race.write, trace)]
     candidates = damaging or races
     if not candidates:
         return None
@@ -287,21 +293,34 @@ def _damaging_race(trace: Trace, accesses: list[Operation], races: list[Race]) -
         return Diagnosis({step for race in races for step in race.steps})
     race = max(candidates, key=lambda race: (bool(race.other_read), bool(race.read.where)))
     read, _, write, _ = race
-    is_sql = write.exchange.command.statement is not None
-    if race.overwrites and damaging:
-        advice = Advice.ROW_LOCK if is_sql else Advice.ATOMIC_REDIS
-        explanation = f"{_stale_read(race)}, and then overwrote it (step {write.step})."
-        if not (is_sql and read.found_nothing):
-            return Diagnosis(race.steps, advice, "lost update", explanation)
+    if damaging and remedies.is_lost_update(trace, race):
+        return _lost_update(trace, race, write)
     is_claim = read.found_nothing or _steps_with(trace, "effect", "enter")
-    later = (each for each in accesses if each.worker == write.worker and each.step > write.step)
-    commits_damage = any(
-        each.is_write and each.visible_at == write.visible_at and _is_mentioned(each, trace)
-        for each in later
-    )
+    damage = _damage_after(trace, accesses, write)
+    commits_damage = any(each.visible_at == write.visible_at for each in damage)
     if race.other_read and (damaging or is_claim or commits_damage):
         return _check_then_act(trace, accesses, race)
     return Diagnosis(race.steps | _unnamed(trace, accesses).steps)
+
+
+def _follows_another_race(trace: Trace, race: Race) -> bool:
+    """Whether both workers sent a read that a serial run sends once, so an earlier check failed."""
+    query = str(race.read.exchange.command)
+    is_shared = race.other_read and str(race.other_read.exchange.command) == query
+    serial = [str(step.command) for step in race.serial_run(trace)]
+    return bool(is_shared) and serial.count(query) == 1
+
+
+def _damage_after(trace: Trace, accesses: list[Operation], start: Operation) -> list[Operation]:
+    """Return a worker's later writes to the data that the violation mentions."""
+    later = (each for each in accesses if each.worker == start.worker and each.step > start.step)
+    return [each for each in later if each.is_write and is_mentioned(each, trace)]
+
+
+def _lost_update(trace: Trace, race: Race, damage: Operation) -> Diagnosis:
+    explanation = f"{_stale_read(race)}, and then overwrote it (step {race.write.step})."
+    advice = remedies.for_lost_update(trace, race)
+    return Diagnosis(race.steps | {damage.step}, advice, "lost update", explanation)
 
 
 def _stale_read(race: Race) -> str:
@@ -313,12 +332,14 @@ def _stale_read(race: Race) -> str:
 
 
 def _check_then_act(trace: Trace, accesses: list[Operation], race: Race) -> Diagnosis:
-    steps, advice = race.steps, _atomic_check(trace, accesses, race)
+    damage = _damage_after(trace, accesses, race.read)
+    earlier_damage = [each for each in damage if each.step < race.write.step]
+    steps, advice = race.steps, remedies.for_check_then_act(trace, race, earlier_damage)
     explanation = (
         f"{_stale_read(race)}, and then acted on the outdated result (step {race.write.step})."
     )
-    if not _is_mentioned(race.write, trace):
-        steps |= _last_writes([each for each in accesses if _is_mentioned(each, trace)])
+    if not is_mentioned(race.write, trace):
+        steps |= _last_writes([each for each in accesses if is_mentioned(each, trace)])
     if lock := _bypassed_lock(trace, accesses, race):
         steps.add(lock.step)
         explanation += f" Only {lock.worker} uses the lock {_quoted(lock)} (step {lock.step})."
@@ -344,52 +365,11 @@ def _takes_another_job(race: Race) -> bool:
     return is_queue_name(race.write.target) and not race.write.selects(race.missed)
 
 
-def _atomic_check(trace: Trace, accesses: list[Operation], race: Race) -> Advice:
-    """Choose how to make a check and its action atomic."""
-    if effects := _effects_before(trace, race.write):  # a guarded write cannot take those back
-        is_repeated = effects & _effects_before(trace, race.missed)
-        return Advice.IDEMPOTENCY if is_repeated else Advice.CHECKLIST
-    statement = race.read.exchange.command.statement
-    writes_in_between = [
-        each
-        for each in accesses
-        if each.is_write and each.worker == race.write.worker and _is_mentioned(each, trace)
-        if race.read.step < each.step < race.write.step
-    ]
-    if statement is None:
-        if any(each.exchange.command.statement for each in writes_in_between):
-            return Advice.CHECKLIST  # a script cannot include the change in the database
-        is_lock = race.read.found_nothing and race.write.step in _steps_with(trace, "enter")
-        return Advice.SAFE_LOCK if is_lock else Advice.ATOMIC_REDIS
-    has_range = any(each.operator in ("<", "<=", ">", ">=") for each in statement.access.conditions)
-    is_lookup = race.read.found_nothing and race.read.where and not has_range
-    failure = failure_in(race.write.exchange.reply or b"")
-    if is_lookup or failure:
-        return Advice.HANDLE_DUPLICATE if failure == DUPLICATE_KEY else Advice.UNIQUE
-    changes_redis = any(not each.exchange.command.statement for each in writes_in_between)
-    if race.missed.exchange.command.name == "UPDATE" and changes_redis:
-        return Advice.ROW_LOCK  # a guarded write would come too late for the change in Redis
-    same_row = race.write.where and race.write.selects(race.missed)
-    return Advice.CONDITIONAL_UPDATE if same_row else Advice.PARENT_LOCK
-
-
-def _effects_before(trace: Trace, write: Operation) -> set[tuple[str, bytes]]:
-    """Return the services and paths of the writer's earlier effects. Markers all count as one."""
-    effects = set()
-    for step in trace.steps[: write.step - 1]:
-        turns = (turn for turn in step.transition.turns if turn.worker == write.worker)
-        if any(event.name == "effect" for turn in turns for event in turn.events):
-            command = step.transition.command
-            request = command and HttpRequest.of(command)
-            effects.add((command.store, request.target) if command and request else ("", b""))
-    return effects
-
-
 def _unnamed(trace: Trace, accesses: list[Operation]) -> Diagnosis:
     """Select each worker's last accesses to the damaged data, or else to any data that changed."""
     written = {access.target for access in accesses if access.is_write}
     changed = [access for access in accesses if access.target in written]
-    relevant = [access for access in changed if _is_mentioned(access, trace)] or changed
+    relevant = [access for access in changed if is_mentioned(access, trace)] or changed
     steps = _steps_with(trace, "enter")
     for worker in trace.worker_names:
         own = [access.step for access in relevant if access.worker == worker]
@@ -421,7 +401,7 @@ def _unsuccessful(trace: Trace) -> Iterator[Exchange]:
     yield from refused.values()
 
 
-def _is_mentioned(access: Operation, trace: Trace) -> bool:
+def is_mentioned(access: Operation, trace: Trace) -> bool:
     """Whether the violation, or the query of an SQL check, names the key or table."""
     name, command = re.escape(apply_display_names(access.target)), access.exchange.command
     if command.statement:

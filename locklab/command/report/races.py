@@ -5,7 +5,8 @@ Data flow inside a program is not visible, so a write is only assumed to depend 
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator, Mapping
+import re
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
@@ -16,13 +17,16 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import READ_STEP_DONE, REDIS_READS
 from locklab.engine.model.contents import differences
 from locklab.engine.model.exchanges import Exchange, exchanges
+from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.trace import Trace
-from locklab.engine.model.transitions import key_of
+from locklab.engine.model.transitions import Transition, key_of
 from locklab.sql.access import Unknown, bind
+from locklab.sql.statement import Statement, parse
 from locklab.stores.sql_commands import decode_parameters, decode_session_settings
 
 _OVERWRITES = {b"SET", b"SETEX", b"PSETEX", b"MSET", b"HSET", b"HMSET"}
 _NOTHING_FOUND = (b"$-1", b"_", b"*0", b"%0", b":0")
+_EXISTS = re.compile(r"(?is)\s*select\s+exists\s*\((.*)\)[^()]*")
 Row = Mapping[str, str]
 
 
@@ -34,7 +38,8 @@ class Operation:
         visible_at: for a write, the step that committed it.
         where: the column values, or the hash field, that it selects.
         rows: the old and new versions of the rows that a write changed.
-        overwrites: the columns that it sets regardless of their value; "" for a Redis value.
+        overwrites: the columns that it sets regardless of their old value, with the new one. The
+            column is "" for a Redis value.
     """
 
     exchange: Exchange
@@ -43,7 +48,7 @@ class Operation:
     visible_at: int
     where: Row = field(default_factory=dict)
     rows: tuple[Row, ...] = ()
-    overwrites: frozenset[str] = frozenset()
+    overwrites: Row = field(default_factory=dict)
 
     @property
     def worker(self) -> str:
@@ -85,7 +90,17 @@ class Race(NamedTuple):
         """Whether the write replaced the value that the read had missed."""
         statement = self.missed.exchange.command.statement
         columns = statement.access.assigned_columns if statement else {""}
-        return bool(self.write.overwrites & columns) and self.write.selects(self.missed)
+        return bool(self.write.overwrites.keys() & columns) and self.write.selects(self.missed)
+
+    @property
+    def is_for_one_row(self) -> bool:
+        """Whether the write names a row that the other worker has written."""
+        return bool(self.write.where) and self.write.selects(self.missed)
+
+    def serial_run(self, trace: Trace) -> Sequence[Transition]:
+        """The steps of a serial run in which the read comes too late to miss the write, if any."""
+        order = self.missed.worker, self.write.worker
+        return next((steps for each, steps in trace.serial_runs.items() if each[:2] == order), ())
 
 
 def find_races(accesses: list[Operation], preferred: Container[int] = ()) -> Iterator[Race]:
@@ -142,7 +157,10 @@ def _redis_operations(exchange: Exchange) -> Iterator[Operation]:
         for name in argv[1:] if command.name in ("MGET", "EXISTS") else argv[1:2]:
             yield Operation(exchange, key_of(command, (argv[0], name)), False, number, where)
         return
-    overwrites = frozenset("" for argv in command.argvs if argv[0].upper() in _OVERWRITES)
+    overwrites = {}
+    for name, *arguments in command.argvs:
+        if name.upper() in _OVERWRITES and len(arguments) > 1:
+            overwrites[""] = _text(arguments[1 if name.upper() == b"SET" else -1])
     changed = {key for key, _ in changed_locations(transition)}
     for key in sorted(changed | transition.overwritten_keys):
         yield Operation(exchange, key, True, number, where, overwrites=overwrites)
@@ -150,7 +168,7 @@ def _redis_operations(exchange: Exchange) -> Iterator[Operation]:
 
 def _sql_operations(exchange: Exchange, later: list[Exchange]) -> Iterator[Operation]:
     assert exchange.command.statement
-    access, argv = exchange.command.statement.access, exchange.command.argvs[0]
+    access, argv = unwrap_exists(exchange.command.statement).access, exchange.command.argvs[0]
     reply = exchange.reply
     if reply is None or (reply.startswith(b"-") and failure_in(reply) != DUPLICATE_KEY):
         return
@@ -162,15 +180,23 @@ def _sql_operations(exchange: Exchange, later: list[Exchange]) -> Iterator[Opera
             yield Operation(exchange, table, False, exchange.completed.number, where)
     elif has_written(reply):
         is_guarded = any(each.column in access.assigned_columns for each in access.conditions)
-        overwrites = frozenset(
-            each.column
+        overwrites = {
+            each.column: _text(bind(each.value, parameters))
             for each in access.assignments
             if not (is_guarded or each.sign or each.value is Unknown.VALUE)
-        )
+        }
+        if any(each.sign for each in access.assignments):  # an ORM adds the time to an increment
+            overwrites = {name: new for name, new in overwrites.items() if not find_timestamps(new)}
         commit = _commit_of(exchange, later)
         for table in sorted(access.tables_written):
             rows = tuple(_changed_rows(commit, table))
             yield Operation(exchange, table, True, commit.completed.number, where, rows, overwrites)
+
+
+def unwrap_exists(statement: Statement) -> Statement:
+    """Return the subquery of a SELECT EXISTS, and any other statement as it is."""
+    match = _EXISTS.fullmatch(statement.text)
+    return parse(match[1], statement.dialect) if match else statement
 
 
 def _commit_of(write: Exchange, later: list[Exchange]) -> Exchange:

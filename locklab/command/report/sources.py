@@ -19,6 +19,7 @@ _CAPTURE_LIMIT_S = 60
 _MAX_CODE_LENGTH = 160
 _MAX_CALLERS = 2
 _WORDPRESS = re.compile(r"/wp-(includes|admin)/")
+_MIDDLEWARE = re.compile(r"(?i)middleware(/[^/]+|\.\w+)$")
 _LIBRARY = re.compile(
     r"/(vendor|libs|3rdparty|third[-_]?party|(site|dist)-packages|share/php"
     r"|lib(64)?/python[\d.]+t?)/"
@@ -44,16 +45,19 @@ class SourceLine(NamedTuple):
         return f"{self.file}:{self.line}{' (approximate)' if self.approximate else ''}"
 
 
-def locate(
-    trace: Trace, workers: Mapping[str, Any], important: Set[int]
-) -> dict[int, list[SourceLine]]:
-    """Map step numbers to source lines, innermost first, as far as they can be determined."""
+def stacks_of(trace: Trace, workers: Mapping[str, Any], important: Set[int]) -> dict[int, Stack]:
+    """Map step numbers to call stacks, as far as they can be determined."""
     stacks: dict[int, Stack] = {}
     # The verdict is already known, and no failure or interruption here may replace it.
     with contextlib.suppress(Exception, KeyboardInterrupt), time_limit.within(_CAPTURE_LIMIT_S):
         for name, worker in workers.items():
             if isinstance(worker, ExternalWorker):
                 stacks.update(capture(worker, name, trace, sorted(important)))
+    return stacks
+
+
+def locate(stacks: Mapping[int, Stack], important: Set[int]) -> dict[int, list[SourceLine]]:
+    """Map step numbers to source lines, innermost first."""
     distinct = dict.fromkeys(stacks.values())
     conflicting = [stack for number, stack in stacks.items() if number in important]
     return {
@@ -82,6 +86,11 @@ def select_frames(
         if other_own[:1] == own[:1]:
             callers.update([frame for frame in own if frame not in other_own][:1])
     return own[:1] + sorted(callers, key=own.index)[-_MAX_CALLERS:]
+
+
+def innermost_middleware(stack: Stack) -> Frame | None:
+    """Return the innermost frame of a library's middleware, if none of the user's is nearer."""
+    return next((frame for frame in _split(stack)[0] if _MIDDLEWARE.search(frame.file)), None)
 
 
 @lru_cache(maxsize=1024)

@@ -19,8 +19,10 @@ from locklab import (
 from locklab.command.report import documents
 from locklab.command.report.advice import Advice
 from locklab.command.report.diagnosis import diagnose
+from locklab.command.report.middleware import Middleware
 from locklab.command.report.terminal import Style
 from locklab.command.result import render_exploration, render_preview, render_replay
+from locklab.programs.call_stacks import Frame
 from locklab.stores import mariadb, sqlite
 from tests.project.source import ROOT
 
@@ -74,7 +76,7 @@ over_quota = check_then("SELECT count(*) FROM item", [(2,)], INSERT)
     ("worker", "schedule", "check", "anomaly", "steps", "advice"),
     [
         (count, "ABABABAB", serializable, "lost update", {5, 6, 7, 8}, Advice.ATOMIC_REDIS),
-        (overwrite, "AABBBA", serializable, "lost update", {1, 3, 5, 6}, Advice.ROW_LOCK),
+        (overwrite, "AABBBA", serializable, "lost update", {1, 3, 5, 6}, Advice.INCREMENT),
         (oversell, "ABAB", serializable, "check-then-act", {1, 2, 3, 4}, Advice.CONDITIONAL_UPDATE),
         (duplicate, "ABAB", serializable, "check-then-act", {1, 2, 3, 4}, Advice.UNIQUE),
         (over_quota, "ABAB", serializable, "check-then-act", {1, 2, 3, 4}, Advice.PARENT_LOCK),
@@ -114,6 +116,125 @@ def test_an_ignored_refusal_is_among_the_steps_shown():
 
 def diagnosed(worker, schedule, setup=shop):
     return diagnose(replay(worker, " ".join(schedule), check=serializable, setup=setup))
+
+
+def read_then(query, *writes, returns_it=False):
+    """A worker that runs the statements that `writes` compute from the query's first value."""
+
+    def worker(me):
+        rows = me.shared.db.execute(query).rows
+        value = rows[0][0] if rows else None
+        for statement in filter(None, (write(value) for write in writes)):
+            me.shared.db.execute(statement)
+        return value if returns_it else None
+
+    return worker
+
+
+def set_stock(new):
+    return lambda old: f"UPDATE item SET stock = {new(old)} WHERE id = 1"
+
+
+def if_absent(statement):
+    return lambda found: not found and statement
+
+
+STOCK = "SELECT stock FROM item WHERE id = 1"
+COUNT = "SELECT count(*) FROM item WHERE name = 'c'"
+STAMPED = DECREMENT.replace(" WHERE", ", name = '2026-01-01 00:00:00' WHERE")
+NEXT = "INSERT INTO item (stock) VALUES ({})"
+FIXES = {
+    "computed after a check": (
+        read_then(STOCK, lambda n: n and set_stock(lambda n: n - 1)(n), lambda n: n and INSERT),
+        Advice.CONDITIONAL_UPDATE,
+    ),
+    "decrement with a timestamp": (
+        read_then(STOCK, lambda n: n and STAMPED),
+        Advice.CONDITIONAL_UPDATE,
+    ),
+    "subtraction": (read_then(STOCK, set_stock(lambda n: n - 1)), Advice.ROW_LOCK),
+    "product": (read_then(STOCK, set_stock(lambda n: n * 3)), Advice.ROW_LOCK),
+    "cast": (read_then(STOCK, set_stock(lambda n: f"CAST({n * 3} AS INT)")), Advice.ROW_LOCK),
+    "returned count": (
+        read_then(STOCK, set_stock(lambda n: n + 1), returns_it=True),
+        Advice.ROW_LOCK,
+    ),
+    "copied count": (read_then(STOCK, set_stock(lambda n: n + 1), NEXT.format), Advice.ROW_LOCK),
+    "count": (read_then(COUNT, if_absent(INSERT)), Advice.UNIQUE),
+    "exists": (
+        read_then("SELECT EXISTS(SELECT * FROM item WHERE name = 'c')", if_absent(INSERT)),
+        Advice.UNIQUE,
+    ),
+    "several rows": (read_then(COUNT, if_absent(f"{INSERT}, ('c')")), Advice.PARENT_LOCK),
+    "sum": (
+        read_then(COUNT.replace("count(*)", "coalesce(sum(id), 0)"), if_absent(INSERT)),
+        Advice.PARENT_LOCK,
+    ),
+    "further condition": (
+        read_then(f"{COUNT} AND id BETWEEN 3 AND 9", if_absent(INSERT)),
+        Advice.PARENT_LOCK,
+    ),
+    "highest number": (
+        read_then("SELECT max(stock) FROM item", lambda n: NEXT.format(n + 1)),
+        Advice.SEQUENCE,
+    ),
+}
+
+
+@pytest.mark.parametrize(("worker", "advice"), FIXES.values(), ids=FIXES)
+def test_the_fix_follows_from_what_a_serial_run_does(worker, advice):
+    found = explore(worker, check=serializable, setup=shop, first=True)
+    assert diagnose(found.counterexample.trace).advice == advice
+
+
+def test_a_collision_of_generated_numbers_is_not_to_be_ignored():
+    def setup(lab):
+        shop(lab)
+        lab.shared.db.execute("CREATE UNIQUE INDEX new ON item (stock) WHERE stock > 1")
+
+    worker = read_then("SELECT count(*) FROM item", NEXT.format)
+    assert diagnosed(worker, "ABAB", setup).advice == Advice.CHECKLIST
+
+
+def test_no_script_is_suggested_for_a_serialized_value():
+    def worker(me):
+        me.redis.set("cart", f"{me.redis.get('cart')},{me.name}")
+
+    found = diagnosed(worker, "ABAB")
+    assert (found.anomaly, found.advice) == ("lost update", Advice.CHECKLIST)
+
+
+@pytest.mark.parametrize(
+    ("order", "lines", "is_blamed"),
+    [
+        (("hits", "work"), (1, 2), True),
+        (("work", "hits"), (3, 2), False),
+        (("hits", "work"), (2, 2), False),
+    ],
+    ids=["rate limiter", "session", "controller in a library"],
+)
+def test_middleware_is_blamed_only_for_what_it_writes_on_its_own(order, lines, is_blamed):
+    def worker(me):
+        for key in order:
+            if key == "work":
+                me.redis.incr(key)
+            else:
+                me.redis.set("hits", int(me.redis.get("hits") or 0) + 1)
+                me.redis.set("timer[1]", 1)
+
+    trace = replay(worker, "A B " * 4, check=serializable)
+    writes, passes_on = (Frame("/vendor/Middleware/Limit.php", line) for line in lines)
+    stacks = {
+        step.number: (Frame("/app.php", 1), passes_on) if "work" in step.command else (writes,)
+        for step in trace.steps
+    }
+    middleware = Middleware.at_fault(trace, stacks)
+    assert bool(middleware) == is_blamed
+    if middleware:
+        assert (middleware.name, len(middleware.patterns)) == ("Limit", 2)
+        check = serializable.ignoring(*middleware.patterns)
+        result = explore(worker, check=check)
+        assert (result.verdict, result.unmatched_patterns) == ("holds within bounds", ())
 
 
 def test_without_an_anomaly_the_report_opens_with_the_differing_read():

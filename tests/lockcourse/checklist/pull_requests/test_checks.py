@@ -1,6 +1,7 @@
 """Each pull request applies, and its printed check is violated before it and holds after it."""
 
 import itertools
+import re
 import shlex
 
 import pytest
@@ -23,6 +24,8 @@ RACES = {
     "last-item": ["stock -1"],
     "overlapping-bookings": ["both got 201", "The room is taken."],
 }
+#: Their traces fit other fixes too, so their reports name none.
+WITHOUT_ADVICE = {"cache-stampede", "double-submit", "oauth-refresh", "two-editors"}
 
 
 def check(application, name, database):
@@ -45,8 +48,12 @@ def runs(count=None):
 
 
 @pytest.mark.parametrize(("name", "database"), runs(1))
-def test_the_check_finds_the_race_before_the_change(name, database, tmp_path):
-    check(Application(tmp_path), name, database).expect("violated", *RACES[name])
+def test_the_check_finds_the_race_and_suggests_this_change(name, database, tmp_path):
+    search = check(Application(tmp_path), name, database)
+    search.expect("violated", *RACES[name])
+    fixes = {result.code.partition("/")[0] for result in pull_requests()[name].results}
+    suggested = set(re.findall(r"locklab decide (\w+)", search.report))
+    assert suggested == (set() if name in WITHOUT_ADVICE else fixes), search.report
 
 
 @pytest.mark.parametrize(("name", "database"), runs())

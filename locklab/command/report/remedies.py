@@ -1,0 +1,191 @@
+"""Choose the fix for a race, from what the same workers do when they run one at a time.
+
+Two workers that read a row and then update it need a conditional update if a serial run updates it
+once, because the read was a check. If it updates the row twice, the read supplied the new value.
+Wrong advice can lose data, so without such evidence the choice is a row lock, or no pattern.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from locklab.command.report.advice import Advice
+from locklab.command.report.races import Operation, Race, operations, unwrap_exists
+from locklab.engine.invariants.serial.outcome.conflicts import failure_in
+from locklab.engine.model import resp
+from locklab.engine.model.timestamps import find_timestamps
+from locklab.engine.model.trace import Trace, step_of
+from locklab.engine.model.transitions import Transition
+from locklab.sql.statement import Statement
+from locklab.stores.http_stub import HttpRequest
+
+_BOUNDS = {"<": "upper", "<=": "upper", ">": "lower", ">=": "lower"}
+_IDEMPOTENT_METHODS = b"PUT", b"DELETE"  # RFC 9110, section 9.2.2
+
+
+def is_lost_update(trace: Trace, race: Race) -> bool:
+    """Whether the write replaced the missed value.
+
+    A value with a cast or a function is not analysed, so it counts if a serial run writes another.
+    """
+    command = race.write.exchange.command
+    if command.statement is None:
+        return race.overwrites
+    if race.read.found_nothing:
+        return False
+    if race.overwrites or not (race.is_for_one_row and command.statement.access.assignments):
+        return race.overwrites
+    serial = [str(each.exchange.command) for each in _serial_writes(trace, race)]
+    return len(serial) > 1 and str(command) not in serial
+
+
+def for_lost_update(trace: Trace, race: Race) -> Advice:
+    """Choose how to change one row or key without overwriting another worker's change."""
+    if not race.write.exchange.command.statement:
+        # A script cannot redo what the program did to a serialized value, such as a session.
+        is_number = race.write.overwrites[""].lstrip("-").replace(".", "", 1).isdecimal()
+        return Advice.ATOMIC_REDIS if is_number else Advice.CHECKLIST
+    serial = _serial_writes(trace, race)
+    if race.serial_run(trace) and len(serial) < len(_similar_writes(trace, race)):
+        return Advice.CONDITIONAL_UPDATE
+    return Advice.INCREMENT if serial and _only_counts(trace, race, serial[-1]) else Advice.ROW_LOCK
+
+
+def for_check_then_act(trace: Trace, race: Race, earlier_damage: Sequence[Operation]) -> Advice:
+    """Choose how to make a check and its action atomic.
+
+    Args:
+        earlier_damage: the worker's writes to the damaged data between its check and `race.write`.
+    """
+    read, missed, write, _ = race
+    if effects := _effects_before(trace, write):  # a guarded write cannot take those back
+        repeated = effects & _effects_before(trace, missed)
+        needs_key = any(method not in _IDEMPOTENT_METHODS for _, method, _ in repeated)
+        # A call whose result expires, like a cache entry or an access token, is meant to recur.
+        return Advice.IDEMPOTENCY if needs_key and not _expires(write) else Advice.CHECKLIST
+    in_sql = [bool(each.exchange.command.statement) for each in earlier_damage]
+    statement = read.exchange.command.statement
+    if statement is None:
+        if any(in_sql):
+            return Advice.CHECKLIST  # a script cannot include the change in the database
+        events = (event for turn in write.exchange.sent.transition.turns for event in turn.events)
+        is_lock = read.found_nothing and any(event.name == "enter" for event in events)
+        return Advice.SAFE_LOCK if is_lock else Advice.ATOMIC_REDIS
+    if race.is_for_one_row:  # a guarded write would come too late for a change in Redis
+        return for_lost_update(trace, race) if all(in_sql) else Advice.ROW_LOCK
+    advice = _for_several_rows(race, unwrap_exists(statement), _serial_writes(trace, race))
+    if in_sql and advice in (Advice.UNIQUE, Advice.HANDLE_DUPLICATE):
+        # An index alone would reject the duplicate only after the damage.
+        return Advice.IDEMPOTENT_CONSUMER if all(in_sql) else Advice.CHECKLIST
+    return advice
+
+
+def _for_several_rows(race: Race, query: Statement, serial: Sequence[Operation]) -> Advice:
+    """Choose how to protect a check whose result depends on rows that the write does not name."""
+    read, missed, write, _ = race
+    failed = failure_in(write.exchange.reply or b"")
+    if _is_unique_key(read, query, serial) and read.selects(write):
+        return Advice.HANDLE_DUPLICATE if failed else Advice.UNIQUE
+    if "max" in query.functions and len(serial) > 1 and _takes_next_number(read, missed):
+        return Advice.SEQUENCE
+    bounds = {each.column: _BOUNDS.get(each.operator) for each in query.access.conditions}
+    if {"lower", "upper"} <= set(bounds.values()) and _found_no_row(read) and len(serial) == 1:
+        return Advice.NO_OVERLAP
+    return Advice.CHECKLIST if failed else Advice.PARENT_LOCK
+
+
+def _serial_writes(trace: Trace, race: Race) -> list[Operation]:
+    steps = tuple(step_of(*each) for each in enumerate(race.serial_run(trace), 1))
+    return _similar_writes(replace(trace, steps=steps), race)
+
+
+def _similar_writes(trace: Trace, race: Race) -> list[Operation]:
+    """Return the writes of the same kind as `race.write` to the data that the workers raced for.
+
+    Those of every worker count, because in a serial run one queue worker may take all the jobs.
+    """
+    scope = race.write if race.is_for_one_row else race.read
+    return [
+        each
+        for each in operations(trace)
+        if each.is_write and scope.selects(each)
+        if each.exchange.command.name == race.write.exchange.command.name
+    ]
+
+
+def _only_counts(trace: Trace, race: Race, serial: Operation) -> bool:
+    """Whether the write adds to a number that no other command and no result depends on.
+
+    A subtraction does not count, because it usually has a minimum that this run did not reach.
+    """
+    actual, serial_run = [step.transition for step in trace.steps], race.serial_run(trace)
+    if (_behaviour(serial_run) - _behaviour(actual)).total() != 1 or not race.missed.rows:
+        return False
+    versions = race.missed.rows[0], race.missed.overwrites, race.write.overwrites, serial.overwrites
+    changed = dict(serial.overwrites.items() - race.write.overwrites.items())
+    for column in changed:
+        texts = [version.get(column, "") for version in versions]
+        if not all(map(str.isdecimal, texts)):
+            return False
+        old, missed, written, correct = map(int, texts)
+        if written <= old or correct - missed != written - old:
+            return False
+    return bool(changed)
+
+
+def _behaviour(steps: Iterable[Transition]) -> Counter[object]:
+    """Count the commands, events and results of a run."""
+    return Counter(
+        each
+        for step in steps
+        for turn in step.turns
+        for each in (str(step.command), turn.ended, *turn.events)
+        if each
+    )
+
+
+def _is_unique_key(read: Operation, query: Statement, serial: Sequence[Operation]) -> bool:
+    """Whether a query found no row with certain values, and a serial run writes exactly one."""
+    conditions = query.access.conditions
+    has_others = query.access.compound or len(conditions) <= query.words.count("and")
+    if has_others or any(each.operator in _BOUNDS for each in conditions) or not read.where:
+        return False
+    rows = {frozenset(row.items()) for write in serial for row in write.rows}
+    return _found_no_row(read) and sum(row.issuperset(read.where.items()) for row in rows) == 1
+
+
+def _found_no_row(read: Operation) -> bool:
+    statement = read.exchange.command.statement
+    counts = statement and statement.starts_with("select count (", "select exists (")
+    return read.found_nothing or bool(counts and _single_value(read) in ("0", "false"))
+
+
+def _takes_next_number(read: Operation, write: Operation) -> bool:
+    highest = _single_value(read).replace("(nil)", "0")
+    return highest.isdecimal() and any(str(int(highest) + 1) in row.values() for row in write.rows)
+
+
+def _single_value(read: Operation) -> str:
+    return resp.show(read.exchange.reply or b"*0\r\n").strip('[]"').lower()
+
+
+def _expires(write: Operation) -> bool:
+    """Whether a write sets a TTL, or stores a time in the future."""
+    step = write.exchange.sent
+    key = step.transition.after.get(write.target)
+    times = find_timestamps(" ".join(write.overwrites.values()).upper())
+    return bool(key and key.expires_at_ms) or any(each.ms > step.at_ms for each in times)
+
+
+def _effects_before(trace: Trace, write: Operation) -> set[tuple[str, bytes, bytes]]:
+    """Return the service, method and path of the writer's earlier effects. Markers count as one."""
+    effects = set()
+    for step in trace.steps[: write.step - 1]:
+        turns = (turn for turn in step.transition.turns if turn.worker == write.worker)
+        if any(event.name == "effect" for turn in turns for event in turn.events):
+            command = step.transition.command
+            request = command and HttpRequest.of(command)
+            effects.add((command.store, *request[:2]) if command and request else ("", b"", b""))
+    return effects
