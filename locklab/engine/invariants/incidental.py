@@ -14,7 +14,7 @@ from locklab.engine.invariants.name_guesses import (
     is_failed_status,
     is_session,
 )
-from locklab.engine.invariants.serial.comparison.atoms import DAY_MS, split
+from locklab.engine.invariants.serial.comparison.atoms import DAY_MS, NUMBER, split
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
 
 
@@ -34,10 +34,30 @@ def substantial_writes(data: DataAccess) -> Iterator[Write]:
     for write in data.writes_except_locking():
         location = write.record.location
         is_fill = location not in modified and _is_cached(write.record, data)
-        is_middleware = data.has_requests and is_session(write.record)
+        is_middleware = (
+            data.has_requests and is_session(write.record) and not _accumulates(write, alone)
+        )
         is_routine = is_fill or is_middleware or write.target in heartbeats
         if not (is_routine or location[0] in failed):
             yield write
+
+
+def _accumulates(write: Write, alone: list[Write]) -> bool:
+    """Whether a write turns what one worker stores alone into something that none stores alone.
+
+    Two items in a cart do that, whereas each request's routine update replaces the previous one.
+    """
+    usual = {_timeless(each.record) for each in alone if each.target == write.target}
+    old = write.old and _timeless(write.old)
+    return old in usual and _timeless(write.record) not in usual
+
+
+def _timeless(record: Record) -> tuple[str, ...]:
+    """Return a record's name and values without their timestamps and tokens."""
+    values = [split(cell.text or "") for cell in record.cells]
+    atoms = (atom for value in values for atom in value.atoms)
+    numbers = (atom.text for atom in atoms if atom.kind == NUMBER and not atom.timestamp)
+    return record.name, *(value.template for value in values), *numbers
 
 
 def _is_cached(record: Record, data: DataAccess) -> bool:

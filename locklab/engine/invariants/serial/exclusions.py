@@ -10,11 +10,18 @@ from typing import Any
 from locklab.engine.invariants.name_guesses import explain_guess
 from locklab.engine.invariants.serial.agreement import Agreement
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
-from locklab.engine.invariants.serial.serializability import SerialExecutions
+from locklab.engine.invariants.serial.outcome.response_summary import responses_in
+from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
+from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import STORE_STATE, State, StateSpace
 
 FinalCheck = Callable[[Any, State], str | Doubt | None]
+
+_DEAD_KEY_HINT = (
+    "A worker has filled an old key of a versioned cache. The workers no longer read that key, so "
+    "this is harmless unless other code does."
+)
 
 
 @dataclass(frozen=True)
@@ -33,7 +40,8 @@ class CheckWithExclusions:
 
     Serial executions with idle time cost many runs of an external program, so they are used only
     for schedules in which time has passed. Until their deadlines have been discovered, they are
-    used only if no serial execution without idle time matches.
+    used only if no serial execution without idle time matches. Those with a slow worker are used
+    once a schedule has matched no other.
     """
 
     def __init__(self, definition: SerialCheck, space: StateSpace) -> None:
@@ -55,6 +63,11 @@ class CheckWithExclusions:
             may_idle = check(memory, state) is not None
         check, serial = self._prepared(may_idle)
         finding = _check(check, serial, memory, state)
+        if finding is not None and stores.now_ms(state[STORE_STATE]) and not serial.may_stall:
+            serial.may_stall = True
+            finding = _check(check, serial, memory, state)
+        if isinstance(finding, str):
+            _record_closest_orders(serial, state)
         if self._space.has_external_worker:  # this would slow down a search of Python workers
             self.agreement.record(serial, state[STORE_STATE], finding)
         if finding is None:
@@ -77,6 +90,19 @@ class CheckWithExclusions:
     def _ignores_everything(self, may_idle: bool) -> bool:
         _, serial = self._prepared(may_idle)
         return serial.comparison.ignores_all_changes(serial.final_states(serial.worker_names))
+
+
+def _record_closest_orders(serial: SerialExecutions, state: State) -> None:
+    """Let the report compare responses with serial runs in which as much time may have passed."""
+    responses = responses_in(serial.space.pending(state))
+
+    def has_same_status(run: SoloRun) -> bool:
+        ours, theirs = responses.get(run.worker), response_in(run.ended)
+        return bool(ours and theirs and ours.status_and_target == theirs.status_and_target)
+
+    if responses:
+        results = serial.results(serial.worker_names, serial.now_ms(state[STORE_STATE]))
+        serial.record_orders(results, has_same_status)
 
 
 def _with_queue(patterns: tuple[str, ...], serial: SerialExecutions) -> tuple[str, ...]:
@@ -112,6 +138,8 @@ def _check(
             examples = candidates[patterns]
             details = {"data": ", ".join(patterns), "difference": str(examples[0])}
             retry, hint = {"ignore": patterns}, explain_guess(each.record for each in examples)
+            if examples[0].record.location[0] in comparison.outdated_keys(store_state):
+                hint = _DEAD_KEY_HINT
             return Doubt(Reason.BOOKKEEPING_DIFFERS, details, retry_with=retry, hint=hint)
     for patterns in [(), *fewest_first] if serial.queue else []:
         if passes(patterns, any_job_order=True):

@@ -22,7 +22,9 @@ The schedule in the last row has the data of either serial run, because its toke
 But both return the stored key to A, and no renaming makes two tokens equal, so rule 3 fails.
 
 Serial runs have no faults. Time may pass between two of their workers, but no more than passed in
-the schedule being checked.
+the schedule being checked. A worker may also spend that time before it writes a key with a TTL,
+which then lasts longer. Such a slow run counts only if it has the data and the result of the
+punctual one, so that it cannot excuse what a pause does to a single worker, such as losing a TTL.
 """
 
 from __future__ import annotations
@@ -31,8 +33,8 @@ import functools
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from itertools import combinations, permutations, product
-from typing import Any, NamedTuple
+from itertools import combinations, pairwise, permutations, product
+from typing import Any, NamedTuple, TypeVar
 
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.differences import Difference
@@ -54,6 +56,7 @@ from locklab.engine.invariants.serial.net_changes import (
 )
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import NOT_STARTED, Command, Ended
+from locklab.engine.model.contents import differences, removed_names
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.engine.model.events import Event
 from locklab.engine.model.store import Contents
@@ -72,17 +75,22 @@ from locklab.engine.search.state_space import (
 
 _MAX_WORKERS, _MAX_STEPS, _MAX_EXPIRIES = 5, 1_000, 10
 _NO_PAUSES = {moves.TIME: 0}
+_T = TypeVar("_T")
 
 
 @dataclass(frozen=True, eq=False)
 class SoloRun:
-    """One worker's part of a serial execution. `steps` omits the time steps."""
+    """One worker's part of a serial execution. `steps` omits the time steps.
+
+    `start` is the store state in which it began, if it ran in one piece.
+    """
 
     worker: str
     store_state: int
     ended: Ended
     events: tuple[Event, ...]
     steps: tuple[Transition, ...]
+    start: int | None = None
 
 
 #: The last run of each sequence of workers with which a serial order begins.
@@ -109,6 +117,7 @@ class SerialExecutions:
             `soundness.ignored_failures` checks that they noticed having had no effect.
         ids: the positions of generated IDs in new keys and rows.
         any_job_order: whether queued jobs may run in any order, even if the queue is not ignored.
+        may_stall: whether the results include slow runs, which cost further runs of a program.
     """
 
     def __init__(self, space: StateSpace, *, may_idle: bool = True) -> None:
@@ -128,7 +137,9 @@ class SerialExecutions:
         self.run_alone: Callable[[str, int], SoloRun | None] = functools.cache(
             functools.partial(self._run_alone, self._serial_space, self.ids)
         )
-        self.any_job_order = False
+        self.any_job_order = self.may_stall = False
+        # Which slow runs count depends on the ignored patterns, so those are part of the key.
+        self._with_stalls = functools.cache(lambda result, patterns: self._move_idle_time(result))
         self._reordered = functools.cache(self._run_job_orders)
         self._job_turns = JobTurns(self._serial_space, may_idle)
         self._by_turns = functools.cache(self._run_by_turns)
@@ -145,13 +156,8 @@ class SerialExecutions:
         return values_by_location({location[0]: key}).get(location) if key else None
 
     def try_alone(self, worker: str, store_state: int) -> SoloRun | None:
-        """Like `run_alone`, for a probe. An error outside the bounds must not abort the search."""
-        try:
-            return self.run_alone(worker, store_state)
-        except OutOfTime:
-            raise
-        except LabkitError:
-            return None
+        """Like `run_alone`, for a probe. Return None after an error."""
+        return _probe(self.run_alone, worker, store_state)
 
     def final_states(self, worker_names: frozenset[str], max_idle_ms: float = math.inf) -> set[int]:
         """Return the final store states of all serial orders of these workers.
@@ -171,6 +177,10 @@ class SerialExecutions:
         if self._job_turns.has_queue_worker(workers):  # the runs above have only revealed the IDs
             by_turns = self._by_turns(workers, any_order)
             return [result for result in by_turns if result.idle_ms <= max_idle_ms]
+        if self.may_stall and max_idle_ms < math.inf:
+            in_order += [
+                slow for result in in_order for slow in self._with_stalls(result, ignored.patterns)
+            ]
         return in_order + self._reordered(workers) if any_order else in_order
 
     def _run_by_turns(self, workers: frozenset[str], any_job_order: bool) -> list[SerialResult]:
@@ -183,13 +193,24 @@ class SerialExecutions:
             )
             results.append(SerialResult(execution.store_state, execution.idle_ms, runs))
         if workers == self.worker_names and not any_job_order:
-            # For each order, the report compares with the run that divides the jobs most evenly.
-            self._record_orders(sorted(results, key=_longest_run, reverse=True))
+            self.record_orders(results)
         return results
 
-    def _record_orders(self, results: Iterable[SerialResult]) -> None:
-        for _, idle_ms, runs in results:
-            if not idle_ms:
+    def record_orders(
+        self, results: Iterable[SerialResult], fits: Callable[[SoloRun], bool] | None = None
+    ) -> None:
+        """Choose the run of each order with which the report compares.
+
+        It divides the jobs most evenly, and has idle time only if more workers then end as `fits`
+        requires. Otherwise a report would quote a refusal by a limit that has long expired.
+        """
+
+        def preference(result: SerialResult) -> tuple[int, int, int]:
+            longest_run = max(len(run.steps) for run in result.runs)
+            return sum(map(fits, result.runs)) if fits else 0, -result.idle_ms, -longest_run
+
+        for _, idle_ms, runs in sorted(results, key=preference):
+            if fits or not idle_ms:
                 order = tuple(run.worker for run in runs)
                 self.space.serial_runs[order] = tuple(step for run in runs for step in run.steps)
 
@@ -245,7 +266,7 @@ class SerialExecutions:
             if (run := self._run_after(before.runs, last, later.store_state)) is not None
         )
         if workers == self.worker_names:
-            self._record_orders(results)
+            self.record_orders(results)
         return results
 
     def _orders(self, workers: frozenset[str]) -> Iterator[tuple[str, ...]]:
@@ -256,7 +277,7 @@ class SerialExecutions:
         cause = self.space.start_order.causes.get(worker)
         for run in runs:
             if cause and run.worker == cause.worker and not cause.is_among(run.events):
-                return SoloRun(worker, store_state, Ended(NOT_STARTED), (), ())
+                return SoloRun(worker, store_state, Ended(NOT_STARTED), (), (), store_state)
         return self.run_alone(worker, store_state)
 
     def _after_each_expiry(self, result: SerialResult) -> Iterator[SerialResult]:
@@ -274,6 +295,42 @@ class SerialExecutions:
                 idle_ms,
             )
 
+    def _move_idle_time(self, result: SerialResult) -> list[SerialResult]:
+        """Repeat an execution, with a worker that stalls for the idle time that follows it."""
+        found = []
+        for index, (run, following) in enumerate(pairwise(result.runs)):
+            assert following.start is not None
+            idle_ms = self.now_ms(following.start) - self.now_ms(run.store_state)
+            expired = removed_names(self.contents(run.store_state), self.contents(following.start))
+            for position, step in enumerate(run.steps if expired else ()):
+                written = step.overwritten_keys.union(differences(step.before, step.after)[1])
+                if written & expired and (slow := self._run_with_stall(run, position, idle_ms)):
+                    runs = [*result.runs[:index], slow]
+                    if _probe(self._continue, runs, result.runs[index + 1 :]):
+                        found.append(SerialResult(runs[-1].store_state, result.idle_ms, (*runs,)))
+        return found
+
+    def _run_with_stall(self, run: SoloRun, position: int, stall_ms: int) -> SoloRun | None:
+        """Repeat a run with a stall before one step. Return None if that changes what it does."""
+        run_alone = functools.partial(self._run_alone, stall_ms=stall_ms, stall_at=position)
+        slow = _probe(run_alone, self._serial_space, GeneratedIds(), run.worker, run.start)
+        if slow is None:
+            return None
+        outputs = self.outputs_of(slow), self.outputs_of(run)
+        changed = self.comparison.differences(slow.store_state, run.store_state, (), outputs)
+        return None if changed else slow
+
+    def _continue(self, runs: list[SoloRun], later: Iterable[SoloRun]) -> bool:
+        """Repeat the `later` runs at their times, and append them. Return whether all finish."""
+        for each in later:
+            assert each.start is not None
+            at_ms = max(self.now_ms(each.start), self.now_ms(runs[-1].store_state))
+            start = self.space.store_states.advance_time(runs[-1].store_state, at_ms).store_state
+            if (run := self._run_after(runs, each.worker, start)) is None:
+                return False
+            runs.append(run)
+        return True
+
     def _run_alone(
         self,
         space: StateSpace,
@@ -282,8 +339,12 @@ class SerialExecutions:
         store_state: int,
         claim: Claim | None = None,
         stall_ms: int = 0,
+        stall_at: int | None = None,
     ) -> SoloRun | None:
-        """Run one worker alone, from its start or its claim. Return None if it does not finish."""
+        """Run one worker alone, from its start or its claim. Return None if it does not finish.
+
+        It stalls before the step with the index `stall_at`, or else before each step.
+        """
         root = space.reply_tree.begin(worker, space.store_states.now_ms(store_state))
         claim = claim or Claim((), root)
         # The other workers count as crashed, and `VIOLATED` disables the monitors.
@@ -298,7 +359,7 @@ class SerialExecutions:
         events += (event for step in steps for turn in step.turns for event in turn.events)
         for _ in range(_MAX_STEPS):
             run = next(iter(space.runnable(state)), None)
-            if run and stall_ms:
+            if run and stall_ms and stall_at in (None, len(steps)):
                 at_ms = self.now_ms(state[STORE_STATE]) + stall_ms
                 later = space.store_states.advance_time(state[STORE_STATE], at_ms)
                 state = (later.store_state, *state[1:])
@@ -307,7 +368,8 @@ class SerialExecutions:
                 local = state[WORKERS + space.worker_names.index(worker)]
                 if (ended := space.reply_tree.nodes[local].ended) is None:
                     return None
-                return SoloRun(worker, state[STORE_STATE], ended, tuple(events), tuple(steps))
+                end = state[STORE_STATE]
+                return SoloRun(worker, end, ended, tuple(events), tuple(steps), store_state)
             step = space.transition(state, move)
             events += (event for turn in step.turns for event in turn.events)
             if run is None:
@@ -359,12 +421,12 @@ class SerialExecutions:
 
     def runs_after(self, delay_ms: int, stall_ms: int = 0) -> RunsByOrder:
         """Run the workers in every order, starting later and stalling before each step."""
-        return self._experiment(self._serial_space, None, delay_ms, stall_ms)
+        return _probe(self._experiment, self._serial_space, None, delay_ms, stall_ms) or {}
 
     def reseeded_runs(self) -> RunsByOrder:
         """Run the workers in every order with other IDs and other random values."""
         counters = self.ids.counters | self.ids.counter_cells
-        return self._experiment(self._reseeded_space(programs=True), counters, 0)
+        return _probe(lambda: self._experiment(self._reseeded_space(True), counters, 0)) or {}
 
     def _experiment(
         self,
@@ -398,17 +460,23 @@ class SerialExecutions:
         self, store_state: int, serial_state: int, actual: dict[str, str], expected: dict[str, str]
     ) -> bool:
         """Whether named return values and effects are equal up to renaming."""
-        differences = functools.partial(self.comparison.differences, store_state, serial_state)
+        compare = functools.partial(self.comparison.differences, store_state, serial_state)
         # The data already matches, except for the counters of omitted workers.
-        counters = {difference.record.location for difference in differences()}
-        return not differences(counters, (actual, expected))
+        counters = {difference.record.location for difference in compare()}
+        return not compare(counters, (actual, expected))
 
     def now_ms(self, store_state: int) -> int:
         return self.space.store_states.now_ms(store_state)
 
 
-def _longest_run(result: SerialResult) -> int:
-    return max(len(run.steps) for run in result.runs)
+def _probe(experiment: Callable[..., _T], *arguments: Any) -> _T | None:
+    """Return None after an error. An experiment may lead to code that no schedule reaches."""
+    try:
+        return experiment(*arguments)
+    except OutOfTime:
+        raise
+    except LabkitError:
+        return None
 
 
 def closest_difference(serial: SerialExecutions, store_state: int) -> str:

@@ -9,4 +9,5 @@ matching     pairs records up to a consistent renaming of IDs and tokens
 differences  the result of a comparison, and its message
 ignored      the patterns that exclude tables, columns and keys
 bookkeeping  recognizes differences that affect only logs, queues and caches
+versions     recognizes the dead keys that a versioned cache leaves behind
 """

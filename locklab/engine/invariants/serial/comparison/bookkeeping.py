@@ -10,6 +10,7 @@ kind of difference must be harmless too:
 * A queue may have a job that no serial run has, such as a retry. It may not lose or duplicate one.
 * A cache may lack an entry, or have an extra one on whose value the serial runs agree, unless a
   worker invalidates that entry.
+* A versioned cache, whatever its name, may have any value under a key that is no longer read.
 * If the workers are requests, a row of a session table may differ in any way, because it holds
   flash messages and the time of the last request.
 """
@@ -42,6 +43,7 @@ class Bookkeeping:
         item: converts a record to the form in which it is compared.
         freed: the locations that a worker deletes in some serial run.
         has_requests: whether a worker is an HTTP request.
+        outdated: the keys of versioned caches that may differ; see `versions`.
     """
 
     def __init__(
@@ -49,9 +51,11 @@ class Bookkeeping:
         serial: Sequence[Record],
         item: Callable[[Record], Item],
         freed: Container[Location],
-        has_requests: bool = False,
+        has_requests: bool,
+        outdated: Container[str],
     ) -> None:
         self._item, self._freed, self._has_requests = item, freed, has_requests
+        self._outdated = outdated
         self._serial = [item(record) for record in serial]
 
     def patterns(self, differences: Iterable[Difference]) -> dict[str, Difference]:
@@ -66,6 +70,8 @@ class Bookkeeping:
     def _is_harmless(self, difference: Difference) -> bool:
         if difference.actual and difference.expected and not difference.cells:
             return False  # a lost TTL, or a lost extension
+        if difference.record.location[0] in self._outdated:
+            return True
         if (
             self._has_requests
             and difference.record.kind is Kind.ROW

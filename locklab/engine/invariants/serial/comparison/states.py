@@ -39,6 +39,10 @@ from locklab.engine.invariants.serial.comparison.records import (
     records_of,
 )
 from locklab.engine.invariants.serial.comparison.references import Place, References
+from locklab.engine.invariants.serial.comparison.versions import (
+    find_versioned_keys,
+    is_dead,
+)
 from locklab.engine.invariants.serial.net_changes import TTL, Change
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import scan
@@ -194,6 +198,7 @@ class Comparison:
             lambda record: self._item(record, ids, elapsed_ms),
             self._serial.freed,
             self._has_requests,
+            self.outdated_keys(actual),
         )
         found, logs = [], self._logs_without_a_worker(actual)
         for state in results:
@@ -202,6 +207,19 @@ class Comparison:
             equal = logs.keys() - {pattern_for(each.record) for each in differences}
             found += [harmless, harmless | {pattern: logs[pattern] for pattern in equal}]
         return {tuple(sorted(each)): [each[key] for key in sorted(each)] for each in found if each}
+
+    def outdated_keys(self, actual: int) -> set[str]:
+        """Return the dead keys of versioned caches, and those that are missing in their place."""
+        found, contents = set(), self._serial.contents(actual)
+        for names in self._versioned_keys:
+            present = {name for name in names if name in contents}
+            if dead := {name for name in sorted(present) if is_dead(self._serial, actual, name)}:
+                found |= dead | (names - present)
+        return found
+
+    @functools.cached_property
+    def _versioned_keys(self) -> list[set[str]]:
+        return find_versioned_keys(self._serial)
 
     def _logs_without_a_worker(self, actual: int) -> dict[str, Difference]:
         """Return, by pattern, how logs differ from the closest serial result that omits a worker.

@@ -56,7 +56,11 @@ class OutcomeCheck(DataCheck):
         return (
             self._excess_effects(final.history, final.store_state)
             or excess_successes(self._baseline, final)
-            or self._content.decide(partial(super()._check, final))
+            or self._content.decide(
+                lambda may_experiment: self._best_match(
+                    final, partial(self._objections, may_experiment)
+                )
+            )
         )
 
     def _reservation(
@@ -118,7 +122,7 @@ class OutcomeCheck(DataCheck):
         return _describe_effects(actual, least) if len(actual) < len(least) else None
 
     def _objections(
-        self, final: FinalState, omitted: frozenset[str], result: SerialResult
+        self, may_experiment: bool, final: FinalState, omitted: frozenset[str], result: SerialResult
     ) -> Iterator[str | Doubt]:
         store_state, history, endings = final
         agrees = self._comparer(store_state, result.store_state)
@@ -130,7 +134,7 @@ class OutcomeCheck(DataCheck):
         for worker, ended in endings.items():
             evidence = Evidence(self._baseline, final, worker, result)
             if (run := evidence.run) is None:
-                yield from super()._objections(final, frozenset({worker}), result)
+                yield from self._omissions(final, frozenset({worker}), result)
             elif not (if_different := judge(evidence, ENDS_OTHERWISE)):
                 continue
             elif not agrees({worker: _summary(ended)}, {worker: _summary(run.ended)}):
@@ -139,7 +143,7 @@ class OutcomeCheck(DataCheck):
                 is_certain = not (evidence.faulted or evidence.may_have_shared_work())
                 responses.append(ResponsePair(worker, ended.value, run.ended.value, is_certain))
         states = store_state, result.store_state
-        yield from self._content.objections(responses, states, agrees)
+        yield from self._content.objections(responses, states, agrees, may_experiment)
 
     def _comparer(self, store_state: int, serial_state: int) -> Agrees:
         """Compared values accumulate, so that one renaming of IDs has to fit them all."""

@@ -25,7 +25,7 @@ _FAILURES = {
 }
 _LOCK_UNAVAILABLE = {"1205", "3572", "55P03", "SQLITE_BUSY"}
 _TRY_LOCK_FUNCTIONS = ("get_lock", "pg_try_advisory_")
-_CONDITIONAL_COMMANDS = {"EXEC", "EVAL", "MSETNX", "BLPOP", "BRPOP", "BLMOVE"}
+_CONDITIONAL_COMMANDS = {"EXEC", "EVAL", "MSETNX", "BLPOP", "BRPOP", "BLMOVE", "BRPOPLPUSH"}
 
 
 class Request(NamedTuple):

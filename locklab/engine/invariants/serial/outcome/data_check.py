@@ -6,11 +6,17 @@ A worker that the serial execution omits needs an excuse, and the report names i
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import cast
 
-from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending, FinalState
+from locklab.engine.invariants.serial.net_changes import Change
+from locklab.engine.invariants.serial.outcome.endings import (
+    Baseline,
+    Ending,
+    FinalState,
+    sessions_in,
+)
 from locklab.engine.invariants.serial.outcome.evidence import Evidence
 from locklab.engine.invariants.serial.outcome.excuses import AFTER_EXCUSE, OMISSION, judge
 from locklab.engine.invariants.serial.outcome.history import History
@@ -26,6 +32,8 @@ from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, State
 
+#: Yields the objections to a serial execution whose data matches, given the workers that it omits.
+_Objections = Callable[[FinalState, frozenset[str], SerialResult], Iterator[str | Doubt]]
 _DATA_MATCHES = (
     "If that is intended, check the invariant serializable, as the data is not affected."
 )
@@ -49,6 +57,9 @@ class DataCheck:
         return self._check(FinalState(state[STORE_STATE], history, endings))
 
     def _check(self, final: FinalState) -> str | Doubt | None:
+        return self._best_match(final, self._omissions)
+
+    def _best_match(self, final: FinalState, objections: _Objections) -> str | Doubt | None:
         """Return None if a serial execution matches, or else the mildest objection to one."""
         reservation = None
         doubts: list[Doubt] = []
@@ -56,7 +67,7 @@ class DataCheck:
         has_all_work = False
         for omitted, result in self._matches(final):
             has_all_work |= not omitted
-            findings = list(self._objections(final, omitted, result))
+            findings = list(objections(final, omitted, result))
             if texts := [finding for finding in findings if isinstance(finding, str)]:
                 violations.append((len(omitted), len(texts), texts[0]))
             elif findings:
@@ -82,16 +93,32 @@ class DataCheck:
             if response_in(ended) and self._baseline.classify(worker, ended) is Ending.SUCCEEDED
         }
         has_all_work = False
-        matches = matching_results(final.history.changes, self._serial, final.store_state)
-        for omitted, result in matches:
+        for omitted, result in matching_results(self._work(final), self._serial, final.store_state):
             has_all_work |= not omitted
             if not (has_all_work and omitted & successes):
                 yield omitted, result
 
-    def _objections(
+    def _work(self, final: FinalState) -> frozenset[Change]:
+        """Return the changes, except that a request which came too late has reset its session.
+
+        A paused request may then overwrite the session, which loses nothing.
+        """
+        changes = final.history.changes
+        if not self._serial.now_ms(final.store_state):
+            return changes
+        resets = {
+            (worker, name)
+            for worker, ended in final.endings.items()
+            if response_in(ended) and Evidence(self._baseline, final, worker).came_too_late()
+            for run in self._baseline.runs[worker]
+            for name in sessions_in(run)
+        }
+        return frozenset(each for each in changes if (each.worker, each.location[0]) not in resets)
+
+    def _omissions(
         self, final: FinalState, omitted: frozenset[str], result: SerialResult
     ) -> Iterator[str | Doubt]:
-        """Yield the objections to a serial execution whose data matches."""
+        """Yield the objections to leaving these workers out."""
         for worker in sorted(omitted):
             evidence = Evidence(self._baseline, final, worker)
             if evidence.ended.how != NOT_STARTED and (objection := judge(evidence, OMISSION)):

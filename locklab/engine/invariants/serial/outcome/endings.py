@@ -120,13 +120,16 @@ def phrase(ended: Ended) -> str:
     return text if ended.how in (RETURNED, RAISED, NOT_STARTED) else ended.reason
 
 
+def sessions_in(run: SoloRun) -> set[str]:
+    """Return the names of the keys and rows that a run changes, and that look like sessions."""
+    writes = (write for step in run.steps for write in writes_between(step.before, step.after))
+    return {write.record.location[0] for write in writes if is_session(write.record)}
+
+
 def _changes_in(run: SoloRun) -> Counter[Location]:
     """Count the changes of each location, except the session that a request keeps."""
     changes = Counter(place for step in run.steps for place in changed_locations(step))
-    if not response_in(run.ended):
-        return changes
-    writes = (write for step in run.steps for write in writes_between(step.before, step.after))
-    sessions = {write.record.location[0] for write in writes if is_session(write.record)}
+    sessions = sessions_in(run) if response_in(run.ended) else ()
     return Counter({place: count for place, count in changes.items() if place[0] not in sessions})
 
 

@@ -7,7 +7,7 @@ from itertools import pairwise
 from locklab.engine.invariants.serial.outcome.conflicts import DUPLICATE_KEY, Request
 from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending, FinalState
 from locklab.engine.invariants.serial.outcome.history import is_within
-from locklab.engine.invariants.serial.serializability import SerialResult
+from locklab.engine.invariants.serial.serializability import SerialResult, SoloRun
 from locklab.engine.model.commands import RETURNED, Ended
 from locklab.engine.model.response import response_in
 from locklab.engine.model.value_guesses import IN_MESSAGE
@@ -63,6 +63,26 @@ class Evidence:
         alone = self._baseline.alone(self.worker)
         ours, usual = self.response, alone and response_in(alone.ended)
         return bool(ours and usual and ours.status == usual.status and ours.output != "compare")
+
+    def came_too_late(self) -> bool:
+        """Whether an expiry, such as that of its session, turns it away whatever the others do.
+
+        It must get its response only by starting late, both before and after the others' work.
+        """
+        serial, ours, elapsed_ms = self._baseline.serial, self.response, self._elapsed_ms()
+        alone = self._baseline.alone(self.worker)
+        usual = alone and response_in(alone.ended)
+        if not (elapsed_ms and ours and usual) or ours.status_and_target == usual.status_and_target:
+            return False
+
+        def is_alike(run: SoloRun) -> bool:
+            theirs = response_in(run.ended) if run.worker == self.worker else None
+            return theirs is not None and ours.resembles(theirs)
+
+        orders = [result.runs for result in serial.results(serial.worker_names, elapsed_ms)]
+        return any(is_alike(runs[0]) for runs in orders) and any(
+            runs[0].start == serial.start and is_alike(runs[-1]) for runs in orders
+        )
 
     def has_other_message(self) -> bool:
         """Whether it is a request whose response says something else than in its serial run."""

@@ -113,6 +113,9 @@ LEFT_OUT = (
         "write was refused. This row does not apply to requests."),
     Row(ANY, lambda w: w.faulted, EXCUSED,
         "An injected fault hit it."),
+    Row(REFUSED | UNCLEAR, Evidence.came_too_late, EXCUSED,
+        "It is a request that gets this response by starting late, both before and after the "
+        "others, as when its session has expired."),
     Row(UNCLEAR, lambda w: w.ended.how != RETURNED, VIOLATED,
         "It never finishes."),
     Row(FAILED, lambda w: isinstance(w.ended.error, FailedAfterResponse), VIOLATED,

@@ -61,22 +61,27 @@ class ResponseContent:
         self._functions = serial.comparison.python_workers
         self._stored = functools.cache(self._stored_text)
         self._varying = VaryingWords(serial, self._stored)
-        self._has_objected = self._may_experiment = False
+        self._has_objected = False
 
-    def decide(self, check: Callable[[], Finding]) -> Finding:
-        """Run a check of a final state. Experiments cost program runs, so it begins without."""
-        self._has_objected = self._may_experiment = False
-        finding = check()
-        self._may_experiment = bool(finding) and self._has_objected
-        return check() if self._may_experiment else finding
+    def decide(self, check: Callable[[bool], Finding]) -> Finding:
+        """Run `check(may_experiment)`. Experiments cost program runs, so it begins without."""
+        self._has_objected = False
+        finding = check(False)
+        return check(True) if finding and self._has_objected else finding
 
     def objections(
-        self, pairs: Sequence[ResponsePair], states: tuple[int, int], agrees: Agrees
+        self,
+        pairs: Sequence[ResponsePair],
+        states: tuple[int, int],
+        agrees: Agrees,
+        may_experiment: bool,
     ) -> Iterator[str | Doubt]:
         """Object to the first part that differs. `states` are the actual and the serial data."""
         actual: dict[str, str] = {}
         expected: dict[str, str] = {}
         parts = {}
+        stored = " ".join(map(self._stored, states)) if pairs else ""
+        elapsed_ms = max(map(self._serial.now_ms, states))
         for pair in pairs:
             ours, theirs = pair.actual.compared_parts(), pair.serial.compared_parts()
             for name in ours | theirs:
@@ -84,8 +89,10 @@ class ResponseContent:
                 if self._is_compared(name, texts):
                     label = _label(name, pair.worker)
                     parts[label] = pair, name
-                    actual[label], expected[label] = self._prepared(
-                        pair.worker, name, texts, states
+                    if may_experiment:
+                        texts = self._varying.normalize(pair.worker, name, texts, elapsed_ms)
+                    actual[label], expected[label] = (
+                        self._with_fixed_tokens(text, stored) for text in texts
                     )
         if not parts or agrees(actual, expected):
             return
@@ -100,15 +107,6 @@ class ResponseContent:
         if name.endswith(KEY_ORDER) and set(texts[0].split()) != set(texts[1].split()):
             return False
         return not self._serial.comparison.ignored.covers_part(name)
-
-    def _prepared(
-        self, worker: str, name: str, texts: tuple[str, str], states: tuple[int, int]
-    ) -> list[str]:
-        stored = " ".join(map(self._stored, states))
-        if self._may_experiment:
-            elapsed_ms = max(map(self._serial.now_ms, states))
-            texts = self._varying.normalize(worker, name, texts, elapsed_ms)
-        return [self._with_fixed_tokens(text, stored) for text in texts]
 
     def _with_fixed_tokens(self, text: str, stored: Container[str]) -> str:
         """Quote what only looks like a token, such as a checksum, so that it is not renamed."""

@@ -29,7 +29,6 @@ from locklab.engine.invariants.serial.serializability import (
     SerialExecutions,
     SoloRun,
 )
-from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.response import response_in
 from locklab.engine.model.timestamps import find_timestamps
 
@@ -69,8 +68,8 @@ class VaryingWords:
 
     def __init__(self, serial: SerialExecutions, stored: Callable[[int], str]) -> None:
         self._stored = stored
-        self._runs_after = _cached_experiment(serial.runs_after)
-        self._reseeded_runs = _cached_experiment(serial.reseeded_runs)
+        self._runs_after = functools.cache(serial.runs_after)
+        self._reseeded_runs = functools.cache(serial.reseeded_runs)
         self._template = functools.cache(self._find_template)
         self._labels: dict[str, str] = {}
 
@@ -144,17 +143,6 @@ class VaryingWords:
             else:
                 filled.append(actual)
         return "".join(filled)
-
-
-def _cached_experiment(experiment: Callable[..., RunsByOrder]) -> Callable[..., RunsByOrder]:
-    @functools.cache
-    def runs(*delays_ms: int) -> RunsByOrder:
-        try:
-            return experiment(*delays_ms)
-        except NotModelled:  # it has led to code that no schedule reaches, and shows nothing
-            return {}
-
-    return runs
 
 
 def _words(run: SoloRun, name: str) -> list[str]:
