@@ -71,12 +71,6 @@ class Node:
         self._children: dict[tuple[Reply, int], Node] = {}
 
     @property
-    def reply_count(self) -> int:
-        """The number of replies on the path. The first edge is the program's start, not a reply."""
-        has_reply = self.parent is not None and self.parent.parent is not None
-        return self.parent.reply_count + 1 if self.parent is not None and has_reply else 0
-
-    @property
     def recorded_children(self) -> list[Node]:
         return [child for child in self._children.values() if child.action is not None]
 
@@ -124,7 +118,7 @@ class ReplyTree:
         previous_root = None if previous is None else previous._root
         #: Prestarted processes wait at the root.
         self._root: Node = Node(None, None, 0, previous_root)
-        self._suspended: list[tuple[Node, Controller]] = []  # the oldest first
+        self._suspended: dict[Controller, Node] = {}  # the oldest first
         #: Whether one complete run has been repeated to check that the program is deterministic.
         self._determinism_checked: bool = start_ms != 0 or (
             previous is not None and previous._determinism_checked
@@ -147,7 +141,7 @@ class ReplyTree:
     def forget_processes(self) -> None:
         """Keep only the recorded actions, because the processes have been terminated."""
         while self._suspended:
-            self._suspended.pop()[0].suspended.clear()
+            self._suspended.popitem()[1].suspended.clear()
 
     def action_at(self, node: Node) -> Action:
         """Return the program's action at a node, running the program if it is not yet recorded."""
@@ -170,7 +164,7 @@ class ReplyTree:
 
     def report(self, error: NotModelled) -> str:
         """Return `error` with details of the process whose pending command it names, or ""."""
-        for node, controller in self._suspended:
+        for controller, node in self._suspended.items():
             pending = node.action.pending if node.action is not None else None
             if isinstance(pending, Command) and pending.name in str(error):
                 return controller.report(f'is about to run "{pending}". {error}')
@@ -196,8 +190,7 @@ class ReplyTree:
         ancestor, path = node.parent or self._root, [node]
         while True:
             for controller in [c for c in ancestor.suspended[::-1] if not _same_time(c, twin)]:
-                ancestor.suspended.remove(controller)
-                self._suspended.remove((ancestor, controller))
+                self._suspended.pop(controller).suspended.remove(controller)
                 if controller.is_resumable:
                     if ancestor is self._root and self._started_count >= self._spare_after:
                         self.prestart()
@@ -279,11 +272,11 @@ class ReplyTree:
 
     def _keep_suspended(self, node: Node, controller: Controller) -> None:
         node.suspended.append(controller)
-        self._suspended.append((node, controller))
+        self._suspended[controller] = node
         if len(self._suspended) > MAX_SUSPENDED:
-            node, controller = self._suspended.pop(0)
-            node.suspended.remove(controller)
-            controller.terminate()
+            oldest = next(iter(self._suspended))
+            self._suspended.pop(oldest).suspended.remove(oldest)
+            oldest.terminate()
 
 
 def _same_time(first: Controller, second: Controller | None) -> bool:
@@ -344,7 +337,7 @@ def _nondeterminism_error(
     controller: Controller, node: Node, action: Action, difference: tuple[Any, Any]
 ) -> NondeterminismError:
     """Build an error that shows both commands and their first difference."""
-    reply_count = node.reply_count
+    reply_count = len(node.replies()) - 1  # the first edge is the program's start
     expected = node.action.pending if node.action is not None else difference[0]
     first, second = (
         value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
