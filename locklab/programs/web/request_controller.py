@@ -3,10 +3,16 @@
 Every decision is made while all of the server's threads are blocked, so none depends on the speed
 of the machine. A request has finished when its response is complete and no thread is working for
 it any longer, which includes the work that a framework does after sending the response.
+
+The server's timers are run after that. If one sends a command at an unknown time, the command gets
+no reply, and a control run without a request shows whose it is. If that server sends it too, it is
+a *periodic job*: it is left out, which rules out "holds". Any other command may be the request's
+own work, without which a violation could be false, so it ends the search.
 """
 
 from __future__ import annotations
 
+import contextlib
 import math
 import socket
 import time
@@ -14,10 +20,11 @@ from collections.abc import Callable, Generator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from locklab.engine.model.commands import RAISED, RETURNED, Ended, Reply, Waiting
+from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended, Pending, Reply, Waiting
 from locklab.engine.model.errors import LabkitError, NotModelled, WorkerStuckInPython
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.runtime import time_limit
+from locklab.engine.search.polling import shape_of
 from locklab.programs import controller
 from locklab.programs.action import Action
 from locklab.programs.child_process import PortTaken
@@ -41,10 +48,21 @@ _PATIENCE_MS = 60_000
 #: After the last response, an event loop gets this many wake-ups at its next timer, and this many
 #: that skip a stretch of time, because an idle timer may hide a later one.
 _EXACT_WAKEUPS, _SKIPS, _SKIP_MS = 10, 12, 10_000
+_CONTROL_STEPS_MAX = 1_000
 _PORT_ADVICE = "Put {PORT} in the command, or make the server read the variable PORT"
 _TIMER_MESSAGE = (
-    "sends a command from a timer after its response, and the time of that command is not known. "
-    "Remove the delay or the periodic job for this check, or check that work as a separate worker"
+    'sends "{}" from a timer after its response, and the time of that command is not known. '
+    "Remove the delay for this check, or check that work as a separate worker"
+)
+_PERIODIC_MESSAGE = (
+    'The server has a periodic job, which sends "{}" even without a request. That job was not '
+    "checked. Turn it off for this check, and check it as a separate worker."
+)
+_TIMEOUT_MESSAGE = (
+    'A pause would make the server time out while it waits for the reply to "{}", although the '
+    "store is not slow. Lock Lab hid that pause from the server's clock, so its timers were not "
+    "checked. Remove the timeout for this check or, if the code has no lease, turn pauses off: "
+    "--pauses 0, or pauses=0 in Python."
 )
 _UNRELEASED_MESSAGE = (
     "A request has finished, but its database connection is still open and has {}. Lock Lab ends "
@@ -61,11 +79,16 @@ class RequestController(Controller):
     """Drives one run of a server through a conversation. See `Controller` for the arguments."""
 
     run: ServerProcess
+    start_control: Callable[[], Controller]  # starts another run of the same server
 
     def __init__(
         self, converse: Callable[[ServerProcess], Conversation], *arguments: Any, **options: Any
     ) -> None:
         super().__init__(*arguments, **options)
+        self._is_control = False
+        self._early: list[tuple[Command, bytes]] = []  # before any time has passed in a request
+        self._late: dict[str, Command] = {}  # after a skip, by shape
+        self._sent_at_ms = math.inf
         self._conversation = converse(self.run)
         self._next_request: Request | None = next(self._conversation)
         self._endpoint: Endpoint | None = None
@@ -87,13 +110,80 @@ class RequestController(Controller):
     def resume(self, reply: Reply, now_ms: int) -> Action:
         self._has_lost_reply |= not isinstance(reply, bytes | None)
         with self.run.sessions.in_place(self.run.files, self.run.policy.files):
-            action = super().resume(reply, now_ms)
+            if isinstance(reply, bytes) and (loop := self._loop_in_pause(now_ms)):
+                action = self._resume_after_pause(loop, reply, now_ms)
+            else:
+                action = super().resume(reply, now_ms)
         if self._response is None or not isinstance(action.pending, Ended):
             return action
+        if self._late:
+            action = self._without_periodic_job(action)
         if unreleased := next(filter(None, self._unreleased.values()), None):
-            message = _UNRELEASED_MESSAGE.format(unreleased)
-            action = replace(action, doubt=Doubt(Reason.SIMULATION_ERROR, {"message": message}))
+            action = _with_doubt(action, _UNRELEASED_MESSAGE.format(unreleased))
         return replace(action, result=result_of(self._response, self.run, self.value_map))
+
+    def _loop_in_pause(self, now_ms: int) -> Wait | None:
+        """Return the event loop if it awaits a late reply, and shows no timer but the idle one."""
+        if not (self.awaited_connection and self.run.clock and now_ms > self.run.clock.now_ms):
+            return None
+        wait = self.wait_until_blocked()
+        return wait if wait and wait.kind == clock.EVENT_LOOP and math.isinf(wait.ms) else None
+
+    def _resume_after_pause(self, loop: Wait, reply: bytes, now_ms: int) -> Action:
+        """Let the clock see a pause, unless a periodic job or the client's timeout would fire.
+
+        The idle timer hides later ones, so a timeout shows only in that the client disconnects.
+        It may do that anyway, so another run then lets the pause pass without the reply.
+        """
+        connection, timeouts = self.awaited_connection, self._history.loop_timeouts
+        assert connection is not None
+        assert self.run.clock is not None
+        command = self.connections.pending[connection][0]
+        pause = self._shape(command), now_ms - self.run.clock.now_ms
+        if timeouts.get(pause, False) is None:
+            self.run.clock.set(now_ms)
+            clock.end_wait(loop)
+            self.connections.await_more_input()
+            timeouts[pause] = not self.run.awaits_reply(connection)
+            self.discard("has been tested for a timeout")
+        if self._history.periodic or timeouts.get(pause):  # either one rules out "holds"
+            self.timers.hold_clock()
+        action = super().resume(reply, now_ms)
+        if timeouts.get(pause):
+            text = self.value_map.canonical_command(command)
+            return _with_doubt(action, _TIMEOUT_MESSAGE.format(text))
+        is_known = pause in timeouts or connection in self.run.http_connections  # see `Timers`
+        if not (is_known or self._history.periodic or self.run.awaits_reply(connection)):
+            timeouts[pause] = None
+            self.discard("may have timed out during a pause")
+        return action
+
+    def _without_periodic_job(self, action: Action) -> Action:
+        """Add the doubt, once a control run has sent every command that was left unanswered."""
+        if not self._late.keys() <= self._history.periodic:
+            control = self.start_control()
+            assert isinstance(control, RequestController)
+            self._history.periodic |= control._run_without_request(self._early)
+        for shape, command in self._late.items():
+            if shape not in self._history.periodic:
+                raise NotModelled(self.report(_TIMER_MESSAGE.format(command)))
+        message = _PERIODIC_MESSAGE.format(next(iter(self._late.values())))
+        note = "note", (("text", f"{self.name} has a periodic job, which is not run"),)
+        return _with_doubt(replace(action, events=(*action.events, note)), message)
+
+    def _run_without_request(self, early: list[tuple[Command, bytes]]) -> set[str]:
+        """Return what this server's timers send. It needs known replies to start and to connect."""
+        self._is_control, self._wakeups, self._early = True, _EXACT_WAKEUPS, early
+        reply, now_ms = None, 0
+        with contextlib.suppress(NotModelled, WorkerStuckInPython):
+            for _ in range(_CONTROL_STEPS_MAX):
+                pending = super().resume(reply, now_ms).pending
+                if isinstance(pending, Ended):
+                    break
+                reply = self._early_reply(pending) if isinstance(pending, Command) else None
+                now_ms += (pending.ms or 0) if isinstance(pending, Waiting) else 0
+        self.terminate()
+        return set(self._late)
 
     def _receive(self) -> tuple[socket.socket, bytes] | int:
         """Return the next input, the exit code, or 0 once the conversation is over."""
@@ -129,19 +219,27 @@ class RequestController(Controller):
         waits, loops = self.run.working_waits(threads), self.run.event_loops(threads)
         if self._sleep_in(waits):
             return True
+        timers = self._timers_of([thread for thread in threads if thread.wait in waits])
+        is_blocked = len(timers) < len(waits)
         if threads and self.connections.unanswered is not None:
             wait = self.run.current_wait()
             if wait is not None and math.isinf(wait.ms):
                 return self.connections.reset_unanswered()
         if exchange.response is None and not exchange.is_closed:
+            loops = loops or ([] if is_blocked else timers[:1])
             return bool(loops) and self._await_response(loops, waits)
         if threads and not exchange.is_closed:
             exchange.close()  # the server may be waiting for that
             return True
-        if waits or not exchange.is_closed:
+        if (is_blocked and not self._late) or not exchange.is_closed:
             return False
-        self._is_finished = not self._follow_up(exchange.response, threads, loops)
+        self._is_finished = not self._follow_up(exchange.response, threads, [*loops, *timers])
         return True
+
+    def _timers_of(self, threads: Sequence[Thread]) -> list[Wait]:
+        """Return these threads' timed waits for a lock or an event, the earliest first."""
+        timers = (thread.timer(self.run.clock.now_ms) for thread in threads if self.run.clock)
+        return sorted(filter(None, timers), key=lambda wait: wait.ms)
 
     def _transfer(self) -> bool:
         try:
@@ -153,6 +251,9 @@ class RequestController(Controller):
         """Send the first request if the server listens, or else let its start-up continue."""
         endpoints = self.run.own_endpoints()
         self._endpoint = next((each for each in endpoints if each.port == self.run.port), None)
+        if self._endpoint is not None and self._is_control:
+            self._is_finished = not self._run_timer(threads, self.run.event_loops(threads))
+            return True
         if self._endpoint is not None:
             return self._send_next(threads)
         if not threads:
@@ -181,6 +282,7 @@ class RequestController(Controller):
         assert self._next_request is not None
         assert self._endpoint is not None
         self._report_sleep()
+        self._sent_at_ms = self.timers.now_ms
         try:
             self.run.send_request(self._next_request, self._endpoint, idle)
         except OSError as error:
@@ -229,16 +331,23 @@ class RequestController(Controller):
         self._unreleased |= {
             each: each.describe_unreleased() for each in self.connections.open_sql_proxies
         }
-        if not self._skips and (sleeps := self.run.background_sleeps(threads)):
-            self._skips += 1
-            return self._wake(sleeps, _SKIP_MS)
-        if not loops or self._skips == _SKIPS:
-            return False
-        if self._wakeups < _EXACT_WAKEUPS and not self.run.has_only_idle_timer(loops[0]):
+        return self._run_timer(threads, loops)
+
+    def _run_timer(self, threads: Sequence[Thread], waits: Sequence[Wait]) -> bool:
+        """Run the next timer of these waits, or skip ahead. Return False if nothing is left."""
+        first = min(waits, key=lambda wait: wait.ms, default=None)
+        if first and self._wakeups < _EXACT_WAKEUPS and not self.run.has_only_idle_timer(first):
             self._wakeups += 1
-            return self._wake(loops, loops[0].ms)
+            due = [wait for wait in waits if wait.kind == clock.EVENT_LOOP or wait.ms <= first.ms]
+            return self._wake(due, first.ms)
+        if not self._skips:  # an idle thread may be polling for work that the request has left
+            idle = self.run.background_threads(threads)
+            sleeps = [thread.wait for thread in idle if thread.wait.kind == clock.SLEEP]
+            waits = list(dict.fromkeys([*sleeps, *self._timers_of(idle), *waits]))
+        if not waits or self._skips == _SKIPS:
+            return False
         self._skips += 1
-        return self._wake(loops, _SKIP_MS)
+        return self._wake(waits, _SKIP_MS)
 
     def _hand_over(self, response: RawResponse) -> None:
         try:
@@ -262,10 +371,34 @@ class RequestController(Controller):
         return True
 
     def _take_step(self) -> None:
+        connection, command = self.connections.next_command()
         if self._skips:
-            raise NotModelled(self.report(_TIMER_MESSAGE))
+            self._late.setdefault(self._shape(command), self.value_map.canonical_command(command))
+        if self._early_reply(command) is None if self._is_control else self._skips:
+            del self.connections.pending[connection]
+            if command.store == "redis":  # look at the commands that are pipelined behind it
+                self.connections.serve(connection, b"")
+            return
         self._report_sleep()
+        may_be_due = self._history.periodic and self.timers.now_ms > self._sent_at_ms
+        is_job = may_be_due and self._shape(command) in self._history.periodic
+        if is_job and self._early_reply(command) is None:
+            raise NotModelled(_PERIODIC_MESSAGE.format(command))  # no serial run would have it
         super()._take_step()
+
+    def _suspend(self, pending: Pending) -> Reply:
+        is_early = self.timers.now_ms <= self._sent_at_ms and not self._is_control
+        reply = super()._suspend(pending)
+        if is_early and isinstance(pending, Command) and isinstance(reply, bytes):
+            self._early.append((pending, reply))
+        return reply
+
+    def _shape(self, command: Command) -> str:
+        return shape_of(self.value_map.canonical_command(command))
+
+    def _early_reply(self, command: Command) -> bytes | None:
+        shape = self._shape(command)
+        return next((reply for each, reply in self._early if self._shape(each) == shape), None)
 
     def _report_sleep(self) -> None:
         """Report the time that `_wake` has let pass, as one sleep."""
@@ -300,7 +433,9 @@ class RequestController(Controller):
         exchange = self.run.exchange
         if self._next_request and not code and exchange and exchange.response:
             self._hand_over(exchange.response)  # the server has chosen to exit after it
-        if self._response is not None and not code:
+        if self._is_control:
+            return Ended(RETURNED)
+        if self._response is not None and (self._late or not code):  # a job may die unanswered
             return Ended(RETURNED, reason=f"HTTP {self._response.status}")
         if exchange is None:
             self._check_port()
@@ -316,3 +451,7 @@ class RequestController(Controller):
         if not self._has_lost_reply and (self.run.exchange is None or not self.connections.proxies):
             raise LabkitError(self.report(problem))
         return Ended(RAISED, reason=f"the server {problem}")
+
+
+def _with_doubt(action: Action, message: str) -> Action:
+    return replace(action, doubt=Doubt(Reason.SIMULATION_ERROR, {"message": message}))

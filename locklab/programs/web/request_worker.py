@@ -99,7 +99,9 @@ class RequestWorker(ExternalWorker):
                 "locklab explore can send, because those requests are part of the setup."
             )
         converse = partial(self._converse, self.sessions.get(name) or Session())
-        return RequestController(converse, name, run, *arguments, **options)
+        controller = RequestController(converse, name, run, *arguments, **options)
+        controller.start_control = partial(self._start, name, 0, 0)
+        return controller
 
     def _converse(self, session: Session, run: ServerProcess) -> Conversation:
         run.sessions.initial = session.files

@@ -110,9 +110,12 @@ class ServerProcess(ChildProcess):
     def _blocked_threads(self, may_wake: Callable[[], bool] = lambda: False) -> list[Thread] | None:
         if any(map(clock.is_busy, self._pids)):  # cheaper than looking for new processes
             return None
-        self._pids = clock.session_members(self.pid)
-        threads = blocked_threads(self._pids, may_wake)
-        return threads if threads and clock.session_members(self.pid) == self._pids else None
+        threads = blocked_threads(
+            self._pids, lambda: clock.session_members(self.pid) != self._pids or may_wake()
+        )
+        if threads is None:
+            self._pids = clock.session_members(self.pid)
+        return threads or None
 
     def working_waits(self, threads: Sequence[Thread]) -> list[Wait]:
         """Return the waits of the threads that are not idle, other than those of event loops."""
@@ -133,13 +136,9 @@ class ServerProcess(ChildProcess):
         ]
         return sorted(loops, key=lambda wait: wait.ms)
 
-    def background_sleeps(self, threads: Sequence[Thread]) -> list[Wait]:
-        """Return the sleeps of idle threads, which may be polling for work that a request left."""
-        return [
-            thread.wait
-            for thread in threads
-            if thread.wait.kind == clock.SLEEP and thread.pid not in self._supervisors
-        ]
+    def background_threads(self, threads: Sequence[Thread]) -> list[Thread]:
+        """Return the threads that may run the application, but do not belong to a supervisor."""
+        return [thread for thread in threads if thread.pid not in self._supervisors]
 
     def _has_moved(self, thread: Thread) -> bool:
         idle_timeouts = [

@@ -60,30 +60,37 @@ store.connect().then(() => server.listen(process.env.PORT, '127.0.0.1'));
 """
 #: An event loop that ticks like uvicorn's, but starts much faster.
 TICKING = """
-import asyncio, os
+import asyncio, contextlib, os
 async def incr(key):
     reader, writer = await asyncio.open_connection("127.0.0.1", os.environ["REDIS_PORT"])
     writer.write(b"*2\\r\\n$4\\r\\nINCR\\r\\n$1\\r\\n%s\\r\\n" % key)
-    await reader.readline()
+    with contextlib.closing(writer): await reader.readline()
+async def every(seconds, key):
+    while True: await asyncio.sleep(seconds), asyncio.ensure_future(incr(key))
 async def handle(reader, writer):
     await reader.readuntil(b"\\r\\n\\r\\n")
     def respond(): writer.write(b"HTTP/1.1 204 No Content\\r\\n\\r\\n"), writer.close()
     HANDLER
 async def main():
     await asyncio.start_server(handle, "127.0.0.1", os.environ["PORT"])
+    job = asyncio.ensure_future(JOB)
     while True: await asyncio.sleep(0.1)
 asyncio.run(main())
 """
-WRITE_BEHIND = """
+THREADS = """
 import os, socket, threading, time
-def flush():
-    while not accepted: time.sleep(1)
-    socket.create_connection(("127.0.0.1", os.environ["REDIS_PORT"])).send(INCR), time.sleep(1)
-INCR, accepted = b"*2\\r\\n$4\\r\\nINCR\\r\\n$1\\r\\nn\\r\\n", []
-threading.Thread(target=flush).start()
+def ask(*words):
+    with socket.create_connection(("127.0.0.1", os.environ["REDIS_PORT"])) as store:
+        body = "".join(f"${len(word)}\\r\\n{word}\\r\\n" for word in words)
+        store.send(f"*{len(words)}\\r\\n{body}".encode())
+        return store.recv(99).split()[-1].decode()
+def race(): ask("SET", "n", "2" if ask("GET", "n") == "1" else "1")
+def every(wait, job=lambda: ask("DEL", "old")):
+    threading.Thread(target=lambda: [job() for _ in iter(lambda: wait(30), True)]).start()
+START
 server = socket.create_server(("127.0.0.1", int(os.environ["PORT"])))
-while True:
-    accepted.append(server.accept()[0]), accepted[-1].send(b"HTTP/1.1 204 OK\\r\\n\\r\\n")
+while client := server.accept()[0]:
+    client.recv(9999), WORK, client.send(b"HTTP/1.1 204 OK\\r\\n\\r\\n")
 """
 ACCEPT = """$server = stream_socket_server('tcp://127.0.0.1:' . getenv('PORT'));
 $client = stream_socket_accept($server); fread($client, 9999);
@@ -105,8 +112,8 @@ def front_controller(folder, code, text="POST /redeem", **options):
     return request("index.php", text, **options)
 
 
-def ticking(folder, handler):
-    (folder / "app.py").write_text(TICKING.replace("HANDLER", handler))
+def ticking(folder, handler, job="asyncio.sleep(0)"):
+    (folder / "app.py").write_text(TICKING.replace("HANDLER", handler).replace("JOB", job))
     return request(f"{sys.executable} -S app.py", "POST /")
 
 
@@ -114,8 +121,8 @@ def search(worker):
     return explore(worker, check=serializable_outcome, pauses=0)
 
 
-def alone(worker, schedule):
-    return " ".join(str(replay(worker, schedule, workers="A")).split())
+def alone(worker, schedule, **options):
+    return " ".join(str(replay(worker, schedule, workers="A", **options)).split())
 
 
 def test_two_requests_race_and_the_steps_have_the_controllers_lines(folder):
@@ -171,14 +178,56 @@ def test_idle_ticks_are_no_steps_but_a_sleep_between_them_is(folder):
     assert "350 ms INCR b 1 A returned HTTP 204" in alone(worker, "A t A")
 
 
-def test_a_timer_that_idle_ticks_hide_is_not_left_out_silently(folder):
-    worker = ticking(folder, "respond(), await asyncio.sleep(30), await incr(b'a')")
-    with pytest.raises(NotModelled, match="from a timer after its response"):
+@pytest.mark.parametrize("job", ["asyncio.sleep(0)", "every(1, b'j')"])
+def test_a_timer_that_idle_ticks_hide_is_not_left_out_silently(folder, job):
+    worker = ticking(folder, "respond(), await asyncio.sleep(30), await incr(b'a')", job)
+    with pytest.raises(NotModelled, match='"INCR a" from a timer after its response'):
         alone(worker, "")
 
 
-def test_a_background_thread_that_polls_for_work_is_not_left_out_silently(folder):
-    (folder / "app.py").write_text(WRITE_BEHIND)
+def test_a_pause_does_not_start_a_periodic_job(folder):
+    worker = ticking(folder, "await incr(b'a'), await incr(b'b'), respond()", "every(30, b'j')")
+    assert "A has a periodic job" in alone(worker, "A A")
+    assert "INCR j" not in alone(worker, "t A A", deadline=60_000)
+
+
+@pytest.mark.parametrize(("timeout_s", "seconds_seen"), [(5, 0), (100, 9)])
+def test_a_pause_reaches_the_clock_unless_a_hidden_timeout_would_fire(
+    folder, timeout_s, seconds_seen
+):
+    handler = (
+        f"import time; await asyncio.wait_for(incr(b'a'), {timeout_s}); "
+        "print('labkit: effect at', int(time.time()) % 60, flush=True), respond()"
+    )
+    worker = ticking(folder, handler)
+    assert f"at {seconds_seen}" in alone(worker, "t A", deadline=9_000)
+    assert (worker.unchecked is not None) == (seconds_seen == 0)
+
+
+@pytest.mark.parametrize(
+    ("start", "work", "verdict"),
+    [
+        ("every(time.sleep)", "race()", "violated"),
+        ("every(threading.Event().wait)", "ask('INCR', 'n')", "undecided"),
+        ("", "threading.Timer(5, race).start()", "violated"),
+        ("", "threading.Timer(5, ask, ('INCR', 'n')).start()", "holds within bounds"),
+    ],
+)
+def test_a_threads_timer_is_either_a_periodic_job_or_the_requests_work(
+    folder, start, work, verdict
+):
+    (folder / "app.py").write_text(THREADS.replace("START", start).replace("WORK", work))
+    result = search(request(f"{sys.executable} -S app.py", "POST /"))
+    assert result.verdict == verdict
+    assert ('periodic job, which sends "DEL old"' in str(result)) == (verdict == "undecided")
+
+
+@pytest.mark.parametrize("wait", ["time.sleep", "threading.Event().wait"])
+def test_a_background_thread_that_polls_for_work_is_not_left_out_silently(folder, wait):
+    start = f"jobs = []; every({wait}, lambda: jobs and race())"
+    (folder / "app.py").write_text(
+        THREADS.replace("START", start).replace("WORK", "jobs.append(1)")
+    )
     with pytest.raises(NotModelled, match="from a timer after its response"):
         alone(request(f"{sys.executable} -S app.py", "POST /"), "")
 
