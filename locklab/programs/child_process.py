@@ -149,16 +149,19 @@ class ChildProcess:
             environment = (
                 database_environment(*database, self._sql_listener.getsockname()[1]) | environment
             )
-        environment |= stub_environment(self.http_ports, os.environ | environment)
+        inherited = dict(os.environ)
+        for variable in ("LABKIT_MYSQL_URL", "LABKIT_POSTGRES_URL"):
+            inherited.pop(variable, None)  # these credentials reach beyond the scratch databases
+        environment |= stub_environment(self.http_ports, inherited | environment)
         proxy_addresses = {f"127.0.0.1:{sock.getsockname()[1]}" for sock in self._tcp_listeners}
         self._sandbox = Sandbox(
             policy,
             {*proxy_addresses, str(self._socket_path)},
-            os.environ | environment,
+            inherited | environment,
             self.files,
             randomness,
         )
-        self._process = self._spawn(command, environment)
+        self._process = self._spawn(command, environment, inherited)
         self.pid = self._process.pid
         limiter.add(self._output, self.pid)
         self._pidfd = seccomp.pidfd_open(self.pid)
@@ -185,11 +188,8 @@ class ChildProcess:
         ]
 
     def _spawn(
-        self, command: Sequence[str], environment: Mapping[str, str]
+        self, command: Sequence[str], environment: Mapping[str, str], inherited: Mapping[str, str]
     ) -> subprocess.Popen[bytes]:
-        inherited = dict(os.environ)
-        for name in ("LABKIT_MYSQL_URL", "LABKIT_POSTGRES_URL"):
-            inherited.pop(name, None)  # these credentials reach beyond the scratch databases
         with open(os.devnull, "r+b") as no_input:  # DEVNULL would be opened under the filter
             popen: Callable[..., Any] = functools.partial(
                 subprocess.Popen,

@@ -11,6 +11,7 @@ import contextlib
 import ctypes
 import functools
 import os
+import select
 import struct
 import threading
 import time
@@ -20,7 +21,7 @@ from pathlib import Path
 
 #: This many readings without a command or a sleep count as a busy wait.
 _READINGS = 1_000
-_POLL_INTERVAL_S = 0.005
+_POLL_INTERVAL_S, _IDLE_INTERVAL_MS = 0.005, 100  # while a clock is being read, and otherwise
 #: inotify merges equal events that follow each other, so a second kind must separate the opens.
 _IN_OPEN, _IN_CLOSE_NOWRITE = 0x20, 0x10
 _EVENT = struct.Struct("iIII")  # struct inotify_event; no name follows if a file is watched
@@ -68,7 +69,10 @@ class BusyWaits:
         del self._readings[watch]
 
     def _run(self) -> None:
+        events = select.poll()
+        events.register(self._fd, select.POLLIN)
         while self._is_needed():
+            events.poll(_IDLE_INTERVAL_MS)
             time.sleep(_POLL_INTERVAL_S)
             with self.lock:
                 self._readings.update(self._new_readings())

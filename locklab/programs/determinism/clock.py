@@ -454,18 +454,26 @@ def stat_fields(thread: int) -> list[str]:
 
 
 def read_proc(name: str) -> str:
-    """Read a short file in /proc, in a fifth of the time that `Path.read_text` takes."""
-    fd = os.open(f"/proc/{name}", os.O_RDONLY)
+    """Read a short file in /proc, in a quarter of the time that `Path.read_text` takes."""
+    return _pread(f"/proc/{name}", _PROC_FILE_BYTES, 0).decode("latin-1")
+
+
+def read_memory(pid: int, address: int, length: int) -> bytes:
+    """Read another process's memory. The result is shorter if the mapping ends."""
+    return _pread(f"/proc/{pid}/mem", length, address)
+
+
+def _pread(path: str, length: int, offset: int) -> bytes:
+    fd = os.open(path, os.O_RDONLY)
     try:
-        return os.read(fd, _PROC_FILE_BYTES).decode("latin-1")
+        return os.pread(fd, length, offset)
     finally:
         os.close(fd)
 
 
 def timespec_ms(pid: int, address: int) -> float:
-    with open(f"/proc/{pid}/mem", "rb", buffering=0) as memory:
-        memory.seek(address)
-        seconds, nanoseconds = struct.unpack("qq", memory.read(16))
+    """Read a `struct timespec` from a process's memory."""
+    seconds, nanoseconds = struct.unpack("qq", read_memory(pid, address, 16))
     return seconds * 1000 + nanoseconds / 1e6
 
 

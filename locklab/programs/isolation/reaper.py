@@ -62,11 +62,16 @@ def _kill_all(folder: Path) -> None:
 def _descendants(folder: Path, known: set[int]) -> Iterator[int]:
     """On Linux, find the runs' processes by parent, session or inherited environment."""
     marker = os.fsencode(f"REDIS_SOCKET={folder}/")
-    for process in Path("/proc").glob("[0-9]*"):
+    for pid in filter(str.isdigit, os.listdir("/proc") if sys.platform == "linux" else ()):
         with contextlib.suppress(OSError, ValueError):  # it has exited, or is another user's
-            _, parent, _, session, *_ = (process / "stat").read_bytes().rpartition(b")")[2].split()
-            if {int(parent), int(session)} & known or marker in (process / "environ").read_bytes():
-                yield int(process.name)
+            _, parent, _, session, *_ = _read(pid, "stat").rpartition(b")")[2].split()
+            if {int(parent), int(session)} & known or marker in _read(pid, "environ"):
+                yield int(pid)
+
+
+def _read(pid: str, name: str) -> bytes:
+    with open(f"/proc/{pid}/{name}", "rb", buffering=0) as file:
+        return file.read()
 
 
 def _signal(pid: int, number: int) -> None:

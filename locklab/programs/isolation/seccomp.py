@@ -19,7 +19,7 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
-from locklab.programs.determinism.clock import LIBC
+from locklab.programs.determinism.clock import LIBC, read_memory, read_proc
 
 if sys.platform != "win32":  # Windows imports this module too, but never installs a filter
     import fcntl
@@ -119,7 +119,8 @@ class Notification(NamedTuple):
         return f"/proc/{self.thread}/fd/{self.args[0]}"
 
     def string(self, pointer: int) -> str:
-        return os.fsdecode(self._read(pointer, PATH_MAX).partition(b"\0")[0]) if pointer else ""
+        data = read_memory(self.thread, pointer, PATH_MAX) if pointer else b""
+        return os.fsdecode(data.partition(b"\0")[0])
 
     def path(self, directory_fd: int, pointer: int) -> str:
         """Read a path argument, and resolve all but its last component."""
@@ -140,9 +141,12 @@ class Notification(NamedTuple):
         else:
             count = min(self.args[2], UIO_MAXIOV) if self.syscall == "sendmmsg" else 1
             headers = (self.args[1] + index * _MMSGHDR_SIZE for index in range(count))
-            buffers = [_MSG_NAME.unpack(self._read(header, _MSG_NAME.size)) for header in headers]
+            buffers = [
+                _MSG_NAME.unpack(read_memory(self.thread, header, _MSG_NAME.size))
+                for header in headers
+            ]
         return [
-            self._read(pointer, min(length, _SOCKADDR_STORAGE_SIZE))
+            read_memory(self.thread, pointer, min(length, _SOCKADDR_STORAGE_SIZE))
             for pointer, length in buffers
             if pointer
         ]
@@ -153,7 +157,7 @@ class Notification(NamedTuple):
 
     def duplicate_socket(self) -> socket.socket | None:
         """Return a duplicate of the caller's socket, or None if the system does not permit it."""
-        status = Path(f"/proc/{self.thread}/status").read_text()
+        status = read_proc(f"{self.thread}/status")
         pidfd = pidfd_open(int(status.partition("\nTgid:")[2].split()[0]))
         if pidfd is None or LIBC is None:
             return None
@@ -164,14 +168,10 @@ class Notification(NamedTuple):
     def may_be_running(self) -> bool:
         """Return whether the thread may still be inside this system call."""
         try:
-            current = Path(f"/proc/{self.thread}/syscall").read_text().split()[0]
+            current = read_proc(f"{self.thread}/syscall").split()[0]
         except OSError:
             return False
         return current in ("running", str(_NR[self.syscall]))
-
-    def _read(self, pointer: int, length: int) -> bytes:
-        with open(f"/proc/{self.thread}/mem", "rb", buffering=0) as memory:
-            return os.pread(memory.fileno(), length, pointer)
 
 
 class Filter:
@@ -263,6 +263,7 @@ def respond_with_data(listener: int, call: Notification, data: bytes) -> None:
     fcntl.ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, _SECCOMP_NOTIF_RESP.pack(call.id, size, 0, 0))
 
 
+@functools.cache
 def _build_filter() -> bytes:
     """Build the BPF filter. Opening a file for reading never leaves the kernel."""
     allow = _SOCK_FILTER.pack(BPF_RET, 0, 0, SECCOMP_RET_ALLOW)

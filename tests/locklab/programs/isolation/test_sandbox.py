@@ -188,7 +188,7 @@ def test_an_unreadable_destination_is_blocked(server, address, monkeypatch):
     def deny(*_):
         raise PermissionError
 
-    monkeypatch.setattr(seccomp.Notification, "_read", deny)
+    monkeypatch.setattr(seccomp, "read_memory", deny)
     assert "could not read" in search(connect(*address)).undecided
     assert count_connections(server) == 0
 
