@@ -98,6 +98,7 @@ class Evidence:
         self.leases: set[str] = set()
         self.expired: set[str] = set()
         self.expired_in_section: set[str] = set()
+        self._tracks_writes, self._with_ttl = bool(pauses), set[str]()
         self._writes: set[tuple[str, Any, int]] = set()
         self.changed = self.interrupted = self.time_passed = False
         self.sent_timestamp = self.sent_process_id = False
@@ -144,10 +145,11 @@ class Evidence:
     def _record_changes(self, transition: Transition) -> None:
         before, after = differences(transition.before, transition.after)
         self.changed = self.changed or before != after
-        if self.pauses:
+        if self._tracks_writes:
             self._writes |= {
                 (name, frozen(entry.value), transition.at_ms) for name, entry in after.items()
             }
+            self._with_ttl.update(name for name, entry in after.items() if entry.expires_at_ms)
         removed = {key for key, _ in released(transition)}
         self.keys[REMOVED] |= removed
         self.leases |= {key for key in removed if transition.before[key].expires_at_ms is not None}
@@ -182,6 +184,10 @@ class Evidence:
             for name, data, at_ms in self._writes
             if deadlines.has_future_deadline(name, data, at_ms)
         }
+
+    def expiring_data(self) -> tuple[str, ...]:
+        """Return the keys with a TTL that workers have written, and other leases."""
+        return tuple(sorted(self._with_ttl | self.leases))
 
     def record_outcome(self, worker: str, events: Container[str], ended: Ended) -> None:
         """Record how a worker ended, given the events that it had reported."""

@@ -286,7 +286,7 @@ class SerialExecutions:
             yield result
             if not self._may_idle:
                 return
-            at_ms = self.space.store_states.deadlines[result.store_state]
+            at_ms = self.space.timing.next_deadline(result.store_state)
             if at_ms is None:
                 return
             idle_ms = result.idle_ms + at_ms - self.now_ms(result.store_state)

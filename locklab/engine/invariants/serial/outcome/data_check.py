@@ -20,6 +20,7 @@ from locklab.engine.invariants.serial.outcome.endings import (
 from locklab.engine.invariants.serial.outcome.evidence import Evidence
 from locklab.engine.invariants.serial.outcome.excuses import AFTER_EXCUSE, OMISSION, judge
 from locklab.engine.invariants.serial.outcome.history import History
+from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.invariants.serial.outcome.webhooks import find_doubtful_order
 from locklab.engine.invariants.serial.serializability import (
     SerialExecutions,
@@ -104,16 +105,19 @@ class DataCheck:
         A paused request may then overwrite the session, which loses nothing.
         """
         changes = final.history.changes
-        if not self._serial.now_ms(final.store_state):
-            return changes
         resets = {
             (worker, name)
-            for worker, ended in final.endings.items()
-            if response_in(ended) and Evidence(self._baseline, final, worker).came_too_late()
+            for worker in self._too_late(final)
             for run in self._baseline.runs[worker]
             for name in sessions_in(run)
         }
         return frozenset(each for each in changes if (each.worker, each.location[0]) not in resets)
+
+    def _too_late(self, final: FinalState) -> set[str]:
+        """Return the requests that an expiry has turned away, rather than another worker."""
+        has_time_passed = self._serial.now_ms(final.store_state) > 0
+        requests = responses_in(final.endings) if has_time_passed else ()
+        return {each for each in requests if Evidence(self._baseline, final, each).came_too_late()}
 
     def _omissions(
         self, final: FinalState, omitted: frozenset[str], result: SerialResult
@@ -153,6 +157,7 @@ class DataCheck:
     ) -> None:
         """Record what the report must mention about a schedule that passes."""
         started = {worker for worker in omitted if final.endings[worker].how != NOT_STARTED}
+        started -= self._too_late(final)
         self._serial.refused |= started
         self._space.excused_workers |= {
             worker for worker in started if not final.history.conflicts_of(worker).faulted

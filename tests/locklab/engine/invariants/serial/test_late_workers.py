@@ -80,7 +80,8 @@ def test_a_session_may_expire_during_a_pause(refusal, resets):
         me.redis.set("session:1", "ana", ex=600)
         return OK
 
-    assert search(request, log_in).verdict == HOLDS
+    result = search(request, log_in)
+    assert (result.verdict, result.excused) == (HOLDS, ())
 
 
 @pytest.mark.parametrize(("cancels", "expected"), [(False, "undecided"), (True, "violated")])
