@@ -4,7 +4,9 @@ The other scripts in this folder install an application and call `report` for ea
 
 runs: starts of the program, including those that find the source lines.
 CPU: user and system time of the whole command, including the workers and the database server.
-ratio: that time divided by the CPU time of one worker process on a real server, without OPcache.
+checker, programs: the parts of that time which the checker's own process used, and which the
+    workers and setup commands used. The rest is the database server's.
+ratio: CPU divided by the CPU time of one worker process on a real server, without OPcache.
 memory: the peak of the summed proportional set size (PSS) of the same processes.
 """
 
@@ -32,6 +34,7 @@ import psutil
 ROOT = Path(__file__).resolve().parents[2]
 PLAIN_RUNS = 5
 SAMPLE_INTERVAL_S = 0.25
+DATABASE_SERVERS = "mariadbd", "mysqld", "postgres"
 
 
 @dataclass(frozen=True)
@@ -40,6 +43,8 @@ class Measurement:
 
     result: dict[str, Any]
     cpu_s: float
+    checker_s: float
+    programs_s: float
     elapsed_s: float
     peak_mb: float
 
@@ -68,29 +73,47 @@ def plain_cpu_s(
     return statistics.median(times)
 
 
-def explore(arguments: Sequence[str], folder: Path, seconds: int = 120) -> Measurement:
-    """Run `locklab explore` in a folder."""
+def explore(
+    arguments: Sequence[str], folder: Path, seconds: int = 120, checkout: Path = ROOT
+) -> Measurement:
+    """Run `locklab explore` in a folder, with the checker of this checkout or of another."""
     command = [sys.executable, "-m", "locklab", "explore", *arguments]
-    return measure([*command, "--json", f"--seconds={seconds}"], folder)
+    return measure([*command, "--json", f"--seconds={seconds}"], folder, checkout)
 
 
-def measure(command: Sequence[str], folder: Path) -> Measurement:
+def measure(command: Sequence[str], folder: Path, checkout: Path = ROOT) -> Measurement:
     """Run a command that prints JSON."""
-    compileall.compile_dir(ROOT / "locklab", quiet=2)  # as pip does when it installs a package
-    environment = os.environ | {"PYTHONPATH": str(ROOT)}
+    compileall.compile_dir(checkout / "locklab", quiet=2)  # as pip does when it installs a package
+    environment = os.environ | {"PYTHONPATH": str(checkout)}
     before, started, peak_mb = children_cpu_s(), time.monotonic(), 0.0
     with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
         process = psutil.Popen(command, cwd=folder, env=environment, stdout=output, stderr=errors)
-        while process.poll() is None:
+        servers: dict[int, float] = {}
+        while not os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+            servers |= _database_cpu_s(process)
             peak_mb = max(peak_mb, _memory_mb(process))
             time.sleep(SAMPLE_INTERVAL_S)
+        own = process.cpu_times()  # still readable, because the process has not been reaped
+        process.wait()
         output.seek(0)
         errors.seek(0)
         text = output.read()
         if process.returncode not in (0, 1, 2) or not text:
             sys.exit(f"{command} failed:\n{text}{errors.read()}")
     elapsed_s = time.monotonic() - started
-    return Measurement(json.loads(text), children_cpu_s() - before, elapsed_s, peak_mb)
+    cpu_s, checker_s = children_cpu_s() - before, own.user + own.system
+    programs_s = cpu_s - checker_s - sum(servers.values())
+    return Measurement(json.loads(text), cpu_s, checker_s, programs_s, elapsed_s, peak_mb)
+
+
+def _database_cpu_s(root: psutil.Process) -> dict[int, float]:
+    """Return the CPU time that each database server has used so far, by process ID."""
+    times = {}
+    for process in root.children(recursive=True):
+        with contextlib.suppress(psutil.Error):
+            if process.name() in DATABASE_SERVERS:
+                times[process.pid] = sum(process.cpu_times()[:2])
+    return times
 
 
 def _memory_mb(root: psutil.Process) -> float:
@@ -106,7 +129,9 @@ def report(name: str, search: Measurement, plain_s: float) -> None:
     result = search.result
     print(
         f"{name}: {result['verdict']}, {result['program_runs']} runs, "
-        f"CPU {search.cpu_s:.1f} s, plain {plain_s:.3f} s, ratio {search.cpu_s / plain_s:.0f}, "
+        f"CPU {search.cpu_s:.1f} s (checker {search.checker_s:.1f} s, "
+        f"programs {search.programs_s:.1f} s), "
+        f"plain {plain_s:.3f} s, ratio {search.cpu_s / plain_s:.0f}, "
         f"{search.peak_mb:.0f} MB, elapsed {search.elapsed_s:.0f} s"
     )
     if result["warning"]:
@@ -119,14 +144,21 @@ def report(name: str, search: Measurement, plain_s: float) -> None:
     sys.stdout.flush()
 
 
+def options() -> argparse.Namespace:
+    """Parse the command line."""
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--keep", type=Path, metavar="FOLDER", help="keep and reuse the downloads")
+    parser.add_argument(
+        "--baseline", type=Path, metavar="CHECKOUT", help="wordpress.py: measure this checker too"
+    )
+    return parser.parse_args()
+
+
 @contextlib.contextmanager
 def workspace(name: str) -> Iterator[Path]:
     """Provide a copy of a benchmark's own files, in which to install the application."""
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--keep", type=Path, metavar="FOLDER", help="keep and reuse the downloads")
-    keep = parser.parse_args().keep
     with tempfile.TemporaryDirectory() as temporary:
-        folder = Path(keep or temporary, name).resolve()
+        folder = Path(options().keep or temporary, name).resolve()
         shutil.copytree(Path(__file__).with_name(name), folder, dirs_exist_ok=True)
         yield folder
 
