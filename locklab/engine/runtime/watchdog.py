@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import functools
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -18,7 +19,8 @@ from locklab.engine.model.errors import WorkerStuckInPython
 
 _POLL_INTERVAL_S = 0.25
 _cpu_s = time.process_time  # wall-clock time would give false alarms on a busy or suspended host
-_real_sleep, _real_ident = time.sleep, threading.get_ident  # a worker sees simulated ones
+_real_sleep = time.sleep
+_real_ident = functools.partial(threading.get_ident)  # `virtual_time` would replace a plain alias
 _deadlines: dict[int, float] = {}  # OS thread ID -> the CPU time at which to interrupt it
 _thread: threading.Thread | None = None
 _needs_thread = True
