@@ -226,7 +226,10 @@ class RequestController(Controller):
             if wait is not None and math.isinf(wait.ms):
                 return self.connections.reset_unanswered()
         if exchange.response is None and not exchange.is_closed:
-            loops = loops or ([] if is_blocked else timers[:1])
+            if timers and not loops and not is_blocked:
+                # An idle thread that is due earlier may be what the request is waiting for.
+                is_first = all(wait.ms >= timers[0].ms for wait in self._thread_timers(threads))
+                loops = timers[:1] if is_first else []
             return bool(loops) and self._await_response(loops, waits)
         if threads and not exchange.is_closed:
             exchange.close()  # the server may be waiting for that
@@ -240,6 +243,11 @@ class RequestController(Controller):
         """Return these threads' timed waits for a lock or an event, the earliest first."""
         timers = (thread.timer(self.run.clock.now_ms) for thread in threads if self.run.clock)
         return sorted(filter(None, timers), key=lambda wait: wait.ms)
+
+    def _thread_timers(self, threads: Sequence[Thread]) -> list[Wait]:
+        """Return the application's sleeps and timed waits, including those of idle threads."""
+        own = self.run.background_threads(threads)
+        return [each.wait for each in own if each.wait.kind == clock.SLEEP] + self._timers_of(own)
 
     def _transfer(self) -> bool:
         try:
@@ -341,9 +349,7 @@ class RequestController(Controller):
             due = [wait for wait in waits if wait.kind == clock.EVENT_LOOP or wait.ms <= first.ms]
             return self._wake(due, first.ms)
         if not self._skips:  # an idle thread may be polling for work that the request has left
-            idle = self.run.background_threads(threads)
-            sleeps = [thread.wait for thread in idle if thread.wait.kind == clock.SLEEP]
-            waits = list(dict.fromkeys([*sleeps, *self._timers_of(idle), *waits]))
+            waits = list(dict.fromkeys([*self._thread_timers(threads), *waits]))
         if not waits or self._skips == _SKIPS:
             return False
         self._skips += 1
