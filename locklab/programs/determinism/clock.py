@@ -436,6 +436,13 @@ def session_members(pid: int) -> list[int]:
     return members
 
 
+def last_pid() -> int:
+    """Return the ID of the system's newest process or thread, or 0 if the kernel does not tell."""
+    with contextlib.suppress(OSError):
+        return int(read_proc("sys/kernel/ns_last_pid"))
+    return 0
+
+
 def _process_ids() -> Iterator[int]:
     names = os.listdir("/proc") if sys.platform == "linux" else []
     return map(int, filter(str.isdigit, names))

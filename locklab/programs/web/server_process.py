@@ -68,7 +68,7 @@ class ServerProcess(ChildProcess):
         environment = watching_exceptions(environment, folder, is_server=True)
         super().__init__(command, name, folder, environment, *arguments, **options)
         self.command = app.text
-        self._pids = [self.pid]
+        self._pids, self._last_pid = [self.pid], 0
 
     def own_endpoints(self) -> dict[Endpoint, set[int]]:
         """Map each address at which the server listens to the processes that listen there."""
@@ -110,12 +110,19 @@ class ServerProcess(ChildProcess):
     def _blocked_threads(self, may_wake: Callable[[], bool] = lambda: False) -> list[Thread] | None:
         if any(map(clock.is_busy, self._pids)):  # cheaper than looking for new processes
             return None
-        threads = blocked_threads(
-            self._pids, lambda: clock.session_members(self.pid) != self._pids or may_wake()
-        )
+        last_pid = clock.last_pid()
+        threads = blocked_threads(self._pids, lambda: self._has_new_process() or may_wake())
         if threads is None:
             self._pids = clock.session_members(self.pid)
+        else:  # all were blocked, so none was in the middle of a fork
+            self._last_pid = last_pid
         return threads or None
+
+    def _has_new_process(self) -> bool:
+        """Whether `_pids` is out of date. Finding out is free unless the system has forked."""
+        if self._last_pid and clock.last_pid() == self._last_pid:
+            return False
+        return clock.session_members(self.pid) != self._pids
 
     def working_waits(self, threads: Sequence[Thread]) -> list[Wait]:
         """Return the waits of the threads that are not idle, other than those of event loops."""

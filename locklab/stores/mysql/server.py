@@ -222,4 +222,4 @@ def _wait_for(server: MariaServer) -> None:
             if server.stopped or time.monotonic() > deadline:
                 status = server.state("no answer")
                 raise NoServer(f"{server.name} did not start: it {status}") from error
-        time.sleep(0.005)
+        time.sleep(0.02)  # PyMySQL formats a traceback for each failed attempt

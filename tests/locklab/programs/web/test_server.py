@@ -153,6 +153,11 @@ def test_work_after_the_response_belongs_to_the_worker(folder):
     assert "2000 ms INCR n 1 A returned HTTP 200" in alone(front_controller(folder, code), "t A")
 
 
+def test_a_process_that_a_request_starts_is_watched_too(folder):
+    code = "$r->incr('n'); system('sleep 2'); $r->incr('n');"
+    assert "2000 ms INCR n 2 A returned HTTP 200" in alone(front_controller(folder, code), "A t A")
+
+
 def test_a_lost_reply_reaches_the_application(folder):
     assert "A returned HTTP 500" in alone(front_controller(folder, REDEEM, cut=True), "A?")
 
