@@ -22,6 +22,7 @@ from locklab.sql.statement import Statement
 from locklab.stores.http_stub import HttpRequest
 
 _BOUNDS = {"<": "upper", "<=": "upper", ">": "lower", ">=": "lower"}
+_STRUCTURE = frozenset(",[{")
 _IDEMPOTENT_METHODS = b"PUT", b"DELETE"  # RFC 9110, section 9.2.2
 
 
@@ -49,7 +50,11 @@ def for_lost_update(trace: Trace, race: Race) -> Advice:
         return Advice.ATOMIC_REDIS if is_number else Advice.CHECKLIST
     serial = _serial_writes(trace, race)
     if race.serial_run(trace) and len(serial) < len(_similar_writes(trace, race)):
-        return Advice.CONDITIONAL_UPDATE
+        # A check of one entry would not protect the others in a list or a JSON document.
+        rows = [row.items() for row in race.missed.rows]
+        changed = (value for row in rows[1:] for _, value in row - rows[0])
+        has_entries = any(_STRUCTURE.intersection(value) for value in changed)
+        return Advice.ROW_LOCK if has_entries else Advice.CONDITIONAL_UPDATE
     return Advice.INCREMENT if serial and _only_counts(trace, race, serial[-1]) else Advice.ROW_LOCK
 
 
@@ -86,12 +91,15 @@ def _for_several_rows(race: Race, query: Statement, serial: Sequence[Operation])
     """Choose how to protect a check whose result depends on rows that the write does not name."""
     read, missed, write, _ = race
     failed = failure_in(write.exchange.reply or b"")
-    if _is_unique_key(read, query, serial) and read.selects(write):
-        return Advice.HANDLE_DUPLICATE if failed else Advice.UNIQUE
+    is_single = _found_no_row(read) and len(serial) == 1
+    if is_single and failed:
+        return Advice.HANDLE_DUPLICATE
+    if is_single and _is_unique_key(read, query, serial[0]) and read.selects(write):
+        return Advice.UNIQUE
     if "max" in query.functions and len(serial) > 1 and _takes_next_number(read, missed):
         return Advice.SEQUENCE
     bounds = {each.column: _BOUNDS.get(each.operator) for each in query.access.conditions}
-    if {"lower", "upper"} <= set(bounds.values()) and _found_no_row(read) and len(serial) == 1:
+    if {"lower", "upper"} <= set(bounds.values()) and is_single:
         return Advice.NO_OVERLAP
     return Advice.CHECKLIST if failed else Advice.PARENT_LOCK
 
@@ -146,14 +154,13 @@ def _behaviour(steps: Iterable[Transition]) -> Counter[object]:
     )
 
 
-def _is_unique_key(read: Operation, query: Statement, serial: Sequence[Operation]) -> bool:
-    """Whether a query found no row with certain values, and a serial run writes exactly one."""
+def _is_unique_key(read: Operation, query: Statement, serial: Operation) -> bool:
+    """Whether a query only looks for certain values, and a serial run writes one such row."""
     conditions = query.access.conditions
     has_others = query.access.compound or len(conditions) <= query.words.count("and")
     if has_others or any(each.operator in _BOUNDS for each in conditions) or not read.where:
         return False
-    rows = {frozenset(row.items()) for write in serial for row in write.rows}
-    return _found_no_row(read) and sum(row.issuperset(read.where.items()) for row in rows) == 1
+    return sum(read.where.items() <= row.items() for row in serial.rows) == 1
 
 
 def _found_no_row(read: Operation) -> bool:

@@ -152,6 +152,14 @@ FIXES = {
         read_then(STOCK, lambda n: n and STAMPED),
         Advice.CONDITIONAL_UPDATE,
     ),
+    "entry of a list": (
+        read_then(
+            "SELECT name = 'a,c' FROM item WHERE id = 1",
+            if_absent("UPDATE item SET name = 'a,c' WHERE id = 1"),
+            if_absent(INSERT),
+        ),
+        Advice.ROW_LOCK,
+    ),
     "subtraction": (read_then(STOCK, set_stock(lambda n: n - 1)), Advice.ROW_LOCK),
     "product": (read_then(STOCK, set_stock(lambda n: n * 3)), Advice.ROW_LOCK),
     "cast": (read_then(STOCK, set_stock(lambda n: f"CAST({n * 3} AS INT)")), Advice.ROW_LOCK),
