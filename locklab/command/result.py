@@ -190,6 +190,8 @@ def _exploration_json(exploration: Exploration) -> dict[str, Any]:
         "shortest": exploration.counterexample and exploration.counterexample.shortest,
         "covered": exploration.coverage and asdict(exploration.coverage),
         "reads_reduced": exploration.reads_reduced,
+        "pauses_reduced": exploration.pauses_reduced,
+        "holds_without_pauses": exploration.without_pauses and exploration.without_pauses.holds,
         "program_runs": exploration.program_runs,
         "seconds_per_run": exploration.effort.seconds_per_run if gave_up else None,
         "phase": exploration.effort.phase.name.lower() if gave_up else None,
@@ -297,7 +299,8 @@ def step_json(step: Step) -> dict[str, Any]:
 
 def _replay_command(trace: Trace) -> str:
     """Return the command line that replays this trace."""
-    return command_line("--replay", str(trace.schedule), start_s=trace.start_time_s)
+    deadlines = (word for ms in trace.added_deadlines for word in ("--deadline", str(ms)))
+    return command_line(*deadlines, "--replay", str(trace.schedule), start_s=trace.start_time_s)
 
 
 def as_test(trace: Trace) -> str:

@@ -8,6 +8,7 @@ injected faults. Workers must be deterministic and communicate only through the 
     replay          run one schedule
     dry_run         run each worker alone, to find the cost of a search and its obstacles
     program         validate the workers, setup and invariants
+    stages          search without pauses first, and then with them
     bounded_search  visit the states within the bounds, and count schedules
     confirmation    replay a counterexample to confirm it
     blind_spots     find what a passing search could not see

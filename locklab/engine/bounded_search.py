@@ -10,11 +10,12 @@ kept unless the breadth-first search finds a shortest one in time.
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import math
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
@@ -26,9 +27,9 @@ from locklab.engine.invariants.vacuity import CONTENDED, Evidence
 from locklab.engine.model.commands import RAISED, RETURNED, Ended
 from locklab.engine.model.errors import LabkitBug, NondeterminismError, NotModelled
 from locklab.engine.model.schedule import Move, Schedule
-from locklab.engine.model.verdict import Coverage, Effort, Phase, Stop, StopReason
+from locklab.engine.model.verdict import Coverage, Effort, Phase, Reason, Stop, StopReason
 from locklab.engine.program import Program
-from locklab.engine.progress import INITIAL_DELAY_S, ProgressDisplay, cpu_clock, plain_preview
+from locklab.engine.progress import Reporter
 from locklab.engine.replay import Execution
 from locklab.engine.report import BlindSpots, Bounds, Counterexample, Exploration
 from locklab.engine.runtime import interrupts, time_limit
@@ -44,6 +45,7 @@ from locklab.engine.search.state_space import (
     State,
     StateSpace,
 )
+from locklab.engine.search.timed_schedule import TimedSchedule
 from locklab.engine.soundness.leftover_jobs import nonempty_queues
 from locklab.engine.soundness.long_pauses import KnownReads
 from locklab.engine.soundness.probes import Assessment, Probes
@@ -52,14 +54,10 @@ from locklab.engine.soundness.unbounded_retries import find_retry_loop
 from locklab.engine.soundness.unserved_requests import reject_unserved_requests
 from locklab.engine.soundness.unsimulated import find_unsimulated_resources
 
-Progress = Callable[[str], None]
-
-_REPORT_EVERY_S = 1.0
 #: Limits are checked once per batch of states, or after every state if batches are slow, as they
 #: are with external programs.
 _BATCH_STATES, _SLOW_BATCH_S = 16, 0.02
 _real_clock = time.perf_counter  # bound at import, before virtual time replaces it
-_STILL_COUNTING = "Still counting schedules. Press Ctrl-C to stop and keep this result."
 #: Errors that end a search without invalidating a violation that it has already reached.
 _ABORTS = (NotModelled, LabkitBug, OutOfTime)
 #: The search for a shorter counterexample may take this many times `counting_s`.
@@ -74,6 +72,8 @@ class Strategy(NamedTuple):
     counting_s: float
     first: bool  # stop at the first violation
     reduce_reads: bool
+    reserve_s: float = 0.0  # the time to leave for later searches
+    suspect: TimedSchedule | None = None  # a schedule that is likely to fail
 
 
 class BoundedSearch:
@@ -81,7 +81,6 @@ class BoundedSearch:
 
     Args:
         evidence: must be one of the monitors of `space`.
-        progress: see `explore`.
 
     Attributes:
         needs_long_pauses: whether the search found no violation, but its pauses were too short
@@ -94,7 +93,7 @@ class BoundedSearch:
         space: StateSpace,
         evidence: Evidence,
         bounds: Bounds,
-        progress: Progress,
+        reporter: Reporter,
         strategy: Strategy,
     ) -> None:
         self._program = program
@@ -120,23 +119,40 @@ class BoundedSearch:
         self.needs_long_pauses = False
 
         self._phase = Phase.EXHAUSTIVE
-        self._started_at = _real_clock()
         self._counting_s = strategy.counting_s
         self._count_until = math.inf
-        self._confirmation_reserve_s = 0.0
+        self._reserve_s = strategy.reserve_s
         self._batch_end = 0
         self._batch_started_at = -math.inf
-        self._set_up_progress(progress)
-
-    def _set_up_progress(self, progress: Progress) -> None:
-        self._progress = progress
-        self._progress_clock, delay_s = cpu_clock, INITIAL_DELAY_S
-        if isinstance(progress, ProgressDisplay):
-            self._progress_clock, delay_s = progress.clock, progress.initial_delay_s
-        self._report_at = self._progress_clock() + delay_s
+        self._reporter = reporter
         self._previewed: Schedule | None = None
-        self._preview_text = ""
-        self._has_reported = False
+
+    @property
+    def was_interrupted(self) -> bool:
+        return self._stop is not None and self._stop.reason is StopReason.INTERRUPTED
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether every schedule has passed, and the probes have run."""
+        return self._phase is Phase.PROBING and self._stop is None
+
+    @property
+    def has_violation(self) -> bool:
+        return self._failing_schedule is not None
+
+    @property
+    def counterexample(self) -> TimedSchedule | None:
+        """The failing schedule, or the one that a probe has found, for another search to try."""
+        doubt = self._assessment.doubt
+        schedule = self._failing_schedule
+        if schedule is None and doubt and doubt.reason is Reason.VIOLATED_WITH_LONGER_PAUSE:
+            schedule = doubt.schedule
+        return None if schedule is None else TimedSchedule(self._space, schedule)
+
+    @property
+    def doubt_reasons(self) -> set[Reason]:
+        doubts = filter(None, [self._assessment.doubt, *self._probes().passive_doubts()])
+        return {doubt.reason for doubt in doubts}
 
     def run(self) -> None:
         """Visit the states and, if all of them pass, run the soundness probes."""
@@ -175,16 +191,23 @@ class BoundedSearch:
         """
         space, bounds, checks = self._space, self._bounds, self._program.checks
         search = ContextBoundedSearch(
-            space, partial(checks.final_violation, space), bounds.pauses, bounds.moves_max
+            space,
+            partial(checks.final_violation, space),
+            bounds.pauses,
+            bounds.moves_max,
+            bounds.lasting,
+            self._strategy.suspect,
         )
-        # Only the exhaustive search injects faults, so it must get a share of the time.
-        reserve_s = time_limit.left_s() / 2 if any(bounds.faults.values()) else 0.0
-        for _ in itertools.islice(search.steps(), bounds.states_max):
-            self._coverage = search.coverage
-            if time_limit.left_s() < reserve_s:
-                break
-            self._report_progress()
-        self._early, self._coverage = search.schedule, search.coverage
+        reserve_s = self._reserve_s
+        if any(bounds.faults.values()):  # only the exhaustive search injects them, so it needs time
+            reserve_s = (time_limit.left_s() + reserve_s) / 2
+        with self._trying_long_pauses():
+            for _ in itertools.islice(search.steps(), bounds.states_max):
+                self._coverage = search.coverage
+                if time_limit.left_s() < reserve_s:
+                    break
+                self._report_progress()
+            self._early, self._coverage = search.schedule, search.coverage
         self._moves_max += search.free_steps
         can_reduce = self._strategy.reduce_reads and all(map(is_built_in, checks.monitors))
         self._reads = KnownReads(math.ceil(search.free_steps / len(space.worker_names)))
@@ -194,9 +217,31 @@ class BoundedSearch:
             self._successors = self._reduced_successors
         if self._early is not None and not self._strategy.first:
             self._start_counting(self._strategy.counting_s * _SHORTENING_FACTOR)
-            if len(self._early) > _SHORT_SCHEDULE or self._has_reported:
-                self._report_at = -math.inf
+            if len(self._early) > _SHORT_SCHEDULE or self._reporter.has_reported:
+                self._reporter.make_due()
             self._report_progress()
+
+    @contextlib.contextmanager
+    def _trying_long_pauses(self) -> Iterator[None]:
+        """Let a pause outlast an irrelevant early deadline, of which applications have many.
+
+        Long pauses become part of the bounds only if the counterexample needs one.
+        """
+        space, bounds, evidence = self._space, self._bounds, self._evidence
+        if bounds.lasting or not (bounds.pauses and space.has_external_worker):
+            yield
+            return
+        expired = set(evidence.expired), set(evidence.expired_in_section)
+        space.allow_pauses(bounds.pauses, long=True)
+        try:
+            yield
+            found = self.counterexample if self._early is not None else None
+        finally:
+            space.allow_pauses(bounds.pauses, long=False)
+            evidence.expired, evidence.expired_in_section = expired  # must refer to the bounds
+        if found and not found.follow(space):
+            space.allow_pauses(bounds.pauses, long=True)
+            self._bounds = replace(bounds, lasting=True)
 
     def _reduced_successors(self, state: State) -> list[tuple[Move, State]]:
         """Expand a state. Run each new process to its end, so that few are suspended at once."""
@@ -300,6 +345,7 @@ class BoundedSearch:
             stop=stop,
             coverage=self._coverage if stop and counterexample is None else None,
             reads_reduced=self._reads_reduced,
+            pauses_reduced=space.timing.timed_steps is not None,
             printed=any(event.printed for node in space.reply_tree.nodes for event in node.events),
             retry_loop=retry_loop,
             compared=self._probes().compared(),
@@ -358,7 +404,7 @@ class BoundedSearch:
         tally = self._tally
         self._evidence.tables = self._space.store_states.table_names
         self._evidence.record_search(
-            self._space.store_states.known_deadlines,
+            self._space.timing.known_deadlines,
             tally.dangers,
             long_pauses=self._bounds.lasting,
         )
@@ -382,24 +428,23 @@ class BoundedSearch:
         self._batch_started_at = now
         if self._visited >= bounds.states_max:
             return Stop(StopReason.STATE_LIMIT, bounds.states_max)
-        if time_limit.left_s() <= self._confirmation_reserve_s:
+        if time_limit.left_s() <= self._reserve_s:
             return Stop(StopReason.TIME_LIMIT, bounds.seconds_max)
         if now > self._count_until:
             return Stop(StopReason.COUNTING_LIMIT, self._counting_s)
         return None
 
     def _report_progress(self) -> None:
-        if self._progress_clock() >= self._report_at:
-            self._report_at = self._progress_clock() + _REPORT_EVERY_S
+        if self._reporter.is_due:
             counts = f"{self._visited:,} states, {self._tally.schedules:,} schedules complete"
             if not self._visited and self._program.process_starts:
                 counts = f"few context switches first, {self._program.process_starts} program runs"
-            self._has_reported = True
-            elapsed_s = _real_clock() - self._started_at
-            self._progress(f"{self._preview()}exploring: {counts}, {elapsed_s:.0f} s")
+            if not self._strategy.first:
+                self._update_preview()
+            self._reporter.report(counts)
 
-    def _preview(self) -> str:
-        """Describe the counterexample so far. A simpler one may still replace it."""
+    def _update_preview(self) -> None:
+        """Show the counterexample so far. A simpler one may still replace it."""
         layers = self._layers
         schedule = (
             self._early
@@ -408,12 +453,8 @@ class BoundedSearch:
             or self._best_failing_schedule(layers.depth, layers.layer)
         )
         if schedule is not None and schedule != self._previewed:
-            trace = trace_of(Execution(self._program, self._space), schedule)
+            self._reporter.preview(trace_of(Execution(self._program, self._space), schedule))
             self._previewed = schedule
-            display = self._progress
-            preview = display.preview if isinstance(display, ProgressDisplay) else plain_preview
-            self._preview_text = f"{preview(trace)}\n{_STILL_COUNTING}\n"
-        return self._preview_text
 
     def _record_shortest(self, depth: int, layer: Iterable[State]) -> None:
         """Keep the first counterexample of the breadth-first search."""
@@ -424,9 +465,8 @@ class BoundedSearch:
 
     def _start_counting(self, seconds: float) -> None:
         """Limit the rest of the search. Reserve as long for confirmation as it has taken so far."""
-        now = _real_clock()
-        self._counting_s, self._count_until = seconds, now + seconds
-        self._confirmation_reserve_s = now - self._started_at
+        self._counting_s, self._count_until = seconds, _real_clock() + seconds
+        self._reserve_s = self._reporter.elapsed_s
 
     def _best_failing_schedule(self, depth: int, layer: Iterable[State]) -> Schedule | None:
         """Return the simplest schedule that reaches a violation in this layer, or None."""

@@ -13,7 +13,7 @@ from contextlib import closing
 from dataclasses import replace
 from typing import Any
 
-from locklab.engine.bounded_search import BoundedSearch, Progress, Strategy
+from locklab.engine.bounded_search import Strategy
 from locklab.engine.invariants.checks import Check
 from locklab.engine.invariants.vacuity import Evidence
 from locklab.engine.model import schedule as moves
@@ -23,7 +23,7 @@ from locklab.engine.model.start_time import Start
 from locklab.engine.model.timestamps import starting_at
 from locklab.engine.model.verdict import Doubt, Reason, Stop, StopReason, Verdict
 from locklab.engine.program import Program, Setup, fault_budget
-from locklab.engine.progress import ProgressDisplay, shared_display
+from locklab.engine.progress import Progress, ProgressDisplay, Reporter, shared_display
 from locklab.engine.reduction import policy
 from locklab.engine.report import Bounds, Exploration
 from locklab.engine.runtime import interrupts, time_limit
@@ -38,6 +38,7 @@ from locklab.engine.soundness.unsimulated import (
     used_seed,
     why_unobserved,
 )
+from locklab.engine.stages import Stages
 
 
 def explore(
@@ -102,7 +103,8 @@ def explore(
         reductions: whether to merge states of Python workers that appear equivalent. Merging is
             faster, but can miss a bug if a worker keeps state where the checker cannot see it.
             "auto" merges only in large searches, "on" always, and "off" never. "off" also
-            tries every order of the reads of data that no worker writes.
+            tries every order of the reads of data that no worker writes, and keeps the clocks of
+            external programs exact.
         progress: receives the periodic progress messages, instead of having them displayed. Each
             is a status line, preceded by a counterexample once one is known.
 
@@ -141,7 +143,7 @@ def _search(
     symmetry: bool,
     reductions: policy.Mode,
 ) -> Exploration:
-    """Run the search, and repeat it with long pauses if ordinary ones let no lease expire."""
+    """Run the stages of the search, and build the result however they end."""
     search = timeout = failure = None
     earlier_starts = program.process_starts
     evidence = Evidence(program.workers, bounds.pauses, tracks_data=bool(program.checks.data_needs))
@@ -155,13 +157,8 @@ def _search(
                 reductions=reductions,
             )
             with closing(space):
-                search = BoundedSearch(program, space, evidence, bounds, progress, strategy)
+                search = Stages(program, space, evidence, bounds, Reporter(progress), strategy)
                 search.run()
-                if search.needs_long_pauses:
-                    space.enable_long_pauses()
-                    bounds = replace(bounds, lasting=True)
-                    search = BoundedSearch(program, space, evidence, bounds, progress, strategy)
-                    search.run()
     except OutOfTime as error:
         timeout = Stop(StopReason.TIME_LIMIT, bounds.seconds_max, str(error) or None)
     except Exception as error:

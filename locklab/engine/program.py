@@ -88,6 +88,7 @@ class Program:
         self.lag = lag
         self.evict = evict
         self.deadline = _sorted_deadlines(deadline)
+        self.added_deadlines: tuple[int, ...] = ()
         self.explicit_start_s = None if start is None else parse_start(start)
         self.user_chose_start = not isinstance(start, ChosenStart | None)
         self._discovery = Discovery(self.deadline)
@@ -127,6 +128,18 @@ class Program:
         )
         self._discovery.attach(space)
         return space
+
+    def add_deadlines(self, times_ms: set[int], space: StateSpace) -> None:
+        """Let the clock advance to these times too, in `space` and in every replay."""
+        self.added_deadlines = tuple(sorted(times_ms.difference(self.deadline)))
+        self.deadline = _sorted_deadlines(times_ms.union(self.deadline))
+        self._discovery = Discovery(self.deadline)
+        self._discovery.attach(space)
+        space.store_states.deadlines.clear()
+
+    def forget_findings(self) -> None:
+        """Discard the doubts and comparisons that the invariants have collected so far."""
+        self.checks = Checks(self.check)
 
     def _load_data(self, stores: StoreStates) -> None:
         if self.setup is not None:

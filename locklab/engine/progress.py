@@ -8,6 +8,7 @@ once and overwrites the status line. A log gets the header once and every status
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import shutil
 import sys
@@ -21,8 +22,13 @@ from locklab.engine.result_html import FAILED
 
 #: Short searches display no progress, because it cannot be erased from a log afterwards.
 INITIAL_DELAY_S = 3.0
+_REPORT_EVERY_S = 1.0
+_real_clock = time.perf_counter  # bound at import, before virtual time replaces it
+_STILL_COUNTING = "Still counting schedules. Press Ctrl-C to stop and keep this result."
 _EMPTY_OUTPUT = {"text/plain": "", "text/html": ""}
 _ERASE_LINE = "\r\x1b[K"
+
+Progress = Callable[[str], None]
 
 
 def cpu_clock() -> float:
@@ -93,6 +99,44 @@ class ProgressDisplay:
             self._display = display(data, raw=True, display_id=True)
         else:
             self._display.update(data, raw=True)
+
+
+class Reporter:
+    """Composes the messages for a `progress` callback, and decides when one is due."""
+
+    def __init__(self, progress: Progress) -> None:
+        self._progress, self._started_at = progress, _real_clock()
+        display = progress if isinstance(progress, ProgressDisplay) else None
+        self._preview = display.preview if display else plain_preview
+        self._clock = display.clock if display else cpu_clock
+        self._due_at = self._clock() + (display.initial_delay_s if display else INITIAL_DELAY_S)
+        self._header = ""
+        self.has_reported = False
+
+    @property
+    def elapsed_s(self) -> float:
+        return _real_clock() - self._started_at
+
+    @property
+    def is_due(self) -> bool:
+        return self._clock() >= self._due_at
+
+    def make_due(self) -> None:
+        self._due_at = -math.inf
+
+    def report(self, status: str) -> None:
+        self._due_at, self.has_reported = self._clock() + _REPORT_EVERY_S, True
+        self._progress(f"{self._header}exploring: {status}, {self.elapsed_s:.0f} s")
+
+    def announce(self, result: str) -> None:
+        """Put the result so far above all further messages."""
+        self._header = f"{result}\n"
+        if self.has_reported or self.is_due:
+            self.report("now with pauses")
+
+    def preview(self, trace: Trace) -> None:
+        """Put a counterexample above all further messages."""
+        self._header = f"{self._preview(trace)}\n{_STILL_COUNTING}\n"
 
 
 #: The display of the enclosing `shared` block, which searches use instead of creating their own.

@@ -90,6 +90,7 @@ class Execution:
             call=program.call("replay", text, partial=partial),
             complete=complete,
             start_time_s=program.start_s,
+            added_deadlines=program.added_deadlines,
             start=self.space.store_states.contents(self.space.start[STORE_STATE]),
             early_output=tuple(
                 (worker, event["text"])

@@ -38,6 +38,7 @@ _FAULT_NAMES = {
 }
 #: The worker faults that `Bounds.not_tried` suggests.
 _COMMON_FAULTS = (moves.LOST_REPLY, moves.LOST_REQUEST, moves.CRASH)
+_NAMES_MAX = 5
 _NEXT_ORDINAL = {1: "a second", 2: "a third", 3: "a fourth", 4: "a fifth"}
 _GUESSED_START = ", a time chosen from the names of the timestamps in the initial data"
 _SHARED_MEMORY = "shared memory (each request had its own server process)"
@@ -171,6 +172,41 @@ class BlindSpots:
     shared_memory: bool = False
 
 
+@dataclass(frozen=True, slots=True)
+class WithoutPauses:
+    """The result of a complete search without pauses, in which no schedule failed.
+
+    Attributes:
+        holds: whether it raised no doubt either.
+        locks: the keys with a TTL that a worker failed to acquire.
+        timed: the keys and tables with a TTL or a time that a pause could outlast.
+        uses_clock: whether a worker may make decisions that depend on its clock.
+    """
+
+    holds: bool
+    locks: frozenset[str]
+    timed: frozenset[str]
+    uses_clock: bool = True
+
+    def __str__(self) -> str:
+        return f"Without pauses, {'the invariant holds' if self.holds else 'no schedule fails'}"
+
+    @property
+    def fairness(self) -> str:
+        """Say whether this result is enough for the code."""
+        check = f"Fair check: {option('pauses', 0)} is"
+        if self.locks:
+            return f"{check} not enough, because a pause can outlast {_some(self.locks)}."
+        if self.timed:
+            return (
+                f"{check} enough, unless the code relies on a lease, a cooldown or a deadline in "
+                f"{_some(self.timed)}. A login session or a cache that expires does not count."
+            )
+        if self.uses_clock:
+            return f"{check} enough, unless the code has its own timeout. It sets no TTL."
+        return f"{check} enough, because the code sets no TTL and compares no times."
+
+
 @dataclass(slots=True)
 class Exploration:
     """The result of `explore`. Print it for a report, or read `verdict`.
@@ -225,6 +261,8 @@ class Exploration:
         blind_spots: what the search could not see, although every schedule passed.
         guesses: a sentence for each guess from a name on which "holds" depends.
         start_is_guessed: whether names in the initial data chose the start time.
+        without_pauses: the result of the first stage, if it completed and found no violation.
+        pauses_reduced: whether pauses that cannot change what a worker does were left out.
     """
 
     program: str
@@ -276,6 +314,8 @@ class Exploration:
     blind_spots: BlindSpots = BlindSpots()
     guesses: tuple[str, ...] = ()
     start_is_guessed: bool = False
+    without_pauses: WithoutPauses | None = None
+    pauses_reduced: bool = False
 
     @property
     def worked(self) -> int:
@@ -420,6 +460,9 @@ class Exploration:
             return FAILED, f"{self.counterexample.reason.rstrip('.')}."
         if self.verdict == HOLDS:
             return PASSED, "the invariant holds within bounds."
+        if self.verdict == GAVE_UP and self.without_pauses:
+            known = str(self.without_pauses)
+            return INCONCLUSIVE, f"w{known[1:]}, but the search with pauses gave up."
         if self.verdict == GAVE_UP:
             return INCONCLUSIVE, "the search gave up before it had checked every schedule."
         return INCONCLUSIVE, f"{self.undecided.rstrip('.')}."
@@ -427,14 +470,7 @@ class Exploration:
     def _details(self) -> Iterator[str]:
         """The lines between the headline and the trace."""
         counterexample = self.counterexample
-        if counterexample is not None:
-            legend = (
-                f" ({counterexample.schedule.legend})" if counterexample.schedule.legend else ""
-            )
-            label = "Shortest failing schedule" if counterexample.shortest else "Failing schedule"
-            yield f"{label}: {counterexample.schedule or '(no steps)'}{legend}"
-        if self.repeated_path:
-            yield str(self.repeated_path)
+        yield from self._lead()
         yield f"Invariant: {self.rule}."
         if counterexample is not None:
             yield f"Result: {self.summary}."
@@ -454,6 +490,18 @@ class Exploration:
                 yield f"In {_schedules(count)} {danger}."
         for reason, count in self.raised.items():
             yield f"In {_schedules(count)} {self._describe_exception(reason)}."
+
+    def _lead(self) -> Iterator[str]:
+        """Yield what the reader needs most after the headline."""
+        if counterexample := self.counterexample:
+            schedule = counterexample.schedule
+            legend = f" ({schedule.legend})" if schedule.legend else ""
+            label = "Shortest failing schedule" if counterexample.shortest else "Failing schedule"
+            yield f"{label}: {schedule or '(no steps)'}{legend}"
+        if self.repeated_path:
+            yield str(self.repeated_path)
+        if self.verdict == GAVE_UP and self.without_pauses:
+            yield self.without_pauses.fairness
 
     def _omissions(self) -> Iterator[str]:
         longer = "longer pauses, " if self.short_pauses else ""
@@ -571,6 +619,11 @@ class Exploration:
                 "Reads of data that no worker writes were tried in only one order, because their "
                 "order cannot matter. Schedule counts are therefore lower bounds."
             )
+        if self.pauses_reduced and self.time_passed:
+            yield (
+                "Pauses were tried only where they can change what a worker does, which was found "
+                "by repeating its runs with long pauses."
+            )
 
     def _sandbox_caveats(self) -> Iterator[str]:
         if self.unobserved:
@@ -600,6 +653,11 @@ def _count_faults(fault: str, number: int) -> str:
     """Describe a fault budget. For example, ("A!", 1) gives "1 crash of A"."""
     qualifier = f" of {fault[0]}" if len(fault) > 1 else ""
     return _count(number, *_FAULT_NAMES[fault[-1]]) + qualifier
+
+
+def _some(names: frozenset[str]) -> str:
+    rest = len(names) - _NAMES_MAX
+    return ", ".join(sorted(names)[:_NAMES_MAX]) + (f" or {rest} more" if rest > 0 else "")
 
 
 def _schedules(number: int) -> str:

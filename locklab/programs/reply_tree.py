@@ -28,6 +28,7 @@ from typing import Any
 
 from locklab.engine.model.commands import Command, Ended, Reply
 from locklab.engine.model.errors import NondeterminismError, NotModelled
+from locklab.engine.model.timestamps import start_s
 from locklab.programs.action import Action
 from locklab.programs.controller import Controller
 from locklab.programs.determinism import random_values
@@ -211,6 +212,8 @@ class ReplyTree:
         if any(map(value_map.has_process_id, candidates)):
             return None
         candidates -= self._known.constants
+        if controller.run.clock is not None:  # the current Unix time only looks random
+            candidates.discard(b"%d" % (start_s() + node.now_ms // 1_000))
         if not candidates:
             return action
         found = self._known.predict_differences(

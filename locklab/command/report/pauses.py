@@ -27,7 +27,9 @@ class Pause:
         without = option("pauses", 0)
         if exploration and exploration.fails_without_pause:
             return f"{stall} Some schedules fail without a pause too; to see one, use {without}."
-        if exploration and not (exploration.stop or exploration.error):
+        if exploration and (
+            exploration.without_pauses or not (exploration.stop or exploration.error)
+        ):
             return f"{stall} The search found no violation without a pause."
         return f"{stall} Whether the code holds without a pause was not checked; use {without}."
 

@@ -69,6 +69,7 @@ class Evidence:
             ended while others were in the critical section.
         leases: keys with a TTL that a worker released or failed to acquire, and keys or rows in
             which it stored a future timestamp.
+        with_ttl: the keys with a TTL that a worker wrote. Recorded only if pauses are allowed.
         expired: keys or rows whose TTL or stored timestamp ran out.
         expired_in_section: those that ran out while the critical section was occupied.
         changed: whether a worker changed any data.
@@ -98,7 +99,7 @@ class Evidence:
         self.leases: set[str] = set()
         self.expired: set[str] = set()
         self.expired_in_section: set[str] = set()
-        self._tracks_writes, self._with_ttl = bool(pauses), set[str]()
+        self._tracks_writes, self.with_ttl = bool(pauses), set[str]()
         self._writes: set[tuple[str, Any, int]] = set()
         self.changed = self.interrupted = self.time_passed = False
         self.sent_timestamp = self.sent_process_id = False
@@ -149,7 +150,7 @@ class Evidence:
             self._writes |= {
                 (name, frozen(entry.value), transition.at_ms) for name, entry in after.items()
             }
-            self._with_ttl.update(name for name, entry in after.items() if entry.expires_at_ms)
+            self.with_ttl.update(name for name, entry in after.items() if entry.expires_at_ms)
         removed = {key for key, _ in released(transition)}
         self.keys[REMOVED] |= removed
         self.leases |= {key for key in removed if transition.before[key].expires_at_ms is not None}
@@ -184,10 +185,6 @@ class Evidence:
             for name, data, at_ms in self._writes
             if deadlines.has_future_deadline(name, data, at_ms)
         }
-
-    def expiring_data(self) -> tuple[str, ...]:
-        """Return the keys with a TTL that workers have written, and other leases."""
-        return tuple(sorted(self._with_ttl | self.leases))
 
     def record_outcome(self, worker: str, events: Container[str], ended: Ended) -> None:
         """Record how a worker ended, given the events that it had reported."""

@@ -19,7 +19,7 @@ import functools
 import math
 import re
 import weakref
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from locklab.engine.model.contents import Page, layers
@@ -32,6 +32,7 @@ _start_times = [EPOCH_S]
 
 DAY_S = 86_400
 YEAR_S = 365 * DAY_S
+EXAMPLE_DEADLINE_MS = 10_001  # just after a ten-second lease expires
 #: Numbers further than this from the start time are assumed to be IDs or other data.
 UNIX_TIME_RANGE_S = 15 * YEAR_S
 NUMBER = re.compile(r"(?<![\w.])-?[0-9]+(?:\.[0-9]+)?(?![\w.])")
@@ -90,6 +91,7 @@ class StoredDeadlines:
         ages: the maximum ages that workers test for, as in `locked_at < now - age`, in ms.
         grace: (key or row name, ms) for each grace period that workers add to a deadline.
         ignored: (key or row name, ms) for timestamps that are not deadlines, such as `created_at`.
+        is_relevant: whether a key or row, given by its name, can hold a deadline at all.
     """
 
     def __init__(
@@ -100,13 +102,14 @@ class StoredDeadlines:
         ages: Iterable[int] = (),
         grace: Iterable[tuple[str, int]] = (),
         ignored: Container[tuple[str, int]] = (),
+        is_relevant: Callable[[str], bool] = lambda name: True,
     ) -> None:
         self.explicit = tuple(explicit)
         self.reads_clock = reads_clock
         self._positions = positions or {}
         self._ages = tuple(ages) or (0,)
         self._grace = tuple(grace)
-        self._ignored = ignored
+        self._ignored, self._is_relevant = ignored, is_relevant
         self._timestamps_in = functools.cache(self._find_timestamps)
         self._page_deadlines = functools.cache(self._find_page_deadlines)
         self._page_timestamps = functools.cache(lambda page: self._timestamps(page.entries()))
@@ -174,6 +177,11 @@ class StoredDeadlines:
             self._ignored,
         )
 
+    def only_in(self, is_relevant: Callable[[str], bool]) -> StoredDeadlines:
+        """Return a copy that looks only at some keys and rows."""
+        settings = self.explicit, self.reads_clock, self._positions, self._ages, self._grace
+        return StoredDeadlines(*settings, self._ignored, is_relevant)
+
     def _deadline_offsets(self, name: str) -> Iterable[int]:
         """Return the time in ms from a timestamp in the key or row `name` to each deadline."""
         grace = [ms for holder, ms in self._grace if holder == name]
@@ -210,7 +218,7 @@ class StoredDeadlines:
         return self._sorted_deadlines(page.entries()) if may_match else []
 
     def _find_timestamps(self, name: str, data: Any) -> tuple[Timestamp, ...]:
-        text = as_text(data)
+        text = as_text(data) if self._is_relevant(name) else ""
         timestamps = [date for date in dates(text) if (name, date.ms) not in self._ignored]
         for index, number in enumerate(NUMBER.findall(text)):
             unit = self._positions.get((name, index))

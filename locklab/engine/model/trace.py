@@ -109,6 +109,7 @@ class Trace:
         doubt: why `replay` could neither accept nor reject the final state, or None.
         early_output: the worker and the text of each `print` before that worker's first command.
         serial_runs: the steps of each serial order, if the invariants have run any.
+        added_deadlines: the times to which the search let the clock advance unasked, in ms.
     """
 
     worker: str
@@ -127,6 +128,7 @@ class Trace:
     serial_runs: Mapping[tuple[str, ...], tuple[Transition, ...]] = field(
         default_factory=dict, compare=False, repr=False
     )
+    added_deadlines: tuple[int, ...] = ()
 
     @property
     def output(self) -> str:

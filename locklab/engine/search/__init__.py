@@ -12,5 +12,9 @@ footprints          the tables and keys that commands read and write
 context_bounding    tries the schedules with few context switches first
 constant_reads      partial-order reduction for reads of data that no worker writes
 deadline_discovery  finds deadlines that only worker code knows, so that time can pass them
+timing              the rules by which time passes
+time_use            finds the clock readings and stored times that have an effect
+coarse_time         leaves out the pauses that cannot change what a worker does
+timed_schedule      carries a schedule over to a search with other deadlines
 reply_dependence    tests whether a worker uses the value that a counter returned
 """

@@ -39,6 +39,13 @@ class Budgets:
         )
         self.start = self._ids[(*(limits.get(kind, _UNLIMITED) for kind in kinds), False)]
 
+    def allow_pauses(self, count: int, long: bool) -> None:
+        """Change the initial number of pauses, and whether they are long."""
+        limits = list(self._ids.value_of[self.start])
+        limits[self._kinds.index(moves.TIME)] = count
+        self.start, self.long_pauses = self._ids[tuple(limits)], long
+        self.spend.clear()
+
     def allows_fault(self, budget: int) -> bool:
         """Whether any fault can still be injected."""
         remaining = zip(self._kinds, self._ids.value_of[budget], strict=False)

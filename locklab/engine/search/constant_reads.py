@@ -105,18 +105,19 @@ class ConstantReads:
 
     def _depends_on_time(self, state: State, read: Command, node: Node, following: Node) -> bool:
         """Whether a pause before the read could differ from a pause after it."""
-        stores = self._space.store_states
+        stores, tree, timing = self._space.store_states, self._space.reply_tree, self._space.timing
         can_pause = self._space.budgets.spend[state[BUDGET], PASS_TIME] is not None
         is_current = node.now_ms == stores.now_ms(state[STORE_STATE])
-        if is_current and not can_pause and self._space.reply_tree.is_external(node.worker):
+        if is_current and not can_pause and tree.is_external(node.worker):
             return False  # its clock reading cannot be delayed, so the experiment is not needed
-        if node.can_be_late and stores.is_delay_observable(node.worker, node.parent is not None):
+        can_be_late = node.can_be_late and tree.has_current_clock(node)
+        if can_be_late and timing.is_delay_observable(node.worker, node.parent is not None):
             return True
         if not can_pause:
             return False
         snapshot = stores.snapshot_of(state[STORE_STATE], read.store)
         may_time_out = read.session in snapshot.sessions and snapshot.deadline() is not None
-        return following.read_clock or may_time_out
+        return (following.read_clock and tree.has_current_clock(following)) or may_time_out
 
 
 def _continues_silently(node: Node) -> bool:

@@ -24,14 +24,18 @@ from locklab.engine.search.footprints import Footprints
 from locklab.engine.search.state_space import (
     MONITOR_STATE,
     PASS_TIME,
+    STORE_STATE,
     VIOLATED,
     WORKERS,
     State,
     StateSpace,
 )
+from locklab.engine.search.timed_schedule import TimedSchedule
 
 #: (preemptions, whether time may pass at one). The first pause starts deadline discovery.
-_ROUNDS = (0, False), (1, False), (1, True), (2, False), (2, True)
+_ROUNDS = (0, False), (1, False), (2, False), (1, True), (2, True)
+#: A long pause passes at most this many deadlines, because each may lead to another.
+_DEADLINES_MAX = 10
 #: Up to this many constant reads are ordinary steps, so that small searches keep exact counts.
 FEW_READS = 16
 #: Limits on free steps, in all and for one command, because a worker may poll forever.
@@ -60,6 +64,9 @@ class ContextBoundedSearch:
     Args:
         violates_at_end: runs the final-state checks.
         pauses, moves_max: see `explore`.
+        lasting: see `Bounds`. If the space has long pauses although this is false, they are tried
+            only with one preemption.
+        suspect: a schedule to try before any others with pauses.
 
     Attributes:
         schedule: the counterexample, once there is one.
@@ -72,7 +79,10 @@ class ContextBoundedSearch:
         violates_at_end: Callable[[State], object],
         pauses: int,
         moves_max: int,
+        lasting: bool = False,
+        suspect: TimedSchedule | None = None,
     ) -> None:
+        self._lasting, self._suspect = lasting, suspect
         self._space, self._violates_at_end = space, violates_at_end
         self._pauses, self._moves_max = pauses, moves_max
         self.footprints = Footprints(space)
@@ -80,7 +90,7 @@ class ContextBoundedSearch:
         self.coverage: Coverage | None = None
         #: The most times that each command has been sent in one branch.
         self._repeats: Counter[Command] = Counter()
-        self._queue: list[tuple[tuple[int, bool, int], _Branch]] = []
+        self._queue: list[tuple[tuple[int, int, bool, int], _Branch]] = []
         self._order = itertools.count()
         self._seen: set[tuple[State, Move | None, int, bool]] = set()
         self._truncated = self._has_paused = False
@@ -96,17 +106,26 @@ class ContextBoundedSearch:
 
     def steps(self) -> Iterator[None]:
         """Run the rounds, yielding before each step."""
-        paused_bound = None
         for bound, pausing in _ROUNDS:
-            if pausing and not self._pauses:
-                continue
+            if pausing and not (self._pauses and self._suspect_passes()):
+                return
             yield from self._round(bound, pausing)
             if self.schedule is not None:
                 return
-            if pausing and self._has_paused:
-                paused_bound = bound
-            if not self._truncated:
-                self.coverage = Coverage(bound, paused_bound)
+            if not (self._truncated or pausing):
+                self.coverage = Coverage(bound)
+            elif not self._truncated and self._has_paused and self.coverage:
+                self.coverage = Coverage(self.coverage.context_switches, bound)
+
+    def _suspect_passes(self) -> bool:
+        followed, self._suspect = self._suspect and self._suspect.follow(self._space), None
+        if followed:
+            schedule, state = followed
+            if state[MONITOR_STATE] == VIOLATED or (
+                not self._space.successors(state) and self._violates_at_end(state) is not None
+            ):
+                self.schedule = schedule
+        return self.schedule is None
 
     def _round(self, bound: int, pausing: bool) -> Iterator[None]:
         """Try the schedules within a bound, and repeat if they reveal further conflicts."""
@@ -166,7 +185,9 @@ class ContextBoundedSearch:
         has_reported = self._has_reported(branch.state, branch.thread)
         conflicts = has_reported or not self.footprints.is_constant_read(command)
         if conflicts and (branch.has_conflicted or has_reported) and branch.switches < bound:
-            self._preempt(branch, pausing, is_check_then_act=bool(branch.checked & writes))
+            is_long = self._space.budgets.long_pauses and (self._lasting or bound == 1)
+            time_steps = max(self._pauses, _DEADLINES_MAX * is_long) if pausing else 0
+            self._preempt(branch, time_steps, is_check_then_act=bool(branch.checked & writes))
         return branch._replace(
             has_conflicted=branch.has_conflicted or conflicts,
             checked=(branch.checked | reads) - writes,
@@ -177,10 +198,10 @@ class ContextBoundedSearch:
         local = state[WORKERS + self._space.worker_names.index(thread.worker or "")]
         return bool(self._space.reply_tree.nodes[local].events)
 
-    def _preempt(self, branch: _Branch, pausing: bool, is_check_then_act: bool) -> None:
-        """Queue a switch to each other thread, immediately and after each possible pause."""
+    def _preempt(self, branch: _Branch, time_steps: int, is_check_then_act: bool) -> None:
+        """Queue a switch to each other thread, immediately and after each time step."""
         space, (state, path, thread, switches, *_) = self._space, branch
-        for pauses in range(self._pauses + 1 if pausing else 1):
+        for pauses in range(time_steps + 1):
             if pauses:
                 if (later := space.after(state, PASS_TIME)) is None:
                     return
@@ -195,7 +216,9 @@ class ContextBoundedSearch:
                 self._push(_Branch(state, path, other, switches + 1), is_check_then_act)
 
     def _push(self, branch: _Branch, is_promising: bool = True) -> None:
-        priority = branch.switches, not is_promising, next(self._order)
+        now_ms = self._space.store_states.now_ms(branch.state[STORE_STATE])
+        # A short pause is the more likely one, so its counterexample is the more convincing.
+        priority = branch.switches, now_ms, not is_promising, next(self._order)
         heapq.heappush(self._queue, (priority, branch))
 
 

@@ -386,10 +386,10 @@ def _run_alone(
             option = space.ordinary_step(store_state, local)
             if option is not None:
                 pending = node.pending_actions[option.move.thread - 1]
-                command = _command_text(pending)
+                command = command_text(pending)
                 store_state, local = option.store_state, option.local
                 reads_clock = (
-                    reads_clock or tree.nodes[local].read_clock or _reads_server_clock(pending)
+                    reads_clock or tree.nodes[local].read_clock or reads_server_clock(pending)
                 )
                 yield _SoloStep(
                     command,
@@ -419,13 +419,13 @@ def _run_alone(
         return  # the search reports this error if a schedule reaches it
 
 
-def _reads_server_clock(pending: Any) -> bool:
+def reads_server_clock(pending: Any) -> bool:
     if isinstance(pending, Command) and pending.statement:
         return bool(pending.statement.clock_calls)
-    return bool(_REDIS_TIME.search(_command_text(pending)))
+    return bool(_REDIS_TIME.search(command_text(pending)))
 
 
-def _command_text(pending: Any) -> str:
+def command_text(pending: Any) -> str:
     if not isinstance(pending, Command):
         return ""
     return pending.text or " ".join(as_text(word) for argv in pending.argvs for word in argv)

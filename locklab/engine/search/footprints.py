@@ -65,7 +65,7 @@ class Footprints:
         if pair[0] != pair[1] and pair not in self._compared:
             self._compared.add(pair)
             for side in differences(*map(self._space.store_states.contents, pair)):
-                self.written.update(_table(name) if key.row else name for name, key in side.items())
+                self.written |= {table_of(name) if key.row else name for name, key in side.items()}
 
     def is_constant_read(self, command: object) -> bool:
         """Whether this is a command that only reads data which no recorded step writes."""
@@ -93,8 +93,8 @@ class Footprints:
         if access.problem or not written <= self._tables or statement.contains("uncommitted"):
             written = frozenset(self._tables)
         return Footprint(
-            frozenset(_table(f"{store}.{table}") for table in access.tables_read),
-            frozenset(_table(f"{store}.{table}") for table in written),
+            frozenset(table_of(f"{store}.{table}") for table in access.tables_read),
+            frozenset(table_of(f"{store}.{table}") for table in written),
             is_complete=bool(access.operation and access.tables)
             and access.tables <= self._tables  # excludes views
             and statement.functions <= _PURE_FUNCTIONS
@@ -102,6 +102,6 @@ class Footprints:
         )
 
 
-def _table(row_name: str) -> str:
+def table_of(row_name: str) -> str:
     """Return "bank.account" for "bank.Account 1"."""
     return row_name.partition(" ")[0].lower()

@@ -30,7 +30,7 @@ import contextlib
 import functools
 import itertools
 import re
-from collections.abc import Callable, Container, Hashable, Mapping, Sequence
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from locklab.engine.model.commands import (
@@ -74,6 +74,7 @@ class Node:
     Attributes:
         thread: the thread that received the last reply, from 1; 0 if an asyncio timer fired.
         reply, now_ms: that reply, and the virtual time at which it was delivered.
+        step: how many replies the worker has received, not counting a blocked command twice.
         pending_actions: the next action of each thread, main thread first.
         ran: the threads that ran since the parent node.
         events: the events that they reported.
@@ -92,6 +93,7 @@ class Node:
         "thread",
         "reply",
         "now_ms",
+        "step",
         "pending_actions",
         "ran",
         "events",
@@ -112,6 +114,7 @@ class Node:
         self.thread = thread
         self.reply = reply
         self.now_ms = now_ms
+        self.step: int = parent.step + (not isinstance(reply, Waiting)) if parent else 0
         self.pending_actions: tuple[Pending, ...] = (Ended(CRASHED),)
         self.ran: frozenset[int] = frozenset({thread})
         self.events: tuple[Event, ...] = ()
@@ -216,6 +219,7 @@ class ReplyTree:
             same outcome and event names are always equivalent; state merging adds more.
         read_time_sensitive: the workers whose nodes are never reused at another time, because it
             matters when they read the clock. See `deadline_discovery`.
+        timed_steps: see `Timing`.
         start, crashed: each worker's initial local state, and its local state after a crash.
         runs: how many times a worker has been run from the start.
         reductions: decides whether new nodes may be merged.
@@ -227,6 +231,7 @@ class ReplyTree:
         resources: Mapping[str, Any],
         reductions: Mode = "auto",
         server: FakeRedis | None = None,
+        timed_steps: Mapping[str, Container[int]] | None = None,
     ) -> None:
         self.reductions = ReductionPolicy(reductions)
         self.workers = dict(workers)
@@ -237,6 +242,7 @@ class ReplyTree:
         self.wakes_at: list[int | None] = []
         self.canonical: list[int] = []
         self.read_time_sensitive: Container[str] = ()
+        self.timed_steps = timed_steps
         self._representatives: dict[Hashable, Node] = {}  # by `Node.equivalence_key`
         self._ids: dict[tuple[Node, tuple[int | None, ...]], int] = {}
         self._suspended: dict[Node, tuple[Process, Hashable]] = {}  # with globals' fingerprint
@@ -258,7 +264,7 @@ class ReplyTree:
         node = self.nodes[local]
         if node.parent is None:
             return self.begin(node.worker, now_ms) if local == self.start[node.worker] else None
-        if node.now_ms >= now_ms or not node.thread:
+        if node.now_ms >= now_ms or not node.thread or not self.has_current_clock(node):
             return None
         child = self.child(node.parent, node.thread, node.reply, now_ms)
         return (
@@ -266,6 +272,13 @@ class ReplyTree:
             if child.ran == node.ran
             else None
         )
+
+    def has_current_clock(self, node: Node) -> bool:
+        """Whether the worker's clock advances in the step that leads to this node."""
+        return not isinstance(node.reply, bytes) or self._is_timed(node.worker, node.step)
+
+    def _is_timed(self, worker: str, step: int) -> bool:
+        return self.timed_steps is None or step in self.timed_steps[worker]
 
     def ended_state(self, worker: str, ended: Ended) -> int:
         """Return a new local state in which a worker has this outcome without having run."""
@@ -305,6 +318,14 @@ class ReplyTree:
         """A temporary process suspended at `node`, for inspecting its call stack."""
         return contextlib.closing(self._replay_to(node))
 
+    def run_once(self, worker: str, steps: Iterable[tuple[Reply, int]]) -> Iterator[Process]:
+        """Run a worker outside the tree, and yield its process after each (reply, time)."""
+        with contextlib.closing(Process(worker, self.workers[worker], self._make_handle)) as run:
+            for reply, now_ms in steps:
+                time_limit.check()
+                run.send(reply, now_ms)
+                yield run
+
     def close(self) -> None:
         while self._suspended:
             self._suspended.popitem()[1][0].close()
@@ -318,6 +339,12 @@ class ReplyTree:
 
     def child(self, node: Node, thread: int, reply: Reply, now_ms: int) -> Node:
         """Return the node after a reply, running the worker only if it is not memoized."""
+        is_reply = isinstance(reply, bytes)
+        if self.timed_steps is not None and (
+            isinstance(reply, Waiting)
+            or (is_reply and not self._is_timed(node.worker, node.step + 1))
+        ):
+            now_ms = min(now_ms, node.now_ms)  # the worker's clock stands still
         child = self._cached_child(node, thread, reply, now_ms)
         if child is None:
             time_limit.check()

@@ -66,6 +66,7 @@ from locklab.engine.search.reply_tree import Node, ReplyTree, Worker
 from locklab.engine.search.start_order import StartOrder
 from locklab.engine.search.store_states import Effect, StoreStates, Unblocked
 from locklab.engine.search.symmetry import Symmetry
+from locklab.engine.search.timing import Timing
 
 __all__ = ["StateSpace", "State", "Transition", "Turn"]
 
@@ -113,6 +114,7 @@ class StateSpace:
         lag, evict: what a failover and an eviction remove; see `StoreStates`.
         stores_of: another machine, whose store states and reduction mode this one shares.
         reductions: when to merge local states; see `locklab.engine.reduction.policy`.
+        timing: how time passes. By default, clocks are exact and time stops at every deadline.
     """
 
     start: State
@@ -130,6 +132,7 @@ class StateSpace:
         evict: str | None = None,
         stores_of: StateSpace | None = None,
         reductions: Mode = "auto",
+        timing: Timing | None = None,
     ) -> None:
         validate(reductions)
         self.worker_names = tuple(workers)
@@ -138,8 +141,7 @@ class StateSpace:
             worker: {fault[-1] for fault in faults if fault[:-1] in ("", worker)}
             for worker in workers
         }
-        self.monitors = tuple(monitors)
-        self.evict = evict
+        self.monitors, self.evict = tuple(monitors), evict
         self.others: list[StateSpace] = []  # auxiliary machines that share these stores
         # Workers that the serializability check treated as rejected, because they changed nothing.
         self.rejected_workers: set[str] = set()
@@ -156,8 +158,9 @@ class StateSpace:
             self.others = stores_of.others
             self.others.append(self)
             reductions = stores_of.reply_tree.reductions.mode
+        stores, self.timing = self.store_states, timing or Timing(self.store_states)
         self.reply_tree: ReplyTree = ReplyTree(
-            workers, self.store_states.resources, reductions, self.store_states.redis
+            workers, stores.resources, reductions, stores.redis, self.timing.timed_steps
         )
         #: Store state -> local state -> possible steps, ignoring the budget.
         self._options = MemoTable[int, MemoTable[int, tuple[Option, ...]]](
@@ -174,12 +177,9 @@ class StateSpace:
         self._observed: dict[tuple[Any, ...], int] = {}
         self.start_order = StartOrder(self.reply_tree)
         self._symmetry = Symmetry(workers) if symmetry and not self.start_order.held else None
+        idle = stores_of.idle if stores_of else None
         self.idle: IdleWorkers = IdleWorkers(
-            self.reply_tree,
-            self.store_states,
-            self._step_alone,
-            store_state,
-            stores_of.idle if stores_of else None,
+            self.reply_tree, stores, self._step_alone, store_state, idle
         )
         self.start, self.initial_violation = self._initial_state(store_state)
 
@@ -397,7 +397,7 @@ class StateSpace:
         started = node.parent is not None
         if not now_ms or not node.can_be_late or (started and node.now_ms >= now_ms):
             return
-        if self.store_states.is_delay_observable(node.worker, started):
+        if self.timing.is_delay_observable(node.worker, started):
             later = self.reply_tree.delayed(local, now_ms)
             if node.worker in self.start_order.held and not started:  # its cause set its start time
                 later = self.reply_tree.begin(node.worker, now_ms) if node.now_ms < now_ms else None
@@ -522,7 +522,7 @@ class StateSpace:
         (store_state, budget, monitor_state), can_run = key
         remaining = self.budgets.spend[budget, PASS_TIME] if can_run else budget
         # Check the budget first, because asking for a deadline starts deadline discovery.
-        if remaining is None or (at_ms := self.store_states.deadlines[store_state]) is None:
+        if remaining is None or (at_ms := self.timing.next_deadline(store_state)) is None:
             return None
         effect = self.store_states.advance_time(store_state, at_ms)
         if effect.unblocked:
@@ -548,7 +548,7 @@ class StateSpace:
         if deadlines and stores.obvious_deadlines and all(map(_is_idle, self._nodes(state))):
             expires_at = stores.deadline_during_sleep(state[STORE_STATE], min(deadlines))
         else:
-            expires_at = stores.deadlines[state[STORE_STATE]]
+            expires_at = self.timing.next_deadline(state[STORE_STATE])
         if expires_at is not None:
             deadlines.append(expires_at)
         return min(deadlines or polls, default=None)
@@ -579,10 +579,11 @@ class StateSpace:
         changes = self._start_caused(state[STORE_STATE], PASS_TIME, after, changes)
         return after, changes + self._end_idle(after)
 
-    def enable_long_pauses(self) -> None:
-        """From now on, count consecutive time steps as a single pause."""
-        self.budgets.long_pauses = True
-        for cache in (self.budgets.spend, self._steps, self._time_steps):
+    def allow_pauses(self, count: int, *, long: bool) -> None:
+        """Change the budget for pauses. With `long`, consecutive time steps count as one."""
+        self.budgets.allow_pauses(count, long)
+        self.start = (self.start[STORE_STATE], self.budgets.start, *self.start[MONITOR_STATE:])
+        for cache in (self._steps, self._time_steps, self._observed):
             cache.clear()
 
     # -- Queries about a state ---------------------------------------------------------------------

@@ -123,7 +123,7 @@ class StoreStates:
         #: For each error, the first command that a server rejected as unknown or malformed.
         self.rejections: dict[str, Rejection] = {}
         #: State ID -> the next time at which something expires.
-        self.deadlines = MemoTable[int, "int | None"](self._deadline)
+        self.deadlines = MemoTable[int, "int | None"](self.next_deadline)
         #: Runs deadline discovery. Called at most once, when the result is first needed.
         self.discover_deadlines: Callable[[], StoredDeadlines] = StoredDeadlines
         #: Returns the deadlines that need no experiment. None if experiments are cheap.
@@ -335,6 +335,11 @@ class StoreStates:
             return None if after_id == state_id else Effect(after_id)
         return None
 
+    @property
+    def state_ids(self) -> range:
+        """The states that have been reached so far."""
+        return range(len(self._states))
+
     def now_ms(self, state_id: int) -> int:
         return self._states[state_id].now_ms
 
@@ -412,10 +417,11 @@ class StoreStates:
         """
         is_short = wakes_at < _FIRST_DISCOVERED_MS and not self._states[state_id].delayed
         if is_short and self.obvious_deadlines:
-            return self._deadline(state_id, self.obvious_deadlines())
+            return self.next_deadline(state_id, self.obvious_deadlines())
         return self.deadlines[state_id]
 
-    def _deadline(self, state_id: int, known: StoredDeadlines | None = None) -> int | None:
+    def next_deadline(self, state_id: int, known: StoredDeadlines | None = None) -> int | None:
+        """Return the next expiry or stored deadline. `known` defaults to all stored deadlines."""
         known = known or self.stored_deadlines
         stored = known.next(self.contents(state_id), self.now_ms(state_id))
         deadlines = stored, self.next_expiry(state_id)

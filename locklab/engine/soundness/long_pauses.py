@@ -90,6 +90,7 @@ def repeat_search(
         budget=faults,
         evict=space.evict,
         stores_of=space,
+        timing=space.timing,
     )
     # Reuse what deadline discovery has learned about the workers.
     probe_space.reply_tree.read_time_sensitive = space.reply_tree.read_time_sensitive

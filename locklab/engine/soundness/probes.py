@@ -16,15 +16,13 @@ from locklab.engine.invariants.checks import Checks
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.invariants.vacuity import Contention, Evidence, KeyScope, Need
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.timestamps import EPOCH_S, start_s
+from locklab.engine.model.timestamps import EPOCH_S, EXAMPLE_DEADLINE_MS, start_s
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import StateSpace
 from locklab.engine.soundness import extra_worker, failing_workers, long_pauses, real_clock
 from locklab.engine.soundness.earlier_work import find_earlier_work
 from locklab.engine.soundness.ignored_failures import find_ignored_failure
 from locklab.engine.soundness.later_work import find_later_work
-
-_EXAMPLE_DEADLINE_MS = 10_001  # just after a ten-second lease expires
 
 
 class Assessment(NamedTuple):
@@ -117,8 +115,9 @@ class Probes:
         yield real_clock.find_dependence(
             evidence.workers.values(), evidence.pauses, evidence.time_passed
         )
-        if evidence.pauses and evidence.sent_timestamp and not evidence.time_passed:
-            yield Doubt(Reason.TIME_NEVER_PASSED, retry_with={"deadline": _EXAMPLE_DEADLINE_MS})
+        time_may_matter = evidence.sent_timestamp and not self.space.timing.time_is_only_stored
+        if evidence.pauses and time_may_matter and not evidence.time_passed:
+            yield Doubt(Reason.TIME_NEVER_PASSED, retry_with={"deadline": EXAMPLE_DEADLINE_MS})
         if evidence.sent_process_id:
             yield Doubt(Reason.PROCESS_ID_AS_VALUE)
         if not self.work_completed:

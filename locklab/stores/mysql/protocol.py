@@ -95,7 +95,7 @@ class Reply(ServerReply):
     __hash__ = bytes.__hash__
 
     def map_text(self, change: Callable[[bytes], bytes]) -> Reply:
-        """Return the reply with `change` applied to each string and integer in its rows."""
+        """Return the reply with `change` applied to each string, integer and date in its rows."""
         start = _first_row(self.packets)
         if not start:
             return self
@@ -344,7 +344,7 @@ def _display_value(value: Any, column: Column) -> Any:
 def _rewrite_row(
     row: bytes, columns: Sequence[Column], prepared: bool, change: Callable[[bytes], bytes]
 ) -> bytes:
-    """Re-encode a row with `change` applied to each string and integer."""
+    """Re-encode a row with `change` applied to each string, integer and date."""
     values = [*_values(row, columns, prepared)]
     text_flags = [
         isinstance(value, bytes) and not (prepared and column.kind in _TEMPORALS)
@@ -365,8 +365,15 @@ def _rewrite_row(
             size = struct.calcsize(struct_format) if struct_format else 1 + packet.read_uint8()
             packet.advance(0 if struct_format else -1)  # include a temporal value's length byte
             data = packet.read(size)
+            if column.kind in _TEMPORALS - {FIELD_TYPE.TIME} and data[0] and change(value) != value:
+                data = data[:1] + _pack_date(change(value)) + data[5:]
             pieces.append(_rewrite_integer(data, change) if column.kind in _INTEGERS else data)
     return row[:header_size] + b"".join(pieces)
+
+
+def _pack_date(text: bytes) -> bytes:
+    """Encode the year, month and day of a date for the binary protocol."""
+    return struct.pack("<HBB", *map(int, text[:10].split(b"-")))
 
 
 def _rewrite_integer(data: bytes, change: Callable[[bytes], bytes]) -> bytes:

@@ -370,8 +370,8 @@ def test_a_just_sufficient_step_limit_gives_an_exact_result():
 
 @pytest.mark.slow
 def test_a_long_exploration_shows_progress(monkeypatch):
-    monkeypatch.setattr("locklab.engine.bounded_search.INITIAL_DELAY_S", 0)
-    monkeypatch.setattr("locklab.engine.bounded_search._REPORT_EVERY_S", 0)
+    monkeypatch.setattr("locklab.engine.progress.INITIAL_DELAY_S", 0)
+    monkeypatch.setattr("locklab.engine.progress._REPORT_EVERY_S", 0)
     lines = []
     explore(many, check=anything, progress=lines.append)
     assert re.fullmatch(r"exploring: [\d,]+ states, [\d,]+ schedules complete, \d+ s", lines[0])
@@ -380,7 +380,7 @@ def test_a_long_exploration_shows_progress(monkeypatch):
 def test_a_counterexample_is_shown_while_counting_continues(monkeypatch, capsys):
     """A log shows it once. In a notebook, the progress display is cleared at the end."""
     monkeypatch.setattr("locklab.engine.progress.INITIAL_DELAY_S", 0)
-    monkeypatch.setattr("locklab.engine.bounded_search._REPORT_EVERY_S", 0)
+    monkeypatch.setattr("locklab.engine.progress._REPORT_EVERY_S", 0)
     found = explore(look_then_take, check=mutual_exclusion, workers="ABC")
     log = capsys.readouterr().err
     assert log.count("both in the critical section.\nFailing schedule: A B B A\n#  step  time") == 1

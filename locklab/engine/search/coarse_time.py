@@ -1,0 +1,76 @@
+"""Reduce the pauses of external programs to those that can change what a worker does.
+
+Time still passes between any two steps, and the stores see all of it: keys expire, and NOW()
+advances. There are two reductions, both based on `time_use`:
+
+- A worker's clock advances only at the steps at which its reading can have an effect. All places
+  for a pause between two such steps then share one run of the program. The worker sends the same
+  commands as with an exact clock, except for times that nothing compares.
+- A date is no deadline if nothing compares the dates of its table. Passing it would change no
+  reply and no decision.
+
+A search that uses them reaches new runs, so it counts only if `TimeUse.examine` then finds nothing
+new. Its stored times are inexact, so a violation must be repeated with exact clocks.
+"""
+
+from __future__ import annotations
+
+import functools
+
+from locklab.engine.model.timestamps import EXAMPLE_DEADLINE_MS, StoredDeadlines
+from locklab.engine.search.store_states import StoreStates
+from locklab.engine.search.time_use import LONGEST_PAUSE_MS, TimeUse
+from locklab.engine.search.timing import Timing
+
+#: The ends of a pause in a program that compares times, but has no known deadline: after ten
+#: seconds and, for a timeout in its code, after more than a year.
+EXAMPLE_DEADLINES_MS = EXAMPLE_DEADLINE_MS, LONGEST_PAUSE_MS
+
+
+class CoarseTiming(Timing):
+    """The timing for what `use` has found so far."""
+
+    timed_steps: dict[str, set[int]]
+
+    def __init__(self, stores: StoreStates, use: TimeUse) -> None:
+        super().__init__(stores)
+        self._use, self._findings = use, _findings(use)
+        self.timed_steps, places, self._deciding, self._expecting = self._findings
+        self.time_is_only_stored = not (places or self._deciding)
+        self._relevant = stores.stored_deadlines.only_in(lambda name: use.place_of(name) in places)
+        self._next_deadline = functools.cache(self._find_deadline)
+
+    @property
+    def is_current(self) -> bool:
+        """Whether nothing has been found since this timing was created."""
+        return self._use.is_known and self._findings == _findings(self._use)
+
+    @property
+    def known_deadlines(self) -> StoredDeadlines:
+        return self._relevant
+
+    def next_deadline(self, store_state: int) -> int | None:
+        return self._next_deadline(store_state)
+
+    def _find_deadline(self, store_state: int) -> int | None:
+        stores, now_ms = self._stores, self._stores.now_ms(store_state)
+        at_ms = stores.next_deadline(store_state, self._relevant)
+        if at_ms is not None or self.time_is_only_stored:
+            return at_ms
+        # Something compares times, so a pause may matter even if it passes no relevant deadline.
+        if self._use.has_deadlines:
+            return None if now_ms else stores.deadlines[store_state]
+        examples = EXAMPLE_DEADLINES_MS if self._deciding else EXAMPLE_DEADLINES_MS[:1]
+        return next((ms for ms in examples if ms > now_ms), None)
+
+    def is_delay_observable(self, worker: str, has_begun: bool) -> bool:
+        if has_begun:
+            return worker in self._deciding
+        uses_start_time = worker in self._deciding or 0 in self.timed_steps[worker]
+        return worker in self._expecting or (
+            uses_start_time and super().is_delay_observable(worker, has_begun)
+        )
+
+
+def _findings(use: TimeUse) -> tuple[dict[str, set[int]], set[str], set[str], set[str]]:
+    return use.timed_steps, use.timed_places, set(use.deciding), set(use.expecting)

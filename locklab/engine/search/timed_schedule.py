@@ -1,0 +1,42 @@
+"""Carry a schedule over to a state space that may have more deadlines."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from locklab.engine.model import schedule as moves
+from locklab.engine.model.schedule import Move, Schedule
+from locklab.engine.search.state_space import PASS_TIME, STORE_STATE, State, StateSpace
+
+
+class TimedSchedule:
+    """The steps of a schedule in `space`, each with the time at which it ends."""
+
+    def __init__(self, space: StateSpace, schedule: Iterable[Move]) -> None:
+        self._steps: list[tuple[Move, int]] = []
+        state = space.start
+        for move in schedule:
+            state = space.after(state, move) or state
+            self._steps.append((move, _now_ms(space, state)))
+
+    @property
+    def times_ms(self) -> set[int]:
+        return {at_ms for _, at_ms in self._steps}
+
+    def follow(self, space: StateSpace) -> tuple[Schedule, State] | None:
+        """Take the same steps at the same times. Return None if one of them is not enabled."""
+        state, taken = space.start, []
+        for move, at_ms in self._steps:
+            while move != PASS_TIME or _now_ms(space, state) < at_ms:
+                if after := space.after(state, move):
+                    state = after
+                    taken.append(move)
+                elif move.kind != moves.LATE_START:  # which is disabled if it makes no difference
+                    return None
+                if move != PASS_TIME:
+                    break
+        return Schedule(taken), state
+
+
+def _now_ms(space: StateSpace, state: State) -> int:
+    return space.store_states.now_ms(state[STORE_STATE])

@@ -1,0 +1,201 @@
+"""The sequence of searches behind one verdict.
+
+Python workers need one search. External programs are slow to run and pauses multiply their runs, so
+they are searched in stages, which share the recorded runs:
+
+1. Without pauses, for at most half of the time. Most races need none.
+2. With pauses, but with coarse clocks; see `search.coarse_time`.
+3. With pauses and exact clocks, if stage 2 does not apply or has found something to report.
+
+Any of these is repeated with long pauses if ordinary ones let no lease expire.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from locklab.engine.bounded_search import BoundedSearch, Strategy
+from locklab.engine.invariants.checks import is_built_in
+from locklab.engine.invariants.vacuity import CONTENDED, Evidence
+from locklab.engine.model import schedule as moves
+from locklab.engine.model.errors import LabkitBug, LabkitError
+from locklab.engine.model.verdict import Reason, Stop, StopReason
+from locklab.engine.program import Program
+from locklab.engine.progress import Reporter
+from locklab.engine.report import Bounds, Exploration, WithoutPauses
+from locklab.engine.runtime import interrupts, time_limit
+from locklab.engine.runtime.time_limit import OutOfTime
+from locklab.engine.search.coarse_time import EXAMPLE_DEADLINES_MS, CoarseTiming
+from locklab.engine.search.state_space import StateSpace
+from locklab.engine.search.time_use import TimeUse
+from locklab.engine.search.timed_schedule import TimedSchedule
+from locklab.engine.soundness.real_clock import on_real_clock
+
+
+class Stages:
+    """Call `run` while the state space is open, and `result` after closing it.
+
+    Args:
+        space: has exact clocks, and `evidence` as one of its monitors.
+    """
+
+    def __init__(
+        self,
+        program: Program,
+        space: StateSpace,
+        evidence: Evidence,
+        bounds: Bounds,
+        reporter: Reporter,
+        strategy: Strategy,
+    ) -> None:
+        self._program, self._space, self._evidence = program, space, evidence
+        self._bounds, self._reporter, self._strategy = bounds, reporter, strategy
+        self._search = self._new_search(space, evidence, bounds, strategy)  # the latest one
+        self._without_pauses: WithoutPauses | None = None
+        self._interrupted = False
+
+    def run(self) -> None:
+        try:
+            suspect = None
+            if self._space.has_external_worker and self._bounds.pauses:
+                suspect = self._search_without_pauses()
+                if suspect is None and not self._search.was_interrupted:
+                    if self._search_with_coarse_clocks():
+                        return
+                    suspect = self._search.counterexample
+            if not self._search.was_interrupted:
+                self._search_with_pauses(self._space, self._evidence, self._strategy, suspect)
+        except KeyboardInterrupt as interrupt:  # between two searches
+            interrupts.absorb(interrupt)
+            self._interrupted = True
+
+    def result(self, timeout: Stop | None) -> Exploration:
+        """Build the result of the latest search; see `BoundedSearch.result`."""
+        result = self._search.result(Stop(StopReason.INTERRUPTED) if self._interrupted else timeout)
+        return replace(
+            result,
+            bounds=replace(result.bounds, pauses=self._bounds.pauses),
+            time_passed=result.time_passed
+            and bool(result.bounds.pauses or not self._bounds.pauses),
+            without_pauses=self._without_pauses,
+        )
+
+    def _new_search(
+        self, space: StateSpace, evidence: Evidence, bounds: Bounds, strategy: Strategy
+    ) -> BoundedSearch:
+        space.allow_pauses(bounds.pauses, long=bounds.lasting)
+        evidence.pauses = bounds.pauses
+        self._search = BoundedSearch(
+            self._program, space, evidence, bounds, self._reporter, strategy
+        )
+        return self._search
+
+    def _search_without_pauses(self) -> TimedSchedule | None:
+        """Run stage 1, and return its counterexample if it has one."""
+        strategy = self._strategy._replace(first=True, reserve_s=_half_of_the_time())
+        bounds = replace(self._bounds, pauses=0)
+        search = self._new_search(self._space, self._evidence, bounds, strategy)
+        search.run()
+        if search.is_complete and search.counterexample is None:
+            evidence = self._evidence
+            locks = evidence.leases & evidence.keys[CONTENDED]
+            self._without_pauses = WithoutPauses(
+                not search.doubt_reasons, frozenset(locks), frozenset(evidence.with_ttl)
+            )
+            self._reporter.announce(f"{self._without_pauses}.")
+        return search.counterexample
+
+    def _search_with_coarse_clocks(self) -> bool:
+        """Run stage 2 if it applies, and return whether its result is final."""
+        if not self._allows_coarse_clocks():
+            return False
+        earlier_doubts, use = self._search.doubt_reasons, TimeUse(self._space)
+        runs = use.read_commands([self._space.reply_tree])
+        if not (use.is_known and (use.stores_compare_times or self._may_gain())):
+            return False
+        use.examine(runs)
+        while use.is_known:
+            timing = CoarseTiming(self._space.store_states, use)
+            if known := self._without_pauses:
+                tables = {place.rpartition(".")[2] for place in use.timed_places - {"redis"}}
+                self._without_pauses = replace(
+                    known, timed=known.timed | tables, uses_clock=not timing.time_is_only_stored
+                )
+            if not self._run_coarse_search(timing, earlier_doubts):
+                break
+            if not self._search.is_complete:
+                return True  # it was interrupted, or has run out of time
+            trees = (each.reply_tree for each in self._space.others if each.timing is timing)
+            use.examine(use.read_commands(trees))
+            if timing.is_current:
+                return True
+        self._program.forget_findings()
+        return False
+
+    def _allows_coarse_clocks(self) -> bool:
+        """A user's own check may depend on any stored time."""
+        program, space = self._program, self._space
+        return (
+            self._strategy.reduce_reads
+            and all(map(space.reply_tree.is_external, space.worker_names))
+            and all(map(is_built_in, [*program.checks.all, *program.checks.dangers]))
+            and not (any(self._bounds.faults.values()) or on_real_clock(program.functions))
+        )
+
+    def _may_gain(self) -> bool:
+        """Whether there is a timestamp, or a deadline that a worker's clock could notice."""
+        space, stores = self._space, self._space.store_states
+        if self._evidence.sent_timestamp:
+            return True
+        deadlines = {
+            (stores.deadlines[each], stores.next_expiry(each)) for each in stores.state_ids
+        }
+        reads_clock = any(node.read_clock and node.parent for node in space.reply_tree.nodes)
+        return any(at_ms and (reads_clock or at_ms != ttl_end) for at_ms, ttl_end in deadlines)
+
+    def _run_coarse_search(self, timing: CoarseTiming, earlier_doubts: set[Reason]) -> bool:
+        """Return False if the search found something that exact clocks have to confirm."""
+        program = self._program
+        program.forget_findings()
+        evidence = Evidence(
+            program.workers, self._bounds.pauses, tracks_data=self._evidence.tracks_data
+        )
+        space = StateSpace(
+            program.workers,
+            monitors=[evidence, *program.checks.monitors],
+            budget={moves.TIME: self._bounds.pauses},
+            stores_of=self._space,
+            timing=timing,
+        )
+        try:
+            self._search_with_pauses(space, evidence, self._strategy._replace(first=True), None)
+        except (LabkitError, LabkitBug) as error:
+            if isinstance(error, OutOfTime) and not self._search.has_violation:
+                raise
+            return False
+        search = self._search
+        if suspect := search.counterexample:
+            if examples := suspect.times_ms.intersection(EXAMPLE_DEADLINES_MS):
+                program.add_deadlines(examples, self._space)
+            return False
+        if search.is_complete:
+            return search.doubt_reasons <= earlier_doubts
+        return search.was_interrupted or time_limit.left_s() <= 0
+
+    def _search_with_pauses(
+        self,
+        space: StateSpace,
+        evidence: Evidence,
+        strategy: Strategy,
+        suspect: TimedSchedule | None,
+    ) -> None:
+        strategy = strategy._replace(suspect=suspect)
+        search = self._new_search(space, evidence, self._bounds, strategy)
+        search.run()
+        if search.needs_long_pauses:
+            self._new_search(space, evidence, replace(self._bounds, lasting=True), strategy).run()
+
+
+def _half_of_the_time() -> float:
+    left_s = time_limit.left_s()
+    return left_s / 2 if left_s < float("inf") else 0.0
