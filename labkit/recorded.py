@@ -56,9 +56,7 @@ def _can_check_php() -> bool:
 
 
 PROGRAMS = {
-    "php": Program(
-        "PHP on Linux", _can_check_php, "php-cli php-redis php-mysql libfaketime"
-    ),
+    "php": Program("PHP on Linux", _can_check_php, "php-cli php-redis php-mysql libfaketime"),
     "mariadb": Program("MariaDB", server_source, "mariadb-server-core"),
     "valkey": Program("Valkey", lambda: os.name == "posix" and "valkey" in available()),
 }

@@ -199,11 +199,11 @@ class WithoutPauses:
             return f"{check} not enough, because a pause can outlast {_some(self.locks)}."
         if self.timed:
             return (
-                f"{check} enough, unless the code relies on a lease, a cooldown or a deadline in "
-                f"{_some(self.timed)}. A login session or a cache that expires does not count."
+                f"{check} enough, unless the code relies on a lease, a cooldown or a deadline, as "
+                f"it might in {_some(self.timed)}. A login session or a cache does not count."
             )
         if self.uses_clock:
-            return f"{check} enough, unless the code has its own timeout. It sets no TTL."
+            return f"{check} enough, unless the code has a timeout or compares a stored time."
         return f"{check} enough, because the code sets no TTL and compares no times."
 
 

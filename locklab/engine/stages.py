@@ -29,6 +29,7 @@ from locklab.engine.search.coarse_time import EXAMPLE_DEADLINES_MS, CoarseTiming
 from locklab.engine.search.state_space import StateSpace
 from locklab.engine.search.time_use import TimeUse
 from locklab.engine.search.timed_schedule import TimedSchedule
+from locklab.engine.soundness.gaps import find_gaps
 from locklab.engine.soundness.real_clock import on_real_clock
 
 
@@ -59,11 +60,13 @@ class Stages:
             suspect = None
             if self._space.has_external_worker and self._bounds.pauses:
                 suspect = self._search_without_pauses()
-                if suspect is None and not self._search.was_interrupted:
+                exact = self._search
+                if suspect is None and not exact.was_interrupted:
                     if self._search_with_coarse_clocks():
                         return
-                    suspect = self._search.counterexample
-            if not self._search.was_interrupted:
+                    coarse, self._search = self._search, exact  # its findings are not reported
+                    suspect, self._interrupted = coarse.counterexample, coarse.was_interrupted
+            if not (self._interrupted or self._search.was_interrupted):
                 self._search_with_pauses(self._space, self._evidence, self._strategy, suspect)
         except KeyboardInterrupt as interrupt:  # between two searches
             interrupts.absorb(interrupt)
@@ -97,10 +100,11 @@ class Stages:
         search = self._new_search(self._space, self._evidence, bounds, strategy)
         search.run()
         if search.is_complete and search.counterexample is None:
-            evidence = self._evidence
+            evidence, program = self._evidence, self._program
             locks = evidence.leases & evidence.keys[CONTENDED]
+            gaps = list(find_gaps(program.functions, program.checks, self._space.store_states))
             self._without_pauses = WithoutPauses(
-                not search.doubt_reasons, frozenset(locks), frozenset(evidence.with_ttl)
+                not (search.doubt_reasons or gaps), frozenset(locks), frozenset(evidence.with_ttl)
             )
             self._reporter.announce(f"{self._without_pauses}.")
         return search.counterexample

@@ -207,7 +207,8 @@ def _expired_lease(
         steps.update(deadlock.steps if deadlock else ())
         steps.update(each.step for each in late[:1])
         advice = race.advice if race and race.anomaly else Advice.FENCING
-        if advice is Advice.CHECKLIST and not longest_pause(trace):
+        loses_data = race and race.anomaly == "lost update"  # renewal cannot rule out a stall
+        if advice is Advice.CHECKLIST and not (loses_data or longest_pause(trace)):
             advice = Advice.RENEWAL
         checks_release = only_the_owner_releases.name in str(trace.rule)
         if checks_release and releases and releases[-1].step == len(trace.steps):

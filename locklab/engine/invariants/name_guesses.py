@@ -39,8 +39,8 @@ Two guesses are about what frameworks do in every request, so reports do not nam
 
     is_session                   outcome.endings           any verdict
         Writing the session does not count as work when a request's ending is classified. The
-        session's contents are still compared, but a request that came too late for its session
-        may be left out of the serial run although it has reset that session.
+        session's contents are still compared, but a request that finds it expired, and gets 401,
+        419 or a login page (is_login_page), may be left out of the serial run despite resetting it.
     SESSION_FILE                 web.session_files         undecided -> any verdict
         Such a file is not shared state. Each run gets a copy, which is part of its response.
 

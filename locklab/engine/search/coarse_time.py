@@ -59,7 +59,8 @@ class CoarseTiming(Timing):
             return at_ms
         # Something compares times, so a pause may matter even if it passes no relevant deadline.
         if self._use.has_deadlines:
-            return None if now_ms else stores.deadlines[store_state]
+            # One pause sets two stored times apart, but a timeout in the code may need a later one.
+            return stores.deadlines[store_state] if self._deciding or not now_ms else None
         examples = EXAMPLE_DEADLINES_MS if self._deciding else EXAMPLE_DEADLINES_MS[:1]
         return next((ms for ms in examples if ms > now_ms), None)
 

@@ -137,10 +137,7 @@ class StateSpace:
         validate(reductions)
         self.worker_names = tuple(workers)
         self.faults = tuple(dict.fromkeys(fault[-1] for fault in faults))
-        self._faults_by_worker = {
-            worker: {fault[-1] for fault in faults if fault[:-1] in ("", worker)}
-            for worker in workers
-        }
+        self._faults_by_worker = {worker: _faults_of(worker, faults) for worker in workers}
         self.monitors, self.evict = tuple(monitors), evict
         self.others: list[StateSpace] = []  # auxiliary machines that share these stores
         # Workers that the serializability check treated as rejected, because they changed nothing.
@@ -177,9 +174,12 @@ class StateSpace:
         self._observed: dict[tuple[Any, ...], int] = {}
         self.start_order = StartOrder(self.reply_tree)
         self._symmetry = Symmetry(workers) if symmetry and not self.start_order.held else None
-        idle = stores_of.idle if stores_of else None
         self.idle: IdleWorkers = IdleWorkers(
-            self.reply_tree, stores, self._step_alone, store_state, idle
+            self.reply_tree,
+            stores,
+            self._step_alone,
+            store_state,
+            stores_of.idle if stores_of else None,
         )
         self.start, self.initial_violation = self._initial_state(store_state)
 
@@ -773,6 +773,10 @@ class StateSpace:
                 return VIOLATED, violation
             next_states.append(after)
         return self._monitor_states[tuple(next_states)], None
+
+
+def _faults_of(worker: str, faults: Sequence[str]) -> set[str]:
+    return {fault[-1] for fault in faults if fault[:-1] in ("", worker)}
 
 
 def _is_idle(node: Node) -> bool:

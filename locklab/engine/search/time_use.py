@@ -54,6 +54,7 @@ from locklab.engine.search.state_space import StateSpace
 _WEEK_MS = (7 * DAY_S + 3_660) * 1_000  # also changes the hour and the minute
 LONGEST_PAUSE_MS = 400 * DAY_S * 1_000
 _NEVER_MS = 2 * YEAR_S * 1_000  # a later time is no deadline; see `timestamps.dates`
+_CENTURY_MS = 100 * YEAR_S * 1_000
 #: Two times that are this close count as the same reading, because many formats omit fractions.
 _TOLERANCE_MS = 2_000
 #: The Redis commands that store their arguments without interpreting them.
@@ -96,6 +97,7 @@ class TimeUse:
         self._stamps: set[_Stamp] = set()
         self._compared: set[str] = set()  # the places whose stored times may be compared
         self._noticed: set[str] = set()  # those in which a worker finds a time that it may use
+        self._copies: set[tuple[str, str]] = set()  # a time may get from one place to the other
         self._conditions: set[tuple[frozenset[str], str]] = set()
         self._examined: set[object] = set()
         self._timestamps = StoredDeadlines(reads_clock=True)
@@ -144,6 +146,9 @@ class TimeUse:
         self._footprints.written.update(
             *(self._footprints.of[each].writes for each in commands if isinstance(each, Command))
         )
+        for command in commands:  # INSERT ... SELECT
+            if isinstance(command, Command) and self._footprints.of[command].writes:
+                self._copies.update(itertools.permutations(self._places(command), 2))
         for path in paths:
             if self._record_commands(path):
                 self._record_decisions(path, [len(path) - 1])
@@ -157,6 +162,10 @@ class TimeUse:
         """Experiment with each of these runs that has received new replies."""
         for path in paths:
             self._examine_run(path, self._pause_ms if self.has_deadlines else LONGEST_PAUSE_MS)
+        while (
+            sources := {old for old, new in self._copies if new in self._compared} - self._compared
+        ):
+            self._compared |= sources
 
     def _inspect_stores(self) -> set[str]:
         """Make the pause outlast all deadlines. Return the columns of written rows with a time."""
@@ -229,16 +238,16 @@ class TimeUse:
                 usual, delayed = path[index].pending, run.pending_actions[0]
                 is_same = _behaviour(run) == _behaviour(path[index])
                 if not (is_same and self._record_stamps(path[: index + 1], delayed, delays)):
-                    if isinstance(usual, Command) and isinstance(delayed, Command):
-                        # It may contain the time in another form, such as a date alone.
-                        self._compared |= self._places(usual) & self._places(delayed)
+                    # The command may contain the time in another form, such as a date alone.
+                    self._compared |= self._places(usual) & self._places(delayed)
                     return max(index, first)
         return None
 
     def _try_later_times(self, path: list[Node]) -> Iterator[int]:
         """Move the stored times in the replies apart, and yield the index of each decision.
 
-        A worker can compare two such times without reading its clock.
+        A worker can compare two such times without reading its clock, or copy one to a place
+        where it is compared.
         """
         indexes = [
             index
@@ -258,6 +267,12 @@ class TimeUse:
                     if run is None or _behaviour(run) != _behaviour(path[index]):
                         yield index
                         break
+                    sent, usual = run.pending_actions[0], path[index].pending
+                    if command_text(sent) != command_text(usual):
+                        for read in (path[each - 1].pending for each in indexes if each <= index):
+                            self._copies.update(
+                                itertools.product(self._places(read), self._places(sent))
+                            )
 
     def _repeat(
         self, path: list[Node], steps: Sequence[tuple[Reply, int]]
@@ -295,10 +310,9 @@ class TimeUse:
         for readings in self._equivalent_readings(before):
             steps.update(node.step for node in readings[:1] + readings[-1:])
         for index, (node, following) in enumerate(itertools.pairwise(path)):
-            command = node.pending.command if isinstance(node.pending, Waiting) else node.pending
-            if isinstance(command, Command) and _times_in(following.reply):
+            if _times_in(following.reply):
                 found = self._compared if index < max(decisions) else self._noticed
-                found |= self._places(command)
+                found |= self._places(node.pending)
 
     def _equivalent_readings(self, path: list[Node]) -> Iterator[list[Node]]:
         """Group the readings that only reads of data that no worker writes lie between.
@@ -315,7 +329,10 @@ class TimeUse:
             readings += [node] * node.read_clock
         yield readings
 
-    def _places(self, command: Command) -> frozenset[str]:
+    def _places(self, action: Pending) -> frozenset[str]:
+        command = action.command if isinstance(action, Waiting) else action
+        if not isinstance(command, Command):
+            return frozenset()
         if command.statement is None:
             return frozenset({command.store})
         tables, known = command.statement.access.tables, self._space.store_states.table_names
@@ -354,7 +371,9 @@ def _without_times(text: str) -> str:
 
 
 def _times_in(reply: Reply) -> list[TimestampMatch]:
-    return find_timestamps(as_text(reply)) if isinstance(reply, bytes) else []
+    """Find the times in a reply, except for dates such as 9999-12-31 that stand for "never"."""
+    found = find_timestamps(as_text(reply)) if isinstance(reply, bytes) else []
+    return [match for match in found if match.ms < _CENTURY_MS]
 
 
 def _postponed(reply: Reply, days: Iterator[int]) -> bytes:
@@ -362,7 +381,7 @@ def _postponed(reply: Reply, days: Iterator[int]) -> bytes:
 
     def postpone(value: bytes) -> bytes:
         text = as_text(value)
-        for match in find_timestamps(text):
+        for match in _times_in(value):
             old = text[match.start : match.start + 10]  # the date, or the whole seconds
             if old.isdigit():
                 new = str(int(old) + next(days) * DAY_S)

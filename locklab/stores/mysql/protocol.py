@@ -365,8 +365,9 @@ def _rewrite_row(
             size = struct.calcsize(struct_format) if struct_format else 1 + packet.read_uint8()
             packet.advance(0 if struct_format else -1)  # include a temporal value's length byte
             data = packet.read(size)
-            if column.kind in _TEMPORALS - {FIELD_TYPE.TIME} and data[0] and change(value) != value:
-                data = data[:1] + _pack_date(change(value)) + data[5:]
+            is_date = column.kind in _TEMPORALS - {FIELD_TYPE.TIME} and data[0]
+            if is_date and (changed := change(value)) != value:
+                data = data[:1] + _pack_date(changed) + data[5:]
             pieces.append(_rewrite_integer(data, change) if column.kind in _INTEGERS else data)
     return row[:header_size] + b"".join(pieces)
 

@@ -109,7 +109,7 @@ class Comparison:
         ours += self._free_values(actual)
         present = {record.location for record in ours}
         theirs += (record for record in self._free_values(expected) if record.location in present)
-        transient = set(self._transient(ours, theirs, self._serial.now_ms(actual)))
+        transient = set(self._transient(ours, theirs, actual))
         excluded = transient.union(skipped)
         left, right = (
             [record for record in records if record.location not in excluded]
@@ -292,16 +292,19 @@ class Comparison:
                 yield from (record for record in records if record.location == location)
 
     def _transient(
-        self, ours: list[Record], theirs: list[Record], now_ms: int
+        self, ours: list[Record], theirs: list[Record], actual: int
     ) -> Iterator[Location]:
         """Yield the locations that exist on one side only, and only until they expire."""
         common = {record.location for record in ours} & {record.location for record in theirs}
         for record in ours:
             if record.location not in common and self._is_lock(record) and _will_expire(record):
                 yield record.location
+        now_ms, keys = self._serial.now_ms(actual), self._serial.contents(actual)
         for record in theirs:
             expired = record.expires_at_ms is not None and record.expires_at_ms < now_ms
-            if record.location not in common and expired:
+            key = keys.get(record.location[0])  # a late write may have recreated part of it
+            is_permanent = key is not None and key.expires_at_ms is None
+            if record.location not in common and expired and not is_permanent:
                 yield record.location
 
     def _is_lock(self, record: Record) -> bool:

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import cast
 
+from locklab.engine.invariants.name_guesses import is_login_page
 from locklab.engine.invariants.serial.net_changes import Change
 from locklab.engine.invariants.serial.outcome.endings import (
     Baseline,
@@ -29,12 +30,13 @@ from locklab.engine.invariants.serial.serializability import (
     matching_results,
 )
 from locklab.engine.model.commands import NOT_STARTED, final_outcome
-from locklab.engine.model.response import response_in
+from locklab.engine.model.response import Response, response_in
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, State
 
 #: Yields the objections to a serial execution whose data matches, given the workers that it omits.
 _Objections = Callable[[FinalState, frozenset[str], SerialResult], Iterator[str | Doubt]]
+_NO_SESSION = 401, 419  # Laravel answers 419 if a form's token is not in the session
 _DATA_MATCHES = (
     "If that is intended, check the invariant serializable, as the data is not affected."
 )
@@ -100,14 +102,15 @@ class DataCheck:
                 yield omitted, result
 
     def _work(self, final: FinalState) -> frozenset[Change]:
-        """Return the changes, except that a request which came too late has reset its session.
+        """Return the changes, except the reset of an expired session by a request that it refuses.
 
         A paused request may then overwrite the session, which loses nothing.
         """
-        changes = final.history.changes
+        changes, responses = final.history.changes, responses_in(final.endings)
         resets = {
             (worker, name)
             for worker in self._too_late(final)
+            if _asks_to_log_in(responses[worker])
             for run in self._baseline.runs[worker]
             for name in sessions_in(run)
         }
@@ -162,6 +165,10 @@ class DataCheck:
         self._space.excused_workers |= {
             worker for worker in started if not final.history.conflicts_of(worker).faulted
         }
+
+
+def _asks_to_log_in(response: Response) -> bool:
+    return response.status in _NO_SESSION or is_login_page(response.location)
 
 
 def _with_advice(doubt: Doubt, has_all_work: bool) -> Doubt:

@@ -36,6 +36,13 @@ def count_hit_and_lose_the_ttl(me):
     me.redis.incr(f"hits:{me.name}")
 
 
+def lose_a_field(me):
+    with me.redis.pipeline() as transaction:
+        transaction.hset(f"upload:{me.name}", "owner", me.name)
+        transaction.expire(f"upload:{me.name}", 30).execute()
+    me.redis.hset(f"upload:{me.name}", "state", "done")
+
+
 def lose_an_update(me):
     me.redis.set("total", int(me.redis.get("total") or 0) + 2)
     me.redis.setex(f"receipt:{me.name}", 60, "paid")
@@ -48,9 +55,10 @@ def lose_an_update(me):
         (lambda me: me.redis.set(f"cooldown:{me.name}", 1, nx=True, ex=60), HOLDS),
         (count_hit, HOLDS),
         (count_hit_and_lose_the_ttl, "violated"),
+        (lose_a_field, "violated"),
         (lose_an_update, "violated"),
     ],
-    ids=["receipt", "cooldown", "counter", "lost TTL", "expired lease"],
+    ids=["receipt", "cooldown", "counter", "lost TTL", "lost field", "expired lease"],
 )
 def test_a_key_may_be_written_late(then, expected):
     assert search(limited(then)).verdict == expected
@@ -82,6 +90,17 @@ def test_a_session_may_expire_during_a_pause(refusal, resets):
 
     result = search(request, log_in)
     assert (result.verdict, result.excused) == (HOLDS, ())
+
+
+def test_a_late_request_that_starts_a_new_session_must_not_lose_it():
+    def request(me):
+        if me.redis.get("session:1") is None:
+            me.redis.set("session:1", f"new cart of {me.name}", ex=600)
+            return Response(201)
+        me.redis.set("session:1", "ana", ex=600)
+        return OK
+
+    assert search(request, log_in).verdict != HOLDS
 
 
 @pytest.mark.parametrize(("cancels", "expected"), [(False, "undecided"), (True, "violated")])

@@ -1,0 +1,174 @@
+"""The staged search of external programs, and its reductions for pauses."""
+
+import pytest
+
+from locklab import explore, replay, serializable_outcome
+from locklab.engine.runtime.time_limit import OutOfTime
+from locklab.engine.search.time_use import TimeUse
+from locklab.stores import mariadb
+from tests.locklab.programs.conftest import PRELUDE
+
+pytestmark = [pytest.mark.slow, pytest.mark.needs("php", "virtual-time")]
+
+UNSAFE = '$n = $redis->get("n"); $redis->set("n", $n + 1);'
+SAFE = '$redis->incr("n");'
+BOOT = 'foreach (range(1, 4) as $i) { $redis->get("setting:$i"); $booted = microtime(true); }'
+LOGIN = 'if ($redis->get("login") < time()) exit;'
+SQL = (
+    PRELUDE
+    + """
+$db = new PDO(
+    "mysql:host=" . getenv("DB_HOST") . ";port=" . getenv("DB_PORT") . ";dbname="
+        . getenv("DB_DATABASE"),
+    getenv("DB_USERNAME"), getenv("DB_PASSWORD"), [PDO::ATTR_EMULATE_PREPARES => false]
+);
+function run($sql, ...$values) {
+    ($statement = $GLOBALS["db"]->prepare($sql))->execute($values);
+    return $statement;
+}
+function now() { return gmdate("Y-m-d H:i:s"); }
+"""
+)
+START_S = 1_767_225_600
+
+
+def log_in(lab):
+    lab.redis.set("login", START_S + 7_200)
+
+
+def with_dates(lab):
+    lab.redis.set("sale", f"{START_S + 60} {START_S + 120}")
+
+
+def check(worker, setup=with_dates, **bounds):
+    bounds = {"start": START_S, "first": True, **bounds}
+    return explore(worker, check=serializable_outcome, setup=setup, **bounds)
+
+
+#: Programs in which only a pause makes WORK unsafe.
+TIMED = {
+    "a lease": 'if ($redis->set("lock", $name, ["nx", "ex" => 10])) { WORK $redis->del("lock"); }',
+    "a timeout in the code": f"""
+        $start = time();
+        $redis->get("setting");
+        if (time() - $start > 30) {{ WORK }} else {SAFE}""",
+    "a window between two dates": f"""
+        [$from, $to] = explode(" ", $redis->get("sale"));
+        if ($from < time() && time() < $to) {{ WORK }} else {SAFE}""",
+    "two stored times": f"""
+        $redis->hSet("visits", $name, time());
+        $times = $redis->hVals("visits");
+        if (max($times) - min($times) > 30) {{ WORK }} else {SAFE}""",
+}
+
+
+@pytest.mark.parametrize("program", TIMED)
+def test_coarse_clocks_find_what_exact_clocks_find(php, program):
+    worker = php(TIMED[program].replace("WORK", UNSAFE))
+    coarse, exact = (check(worker, reductions=mode) for mode in ("auto", "off"))
+    assert coarse.verdict == exact.verdict == "violated"
+    assert coarse.without_pauses.holds and coarse.counterexample.confirmed
+
+
+def test_coarse_clocks_reach_the_same_outcomes_with_fewer_runs(php, monkeypatch):
+    """The search with exact clocks tries every place for the pause."""
+    outcomes = set()
+
+    def record(checks, lab):
+        outcomes.add(lab.redis.get("order"))
+
+    monkeypatch.setattr("locklab.engine.invariants.checks.Checks.violation_in", record)
+    stamps = '$redis->set("seen:$name", time()); $booted = microtime(true);' * 3
+    code = f'{BOOT} {LOGIN} {stamps} $redis->append("order", $name);'
+    exact = check(php(code), log_in, reductions="off")
+    expected = set(outcomes)
+    outcomes.clear()
+    coarse = check(php(code), log_in)
+    assert coarse.verdict == exact.verdict == "holds within bounds"
+    assert outcomes == expected and len(expected) == 5  # nobody, A, B, AB and BA
+    assert coarse.pauses_reduced and coarse.program_runs < exact.program_runs
+
+
+def test_a_stored_time_that_nothing_reads_needs_no_pause(php):
+    result = check(php(f'{SAFE} $redis->set("last", time());'), setup=None)
+    assert result.verdict == "holds within bounds" and not result.time_passed
+
+
+@pytest.mark.needs("mariadb")
+@pytest.mark.parametrize(
+    "code",
+    [
+        # Within one second, the second UPDATE changes nothing.
+        """if (run("SELECT paid FROM orders")->fetchColumn()) exit;
+        if (run("UPDATE orders SET paid = 1, updated_at = ?", now())->rowCount()) $redis->incr("n");
+        """,
+        # The worker compares two dates in a binary reply, without reading its clock.
+        f"""run("UPDATE orders SET paid = paid + 1, updated_at = ?", now());
+        $order = run("SELECT * FROM orders")->fetch();
+        if ($order["updated_at"] > $order["created_at"]) {{ {UNSAFE} }} else {SAFE}
+        $redis->set("seen", time());""",
+        # The date is compared only after it has been copied to another table.
+        f"""run("UPDATE orders SET updated_at = ?", now());
+        $order = run("SELECT updated_at, closed_at FROM orders")->fetch();
+        run("INSERT INTO copies VALUES (?)", $order["updated_at"]);
+        $late = run("SELECT count(*) FROM copies WHERE at > '2026-01-01 00:00:05'")->fetchColumn();
+        if ($late) {{ {UNSAFE} }} else {SAFE}""",
+    ],
+    ids=["changed rows", "two columns", "copied date"],
+)
+def test_times_that_are_compared_get_a_pause(php, code):
+    def setup(lab):
+        lab.shared.db = mariadb(
+            "CREATE TABLE orders (id INT PRIMARY KEY, paid INT, created_at DATETIME, updated_at "
+            "DATETIME, closed_at DATETIME); CREATE TABLE copies (at DATETIME);"
+            "INSERT INTO orders VALUES (1, 0, '2026-01-01 00:00:00', NULL, '9999-12-31')"
+        )
+
+    worker = php(code, SQL, database="db")
+    found = check(worker, setup).counterexample
+    added = found.trace.added_deadlines
+    assert all(f"deadline={ms}" in found.trace.call for ms in added)
+    again = replay(
+        worker, found.schedule, setup=setup, check=serializable_outcome, deadline=added,
+        start=START_S,
+    )  # fmt: skip
+    assert again.broken == found.reason
+
+
+def test_an_early_deadline_does_not_use_up_the_pause(php):
+    result = check(
+        php(f"""
+        $redis->set("probe", 1, ["px" => 1]);
+        if ($redis->set("cooldown", 1, ["nx", "ex" => 60])) {{ {UNSAFE} }}"""),
+        setup=None,
+    )
+    assert result.verdict == "violated" and result.bounds.lasting
+    assert "t t" in str(result.counterexample.schedule)
+
+
+@pytest.mark.parametrize(
+    ("code", "fairness"),
+    [
+        (
+            TIMED["a lease"].replace("WORK", SAFE),
+            "is not enough, because a pause can outlast lock.",
+        ),
+        (f'{SAFE} $redis->setex("cache", 60, 1);', "is enough, unless the code relies on a lease"),
+    ],
+    ids=["lease", "cache"],
+)
+def test_a_search_that_gives_up_begins_with_what_is_known(php, monkeypatch, code, fairness):
+    def out_of_time(*_):
+        raise OutOfTime
+
+    monkeypatch.setattr(TimeUse, "read_commands", out_of_time)
+    monkeypatch.setattr("locklab.engine.progress.INITIAL_DELAY_S", 0)
+    messages = []
+    result = check(php(code), progress=messages.append, seconds_max=1_000)
+    headline, advice = str(result).splitlines()[:2]
+    assert result.verdict == "gave up"
+    assert headline.endswith(
+        "without pauses, the invariant holds, but the search with pauses gave up."
+    )
+    assert advice.startswith(f"Fair check: pauses=0 {fairness}")
+    assert messages[-1].startswith("Without pauses, the invariant holds.\n")
