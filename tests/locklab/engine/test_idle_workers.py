@@ -7,6 +7,7 @@ import time
 import pytest
 
 from locklab import explore, replay, serializable_outcome
+from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.model.verdict import Reason
 
 HOLDS = "holds within bounds"
@@ -89,7 +90,7 @@ def slow(*values):
 
 
 def due_in(seconds):
-    return lambda lab: lab.redis.zadd("delayed", {10: int(time.time()) + seconds})
+    return lambda lab: lab.redis.zadd("delayed", {10: EPOCH_S + seconds})
 
 
 @pytest.mark.parametrize(
