@@ -182,6 +182,10 @@ class StoredDeadlines:
         settings = self.explicit, self.reads_clock, self._positions, self._ages, self._grace
         return StoredDeadlines(*settings, self._ignored, is_relevant)
 
+    def without_ages(self) -> StoredDeadlines:
+        """Return a copy in which only a future timestamp is a deadline."""
+        return StoredDeadlines(self.explicit, self.reads_clock, self._positions)
+
     def _deadline_offsets(self, name: str) -> Iterable[int]:
         """Return the time in ms from a timestamp in the key or row `name` to each deadline."""
         grace = [ms for holder, ms in self._grace if holder == name]

@@ -7,7 +7,8 @@ advances. There are two reductions, both based on `time_use`:
   for a pause between two such steps then share one run of the program. The worker sends the same
   commands as with an exact clock, except for times that nothing compares.
 - A date is no deadline if nothing compares the dates of its table. Passing it would change no
-  reply and no decision.
+  reply and no decision. If a worker's decision depends on its clock, a future date in such a table
+  still serves as an end for the pause, once no other deadline is left.
 
 A search that uses them reaches new runs, so it counts only if `TimeUse.examine` then finds nothing
 new. Its stored times are inexact, so a violation must be repeated with exact clocks.
@@ -38,6 +39,7 @@ class CoarseTiming(Timing):
         self.timed_steps, places, self._deciding, self._expecting = self._findings
         self.time_is_only_stored = not (places or self._deciding)
         self._relevant = stores.stored_deadlines.only_in(lambda name: use.place_of(name) in places)
+        self._future = stores.stored_deadlines.without_ages()
         self._next_deadline = functools.cache(self._find_deadline)
 
     @property
@@ -58,9 +60,10 @@ class CoarseTiming(Timing):
         if at_ms is not None or self.time_is_only_stored:
             return at_ms
         # Something compares times, so a pause may matter even if it passes no relevant deadline.
-        if self._use.has_deadlines:
-            # One pause sets two stored times apart, but a timeout in the code may need a later one.
-            return stores.deadlines[store_state] if self._deciding or not now_ms else None
+        if self._use.has_deadlines and not now_ms:
+            return stores.deadlines[store_state]
+        if self._use.has_deadlines:  # a timeout in the code may need a later one
+            return stores.next_deadline(store_state, self._future) if self._deciding else None
         examples = EXAMPLE_DEADLINES_MS if self._deciding else EXAMPLE_DEADLINES_MS[:1]
         return next((ms for ms in examples if ms > now_ms), None)
 
