@@ -9,7 +9,7 @@ import pytest
 
 from locklab import explore, process
 from locklab.engine.runtime import time_limit
-from locklab.programs import child_process, controller, markers
+from locklab.programs import action, child_process, markers
 from locklab.programs.capture import MAX_BYTES, Capture, OutputLimiter, line_batches
 from locklab.programs.determinism import random_values
 from tests.locklab.programs.python_program import command, search
@@ -64,7 +64,7 @@ def test_short_lines_take_little_more_memory_than_their_bytes(line):
     [
         (child_process, "may_be_event"),
         (markers, "_parse_event"),
-        (controller, "_canonical_text"),
+        (action, "_canonical_text"),
         (random_values, "split_parts"),
     ],
 )

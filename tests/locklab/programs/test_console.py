@@ -109,14 +109,21 @@ ONLY_IN_CODE = 'if ($redis->incr("turn") > 1 && time() < 1767225620) exit(0);' +
         (f"ob_start(); {LOCK}", "The critical section contains no command or sleep"),
         (f'if ($name == "B") $redis->incr("n"); else {{ {LOCK} }}', NEVER_INSIDE.replace("A", "B")),
         (FAILS, "Every worker that entered the critical section failed: ExitCode: 255, PHP"),
-        (FOR_EVER, "A worker's command contains a timestamp, but time never passed"),
     ],
 )
 def test_an_unexercised_invariant_is_undecided(explored, php, code, reason):
     php(code)
     output, exit_code = explored("--check", "mutual-exclusion")
     assert (f"UNDECIDED: {reason}" in output.out, exit_code) == (True, 2), output.out
-    assert ("Nothing expired" in output.out) == (code in (FAILS, FOR_EVER))
+    assert ("Nothing expired" in output.out) == (code == FAILS)
+
+
+def test_a_timestamp_is_a_doubt_only_if_its_use_is_not_examined(explored, php):
+    php(FOR_EVER)
+    assert explored("--check", "mutual-exclusion")[1] == 0
+    output, exit_code = explored("--check", "mutual-exclusion", "--faults", "!")
+    assert "contains a timestamp, but time never passed" in output.out and exit_code == 2
+    assert "Nothing expired" in output.out
 
 
 def test_deadline_advances_time_to_an_expiry_known_only_to_the_code(explored, php):
