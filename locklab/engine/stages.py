@@ -179,7 +179,7 @@ class Stages:
             return False
         search = self._search
         if suspect := search.counterexample:
-            if examples := suspect.times_ms.intersection(EXAMPLE_DEADLINES_MS):
+            if examples := suspect.other_times_ms.intersection(EXAMPLE_DEADLINES_MS):
                 program.add_deadlines(examples, self._space)
             return False
         if search.is_complete:

@@ -10,18 +10,23 @@ from locklab.engine.search.state_space import PASS_TIME, STORE_STATE, State, Sta
 
 
 class TimedSchedule:
-    """The steps of a schedule in `space`, each with the time at which it ends."""
+    """The steps of a schedule in `space`, each with the time at which it ends.
+
+    Attributes:
+        other_times_ms: the times that it reaches, although the stores have no such deadline.
+    """
 
     def __init__(self, space: StateSpace, schedule: Iterable[Move]) -> None:
         self._steps: list[tuple[Move, int]] = []
+        self.other_times_ms: set[int] = set()
         state = space.start
         for move in schedule:
-            state = space.after(state, move) or state
-            self._steps.append((move, _now_ms(space, state)))
-
-    @property
-    def times_ms(self) -> set[int]:
-        return {at_ms for _, at_ms in self._steps}
+            before, state = state, space.after(state, move) or state
+            at_ms = _now_ms(space, state)
+            self._steps.append((move, at_ms))
+            deadline_ms = space.store_states.deadlines[before[STORE_STATE]]
+            if at_ms not in (_now_ms(space, before), deadline_ms):
+                self.other_times_ms.add(at_ms)
 
     def follow(self, space: StateSpace) -> tuple[Schedule, State] | None:
         """Take the same steps at the same times. Return None if one of them is not enabled."""

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from multiprocessing.connection import Connection
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from types import CodeType
+from types import CodeType, FunctionType
 from typing import Any
 
 from locklab.engine.model.errors import LabkitError
@@ -89,6 +89,9 @@ def pickled(job: Job) -> bytes:
         def reducer_override(self, value: Any) -> Any:
             if isinstance(value, CodeType):  # cloudpickle drops the file name, which errors need
                 return marshal.loads, (marshal.dumps(value),)
+            module = sys.modules.get(value.__module__) if isinstance(value, FunctionType) else None
+            if module and module.__spec__ is None:  # it was created at run time, not imported
+                cloudpickle.register_pickle_by_value(module)
             return super().reducer_override(value)
 
     file = io.BytesIO()

@@ -3,7 +3,9 @@
 import os
 import signal
 import subprocess
+import sys
 import threading
+from types import ModuleType
 
 import pytest
 
@@ -215,3 +217,11 @@ def test_a_notebook_function_runs_with_the_globals_and_classes_that_it_uses():
     exec(NOTEBOOK, notebook)
     assert "A returned ([6, 2], 7)" in lines(run_processes(notebook["worker"], workers="A"))
     assert notebook["calls"] == 0
+
+
+@pytest.mark.slow
+def test_a_function_of_a_module_that_cannot_be_imported_runs_too(monkeypatch):
+    module = ModuleType("created_at_run_time")
+    monkeypatch.setitem(sys.modules, module.__name__, module)
+    exec(NOTEBOOK, vars(module))
+    assert "A returned ([6, 2], 7)" in lines(run_processes(module.worker, workers="A"))
