@@ -87,7 +87,7 @@ def workbook(chosen: argparse.Namespace) -> int:
         from locklab.command.install_hints import install_command
 
         print(
-            f"The workbook needs Jupyter. To add it:\n{install_command('workbook')}\n\n"
+            f"The workbook needs Jupyter. To add it:\n{install_command('workbook,servers')}\n\n"
             "The other commands work without it: locklab --help",
             file=sys.stderr,
         )
@@ -186,7 +186,7 @@ def site_arguments(parser: argparse.ArgumentParser) -> None:
         help="output folder (default: _site)",
     )
     parser.add_argument(
-        "faults", nargs="*", metavar="FAULT", help="build only these bug classes, such as F04"
+        "faults", nargs="*", metavar="CLASS", help="build only these bug classes, such as F04"
     )
 
 

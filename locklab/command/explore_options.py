@@ -35,6 +35,30 @@ FLAGS = {
     "database": "--sql schema.sql.",  # ends the sentence, as "database=..." does
 }
 
+#: The output of -h, which fits a terminal of 80 by 24 characters.
+_SHORT_HELP = """\
+usage: locklab explore COMMAND [COMMAND ...] [options]
+
+Find race conditions by running two copies of a program or request under every
+interleaving of their Redis commands and SQL. Side effects happen in every run.
+
+  locklab explore "php worker.php" --set stock=5
+  locklab explore "POST /vouchers/redeem code=XMAS" --app public/index.php \\
+      --dialect mysql --setup "php artisan migrate --seed"
+
+  --dry-run          run each worker alone and list any obstacles; start here
+  --set KEY=VALUE    set a Redis key before the workers start
+  --sql FILE         load a scratch database from a schema or a dump
+  --setup COMMAND    migrate and seed the database that --dialect names
+  --app APP          receives the requests: index.php, or a server command
+  --before REQUEST   send a request first, such as a login
+  --check INVARIANT  what must hold (default: the outcome of a serial run)
+  --first            stop at the first violation
+
+The program finds its servers in REDIS_URL and DATABASE_URL.
+Exit codes: 0 holds, 1 violated, 2 undecided, 3 could not be run.
+All options: locklab explore --help"""
+
 _DESCRIPTION = """\
 Find race conditions in your own program. Lock Lab runs it as several workers,
 tries every interleaving (schedule) of their Redis commands and SQL statements,
@@ -267,7 +291,7 @@ class Options:
     )
     faults: str = _option(
         "",
-        "?~!d",
+        "FAULTS",
         "failures to inject, each at most once per schedule: ? lost reply, ~ lost request, ! "
         "worker crash, - late reply, d server outage, f failover, e eviction; write ?? to allow "
         "two, or A! to crash only worker A",
@@ -352,8 +376,16 @@ def flag_of(name: str) -> str:
     return f"--{name.replace('_', '-')}"
 
 
+class _ShortHelp(argparse.Action):
+    def __call__(self, parser: argparse.ArgumentParser, *_: Any, **__: Any) -> None:
+        print(_SHORT_HELP)
+        parser.exit()
+
+
 def add_to(parser: argparse.ArgumentParser) -> None:
     """Add the options and the help text to the parser of the command."""
+    short_help = parser.add_argument_group(conflict_handler="resolve")  # takes -h from --help
+    short_help.add_argument("-h", action=_ShortHelp, nargs=0, help=argparse.SUPPRESS)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     parser.usage = "%(prog)s COMMAND [COMMAND ...] [options]"
     parser.description = _DESCRIPTION

@@ -173,7 +173,7 @@ def test_the_light_install_is_small_and_explains_how_to_add_the_workbook(tool):
     assert len(names - {"async-timeout"}) <= 14  # redis-py needs that before Python 3.11.3
     alone = tool.run()
     assert (alone.returncode, alone.stdout) == (1, "")
-    assert "pip install" in alone.stderr and "locklab[workbook] @ file://" in alone.stderr
+    assert "pip install" in alone.stderr and "locklab[workbook,servers] @ file://" in alone.stderr
     ready = tool.run("check")
     assert ready.returncode == 0, ready.stdout
 

@@ -107,6 +107,15 @@ def test_every_command_is_listed_with_exactly_its_options(command):
     assert set(re.findall(FLAG, " ".join(documented))) == set(flags)
 
 
+def test_the_short_help_fits_a_screen_and_names_only_real_options(capsys):
+    COMMANDS["explore"][2](parser := argparse.ArgumentParser())
+    with pytest.raises(SystemExit, match="0"):
+        parser.parse_args(["-h"])
+    text = capsys.readouterr().out
+    assert len(text.splitlines()) < 24 and max(map(len, text.splitlines())) < 80
+    assert set(re.findall(FLAG, text)) < set(re.findall(FLAG, parser.format_help()))
+
+
 def test_every_invariant_is_listed_and_valid():
     documented = entries("verdicts.md", "Invariants")
     assert set(INVARIANTS) <= documented
