@@ -11,12 +11,15 @@ from pathlib import Path
 from lockcourse.browser.library import DEPENDENCIES
 
 _RULE = "=" * 80
+#: The licences that must accompany a package which does not include them.
+_TEXTS = Path(__file__).with_name("license_texts")
 
 
 def text(node_modules: Path, npm_packages: Iterable[str]) -> str:
     """Return `notices.txt`, followed by the licence files of each package."""
     sections = [
         Path(__file__).with_name("notices.txt").read_text("utf-8"),
+        *(f"{path.stem}\n\n{path.read_text('utf-8')}" for path in sorted(_TEXTS.iterdir())),
         *_python(),
         *(_python_package(name) for name in DEPENDENCIES),
         *(_npm_package(node_modules / name) for name in sorted(npm_packages)),

@@ -279,6 +279,8 @@ def test_the_licences_cover_the_bundled_packages(site):
     for name in ("pyodide", "@electric-sql/pglite", "@codemirror/view", "style-mod", "sqlglot"):
         assert re.search(rf"(?m)^{name} \d", text), name
     assert "GNU LESSER GENERAL PUBLIC LICENSE" in text
+    for name in ("GPL-3.0", "ICU", "libxml2", "PostgreSQL"):
+        assert re.search(rf"(?s)=\n{name}\n\n.{{,300}}Copyright", text), name
 
 
 def saved_outputs(outputs):
