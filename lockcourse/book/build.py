@@ -31,8 +31,9 @@ def build(folder: Path, *fault_ids: str) -> int:
     print("Building the chapters and the manual ...", flush=True)
     with TemporaryDirectory() as temporary:
         sources, html = Path(temporary, "sources"), Path(temporary, "html")
-        _prepare(sources, html, has_runtime=not left_out)
+        _prepare(sources, html, runtime_version="" if left_out else runtime.version(folder))
         options = ["--quiet", "--fail-on-warning", "-c", CONFIGURATION, "-d", f"{temporary}/cache"]
+        options += ["--html-define", f"has_runtime={int(not left_out)}"]
         failed = subprocess.call(
             [sys.executable, "-m", "sphinx", *map(str, options), sources, html]
         )
@@ -57,7 +58,7 @@ def _how_to_view(folder: Path) -> str:
     )
 
 
-def _prepare(sources: Path, html: Path, has_runtime: bool) -> None:
+def _prepare(sources: Path, html: Path, runtime_version: str) -> None:
     """Write Sphinx's input to `sources`, and the files that are already finished to `html`."""
     from lockcourse.book import chapters  # needs the `book` extra
 
@@ -66,7 +67,7 @@ def _prepare(sources: Path, html: Path, has_runtime: bool) -> None:
     for path in [*(ROOT / name for name in contents.APPENDIX), *ROOT.glob("docs/**/*.html")]:
         files[path.relative_to(ROOT).as_posix()] = path.read_text("utf-8")
     for path in sorted(ROOT.glob("notebooks/*.ipynb")):
-        files |= chapters.pages(path, build_site.repository(), has_runtime)
+        files |= chapters.pages(path, build_site.repository(), runtime_version)
     for name, text in files.items():
         target = (sources if name.endswith(".md") else html) / name
         target.parent.mkdir(parents=True, exist_ok=True)

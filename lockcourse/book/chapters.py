@@ -74,15 +74,15 @@ _OPEN_FOLD = '\n\n<details class="answer"><summary>Show the answer</summary>\n\n
 _CLOSE_FOLD = "\n\n</details>\n\n"
 
 
-def pages(path: Path, repository: str, has_runtime: bool) -> dict[str, str]:
+def pages(path: Path, repository: str, runtime_version: str) -> dict[str, str]:
     """Return the chapter's Markdown and the files that its widgets need, by file name.
 
     Args:
         repository: the project's URL, if known.
-        has_runtime: whether the site can run Python.
+        runtime_version: identifies the site's `run` folder, or is "" if it cannot run Python.
     """
     cells = nbformat.read(path, as_version=4).cells
-    page = _Page(path.stem, has_runtime)
+    page = _Page(path.stem, runtime_version)
     code = []
     for cell in cells:
         with _locating_errors(path, cell.id):
@@ -120,8 +120,8 @@ class _Page:
         sources: the code on which runnable cells build, by cell ID.
     """
 
-    def __init__(self, chapter: str, has_runtime: bool) -> None:
-        self._chapter, self._has_runtime = chapter, has_runtime
+    def __init__(self, chapter: str, runtime_version: str) -> None:
+        self._chapter, self._runtime_version = chapter, runtime_version
         self._progress_ids: set[str] = set()
         self.assets: list[str] = []
         self.files: dict[str, str] = {}
@@ -162,7 +162,11 @@ class _Page:
         place = Place(self._chapter, cell.id)
         return self.include(
             runnable.render(
-                place, parts.visible, output, after=parts.after, has_runtime=self._has_runtime
+                place,
+                parts.visible,
+                output,
+                after=parts.after,
+                runtime_version=self._runtime_version,
             )
         )
 

@@ -2,11 +2,12 @@
 
 from pathlib import Path
 
+from lockcourse.checklist.web.building import situation_links
 from lockcourse.site import frame
 from lockcourse.site.build_site import repository
 
 project = html_title = "Lock Lab"
-extensions = ["myst_parser", "lockcourse.book.links"]
+extensions = ["myst_parser", "lockcourse.book.links", "lockcourse.book.page_assets"]
 exclude_patterns = ["**/.*"]
 smartquotes = False  # would turn the -- of an option into a dash
 highlight_language = "none"
@@ -24,6 +25,7 @@ html_context = {
     # Every page in a folder marks that folder's entry in the navigation bar.
     "sections": {url.partition("/")[0]: url for url, *_ in frame.NAVIGATION if "/" in url},
     "repository": repository(),
+    "situation_links": situation_links,
 }
 html_static_path = ["static", str(Path(frame.__file__).with_name("shared.css"))]
 html_css_files = ["shared.css", "book.css"]

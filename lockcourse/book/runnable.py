@@ -87,13 +87,13 @@ def former_code(chapter: str, exercise_ids: Iterable[str]) -> Widget:
 
 
 def render(
-    place: Place, source: str, saved_output_html: str, *, after: str = "", has_runtime: bool
+    place: Place, source: str, saved_output_html: str, *, after: str = "", runtime_version: str
 ) -> Widget:
     """Return a cell. An exercise shows neither its grader's call nor its saved output.
 
     Args:
         after: hidden code that runs after the reader's, such as a call that draws the result.
-        has_runtime: whether the site was built with its `run` folder.
+        runtime_version: identifies the site's `run` folder, or is "" if there is none.
     """
     # Readers' browsers keep their edits under these keys, so the format must not change.
     attributes = {
@@ -113,8 +113,8 @@ def render(
         if exercise.id in forms():
             attributes["php"] = ""
         source, saved_output_html = exercise.starter, ""
-    if has_runtime:
-        attributes["runtime"] = ""
+    if runtime_version:
+        attributes["runtime"] = runtime_version
     data = " ".join(f'data-{name}="{escape(value)}"' for name, value in attributes.items())
     return Widget(
         f"<lab-cell {data}>"

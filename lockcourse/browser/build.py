@@ -23,6 +23,7 @@ from lockcourse.browser.cache import cached
 
 _HERE = Path(__file__).parent
 _WEB = _HERE / "web"
+_ENTRY_POINTS = "session.js", "editor.js"
 #: The WebAssembly files for Python and Lua, and where they are in `node_modules`.
 _INTERPRETERS = {
     "pyodide.asm.wasm": "pyodide/pyodide.asm.wasm",
@@ -43,6 +44,11 @@ def build(site: Path) -> str:
     npm_packages = _write_scripts(node_modules, target)
     (target / "licenses.txt").write_text(licenses.text(node_modules, npm_packages), "utf-8")
     return ""
+
+
+def version(site: Path) -> str:
+    """Identify the scripts that a page imports. They name every other file with its own hash."""
+    return _hash(b"".join((site / "run" / name).read_bytes() for name in _ENTRY_POINTS))
 
 
 def _downloads(node_modules: Path) -> list[Path]:
@@ -94,4 +100,8 @@ def _write_scripts(node_modules: Path, target: Path) -> set[str]:
 
 def _url(path: Path) -> str:
     """Include a hash, so that a browser's cache cannot mix the files of two editions."""
-    return f"{path.name}?v={hashlib.sha256(path.read_bytes()).hexdigest()[:12]}"
+    return f"{path.name}?v={_hash(path.read_bytes())}"
+
+
+def _hash(content: bytes) -> str:
+    return hashlib.sha256(content).hexdigest()[:12]

@@ -27,7 +27,7 @@ from lockcourse.ttl.files.text import read_text
 from locklab.engine.model.errors import LabkitError
 
 #: A string (kept), or a non-breaking space or trailing comma outside one (dropped).
-_REPAIRS = re.compile(r'("(?:[^"\\]|\\.)*"?)|\u00a0|,(?=\s*[}\]])', re.S)
+REPAIRS = re.compile(r'("(?:[^"\\]|\\.)*"?)|\u00a0|,(?=\s*[}\]])', re.S)
 #: The limits of a record: its size, its valid and invalid answers, and the nesting of its JSON.
 MAX_BYTES, MAX_ANSWERS, MAX_DEPTH = 5_000_000, 500, 100
 _MAX_PROBLEMS = 10  #: the number of invalid answers that are described individually
@@ -132,7 +132,7 @@ def _parse(source: str) -> Any:
         text = text[text.find("{") : text.rfind("}") + 1]
         for candidate in (text, re.sub("[\u201c-\u201f]", '"', text)):
             with contextlib.suppress(ValueError):
-                return json.loads(_REPAIRS.sub(r"\1", candidate), strict=False)
+                return json.loads(REPAIRS.sub(r"\1", candidate), strict=False)
         raise
 
 

@@ -28,7 +28,7 @@ PAUSES_MS = range(0, 601, 50)
 UNTIL_MS = WORK_MS + PAUSES_MS[-1]
 #: Narrow enough to be legible on a phone.
 WIDTH = 360
-EXAMPLE_QUERIES = ("paid twice", "the job never runs again", "sold twice", "the lock has no effect")
+EXAMPLE_QUERIES = ("webhook twice", "duplicate rows", "last item sold twice", "cron runs twice")
 
 
 def front(repository: str = "", book: bool = False) -> str:
@@ -48,7 +48,7 @@ def front(repository: str = "", book: bool = False) -> str:
         value_text=escape(f"{PAUSES_MS[-1]} ms: {verdict(runs[-1])}"),
         **_slider_geometry(runs[-1]),
         example_queries="".join(
-            f'<a class="chip" href="faults.html?q={quote_plus(query)}">{escape(query)}</a> '
+            f'<a class="chip" href="decide.html?q={quote_plus(query)}">{escape(query)}</a> '
             for query in EXAMPLE_QUERIES
         ),
         address=escape(repository or "ADDRESS"),

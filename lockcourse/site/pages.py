@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
+from string import Template
 from urllib.parse import quote
 
 from lockcourse import bugs as faults
@@ -11,6 +12,7 @@ from lockcourse.bugs.case import Case
 from lockcourse.bugs.snippets import Snippet
 from lockcourse.bugs.stories import STORIES
 from lockcourse.bugs.symptoms import SYMPTOMS, SYNONYMS
+from lockcourse.checklist.web.building import situation_links
 from lockcourse.site import embedding
 from lockcourse.site.case_export import CaseExport, changes
 from lockcourse.site.chapters import notebook_for
@@ -29,10 +31,10 @@ def catalogue(book: bool = False) -> str:
         f"<ul>{''.join(map(_entry, faults.of(fault)))}</ul></section>"
         for fault, (title, *_) in faults.FAULTS.items()
     )
-    content = read_asset("search.html") + f'<div id="classes">{classes}</div>'
+    search = Template(read_asset("search.html")).substitute(situations=situation_links())
     return page(
         "Fifty ways to break a lock",
-        f"<h1>Fifty ways to break a lock</h1>{content}",
+        f'<h1>Fifty ways to break a lock</h1>{search}<div id="classes">{classes}</div>',
         here="faults.html",
         book=book,
         about="Paid twice, sold twice, stuck forever: find the bug by its symptom.",

@@ -50,7 +50,7 @@ function show() {
   document.getElementById("classes").hidden = hasResults;
   document.getElementById("about").hidden = hasResults;
   document.getElementById("count").textContent = !text ? "" :
-    !hasResults ? `No results for "${text}". Try a symptom such as "runs twice", "stuck" or "lost", or browse the list below.` :
+    !hasResults ? `No bug in this catalogue matches "${text}". Try a symptom such as "runs twice", "stuck" or "lost", or browse the list below.` :
     weakMatch ? "No close match. These cases are the most similar." :
     `${best.length === 1 ? "1 case matches" : `${best.length} cases match`}, most relevant first.`;
   history.replaceState(null, "", text ? `?q=${encodeURIComponent(text)}` : location.pathname + location.hash);

@@ -187,6 +187,34 @@ def test_search_covers_every_part_of_the_site(visit):
         assert page.locator(f"#search-results a[href*='{part}']").count(), part
 
 
+@pytest.mark.parametrize("address", ["index.html", "search.html", "faults.html", "docs/ci.html"])
+def test_every_search_field_leads_to_the_situation(visit, address):
+    for query, symptom in {"webhook twice": "webhook", "magic link": "link"}.items():
+        page = visit(address)
+        field = page.locator("input[name=q]:visible").last
+        field.fill(query)
+        field.press("Enter")
+        page.locator(".hits button, #situations li a").filter(has_text=symptom).first.click()
+        expect(page).to_have_url(re.compile(r"/decide\.html#recipe=\w+$"))
+        expect(page.get_by_role("button", name="Start over")).to_be_visible()
+
+
+def test_a_search_result_has_a_clean_excerpt_and_opens_without_an_error(visit):
+    page = visit("search.html?q=credit")
+    page.get_by_text("Search finished").wait_for()
+    result = page.locator("#search-results li", has=page.locator("a[href*='02-acquire']")).first
+    expect(result.locator(".context")).to_contain_text("credit")
+    expect(page.locator("#search-results")).not_to_contain_text("needs JavaScript")
+    result.get_by_role("link").click()
+    page.locator("span.highlighted").first.wait_for(state="attached")
+
+
+def test_an_updated_chapter_cannot_run_a_cached_script(book):
+    for address in CHAPTERS:
+        assets = [url for url in parse(book / address).resources if "_static/" in url]
+        assert assets and all(re.search(r"\?(v|digest)=\w+$", url) for url in assets), assets
+
+
 def test_a_pattern_links_to_its_code_which_links_to_its_chapter(visit):
     page = visit("patterns.html")
     page.locator("#optimistic-locking").get_by_role("link", name="Code").click()

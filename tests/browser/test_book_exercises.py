@@ -211,7 +211,7 @@ def test_the_editor_loads_on_demand_in_place_and_lets_the_keyboard_leave(visit, 
     before = cell.root.evaluate(size)
     cell.code.click()
     expect(cell.editor).to_be_focused()
-    assert [url.rpartition("/")[2] for url in requests if "/run/" in url] == ["editor.js"]
+    assert re.findall(r"/run/([\w.]+)", " ".join(requests)) == ["editor.js"]
     assert cell.root.evaluate(size) == pytest.approx(before, abs=1)
     assert page.evaluate("document.documentElement.scrollWidth") <= width
     page.keyboard.press("Escape")
@@ -308,7 +308,7 @@ def test_a_page_opened_as_a_file_gets_a_notice(browser, book):
 
 
 def test_a_site_without_the_runtime_gets_a_notice(visit, book):
-    html = (book / LOCK_CHAPTER).read_text("utf-8").replace(' data-runtime=""', "")
+    html = re.sub(r' data-runtime="\w+"', "", (book / LOCK_CHAPTER).read_text("utf-8"))
     page = visit("index.html")
     page.route(f"**/{LOCK_CHAPTER}", lambda route: route.fulfill(body=html))
     assert_one_notice(visit(LOCK_CHAPTER), "built without Python")

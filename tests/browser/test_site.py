@@ -273,26 +273,31 @@ def test_the_home_page_shows_a_lost_update_only_for_long_pauses(visit):
 
 def test_the_slider_thumb_is_aligned_with_the_write(visit):
     page = visit("index.html")
-    for value in ("0", "300", "600"):
-        middle = page.evaluate(HANDLE, value)
-        assert middle["handle"] == pytest.approx(middle["dot"], abs=1.5)
+    for width in (360, 900, 1024, 1366, 1920):
+        page.set_viewport_size({"width": width, "height": 800})
+        for value in ("0", "300", "600"):
+            middle = page.evaluate(HANDLE, value)
+            assert middle["handle"] == pytest.approx(middle["dot"], abs=1.5), width
 
 
 def test_searching_for_a_symptom_finds_its_case(visit):
-    page = visit("index.html")
+    page = visit("faults.html")
     page.get_by_role("searchbox").fill("the customer paid two times")
     page.get_by_role("button", name="Search").click()
     page.locator("#results").wait_for()
-    assert "Symptoms: paid twice" in page.get_by_role("listitem").first.inner_text()
+    assert "Symptoms: paid twice" in page.locator("#results li").first.inner_text()
     page.get_by_role("searchbox").fill("check-then-delete")
-    page.get_by_role("listitem").first.get_by_role("link").click()
+    page.locator("#results li").first.get_by_role("link").click()
     assert "deleted a lock held by B" in status_of(page).inner_text()
     page = visit("faults.html")
     for query, name in QUERIES.items():
         found = page.evaluate("query => search(query)", query)
         assert (found["best"][0]["names"][0], found["weakMatch"]) == (name, False), query
     status = page.get_by_role("status")
-    for query, message in {"zebra": 'No results for "zebra"', "cache stampede": "No close"}.items():
+    for query, message in {
+        "zebra": "No bug in this catalogue",
+        "cache stampede": "No close",
+    }.items():
         page.get_by_role("searchbox").fill(query)
         assert message in status.inner_text()
 

@@ -19,6 +19,9 @@ const landmarks = {
 for (const [selector, name] of Object.entries(landmarks)) document.querySelector(selector).ariaLabel = name;
 for (const caption of document.querySelectorAll(".caption[role=heading]")) caption.ariaLevel = "2";
 
+/* Sphinx highlights the words of a search, and fails on text that a picture does not draw. */
+for (const text of document.querySelectorAll("svg :is(title, desc, style)")) text.classList.add("nohighlight");
+
 /* An answered question opens the folds that follow it, up to the next question or heading. */
 document.addEventListener("lab:answered", ({ target }) => {
   let next = target.closest(".question")?.nextElementSibling;

@@ -10,9 +10,10 @@ const cellRunner = new (class {
   /** Import a module from the site's `run` folder. `description` begins the message of a failure. */
   async load(name, description) {
     // Browsers remember a failed import, so another attempt needs another URL.
-    const attempt = this.#failedImports ? `?attempt=${this.#failedImports}` : "";
+    const attempt = this.#failedImports ? `&attempt=${this.#failedImports}` : "";
+    const version = document.querySelector("lab-cell[data-runtime]").dataset.runtime;
     try {
-      return await import(`../run/${name}${attempt}`);
+      return await import(`../run/${name}?v=${version}${attempt}`);
     } catch (cause) {
       this.#failedImports += 1;
       const message = `${description} could not be downloaded. Check your connection and try again.`;

@@ -10,7 +10,8 @@
       <code>python3 -m http.server --bind 127.0.0.1</code> in the site's folder and open the address
       that it prints, or ${INSTEAD}.`,
     noJspi: `This browser cannot run the code, because it lacks WebAssembly JSPI, so the page shows saved
-      outputs. Use Chrome or Edge 137, Firefox 153 or a later version, or ${INSTEAD}.`,
+      outputs. Use Chrome or Edge 137, Firefox 153, Safari 27 or a later version, or ${INSTEAD}.
+      On an iPhone or iPad, every browser needs iOS 27. Safari and iOS are untested.`,
     failure: `You can also ${INSTEAD}.`,
   };
   const CONTROLS = `

@@ -5,6 +5,7 @@ import json
 from collections.abc import Callable, Sequence
 from itertools import product
 from typing import NamedTuple
+from zlib import crc32
 
 from lockcourse.book.widgets import Place, Widget
 from lockcourse.book.widgets.assets import shared_and
@@ -50,14 +51,14 @@ def with_sliders(
         for indexes in product(*(range(len(slider.values)) for slider in sliders))
     }
     path = f"_static/frames/{place.chapter}-{place.cell_id}.js"
+    script = f"document.currentScript.parentElement.start({json.dumps(frames)});\n"
     initial = draw(*(slider.initial for slider in sliders))
     html = (
-        f'<lab-sliders class="widget card" data-script="../{path}">'
+        f'<lab-sliders class="widget card" data-script="../{path}?v={crc32(script.encode()):x}">'
         f'<div class="picture">{initial.picture}</div>{"".join(map(_slider, sliders))}'
         f'<p class="result" role="status">{initial.caption}</p>{footer}'
         "<noscript><p>The sliders need JavaScript.</p></noscript></lab-sliders>"
     )
-    script = f"document.currentScript.parentElement.start({json.dumps(frames)});\n"
     return Widget(html, shared_and("sliders.js"), {path: script})
 
 

@@ -5,7 +5,8 @@ from html import escape
 from pathlib import Path
 from string import Template
 
-from lockcourse.checklist.web.data import TITLE, packed
+from lockcourse.checklist.search import search_data
+from lockcourse.checklist.web.data import TITLE, pack, packed
 
 FOLDER = Path(__file__).parent
 _IMPORT = re.compile(r'^import .* from "(.+)";\n', re.M)
@@ -32,6 +33,17 @@ def scripts() -> str:
     return (
         f'<script type="text/plain" id="data">{packed()}</script>\n'
         f'<script type="module">\n{bundle("standalone.js")}</script>'
+    )
+
+
+def situation_links() -> str:
+    """The checklist's search, for a page next to decide.html that has a search field named q."""
+    return (
+        '<section id="situations" aria-labelledby="situations-title" hidden>'
+        '<h2 id="situations-title">Is this your situation? The checklist has a fix</h2><ul></ul>'
+        '<p><a href="decide.html">See all matches in the checklist</a></p></section>\n'
+        f'<script type="text/plain" id="situation-index">{pack(search_data())}</script>\n'
+        f'<script type="module">\n{bundle("situation_links.js")}</script>'
     )
 
 

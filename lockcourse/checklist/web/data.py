@@ -19,7 +19,7 @@ from lockcourse.checklist.migration.vocabulary import LOWER_UPPER_PAIRS, vocabul
 from lockcourse.checklist.model import MODEL_VERSION, catalogue
 from lockcourse.checklist.pull_requests import PullRequest, pull_requests
 from lockcourse.checklist.review import PRIORITIES, form
-from lockcourse.checklist.saved import MAX_ANSWERS, MAX_BYTES, MAX_DEPTH
+from lockcourse.checklist.saved import MAX_ANSWERS, MAX_BYTES, MAX_DEPTH, REPAIRS
 from lockcourse.checklist.search import search_data
 from lockcourse.checklist.view.document import CLOSING_FIELDS, FIELDS, FORMAT, FREE_TEXT_FIELDS
 from lockcourse.checklist.view.strings import strings
@@ -37,8 +37,13 @@ DESCRIPTION = "Answer a few questions to get a named pattern, code to paste and 
 
 @cache
 def packed() -> str:
-    """The data as gzipped JSON in Base64."""
-    text = json.dumps(data(), separators=(",", ":"))
+    """The data of the page, ready to embed."""
+    return pack(data())
+
+
+def pack(value: object) -> str:
+    """Encode a value as gzipped JSON in Base64."""
+    text = json.dumps(value, separators=(",", ":"))
     return base64.b64encode(gzip.compress(text.encode(), mtime=0)).decode()
 
 
@@ -63,6 +68,7 @@ def data() -> dict[str, Any]:
             "typed": FREE_TEXT_FIELDS,
             "closing": CLOSING_FIELDS,
             "fields": FIELDS,
+            "repairs": REPAIRS.pattern,
         },
         "limits": {
             "bytes": MAX_BYTES,

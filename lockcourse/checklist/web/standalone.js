@@ -27,5 +27,11 @@ function wasFinished(answers) {
 }
 
 await loadData(document.querySelector("#data").textContent);
+// A search from another page arrives as ?q=, which must not stay in a link that the reader shares.
+const pageQuery = new URLSearchParams(location.search).get("q");
+if (pageQuery !== null) {
+  pageApp.query = pageQuery;
+  history.replaceState(null, "", location.pathname + location.hash);
+}
 openAddress();
 addEventListener("popstate", openAddress);

@@ -36,7 +36,7 @@ def render(tmp_path):
         path = tmp_path / "01-test.ipynb"
         cells = [new_markdown_cell(cell) if isinstance(cell, str) else cell for cell in cells]
         nbformat.write(new_notebook(cells=[new_markdown_cell("# Title"), *cells]), path)
-        return chapters.pages(path, "", has_runtime=True)["notebooks/01-test.md"]
+        return chapters.pages(path, "", runtime_version="1")["notebooks/01-test.md"]
 
     return page
 

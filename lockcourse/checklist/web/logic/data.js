@@ -7,10 +7,14 @@ export const REJECTED = "rejected_patterns";
 export const RECIPE = "recipe";
 export const NO_RECIPE = "none";
 
-export async function loadData(packed) {
+export function unpack(packed) {
   const bytes = Uint8Array.from(atob(packed), (character) => character.charCodeAt(0));
   const stream = new Response(bytes).body.pipeThrough(new DecompressionStream("gzip"));
-  Object.assign(data, await new Response(stream).json());
+  return new Response(stream).json();
+}
+
+export async function loadData(packed) {
+  Object.assign(data, await unpack(packed));
   for (const { id, symptom } of Object.values(data.recipes)) data.recipe_choice.choices[id] = { label: symptom, example: "" };
   const asked = Object.values(data.recipes).flatMap((recipe) => recipe.questions.map((question) => question.fact));
   data.answerable = { ...Object.fromEntries([data.recipe_choice, ...asked].map((fact) => [fact.id, fact])), ...data.facts };

@@ -29,9 +29,40 @@ export function writeRecord({ answers, typed, history }) {
   };
 }
 
+// Detects UTF-16, UTF-8 and Windows-1252, as ttl/files/text.py does.
+export function decodeText(buffer) {
+  const [first, second] = new Uint8Array(buffer);
+  if (first === 0xff || second === 0) return new TextDecoder("utf-16le").decode(buffer);
+  if (first === 0xfe || first === 0) return new TextDecoder("utf-16be").decode(buffer);
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(buffer);
+  } catch {
+    return new TextDecoder("windows-1252").decode(buffer);
+  }
+}
+
+// Parses JSON, even if it was edited by hand, or quoted in an email or a Markdown code block.
+function parseLeniently(source) {
+  try {
+    return JSON.parse(source.replace(/^\ufeff/, ""));
+  } catch (error) {
+    const unquoted = source.replace(/^> ?/gm, "");
+    const text = unquoted.slice(unquoted.indexOf("{"), unquoted.lastIndexOf("}") + 1);
+    const escapeControls = (string) => string.replace(/[\0-\x1f]/g, (character) => JSON.stringify(character).slice(1, -1));
+    for (const candidate of [text, text.replace(/[\u201c-\u201f]/g, '"')]) {
+      try {
+        return JSON.parse(candidate.replace(new RegExp(data.record.repairs, "gs"), (_, string = "") => escapeControls(string)));
+      } catch {
+        // The first error describes the file as the user saved it.
+      }
+    }
+    throw error;
+  }
+}
+
 // Throws an error whose message is meant for the user.
 export function readRecord(source) {
-  const record = JSON.parse(source.replace(/^\ufeff/, ""));
+  const record = parseLeniently(source);
   const versioned = Number.isInteger(record?.model) && record.model > 0;
   if (!versioned || record.format !== data.record.format || !isObject(record.answers)) {
     throw new Error("It is not a Lock Lab decision record");

@@ -2,7 +2,7 @@
 import { NO_RECIPE, RECIPE, data } from "../logic/data.js";
 import { checkSize } from "../logic/limits.js";
 import { fromFragment } from "../logic/links.js";
-import { readRecord } from "../logic/records.js";
+import { decodeText, readRecord } from "../logic/records.js";
 import { search } from "../logic/search.js";
 import { rememberedDraft } from "../storage.js";
 import { card, h, heading, linkButton, optionList, prose } from "./elements.js";
@@ -94,7 +94,7 @@ function recordOpener(app) {
     const [file] = target.files;
     try {
       checkSize(file.size);
-      app.go({ ...readRecord(await file.text()), view: "result" });
+      app.go({ ...readRecord(decodeText(await file.arrayBuffer())), view: "result" });
     } catch ({ message }) {
       error.textContent = `Cannot open ${file.name}. ${message}. Choose a JSON file saved by this checklist.`;
       target.value = "";
