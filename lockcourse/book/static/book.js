@@ -19,8 +19,11 @@ const landmarks = {
 for (const [selector, name] of Object.entries(landmarks)) document.querySelector(selector).ariaLabel = name;
 for (const caption of document.querySelectorAll(".caption[role=heading]")) caption.ariaLevel = "2";
 
-/* Sphinx highlights the words of a search, and fails on text that a picture does not draw. */
-for (const text of document.querySelectorAll("svg :is(title, desc, style)")) text.classList.add("nohighlight");
+/* Sphinx highlights the words of a search, and fails on text that a picture does not draw. This
+   runs after the widgets have added their pictures, and before Sphinx's own listener. */
+addEventListener("DOMContentLoaded", () => {
+  for (const text of document.querySelectorAll("svg :is(title, desc, style)")) text.classList.add("nohighlight");
+}, { capture: true });
 
 /* An answered question opens the folds that follow it, up to the next question or heading. */
 document.addEventListener("lab:answered", ({ target }) => {
