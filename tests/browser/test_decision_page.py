@@ -294,7 +294,7 @@ def test_old_record_shows_both_recommendations_and_is_saved_whole(visit):
 def test_an_edited_record_opens_in_any_common_encoding(visit, encoding):
     page, original = visit(), json.loads(OLD_RECORD.read_text("utf-8"))
     text = json.dumps(original | {"name": "Größe, ]"}, ensure_ascii=False)
-    content = f"{text[:-1]},\n}}".encode(encoding)
+    content = f"{text[:-1]},\n}}".encode(encoding, "replace")
     file = {"name": "a.json", "mimeType": "application/json", "buffer": content}
     page.locator("[type=file]").set_input_files(file)
     expect(page.locator(".toolbar b").first).to_have_text("Größe, ]")
