@@ -295,7 +295,7 @@ def test_searching_for_a_symptom_finds_its_case(visit):
         assert (found["best"][0]["names"][0], found["weakMatch"]) == (name, False), query
     status = page.get_by_role("status")
     for query, message in {
-        "zebra": "No bug in this catalogue",
+        "zebra": 'No bug in this catalogue matches "zebra"',
         "cache stampede": "No close",
     }.items():
         page.get_by_role("searchbox").fill(query)
