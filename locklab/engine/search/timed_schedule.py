@@ -24,8 +24,9 @@ class TimedSchedule:
             before, state = state, space.after(state, move) or state
             at_ms = _now_ms(space, state)
             self._steps.append((move, at_ms))
-            deadline_ms = space.store_states.deadlines[before[STORE_STATE]]
-            if at_ms not in (_now_ms(space, before), deadline_ms):
+            if at_ms == _now_ms(space, before):
+                continue  # looking up the deadline could cost further runs of a program
+            if at_ms != space.store_states.deadlines[before[STORE_STATE]]:
                 self.other_times_ms.add(at_ms)
 
     def follow(self, space: StateSpace) -> tuple[Schedule, State] | None:
