@@ -13,7 +13,8 @@ every recorded run is repeated with the same replies, but with a long pause befo
 
 A *decision* may depend on every earlier reading, and on every table that was read before it. A
 stored time matters only in such a table, or in one in which SQL compares times. So the readings at
-steps 1, 2 and 4 matter, but neither the one at step 3 nor any date in `orders` does.
+steps 1, 2 and 4 matter, but neither the one at step 3 nor any date in `orders` does. A table that
+stores a duration, and that no worker reads, is a log of measurements. None of its numbers matter.
 
 This assumes that a comparison with a time changes its result at most once as time passes, so that
 the longest pause reveals whatever a shorter one could. `coarse_time` makes use of the findings.
@@ -38,6 +39,7 @@ from locklab.engine.model.formatting import WORD_WITH_DIGIT
 from locklab.engine.model.response import response_in
 from locklab.engine.model.timestamps import (
     DAY_S,
+    UNITS,
     YEAR_S,
     StoredDeadlines,
     TimestampMatch,
@@ -64,6 +66,7 @@ _ABSOLUTE_EXPIRY = re.compile(r" [EP]XAT ", re.IGNORECASE)
 _COMPARISON = re.compile(r"\b(where|on|using|order|group|having|case)\b|[<>]", re.IGNORECASE)
 _KEYWORDS = "values", "value", "in", "and", "or", "not", "where"  # which can look like a call
 _TIME = "\0"  # replaces a timestamp
+_NUMBER = re.compile(r"\d+(?:\.\d+)?(?:[eE][-+]?\d+)?")
 #: An ORM assigns `updated_at` only if its value changes.
 _TIME_ASSIGNMENT = re.compile(rf", *[\w`\".]+ *= *'?{_TIME}'?")
 
@@ -82,7 +85,8 @@ class TimeUse:
     A *place* is an SQL table, such as "shop.orders", or the whole of any other store.
 
     Attributes:
-        is_known: False once a worker has slept or lost a reply, which the experiments do not cover.
+        is_known: False once a worker has slept, lost a reply or read a log of measurements, which
+            the experiments do not cover.
         deciding: the workers that make a decision which depends on the time.
         expecting: the workers that read a future time. They may act on it only for a while, as
             during a sale, and a long pause would skip that.
@@ -103,6 +107,8 @@ class TimeUse:
         self._timestamps = StoredDeadlines(reads_clock=True)
         self._pause_ms = _WEEK_MS  # outlasts all deadlines
         self._with_times: set[str] = set()  # the places to which a command writes a time
+        self._measurements: set[str] = set()  # the places that are logs of measurements
+        self._read: set[str] = set()  # the places in which a command may look at any number
         self._first_states = space.store_states.state_ids
 
     @property
@@ -146,6 +152,8 @@ class TimeUse:
         self._footprints.written.update(
             *(self._footprints.of[each].writes for each in commands if isinstance(each, Command))
         )
+        self._read.update(*(self._places(each) for each in commands if not _only_writes(each)))
+        self.is_known &= self._measurements.isdisjoint(self._read)
         for command in commands:  # INSERT ... SELECT
             if isinstance(command, Command) and self._footprints.of[command].writes:
                 self._copies.update(itertools.permutations(self._places(command), 2))
@@ -236,7 +244,9 @@ class TimeUse:
                 if run is None:
                     return max(index, first)
                 usual, delayed = path[index].pending, run.pending_actions[0]
-                is_same = _behaviour(run) == _behaviour(path[index])
+                if _has_duration(delayed, [at_ms for _, at_ms in steps[: index + 1]]):
+                    self._measurements |= self._places(delayed) - self._read
+                is_same = self._is_same(run, path[index])
                 if not (is_same and self._record_stamps(path[: index + 1], delayed, delays)):
                     # The command may contain the time in another form, such as a date alone.
                     self._compared |= self._places(usual) & self._places(delayed)
@@ -264,7 +274,7 @@ class TimeUse:
                     yield len(path) - 1
             with contextlib.closing(self._repeat(path, steps if order else [])) as runs:
                 for index, run in enumerate(runs):
-                    if run is None or _behaviour(run) != _behaviour(path[index]):
+                    if run is None or not self._is_same(run, path[index]):
                         yield index
                         break
                     sent, usual = run.pending_actions[0], path[index].pending
@@ -273,6 +283,14 @@ class TimeUse:
                             self._copies.update(
                                 itertools.product(self._places(read), self._places(sent))
                             )
+
+    def _is_same(self, run: Process, node: Node) -> bool:
+        with_numbers = not self._is_measurement(node.pending)
+        return _behaviour(run, with_numbers) == _behaviour(node, with_numbers)
+
+    def _is_measurement(self, action: Pending) -> bool:
+        places = self._places(action)
+        return bool(places) and places <= self._measurements
 
     def _repeat(
         self, path: list[Node], steps: Sequence[tuple[Reply, int]]
@@ -287,7 +305,7 @@ class TimeUse:
 
     def _record_stamps(self, path: list[Node], delayed: Pending, delays: Sequence[int]) -> bool:
         """Find the reading behind each time that has changed in a command. False if one fails."""
-        if not isinstance(delayed, Command):
+        if not isinstance(delayed, Command) or self._is_measurement(delayed):
             return True
         usual = {match.ms for match in find_timestamps(command_text(path[-1].pending))}
         places = self._places(delayed)
@@ -348,10 +366,12 @@ def _last_nodes(tree: ReplyTree) -> list[Node]:
     return [node for node in nodes if node.parent and node not in parents]
 
 
-def _behaviour(run: Node | Process) -> str:
+def _behaviour(run: Node | Process, with_numbers: bool = True) -> str:
     """Describe a worker's events and next action, apart from the times in them."""
     pending = run.pending_actions[0]
     text = command_text(pending) or str(pending)
+    if not with_numbers:
+        text = _NUMBER.sub("0", text)
     if isinstance(pending, Ended):
         response = response_in(pending)
         text = f"{response.status_and_target} {response.content}" if response else text
@@ -368,6 +388,16 @@ def _without_times(text: str) -> str:
     for match in reversed(find_timestamps(text)):
         text = text[: match.start] + _TIME + text[match.end :]
     return text
+
+
+def _has_duration(action: Pending, times_ms: Sequence[int]) -> bool:
+    """Whether a command contains the length of a pause between two of these times, in any unit."""
+    lengths_ms = {later - earlier for earlier, later in itertools.combinations(times_ms, 2)}
+    numbers = map(float, _NUMBER.findall(command_text(action)))
+    return any(
+        length_ms >= _WEEK_MS and abs(number * 1_000 / unit - length_ms) < _TOLERANCE_MS
+        for number, unit, length_ms in itertools.product(numbers, UNITS, lengths_ms)
+    )
 
 
 def _times_in(reply: Reply) -> list[TimestampMatch]:
@@ -403,6 +433,12 @@ def _interpreted_part(command: Command) -> str:
         return text
     match = _COMPARISON.search(text)
     return "" if match is None else text[match.start() :] if match[1] else text
+
+
+def _only_writes(action: Pending) -> bool:
+    """Whether this is an SQL write that compares stored values for equality at most."""
+    is_write = isinstance(action, Command) and action.name in ("INSERT", "UPDATE")
+    return is_write and not re.search("[<>]|SELECT|RETURNING", command_text(action).upper())
 
 
 def _only_stores_time(command: Command) -> bool:

@@ -135,6 +135,32 @@ def test_times_that_are_compared_get_a_pause(php, code):
     assert again.broken == found.reason
 
 
+def setup_with_a_log(lab):
+    lab.shared.db = mariadb(
+        "CREATE TABLE orders (id INT PRIMARY KEY, paid INT, at DATETIME); CREATE TABLE runs "
+        "(took DOUBLE); INSERT INTO orders VALUES (1, 0, NULL)"
+    )
+
+
+MEASURING = """
+    $start = microtime(true);
+    $id = $db->query("SELECT id FROM orders ORDER BY at")->fetchColumn();
+    $db->exec("UPDATE orders SET paid = paid + 1, at = NOW() WHERE id = $id");
+    $db->exec("INSERT INTO runs VALUES (" . round((microtime(true) - $start) * UNIT, 1) . ")");"""
+
+
+@pytest.mark.parametrize("unit", ["1", "1000"])
+def test_a_stored_duration_that_nothing_reads_is_no_damage(php, unit):
+    result = check(php(MEASURING.replace("UNIT", unit), SQL, database="db"), setup_with_a_log)
+    assert result.verdict == "holds within bounds"
+
+
+def test_a_stored_duration_that_is_read_gets_a_pause(php):
+    code = f"""{MEASURING.replace("UNIT", "1")}
+        if ($db->query("SELECT max(took) FROM runs")->fetchColumn() > 5) {{ {UNSAFE} }}"""
+    assert check(php(code, SQL, database="db"), setup_with_a_log).verdict == "violated"
+
+
 def test_an_early_deadline_does_not_use_up_the_pause(php):
     result = check(
         php(f"""
