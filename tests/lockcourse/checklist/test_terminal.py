@@ -9,6 +9,7 @@ import pytest
 from lockcourse.checklist import Page, check_file, review, terminal
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.view.result import result_view
+from locklab.command.report.advice import Advice
 from tests.lockcourse.checklist.recipes.paths import paths
 
 #: From the first menu to the result of a recipe with code, and the answers to the stack questions.
@@ -63,6 +64,13 @@ def test_a_repeated_webhook_ends_in_a_saved_record():
 def test_one_word_searches():
     assert re.search("Pattern: Single.flight", converse("stampede")[1])
     assert "Nothing matches" in converse(start="zzzz")[1]
+
+
+@pytest.mark.parametrize("pattern", sorted({advice.pattern for advice in Advice} - {""}))
+def test_the_command_in_a_checkers_report_opens_its_pattern(pattern):
+    text = converse("=Laravel", "=MySQL", start=pattern)[1]
+    assert catalogue().patterns[pattern].name in text and "To check that it fits" in text
+    assert "Which is your situation?" not in text
 
 
 def test_browsing_shows_a_pattern_and_its_code():
