@@ -5,6 +5,7 @@ import sys
 from pathlib import Path
 
 from lockcourse.book.build import build
+from lockcourse.site.build_site import cannot_write
 from locklab.command.commands import site_arguments
 from locklab.engine.model.errors import LabkitError
 
@@ -16,3 +17,5 @@ if __name__ == "__main__":
         sys.exit(build(Path(arguments.folder), *arguments.faults))
     except LabkitError as error:
         sys.exit(str(error))
+    except OSError as error:
+        sys.exit(cannot_write(arguments.folder, error))

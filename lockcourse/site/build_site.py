@@ -40,12 +40,20 @@ def main(folder: str, *fault_ids: str, book: bool = False) -> int:
         return 1
     if previews.site_url() and not previews.available():
         print("Skipping the link preview images, because Chromium was not found.")
-    missing = build(Path(folder), fault_ids or tuple(faults.FAULTS), book)
+    try:
+        missing = build(Path(folder), fault_ids or tuple(faults.FAULTS), book)
+    except OSError as error:
+        print(cannot_write(folder, error), file=sys.stderr)
+        return 1
     for line in missing:
         print(line)
     if not book:  # the book says how to serve the site
         print(f"Open {Path(folder, 'index.html').resolve().as_uri()}")
     return int(bool(missing))
+
+
+def cannot_write(folder: str, error: OSError) -> str:
+    return f"Cannot write the website to {folder}: {error}. Name a folder that you can write to."
 
 
 def build(

@@ -12,7 +12,7 @@ from lockcourse.bugs.snippets import OPENING
 from lockcourse.bugs.stories import STORIES
 from lockcourse.bugs.symptoms import SYMPTOMS
 from lockcourse.site import build_graph, case_export, embedding, pages
-from lockcourse.site.build_site import build, repository
+from lockcourse.site.build_site import build, main, repository
 from lockcourse.site.chapters import CHAPTERS, notebook_for
 from lockcourse.site.front import PAUSES_MS, front
 from tests.project.source import ROOT
@@ -142,3 +142,9 @@ def test_every_case_has_a_story_of_two_or_three_sentences_and_a_fix():
     for name, (story, fix) in STORIES.items():
         assert len(re.findall(r"\.(?: |$)", story)) in (2, 3), name
         assert fix.endswith("."), name
+
+
+def test_a_folder_that_cannot_be_written_is_named(tmp_path, capsys):
+    (tmp_path / "file").touch()
+    assert main(str(tmp_path / "file" / "site")) == 1
+    assert capsys.readouterr().err.startswith(f"Cannot write the website to {tmp_path}")
