@@ -44,29 +44,6 @@ WEB_VERSIONS: dict[str, Callable[..., Widget]] = {
     "timeline": outputs.timeline,
     "ttl_chooser": ttl.ttl_chooser,
 }
-#: Released links to headings that have been renamed or removed: old ID -> current heading.
-FORMER_ANCHORS = {
-    "00-start-here": {"exercise": "## Your turn"},
-    "01-break-a-naive-lock": {
-        "doesn-t-try-finally-handle-that": "## Second attempt: SETNX, then EXPIRE"
-    },
-    "02-acquire-and-release": dict.fromkeys(
-        ("laravel-and-symfony", "survive-a-timeout", "use-the-lock"), "## In PHP"
-    ),
-    "03-outlive-your-lease": {"fixing-the-checkout": "## Summary"},
-    "05-let-the-database-decide": dict.fromkeys(
-        ("check-every-schedule", "check-every-schedule-on-both-databases"), "## Summary"
-    ),
-    "07-handle-an-unknown-answer": {
-        "when-the-acquire-times-out": "## Retries that you did not write"
-    },
-    "08-lose-the-lock-server": {"in-php": "## Enforce the invariant in the database"},
-    "09-test-and-watch": {"catch-a-double-charge": "## Check your PHP code"},
-    "10-decide": {
-        "exercise": "## Optional exercise: a flash sale",
-        "tests-and-metrics-to-ask-for": "## The fix",
-    },
-}
 #: The IDs of released exercises that have been removed. Readers can still see their answers.
 FORMER_EXERCISES = {"00-start-here": ["three-for-two"], "02-acquire-and-release": ["write-lock"]}
 _LAST_GRADER_CALL = re.compile(r"(?m)\n+(exercises\.[^`]*)(?=\n```$)")
@@ -97,8 +74,6 @@ def pages(path: Path, repository: str, runtime_version: str) -> dict[str, str]:
             blocks[cell.id] = page.code_cell(cell, widgets.get(cell.id))
 
     title, _, body = _without_grader_calls(_with_folds(cells, blocks), code).partition("\n")
-    for anchor, heading in FORMER_ANCHORS.get(path.stem, {}).items():
-        body = body.replace(f"\n{heading}\n", f'\n<div id="{anchor}"></div>\n\n{heading}\n')
     indicator = page.include(progress.indicator(Place(path.stem, cells[0].id)))
     chapter_code = page.include(runnable.chapter_code(page.sources))
     former_code = page.include(runnable.former_code(path.stem, FORMER_EXERCISES.get(path.stem, [])))

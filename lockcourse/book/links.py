@@ -1,7 +1,11 @@
-"""A Sphinx extension that makes relative links and heading anchors work as they do on GitHub."""
+"""A Sphinx extension that makes links work as they do on GitHub, and keeps former anchors alive."""
 
+import html
+import json
 import posixpath
+import tomllib
 from pathlib import Path
+from typing import Any
 from urllib.parse import unquote, urlsplit
 
 from docutils import nodes
@@ -11,9 +15,21 @@ from sphinx.util import logging
 from lockcourse.book.build import ROOT
 from lockcourse.site.frame import source
 
+FORMER_ANCHORS = tomllib.loads(Path(__file__).with_name("former_anchors.toml").read_text("utf-8"))
+
 
 def setup(app: Sphinx) -> None:
     app.connect("doctree-read", _resolve_links)
+    app.connect("html-page-context", _list_former_anchors)
+
+
+def _list_former_anchors(
+    app: Sphinx, page: str, template: str, context: dict[str, Any], *_: object
+) -> None:
+    """Tell book.js where to redirect them."""
+    if anchors := FORMER_ANCHORS.get(page):
+        content = html.escape(json.dumps(anchors))
+        context["metatags"] += f'<meta name="former-anchors" content="{content}">'
 
 
 def _resolve_links(app: Sphinx, document: nodes.document) -> None:

@@ -12,7 +12,7 @@ from urllib.request import url2pathname
 import pytest
 from playwright.sync_api import expect
 
-from lockcourse.book import build, chapters, contents
+from lockcourse.book import build, contents, links
 from tests.browser import website
 from tests.browser.helpers import complaints
 from tests.project.source import ROOT
@@ -86,10 +86,25 @@ def test_the_sidebar_lists_every_chapter_and_manual_page(book):
     assert expected <= parse(book / "search.html").links
 
 
-def test_released_anchors_still_exist(book):
+def test_released_anchors_still_lead_somewhere(book):
     assert {f"q{number}" for number in range(1, 7)} <= parse(book / "quiz.html").ids
-    for chapter, anchors in chapters.FORMER_ANCHORS.items():
-        assert anchors.keys() <= parse(book / f"notebooks/{chapter}.html").ids
+    for name, anchors in links.FORMER_ANCHORS.items():
+        page = book / f"{name}.html"
+        assert parse(page).ids.isdisjoint(anchors)
+        for target in map(urlsplit, anchors.values()):
+            assert target.fragment in parse(page.with_name(target.path or page.name)).ids, target
+
+
+@pytest.mark.parametrize(
+    ("address", "heading"),
+    [
+        ("docs/trainers-guide.html#half-a-day", "Agendas"),
+        ("docs/laravel.html#django", "Django"),
+        ("notebooks/00-start-here.html#exercise", "Your turn"),
+    ],
+)
+def test_a_former_anchor_opens_its_successor(visit, address, heading):
+    expect(visit(address).locator(":target > :is(h2, h3)").first).to_contain_text(heading)
 
 
 def test_the_manual_is_grouped_by_its_readme(tmp_path):
@@ -185,6 +200,11 @@ def test_search_covers_every_part_of_the_site(visit):
     page.get_by_text("Search finished").wait_for()
     for part in ("notebooks/", "docs/", "cases/", "patterns.html"):
         assert page.locator(f"#search-results a[href*='{part}']").count(), part
+
+
+def test_a_search_that_finds_only_situations_does_not_blame_the_spelling(visit):
+    status = visit("search.html?q=magic+link").locator("#search-results")
+    expect(status).to_contain_text("No chapter or page of the manual")
 
 
 @pytest.mark.parametrize("address", ["index.html", "search.html", "faults.html", "docs/ci.html"])

@@ -33,6 +33,15 @@ document.addEventListener("lab:answered", ({ target }) => {
   }
 });
 
+/* A link to a heading that has been renamed or moved leads to its successor. */
+const formerAnchors = JSON.parse(document.querySelector("meta[name=former-anchors]")?.content ?? "{}");
+function followFormerAnchor() {
+  const anchor = location.hash.slice(1);
+  if (Object.hasOwn(formerAnchors, anchor)) location.replace(formerAnchors[anchor]);
+}
+addEventListener("hashchange", followFormerAnchor);
+followFormerAnchor();
+
 /* Not every browser opens a fold when a link points into it. */
 function unfoldTarget() {
   const target = document.getElementById(location.hash.slice(1));
