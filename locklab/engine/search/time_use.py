@@ -37,6 +37,7 @@ from locklab.engine.model.contents import overlay
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import WORD_WITH_DIGIT
 from locklab.engine.model.response import response_in
+from locklab.engine.model.sql_errors import SqlError
 from locklab.engine.model.timestamps import (
     DAY_S,
     UNITS,
@@ -65,6 +66,7 @@ _ABSOLUTE_EXPIRY = re.compile(r" [EP]XAT ", re.IGNORECASE)
 #: From the first of these on, an SQL statement may compare the columns and values that it names.
 _COMPARISON = re.compile(r"\b(where|on|using|order|group|having|case)\b|[<>]", re.IGNORECASE)
 _KEYWORDS = "values", "value", "in", "and", "or", "not", "where"  # which can look like a call
+_TRANSACTION_ROLLBACK = "40"  # the SQLSTATE class of deadlocks and serialization failures
 _TIME = "\0"  # replaces a timestamp
 _NUMBER = re.compile(r"\d+(?:\.\d+)?(?:[eE][-+]?\d+)?")
 #: An ORM assigns `updated_at` only if its value changes.
@@ -457,5 +459,8 @@ def _may_be_a_tie(command: Command, following: Node) -> bool:
     reply = following.reply
     if command.statement is None or not isinstance(reply, bytes):
         return False
+    if reply.startswith(b"-"):
+        # If a tie causes a deadlock, then it also causes a duplicate key in a serial order.
+        return not SqlError.from_reply(reply).sqlstate.startswith(_TRANSACTION_ROLLBACK)
     matched_a_row = command.name == "INSERT" or getattr(reply, "wrote", False)
-    return reply.startswith(b"-") or (reply.startswith(b":0") and matched_a_row)
+    return reply.startswith(b":0") and matched_a_row

@@ -135,6 +135,25 @@ def test_times_that_are_compared_get_a_pause(php, code):
     assert again.broken == found.reason
 
 
+def test_a_deadlock_does_not_make_a_stored_time_matter(php):
+    def setup(lab):
+        lab.shared.db = mariadb(
+            "CREATE TABLE stock (id INT PRIMARY KEY, n INT, updated_at DATETIME);"
+            "INSERT INTO stock VALUES (1, 9, NULL), (2, 9, NULL)"
+        )
+
+    code = """while (true) try {
+        $db->exec("START TRANSACTION");
+        foreach ($name == "A" ? [1, 2] : [2, 1] as $id)
+            run("UPDATE stock SET n = n - 1, updated_at = ? WHERE id = ?", now(), $id);
+        $db->exec("COMMIT");
+        break;
+    } catch (PDOException) {}"""
+    results = [check(php(code, SQL, database="db"), setup, pauses=pauses) for pauses in (0, 1)]
+    assert {result.verdict for result in results} == {"holds within bounds"}
+    assert results[0].schedules == results[1].schedules
+
+
 def setup_with_a_log(lab):
     lab.shared.db = mariadb(
         "CREATE TABLE orders (id INT PRIMARY KEY, paid INT, at DATETIME); CREATE TABLE runs "
