@@ -48,7 +48,7 @@ class StartMenu:
         try:
             if choice == "browse":
                 return self._patterns()
-            if "_" in choice and choice in catalogue().patterns:  # an ID, as in a checker's report
+            if choice in catalogue().patterns:  # an ID, as in a checker's report
                 return self._pattern(choice)
             return self._situations() if choice in _SITUATIONS else self._search(choice)
         except Command as command:
