@@ -2,7 +2,7 @@
 
 A private server runs in a temporary directory that only its owner can access. A watchdog shell
 reads from a pipe that closes when this process ends, even by SIGKILL, and then kills the server.
-Windows has no watchdog, so the server is stopped there only on a normal exit.
+Windows has no such shell, so Redis stops there only on a normal exit. PostgreSQL has `pg_ctl.py`.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Connect to the server in LABKIT_POSTGRES_URL, or start a private PostgreSQL on first use.
 
 The private server is removed with its data when this process exits. PostgreSQL cannot run as root,
-so in that case it runs as "nobody".
+so in that case it runs as "nobody". On Windows, it runs through `pg_ctl.py` for a similar reason.
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from locklab.engine.model.errors import NoServer
+from locklab.stores.postgresql import pg_ctl
 from locklab.stores.server_process import (
     NOBODY,
     SOCKET_PATH_MAX,
@@ -151,6 +152,11 @@ def _start_private_server() -> PostgresServer:
         directory = Path(stack.enter_context(folder))
         if os.name == "posix":  # This watchdog removes the folder even if no server is running yet.
             stack.callback(reap_server, spawn_server(["true"], directory, stop_signal=0))
+        else:
+            # An administrator's temporary directory is closed to initdb and the server, which drop
+            # those rights. An ordinary one inherits the permissions of the user's own TEMP folder.
+            directory.rmdir()
+            directory.mkdir()
         bin_dir, user = next(iter(_find_installations().values())), unprivileged_user(directory)
         if user:
             bin_dir = _accessible_binaries(bin_dir, directory)
@@ -161,9 +167,14 @@ def _start_private_server() -> PostgresServer:
             for name, value in (_SETTINGS | listen_settings).items()
             for part in ("-c", f"{name}={value}")
         ]
-        command = [str(bin_dir / "postgres"), "-D", str(directory / "data"), *settings]
-        process = spawn_server(command, directory, stop_signal=3, **user)  # SIGQUIT
-        stack.callback(_stop, process)
+        data = directory / "data"
+        if os.name == "posix":
+            command = [str(bin_dir / "postgres"), "-D", str(data), *settings]
+            process = spawn_server(command, directory, stop_signal=3, **user)  # SIGQUIT
+            stack.callback(_stop, process)
+        else:
+            process = spawn_server(pg_ctl.command(bin_dir, data, settings), directory)
+            stack.callback(pg_ctl.stop, process, bin_dir, data)
         name = "The PostgreSQL server"
         server = PostgresServer("postgres", url, name, process=process, log=directory / "log")
         _wait_for(server)
@@ -255,5 +266,5 @@ def _wait_for(server: PostgresServer) -> None:
 
 def _stop(process: subprocess.Popen[bytes]) -> None:
     """Request an immediate shutdown, which still ends child processes and frees shared memory."""
-    process.send_signal(signal.SIGQUIT if os.name == "posix" else signal.SIGTERM)
+    process.send_signal(signal.SIGQUIT)
     reap_server(process)
