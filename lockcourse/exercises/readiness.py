@@ -44,6 +44,6 @@ def problem(settings: Settings) -> str:
     answer = _PHP_ANSWER if settings.language == PHP else _python_answer
     try:
         mark = grade_function(answer, grade, "probe", REDIS, DB)
-    except LabkitError as error:
+    except (LabkitError, OSError) as error:  # OSError: the system cannot run a server's program
         return str(error)
     return "" if mark.solved else mark.sentence

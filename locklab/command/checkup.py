@@ -42,6 +42,8 @@ WORKBOOK = {*JUPYTER, "ipywidgets", "matplotlib", "pytest"}
 PHP_EXTENSIONS = {"redis": "phpredis", "pdo_mysql": "pdo_mysql", "pdo_pgsql": "pdo_pgsql"}
 #: Where a reader's notebooks are, seen from the project's folder or from their own.
 READERS_FOLDERS = ("my-notebooks", ".")
+#: A Windows path often has a space in the user's name, so it extends to the closing quote.
+PATH_OR_URL = re.compile(r'\b[A-Za-z]:[\\/][^"\n]*|(?<![\w.~])(\w+:/)?/\S+')
 CHROMIUM = ("chromium", "chromium-browser", "google-chrome", "chrome", "msedge")
 CHROMIUM_PATHS = (
     "/Applications/Google Chrome.app/Contents/MacOS/Google Chrome",
@@ -102,7 +104,7 @@ def report(labkit_version: str) -> tuple[list[str], int]:
 
 
 def _readers_choice() -> tuple[list[str], bool]:
-    """Try the language and database that the reader chose. Return lines, and whether they run."""
+    """Try the chosen or default language and database. Return lines, and whether they run."""
     from lockcourse.exercises import readiness, settings
     from locklab.engine.model.errors import LabkitError
 
@@ -112,13 +114,12 @@ def _readers_choice() -> tuple[list[str], bool]:
         chosen = settings.load(file) if file else None
     except LabkitError as error:
         return textwrap.wrap(str(error), WIDTH), False
-    if chosen is None:
-        return ["To test your language and database too, first choose them in chapter 00."], True
-    if problem := readiness.problem(chosen):
-        problem = re.sub(r"(?<![\w.~])(\w+:/)?/\S+", "...", problem)  # omit paths and URLs
-        text = f"You chose {chosen}, but a trial failed. {problem}"
+    default = settings.Settings()
+    choice = f"You chose {chosen}" if chosen else f"The default is {default}"
+    if problem := readiness.problem(chosen or default):
+        text = f"{choice}, but a trial failed. {PATH_OR_URL.sub('...', problem)}"
         return [part for line in text.splitlines() for part in textwrap.wrap(line, WIDTH)], False
-    return [f"You chose {chosen}, and a trial answer ran."], True
+    return [f"{choice}, and a trial answer ran."], True
 
 
 def _state(package: str, module: str, oldest: str, untested: str = "") -> tuple[str, str, str]:

@@ -18,6 +18,7 @@ from labkit import __main__
 from lockcourse.exercises import readiness, settings
 from lockcourse.workbook.files import MODE_VARIABLE
 from locklab.command import checkup
+from locklab.stores.postgresql import server as postgresql
 from tests.project.packages import locked, requirements
 from tests.project.source import ROOT
 
@@ -25,6 +26,12 @@ pytestmark = pytest.mark.slow
 
 WITHOUT_PACKAGES = "import runpy, sys; sys.path.insert(0, {!r}); sys.argv[1:] = []; {}"
 RUN = "runpy.run_module('labkit', run_name='__main__')"
+
+
+@pytest.fixture(autouse=True)
+def no_trial(monkeypatch):
+    """Many tests empty PATH, which a server needs."""
+    monkeypatch.setattr(readiness, "problem", lambda chosen: "")
 
 
 def screen() -> tuple[str, int]:
@@ -197,6 +204,7 @@ def test_nothing_private_is_shown(monkeypatch, tmp_path):
     [
         ("", "You chose PHP on MySQL, and a trial answer ran."),
         ("Cannot run /home/jane/mysqld.\nRun this.", "a trial failed. Cannot run ...\nRun this."),
+        ('No "C:\\Users\\Jane Doe\\data" or "C:/Users/Jane Doe".', 'No "..." or "...".'),
     ],
 )
 def test_the_readers_choice_is_tried_out(monkeypatch, tmp_path, problem, expected):
@@ -208,6 +216,25 @@ def test_the_readers_choice_is_tried_out(monkeypatch, tmp_path, problem, expecte
     shown, code = screen()
     assert expected in shown and code == bool(problem)
     assert shown.endswith(checkup.CHOICE_NOT_READY if problem else checkup.READY)
+
+
+@pytest.mark.server
+@pytest.mark.needs("postgresql")
+@pytest.mark.parametrize(
+    ("code", "expected"),
+    [(0, "and a trial answer ran. Ready."), (1, "but a trial failed.")],
+)
+def test_the_default_database_must_start(monkeypatch, tmp_path, code, expected):
+    monkeypatch.undo()  # run the real trial
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv(postgresql.URL, raising=False)
+    if code:
+        monkeypatch.setattr(postgresql, "_running", {})
+        monkeypatch.setitem(postgresql._SETTINGS, "fsync", "invalid")
+    shown, actual = screen()
+    shown = shown.replace("\n", " ")
+    assert f"The default is Python on PostgreSQL, {expected}" in shown
+    assert (actual, "did not start" in shown) == (code, bool(code))
 
 
 @pytest.mark.skipif(os.name == "nt", reason="a PHP without drivers (its double is a script)")
