@@ -8,10 +8,13 @@ import importlib.util
 import os
 import shutil
 import subprocess
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import IntEnum
 from pathlib import Path
+
+import pytest
 
 ROOT = Path(__file__).resolve().parent.parent
 NODE_MODULES = ROOT / "examples/node/node_modules"
@@ -163,6 +166,11 @@ REQUIREMENTS = {
     "firefox": Requirement("Firefox", Tier.ALL, firefox_path),
     "newest-packages": Requirement("the newest packages", Tier.ALL, _uv),
 }
+
+
+def linux_only(feature: str) -> pytest.MarkDecorator:
+    """Skip a test on other systems, and name the feature in the list of tests that did not run."""
+    return pytest.mark.skipif(sys.platform != "linux", reason=f"{feature} needs Linux")
 
 
 @functools.cache

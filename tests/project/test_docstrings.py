@@ -7,9 +7,14 @@ import pytest
 
 import locklab
 from tests.project.source import PACKAGES, ROOT
+from tests.requirements import linux_only
 
 PROMPT = ">>> "
-SLOW = "locklab.programs.worker"  # it starts programs
+MARKS = {
+    "locklab.programs.worker": pytest.mark.slow,  # it starts programs
+    "locklab.programs.determinism.clock": linux_only("virtual time"),
+    "locklab.programs.web.request_worker": linux_only("checking a request"),
+}
 MODULES = sorted(
     ".".join(path.relative_to(ROOT).with_suffix("").parts)
     for package in PACKAGES
@@ -25,7 +30,7 @@ HARD = (
 
 
 @pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=[pytest.mark.slow] * (name == SLOW)) for name in MODULES]
+    "name", [pytest.param(name, marks=MARKS.get(name, ())) for name in MODULES]
 )
 def test_doctests_pass(name):
     found = doctest.testmod(importlib.import_module(name), extraglobs={"__name__": "__main__"})

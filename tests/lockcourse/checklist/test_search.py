@@ -174,6 +174,7 @@ def test_the_floor_lets_real_stories_through_that_the_index_has_not_seen(monkeyp
     assert sum(bool(search(story)) for story in unseen) >= 0.97 * len(unseen)
 
 
+@pytest.mark.needs("node")
 def test_the_page_reads_unusual_text_in_the_same_way():
     queries = [*NAMED, HUGE, "__proto__ toString", "K\u0130\u212a deadlock\x85x", "semaph", "twice"]
     script = f"""{bundle("logic/search.js")}

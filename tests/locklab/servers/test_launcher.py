@@ -85,7 +85,7 @@ def test_a_server_reports_its_version_and_is_private(server):
     with server.client() as client:
         asked = {key: client.config_get(key)[key] for key in ("port", "save", "appendonly")}
         assert asked == {"port": "0", "save": "", "appendonly": "no"}
-        assert client.config_get("dir")["dir"] == str(folder)
+        assert client.config_get("dir")["dir"] == str(folder.resolve())
     assert server.url == f"unix://{folder}/s"
 
 

@@ -10,6 +10,7 @@ import pytest
 
 from locklab import LabkitError, assert_holds, mutual_exclusion, process, request
 from locklab.__main__ import main
+from tests.requirements import linux_only
 
 APP = """<?php
 $redis = new Redis();
@@ -67,7 +68,11 @@ def replay_line(report):
         (["--app", "index.php", "/redeem"], "--app is given"),
         (["--before", LOGIN, "php sell.php"], "--before is given"),
         (["--app", "index.php", "POST /a", "POST /b"], "assign each to a worker"),
-        (["--app", "missing.php", "POST /a"], "does not exist"),
+        pytest.param(
+            ["--app", "missing.php", "POST /a"],
+            "does not exist",
+            marks=linux_only("checking a request"),
+        ),
     ],
 )
 def test_a_request_and_an_application_need_each_other(run, words, message):

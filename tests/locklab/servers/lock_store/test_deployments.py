@@ -3,7 +3,9 @@
 import contextlib
 import socket
 import subprocess
+import tempfile
 import threading
+from pathlib import Path
 
 import hiredis
 import pytest
@@ -37,8 +39,12 @@ def free_port():
         return str(probe.getsockname()[1])
 
 
-def test_the_urls_of_php_applications(kind, tmp_path, lock_store):
-    with running_in(kind, tmp_path, *DURABLE) as server, temporary_tcp_port(server) as port:
+def test_the_urls_of_php_applications(kind, lock_store):
+    with (
+        tempfile.TemporaryDirectory() as folder,  # On macOS, tmp_path is too long for a socket.
+        running_in(kind, Path(folder), *DURABLE) as server,
+        temporary_tcp_port(server) as port,
+    ):
         host, path = f"127.0.0.1:{int(port)}", server.url.removeprefix("unix://")
         assert "Remove the password" in lock_store(f"redis://:s3cret@{host}")[1]
         with server.client() as client:

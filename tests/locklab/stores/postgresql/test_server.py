@@ -38,7 +38,8 @@ def own_server(monkeypatch):
     yield
     for server in postgresql._running.values():
         if server.process is not None:
-            server.process.kill()
+            # SIGKILL would leak a shared memory segment, and macOS allows only a few.
+            server.process.send_signal(signal.SIGQUIT)
 
 
 def table(lab):
