@@ -92,6 +92,15 @@ def test_everything_that_a_release_saved_moves_to_an_empty_browser(start):
     assert import_(page, file) == "This browser already has everything that is in the file."
 
 
+@pytest.mark.parametrize("commit", sorted(recorded("website").keys() - {"641deabd"}))
+def test_the_file_that_a_release_exported_restores_its_storage(start, commit):
+    """test_saved_data.py checks that the pages show this storage."""
+    release, page = recorded("website")[commit], start({})
+    assert import_(page, release["export"]).startswith("Added ")
+    assert stored(page) == json.loads(release["export"])["entries"]
+    assert stored(page).keys() == release["storage"].keys() | release["job"]["storage"].keys()
+
+
 def test_an_import_keeps_the_browsers_work_and_offers_the_files(start):
     own = {QUIZ: "1", "locklab:checklist": "name=Mine", "lock-lab-draft": ""}
     draft = {"text": "mine", "starter": "s", "earlier": ["old"], "later_field": 1}

@@ -5,10 +5,11 @@ from urllib.parse import urlencode
 
 import pytest
 
-from tests.lockcompat.recordings import covering, recorded
+from tests.lockcompat.recordings import covering, free_text, merged, recorded
 
 WEBSITE, RECIPES = recorded("website"), recorded("recipes")
-pytestmark = [pytest.mark.browser, pytest.mark.slow, pytest.mark.parametrize("commit", WEBSITE)]
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+each_commit = pytest.mark.parametrize("commit", WEBSITE)
 
 #: Layout and painting would take most of the time of a test that only reads the elements.
 HIDE = """{
@@ -30,6 +31,14 @@ SHOWN = """rounds => {
     }
     return shown;
 }"""
+#: Returns the missing marks. Each is stored alone, because a successor hides an old item.
+LOST_PROGRESS = """saved => Object.keys(saved).filter((key) => {
+    localStorage.clear();
+    localStorage[key] = saved[key];
+    dispatchEvent(new Event("storage"));
+    const marked = `lab-progress-button [data-item].${key.split(".").at(-1)}:not([hidden])`;
+    return document.querySelectorAll(marked).length !== 1;
+})"""
 #: Returns the code in each cell, and the code after "Restore my edit".
 VERSIONS = """cells => cells.map((cell) => {
     const code = () => cell.querySelector(".lab-code").textContent;
@@ -59,9 +68,9 @@ def page(browser):
     assert errors == []
 
 
-def stored(commit, *kinds):
-    """Return the recorded values of each key of these kinds, such as "quiz"."""
-    storage = WEBSITE[commit]["storage"]
+def stored(*kinds):
+    """Return all releases' values of each key of these kinds, such as "quiz"."""
+    storage = merged(release["storage"] for release in WEBSITE.values())
     entries = {key: values for key, values in storage.items() if key.split(":")[1] in kinds}
     assert {key.split(":")[1] for key in entries} == set(kinds)
     return entries
@@ -82,13 +91,14 @@ def broken(page, links, expected):
     return page.evaluate(BROKEN, [[urlencode(link) for link in links], expected])
 
 
+@each_commit
 def test_every_page_keeps_its_address(commit, book):
     assert [name for name in WEBSITE[commit]["pages"] if not (book / name).is_file()] == []
 
 
-def test_every_edit_prediction_and_quiz_answer_appears_in_some_chapter(commit, page, book):
-    edits = {key: value for key, (value,) in stored(commit, "code").items()}
-    answers = stored(commit, "prediction", "quiz")
+@pytest.mark.parametrize("edits", covering(stored("code")))
+def test_every_edit_prediction_and_quiz_answer_appears_in_some_chapter(edits, page, book):
+    answers = stored("prediction", "quiz")
     shown, versions, former = [], [], []
     page.add_init_script(HIDE)
     fill_storage(page, book, edits)
@@ -109,21 +119,26 @@ def test_every_edit_prediction_and_quiz_answer_appears_in_some_chapter(commit, p
     assert lost == []
 
 
-@pytest.mark.parametrize("state", ["tried", "solved"])
-def test_every_challenge_and_exercise_keeps_its_progress(commit, state, page, book):
-    progress = stored(commit, "progress")
-    saved = {key: value for key, (value,) in progress.items() if key.endswith(f".{state}")}
+def test_every_challenge_and_exercise_keeps_its_progress(page, book):
+    (saved,) = covering(stored("progress"))
     page.add_init_script(HIDE)
-    open_with(page, book, "notebooks/00-start-here.html", saved)
-    assert page.locator(f"lab-progress-button [data-item].{state}").count() == len(saved)
+    page.goto((book / "notebooks/00-start-here.html").as_uri())
+    assert page.evaluate(LOST_PROGRESS, saved) == []
 
 
-@pytest.mark.parametrize("place", ["chapter", "link"])
+@pytest.mark.parametrize(
+    ("commit", "place"),
+    [(commit, place) for commit in WEBSITE for place in ("chapter", "link")]
+    + [(commit, "draft") for commit in WEBSITE if commit != "641deabd"],
+)
 def test_a_job_opens_with_both_rules(commit, place, page, book):
     job = WEBSITE[commit]["job"]
     if place == "chapter":
         open_with(page, book, "notebooks/10-decide.html", job["storage"])
         page.locator("lab-checklist").scroll_into_view_if_needed()
+    elif place == "draft":
+        open_with(page, book, "decide.html", job["storage"])
+        page.get_by_role("button", name="Continue with them").click()
     else:
         page.goto(f"{book.as_uri()}/{job['link']}")
     first, second = job["records"]
@@ -138,9 +153,18 @@ def test_a_job_opens_with_both_rules(commit, place, page, book):
         with page.expect_download() as download:
             page.get_by_role("button", name="decision.json").click()
         new = json.loads(download.value.path().read_text("utf-8"))
-        assert new["name"] == old["name"] and old["answers"].items() <= new["answers"].items()
+        assert free_text(new) == free_text(old) and old["answers"].items() <= new["answers"].items()
 
 
+def test_the_practice_rounds_remember_the_language(page, book):
+    page.add_init_script(HIDE)
+    for storage in covering(stored("language")):
+        open_with(page, book, "notebooks/11-practice.html", storage)
+        shown = page.locator("lab-practice [data-language][open]").first
+        assert [shown.get_attribute("data-language")] == list(storage.values())
+
+
+@each_commit
 def test_the_checklist_remembers_the_stack(commit, page, book):
     job = WEBSITE[commit]["job"]
     open_with(page, book, f"decide.html#view={RECIPES[commit]['patterns'][0]}", job["storage"])
@@ -149,8 +173,8 @@ def test_the_checklist_remembers_the_stack(commit, page, book):
             assert page.locator(f"select[name={key}]").input_value() == value
 
 
-def test_a_link_opens_with_any_recipe_answer_pattern_or_review(commit, page, book):
-    old = RECIPES[commit]
+def test_a_link_opens_with_any_recipe_answer_pattern_or_review(page, book):
+    old = merged(RECIPES.values())
     page.add_init_script(HIDE)
     page.goto((book / "decide.html").as_uri())
     assert broken(page, [{"recipe": "none", "problem": "invalid"}], "h1"), "errors go unnoticed"

@@ -23,6 +23,7 @@ USE_EVERY_CONTROL = """() => {
         choice.form.requestSubmit();
     });
     use("lab-review .current button", (button) => button.click());
+    use("lab-practice [name=language]", (button) => button.click());
     for (const state of ["tried", "solved"]) {
         use("lab-progress-button [data-item]", ({dataset}) => document.dispatchEvent(
             new CustomEvent("lab:progress", {detail: {id: dataset.item, state}})));
@@ -38,6 +39,20 @@ USE_EVERY_CONTROL = """() => {
 }"""
 #: The names of a job's two rules.
 RULES = ["Sell a ticket & charge", "Zweite Regel: 100 %"]
+#: What a team adds to a record.
+TEAM_FIELDS = {
+    "invariant": "sold <= seats & no seat is sold twice",
+    "writers": 'App\\Jobs\\Sell, and the "admin" pages',
+    "next_step": "Add the index by 1 März (#12)",
+    "owner": "Zoë + Ben",
+}
+
+
+def saved(value: Any, folder: Path) -> dict[str, Any]:
+    """Return the text of each file by its path, beside the value that the files stand for."""
+    paths = [path for path in folder.rglob("*") if path.is_file()]
+    texts = {path.relative_to(folder).as_posix(): path.read_text("utf-8") for path in paths}
+    return {"value": value, "files": texts}
 
 
 def recipes() -> dict[str, Any]:
@@ -58,24 +73,17 @@ def recipes() -> dict[str, Any]:
 
 
 def files(root: Path, scratch: Path) -> dict[str, Any]:
-    """Return the text of each saved file by its path, beside the value that it stands for."""
+    """Return everything that the workbook and the terminal save."""
     from lockcourse.checklist import decide, record
     from lockcourse.checklist.dialogue import saved_stack
     from lockcourse.exercises import settings
     from lockcourse.exercises.databases import CHOICES
     from lockcourse.workbook import copies, progress
 
-    def saved(value: Any, folder: Path) -> dict[str, Any]:
-        paths = [path for path in folder.rglob("*") if path.is_file()]
-        texts = {path.relative_to(folder).as_posix(): path.read_text("utf-8") for path in paths}
-        return {"value": value, "files": texts}
-
-    databases = []
-    for key in CHOICES:
+    def choice(key: str, chosen: settings.Settings) -> dict[str, Any]:
         (scratch / key).mkdir()
-        with chdir(scratch / key):
-            settings.save(settings.FILE, settings.Settings(key, settings.PHP))
-        databases.append(saved(key, scratch / key))
+        settings.save(scratch / key / settings.FILE, chosen)
+        return saved(key, scratch / key)
 
     states = []
     shutil.copytree(root / "notebooks", scratch / "notebooks")
@@ -94,9 +102,12 @@ def files(root: Path, scratch: Path) -> dict[str, Any]:
     answers |= {"rejected_patterns": ["conditional_update"]}
     typed = {"name": RULES[1], "chosen": "D02_ATOMIC_STATEMENT", "because": "It is simpler."}
     typed |= {"decided_by": "Zoë", "date": "2026-01-31", "link": "https://example.com/pull/1"}
+    typed |= TEAM_FIELDS
     written = record(decide(answers), form="pr", **typed)
     return {
-        "database": databases,
+        "database": [choice(key, settings.Settings(key, settings.PHP)) for key in CHOICES],
+        "language": [choice(key, settings.Settings("mysql", key)) for key in settings.LANGUAGES],
+        "practice": [practice(key, scratch / f"practice-{key}") for key in settings.LANGUAGES],
         "progress": states,
         "stack": saved(stack, scratch / "config"),
         "record": {
@@ -104,6 +115,27 @@ def files(root: Path, scratch: Path) -> dict[str, Any]:
             "files": {"decision.json": written.json},
         },
     }
+
+
+def practice(language: str, folder: Path) -> dict[str, Any]:
+    """Answer every round correctly. The value has each round's blamed lines, or None to merge."""
+    import labkit
+    from lockcourse.bugs.rounds import ROUNDS
+
+    rounds = {
+        name: [None if one.safe else one.faulty_lines[-1] for one in content.snippets[language]]
+        for name, content in ROUNDS.items()
+    }
+    folder.mkdir()
+    for name, lines in rounds.items():
+        with chdir(folder):
+            cards = labkit.practice(name, language=language).cards
+        for card, line in zip(cards, lines, strict=True):
+            (card.reject if line else card.merge).click()
+            for button in card.lines.children:
+                if button.description == f"Line {line}":
+                    button.click()
+    return saved(rounds, folder)
 
 
 def website(scratch: Path) -> dict[str, Any]:
@@ -121,16 +153,29 @@ def website(scratch: Path) -> dict[str, Any]:
             storage |= page.evaluate(USE_EVERY_CONTROL)
         page.goto((site / "notebooks/10-decide.html").as_uri())
         job = job_with_two_rules(page)
+        exported = export(page, {key: values[0] for key, values in storage.items()})
     return {
         "pages": sorted(path.relative_to(site).as_posix() for path in site.rglob("*.html")),
         "storage": {key: list(dict.fromkeys(values)) for key, values in storage.items()},
         "job": job,
+        "export": exported,
     }
+
+
+def export(page: Page, storage: dict[str, str]) -> str:
+    """Add these entries to the storage, and return the file that "Export my work" writes."""
+    page.evaluate("saved => Object.assign(localStorage, saved)", storage)
+    page.reload()
+    page.get_by_role("button", name="Progress").press("Enter")
+    with page.expect_download() as event:
+        page.get_by_role("dialog").get_by_role("button", name="Export my work").click()
+    return event.value.path().read_text("utf-8")
 
 
 def job_with_two_rules(page: Page) -> dict[str, Any]:
     """Fill in a chapter's checklist, and return its link, its records and the storage."""
     from lockcourse.checklist.model import catalogue
+    from lockcourse.checklist.view.strings import strings
 
     checklist, records = page.locator("lab-checklist"), []
 
@@ -140,6 +185,8 @@ def job_with_two_rules(page: Page) -> dict[str, Any]:
 
     def download(name: str) -> None:
         checklist.get_by_label("Name of the operation").fill(name)
+        for key, label in strings()["team_fields"].items():
+            checklist.get_by_label(label).fill(f"{TEAM_FIELDS[key]} ({len(records) + 1})")
         with page.expect_download() as event:
             checklist.get_by_role("button", name="Download decision.json").click()
         records.append(json.loads(event.value.path().read_text("utf-8")))

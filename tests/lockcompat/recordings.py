@@ -1,6 +1,7 @@
 """Read the recordings of earlier commits, and read notebooks in the same format."""
 
 import json
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -10,6 +11,15 @@ def recorded(name: str) -> dict[str, Any]:
     paths = sorted(Path(__file__).parent.glob(f"*/{name}.json"))
     assert paths, f"no commit has a recording named {name}.json"
     return {path.parent.name: json.loads(path.read_text("utf-8")) for path in paths}
+
+
+def merged(recordings: Iterable[Any]) -> Any:
+    """Unite nested mappings of lists, so that a slow test opens what commits share only once."""
+    parts = list(recordings)
+    keys = list(dict.fromkeys(key for part in parts for key in part))
+    if isinstance(parts[0], list):
+        return keys
+    return {key: merged(part[key] for part in parts if key in part) for key in keys}
 
 
 def notebooks(root: Path) -> dict[str, list[str]]:
@@ -22,6 +32,11 @@ def notebooks(root: Path) -> dict[str, list[str]]:
         ]
         for path in sorted(root.glob("notebooks/*.ipynb"))
     }
+
+
+def free_text(record: dict[str, Any]) -> dict[str, str]:
+    """Return what the user typed into a decision record, without asking today's code."""
+    return {key: text for key, text in record.items() if isinstance(text, str) and key != "format"}
 
 
 def covering(choices: dict[str, list[str]]) -> list[dict[str, str]]:

@@ -11,10 +11,21 @@ from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.saved import load_file
 from lockcourse.workbook import progress
 from lockcourse.workbook.files import MODE_VARIABLE
-from tests.lockcompat.recordings import covering, recorded
+from tests.lockcompat.recordings import covering, free_text, merged, recorded
 
 FILES, RECIPES, WEBSITE = recorded("files"), recorded("recipes"), recorded("website")
-pytestmark = pytest.mark.parametrize("commit", FILES)
+each_commit = pytest.mark.parametrize("commit", FILES)
+
+
+def each_saved(kind):
+    """Run a test with each recorded file of this kind, from the commits that have it."""
+    files = {
+        f"{commit}-{index}": saved
+        for commit, recording in FILES.items()
+        for index, saved in enumerate(recording.get(kind, ()))
+    }
+    assert files, f"no commit has recorded {kind!r}"
+    return pytest.mark.parametrize("saved", files.values(), ids=files)
 
 
 @pytest.fixture
@@ -43,23 +54,39 @@ def reopen(old):
     return saved
 
 
-def test_every_challenge_and_exercise_keeps_its_progress(commit, restore):
-    for saved in FILES[commit]["progress"]:
-        states = restore(saved)
-        assert progress.load(progress.readers_folder()) == states
+@each_saved("progress")
+def test_every_challenge_and_exercise_keeps_its_progress(saved, restore):
+    states = restore(saved)
+    assert progress.load(progress.readers_folder()) == states
 
 
-def test_each_choice_of_database_is_kept(commit, restore):
-    for saved in FILES[commit]["database"]:
-        database = restore(saved)
-        assert labkit.my_database() == database
+@each_saved("database")
+def test_each_choice_of_database_is_kept(saved, restore):
+    database = restore(saved)
+    assert labkit.my_database() == database
 
 
+@each_saved("language")
+def test_each_choice_of_language_is_kept(saved, restore):
+    language = restore(saved)
+    assert labkit.my_language() == language
+
+
+@each_saved("practice")
+def test_every_practice_answer_is_shown_and_is_still_correct(saved, restore):
+    for name, lines in restore(saved).items():
+        for card, line in zip(labkit.practice(name).cards, lines, strict=True):
+            assert "✓" in card.result.value
+            assert line is None or f"because of line {line}" in card.result.value
+
+
+@each_commit
 def test_the_terminal_remembers_the_stack(commit, restore):
     stack = restore(FILES[commit]["stack"])
     assert load_stack(stack_file()) == stack
 
 
+@each_commit
 def test_a_record_keeps_its_free_text_and_its_rejected_pattern(commit, restore):
     expected = restore(FILES[commit]["record"])
     saved = load_file("decision.json")
@@ -67,21 +94,23 @@ def test_a_record_keeps_its_free_text_and_its_rejected_pattern(commit, restore):
     assert {"answers": saved.answers, "typed": saved.typed} == expected
 
 
+@each_commit
 def test_both_rules_of_a_job_open_and_can_be_saved_again(commit):
     for old in WEBSITE[commit]["job"]["records"]:
         saved = reopen(old)
         again = json.loads(record(saved.decision, form="pr", **saved.typed).json)
-        assert (again["name"], again["answers"]) == (old["name"], old["answers"])
+        assert (free_text(again), again["answers"]) == (free_text(old), old["answers"])
 
 
 @pytest.mark.slow
-def test_every_answer_of_every_recipe_opens(commit):
-    old = WEBSITE[commit]["job"]["records"][0]
-    for recipe, questions in RECIPES[commit]["recipes"].items():
+def test_every_answer_of_every_recipe_opens():
+    old = WEBSITE["641deabd"]["job"]["records"][0]
+    for recipe, questions in merged(RECIPES.values())["recipes"].items():
         for answers in covering(questions):
             assert reopen(old | {"answers": {"recipe": recipe} | answers}).decision.view
 
 
+@each_commit
 def test_every_pattern_can_still_be_ruled_out(commit):
     old = WEBSITE[commit]["job"]["records"][0]
     reopen(old | {"answers": old["answers"] | {"rejected_patterns": RECIPES[commit]["patterns"]}})
