@@ -64,6 +64,8 @@ _OPTIONS = {
         "--loose-mysqlx=OFF",
         "--loose-innodb-redo-log-capacity=32M",
         "--loose-innodb-log-writer-threads=OFF",
+        # Otherwise COUNT(*) starts threads, and MySQL spins until they get a core.
+        "--loose-innodb-parallel-read-threads=1",
         # Only the lock tables and the list of threads are needed.
         "--performance-schema-instrument=%=OFF",
         *(
