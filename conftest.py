@@ -7,7 +7,13 @@ from collections.abc import Iterator
 
 import pytest
 
-pytest_plugins = ["tests.tiers", "tests.groups", "tests.on_mysql", "tests.php_stacks"]
+pytest_plugins = [
+    "tests.tiers",
+    "tests.groups",
+    "tests.on_mysql",
+    "tests.php_stacks",
+    "tests.upstream_bugs",
+]
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -23,7 +29,8 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.fixture
 def closed_port() -> Iterator[int]:
-    """Reserve a port on 127.0.0.1 without listening on it, so that connections fail."""
-    with socket.socket() as reserved:
+    """Reserve a port on 127.0.0.1 without listening on it, so that connections are refused."""
+    with socket.create_server(("127.0.0.1", 0)) as peer, socket.socket() as reserved:
         reserved.bind(("127.0.0.1", 0))
+        reserved.connect(peer.getsockname())  # On macOS, a port that is only bound never answers.
         yield reserved.getsockname()[1]

@@ -104,6 +104,7 @@ def test_phpredis_returns_false_on_an_error_and_sets_last_error(output):
         echo json_encode([...$told, $redis->getLastError()]);""") == [False, False, True, None]
 
 
+@pytest.mark.upstream_bug
 def test_symfony_stores_a_lock_for_300_seconds_and_then_shortens_it(output):
     before, after = output(
         SYMFONY,
@@ -200,6 +201,7 @@ def test_laravel_throws_after_a_lost_reply_and_the_orphaned_lock_blocks_a_retry(
         ('set("n", 7)', 1),
     ],
 )
+@pytest.mark.upstream_bug
 def test_phpredis_reads_a_late_reply_after_a_timeout_in_eval_or_raw_command(output, command, reply):
     code = f"""
         $timedOut = stalled($redis, fn () => $redis->{command});
@@ -238,6 +240,7 @@ def test_the_guides_fixed_lock_refuses_a_held_lock_after_a_timeout(output):
     assert output(STALLED, fixed, code) == [True, True, False]
 
 
+@pytest.mark.upstream_bug
 def test_symfony_grants_a_held_lock_after_two_timeouts(output):
     assert output(
         SYMFONY,
@@ -257,6 +260,7 @@ def test_symfony_grants_a_held_lock_after_two_timeouts(output):
     ) == [True, True, True]
 
 
+@pytest.mark.upstream_bug
 def test_laravel_grants_a_held_lock_if_its_reconnect_also_fails(output):
     """The connector stands for one whose SELECT or AUTH times out."""
     assert output(
@@ -275,7 +279,7 @@ def test_laravel_grants_a_held_lock_if_its_reconnect_also_fails(output):
     ) == [True, False, True]
 
 
-def test_laravel_refresh_returns_false_for_a_lost_lock_or_with_a_serializer(output):
+def test_laravel_refresh_returns_false_for_a_lost_lock(output):
     version, replies = output(
         LARAVEL,
         """
@@ -284,9 +288,7 @@ def test_laravel_refresh_returns_false_for_a_lost_lock_or_with_a_serializer(outp
         $got = [];
         if (method_exists($lock, "refresh")) {
             $got = [$lock->get(), $lock->refresh(60), $lock->release(), $lock->refresh(60)];
-            $redis->client()->setOption(Redis::OPT_SERIALIZER, Redis::SERIALIZER_PHP);
-            $got = [...$got, $lock->get(), $lock->refresh(60)];
         }
         echo json_encode([(int) Illuminate\\Foundation\\Application::VERSION, $got]);""",
     )
-    assert replies == ([True, True, True, False, True, False] if version >= 12 else [])
+    assert replies == ([True, True, True, False] if version >= 12 else [])

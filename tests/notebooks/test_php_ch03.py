@@ -78,6 +78,7 @@ def test_an_expired_lease_is_not_revived(run_import):
     assert len(ttls) == 1 and error
 
 
+@pytest.mark.upstream_bug
 def test_laravels_refresh_fails_with_a_serializer(php):
     code = """
     bootLaravel(['options' => ['serializer' => Redis::SERIALIZER_PHP]]);

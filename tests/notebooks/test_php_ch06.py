@@ -163,8 +163,21 @@ def test_the_schedulers_locks_on_redis(php):
         $results[] = $slow->shouldSkipDueToOverlapping();
         $results[] = $next->shouldSkipDueToOverlapping();
         $results[] = round($redis->ttl($key) / 3600);
-        $redis->set($key, 'the next owner');
-        $slow->mutex->forget($slow);
-        echo json_encode([...$results, $redis->exists($key)]);
+        echo json_encode($results);
     """
-    assert php(code) == [True, False, True, False, True, 24, 0]
+    assert php(code) == [True, False, True, False, True, 24]
+
+
+@pytest.mark.upstream_bug
+def test_the_scheduler_releases_another_owners_lock(php):
+    code = r"""
+        bootLaravel();
+        config(['cache.stores.redis.connection' => 'locks']);
+        $schedule = new \Illuminate\Console\Scheduling\Schedule();
+        $slow = $schedule->call(fn () => null)->name('report')->withoutOverlapping();
+        $slow->shouldSkipDueToOverlapping();
+        $redis->set($slow->mutexName(), 'the next owner');
+        $slow->mutex->forget($slow);
+        echo $redis->exists($slow->mutexName());
+    """
+    assert php(code) == 0

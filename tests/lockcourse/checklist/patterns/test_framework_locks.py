@@ -121,6 +121,7 @@ def test_predis_protects_laravels_locks_on_a_shared_connection(run, stall):
 
 
 @each_stall
+@pytest.mark.upstream_bug
 def test_laravel_grants_held_locks_without_the_setup(run, stall):
     # Laravel 10 keeps the mutex of onOneServer() on the cache's connection.
     config = SHARED | {"cache.stores.redis.connection": "default"}
@@ -136,13 +137,18 @@ def test_laravel_grants_held_locks_without_the_setup(run, stall):
         ("pipeline", {"config": SHARED}, "in_array($locks, $shared, true)"),
     ],
 )
+@pytest.mark.upstream_bug
 def test_laravel_needs_each_part_of_the_setup(run, failure_event, stall, options, safeguard):
     edit = safeguard, "" if safeguard.endswith(";") else "false"
     assert "older lock object" in run(stall, edit=edit, **options)["granted"]
 
 
 @pytest.mark.parametrize(
-    "client, granted", [("Redis::connection()->client()", ["listing"]), ("dedicatedRedis()", [])]
+    "client, granted",
+    [
+        pytest.param("Redis::connection()->client()", ["listing"], marks=pytest.mark.upstream_bug),
+        ("dedicatedRedis()", []),
+    ],
 )
 def test_a_listing_cannot_share_laravels_client(run, failure_event, client, granted):
     config = {"database.redis.default.database": 0}  # Laravel's default

@@ -141,7 +141,7 @@ def test_requeued_laravel_job_needs_retry_until(run, settings, work, expected):
     "dispatch, indexed",
     [
         ("Reindex::dispatch()", ["1"]),
-        ("Reindex::dispatch()->afterCommit()", ["1"]),
+        pytest.param("Reindex::dispatch()->afterCommit()", ["1"], marks=pytest.mark.upstream_bug),
         ("DB::afterCommit(fn () => Reindex::dispatch())", ["1", "2"]),
     ],
 )

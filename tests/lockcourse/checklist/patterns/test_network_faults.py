@@ -104,7 +104,13 @@ def test_lost_mysql_connection(pattern, case, language, database):
 @pytest.mark.parametrize(
     "pattern, language, safeguard, message",
     [
-        ("redis_script", "php", "$redis->close();", "earlier command's reply"),
+        pytest.param(
+            "redis_script",
+            "php",
+            "$redis->close();",
+            "earlier command's reply",
+            marks=pytest.mark.upstream_bug,
+        ),
         ("redis_time_slot", "python", "redis.get(key) in (token, token.encode())", "ran 0 times"),
     ],
 )
@@ -115,6 +121,7 @@ def test_redis_code_fails_without_its_safeguard(pattern, language, safeguard, me
         lab.sweep("redis", "delay")
 
 
+@pytest.mark.upstream_bug
 def test_laravel_code_fails_without_the_listener(pytestconfig):
     if pytestconfig.getoption("php") == "trixie":
         pytest.skip("Laravel 10 runs on Predis, which needs no listener.")

@@ -36,7 +36,11 @@ def env():
 
 @pytest.mark.parametrize(
     ("changes", "granted"),
-    [((), ["release", "pipeline"]), (("cache-stampede",), []), (("lock-expires",), [])],
+    [
+        pytest.param((), ["release", "pipeline"], marks=pytest.mark.upstream_bug),
+        (("cache-stampede",), []),
+        (("lock-expires",), []),
+    ],
 )
 def test_a_late_reply_grants_a_held_lock_only_before_the_change(changes, granted, env, tmp_path):
     env["REDIS_URL"] += "?read_timeout=0.5"
@@ -203,22 +207,30 @@ def test_the_job_stops_without_its_lock_and_a_later_attempt_finishes(env, tmp_pa
         $during = fn () => null;
         same([0, [1, 2, 3, 4, 4, 5]], [$work(), $sent]);
         same([0, true], [DB::table('failed_jobs')->count(), $lock()->get()]);
-
-        // The notes on where refresh() returns false although the lock is held.
-        $refreshes = function (string $store) {
-            $lock = Cache::store($store)->lock(Str::random(), 60);
-            same(true, $lock->get());
-
-            return $lock->refresh();
-        };
-        same(false, $refreshes('database'));
-        $config = ['options' => ['serializer' => \Redis::SERIALIZER_PHP]];
-        $config += config('database.redis');
-        $plain = ['serializer' => 0, 'compression' => 0];
-        foreach ([[[], false], [$plain, true]] as [$config['locks']['options'], $expected]) {
-            app()->instance('redis', new Illuminate\Redis\RedisManager(app(), 'phpredis', $config));
-            Cache::purge('redis');
-            same($expected, $refreshes('redis'));
-        }
     """
     application.run(script, env=env | {"CACHE_STORE": "redis"})
+
+
+@needs("mysql")
+@pytest.mark.parametrize(
+    ("store", "lock_options", "refreshes"),
+    [
+        pytest.param("database", "[]", False, marks=pytest.mark.upstream_bug),
+        pytest.param("redis", "[]", False, marks=pytest.mark.upstream_bug),
+        ("redis", "['serializer' => 0, 'compression' => 0]", True),
+    ],
+)
+def test_the_notes_on_where_a_held_lock_can_be_refreshed(
+    store, lock_options, refreshes, env, tmp_path
+):
+    script = rf"""
+        Illuminate\Support\Carbon::setTestNow(now());
+        $config = ['options' => ['serializer' => \Redis::SERIALIZER_PHP]];
+        $config += config('database.redis');
+        $config['locks']['options'] = {lock_options};
+        app()->instance('redis', new Illuminate\Redis\RedisManager(app(), 'phpredis', $config));
+        Cache::purge('redis');
+        $lock = Cache::store('{store}')->lock('index-articles', 60);
+        echo json_encode([$lock->get(), $lock->refresh()]);
+    """
+    assert Application(tmp_path, "lock-expires").run(script, env=env) == [True, refreshes]

@@ -69,10 +69,9 @@ def test_find_or_create(database, tmp_path):
         same(409, $post('ana')->getStatusCode());
         same([0, 1], [Customer::count(), Customer::withTrashed()->count()]);
 
-        // The stated limit, and its remedy. PostgreSQL takes a new snapshot for each statement.
-        afterARead(function () use ($post) {
+        // The remedy for the stated limit.
+        afterARead(function () {
             $winner = rival(fn () => Customer::create(['email' => 'ben', 'name' => 'Ben']));
-            same(DB::getDriverName() === 'mysql', $post('ben')->exception instanceof Duplicate);
             $loser = Customer::withTrashed()->sharedLock()
                 ->createOrFirst(['email' => 'ben'], ['name' => 'N']);
             same([$winner->id, false], [$loser->id, $loser->wasRecentlyCreated]);
@@ -81,6 +80,20 @@ def test_find_or_create(database, tmp_path):
         Artisan::call('migrate:rollback', ['--step' => 1]);
         Customer::create(['email' => 'ana', 'name' => 'Ana']);
         same(true, thrown(fn () => Artisan::call('migrate')) instanceof Duplicate);
+    """
+    run(tmp_path, "find-or-create", database, code)
+
+
+@on_each()
+@pytest.mark.upstream_bug
+def test_find_or_create_misses_the_winner_in_an_old_snapshot(database, tmp_path):
+    """PostgreSQL finds it, because it takes a new snapshot for each statement."""
+    code = r"""
+        afterARead(function () {
+            rival(fn () => Customer::create(['email' => 'ben', 'name' => 'Ben']));
+            $response = send('POST', '/api/customers', ['email' => 'ben', 'name' => 'N']);
+            same(DB::getDriverName() === 'mysql', $response->exception instanceof Duplicate);
+        });
     """
     run(tmp_path, "find-or-create", database, code)
 
@@ -251,7 +264,6 @@ def test_job_before_commit(database, tmp_path):
             });
             return $jobs();
         };
-        same(0, $queuedAgain(fn () => Refresh::dispatch()->afterCommit()));
         same(1, $queuedAgain(fn () => DB::afterCommit(fn () => Refresh::dispatch())));
 
         Schema::drop('jobs');

@@ -183,10 +183,6 @@ advice(['settings->theme' => 'json_field_overwritten'], function () {
         race(fn () => $set('font', $value), fn () => $set('theme', $value));
         same(['font' => $value, 'theme' => $value], Item::find(1)->settings);
     }
-    $set('theme', 1.5);
-    same(DB::getDriverName() === 'mysql' ? '1.5' : 1.5, Item::find(1)->settings['theme']);
-    $mariadb = DB::getDriverName() === 'mysql' && DB::isMaria();
-    same($mariadb, thrown(fn () => $set('theme', ['a'])) instanceof QueryException);
     $outdated->update(['settings->theme' => 'light']);
     same('serif', Item::find(1)->settings['font'], 'A model saves the whole column.');
 });

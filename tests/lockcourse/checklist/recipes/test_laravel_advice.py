@@ -35,3 +35,19 @@ def test_each_form_does_what_its_recipes_promise(database, tmp_path):
     for form, recipes in (pair for case in cases for pair in case.items()):
         for recipe in recipes.split():
             assert any(form in text for text in advice(recipe, database)), f"{recipe} lacks {form}"
+
+
+@pytest.mark.upstream_bug
+@on_each()
+def test_a_json_path_mishandles_floats_and_arrays_on_some_databases(database, tmp_path):
+    script = r"""
+        Schema::create('items', fn ($table) => $table->json('settings'));
+        DB::table('items')->insert(['settings' => '{}']);
+        $set = fn ($value) => DB::table('items')->update(['settings->theme' => $value]);
+        $set(1.5);
+        $float = json_decode(DB::table('items')->value('settings'))->theme;
+        $refused = thrown(fn () => $set(['a'])) instanceof Illuminate\Database\QueryException;
+        echo json_encode([$float, $refused]);
+    """
+    expected = {"mysql": ["1.5", False], "mariadb": ["1.5", True], "postgresql": [1.5, False]}
+    assert Application(tmp_path).run(script, database) == expected[database]
