@@ -1,5 +1,10 @@
-"""A pytest plugin that divides the tests into groups, and runs those that `--group` names."""
+"""A pytest plugin that divides the tests into groups, and runs those that `--group` names.
 
+After a run, it prints each group's time, so that growth is seen early.
+"""
+
+from collections import Counter, defaultdict
+from itertools import chain
 from pathlib import Path
 
 import pytest
@@ -12,18 +17,24 @@ GROUPS = {
         "notebooks/",
         "tests/notebooks/",
         "tests/labkit/",
+        "tests/browser/test_notebooks.py",
+        "tests/browser/test_practice_notebook.py",
         "tests/lockcourse/exercises/test_ch02.py",  # it grades the chapter's listing
     ),
     "graders": ("tests/lockcourse/exercises/", "tests/lockcourse/browser/test_sql"),
     "checklist": ("tests/lockcourse/checklist/", "tests/facts/"),
     "patterns": ("tests/lockcourse/checklist/patterns/",),
-    "course": ("tests/lockcourse/",),
-    "website": ("tests/browser/",),
+    "course": ("tests/lockcourse/", "tests/browser/test_kit.py"),
+    # Publishing waits for this group, so it may need only what `.ci/install website` provides.
+    "website": (
+        "tests/browser/",
+        "tests/lockcourse/book/",
+        "tests/lockcourse/browser/",
+        "tests/lockcourse/site/",
+    ),
     "widgets": (
         "tests/browser/test_app.py",
         "tests/browser/test_decide.py",
-        "tests/browser/test_decision_page.py",
-        "tests/browser/test_site.py",
         "tests/browser/test_sliders.py",
         "tests/browser/test_stepper.py",
         "tests/browser/test_widgets.py",
@@ -65,3 +76,17 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     if groups and collection_path.is_file():
         return group_of(collection_path.relative_to(ROOT).as_posix()) not in groups or None
     return None
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    seconds: dict[str, float] = defaultdict(float)
+    tests: Counter[str] = Counter()
+    for report in chain.from_iterable(terminalreporter.stats.values()):
+        if isinstance(report, pytest.TestReport):
+            group = group_of(report.nodeid)
+            seconds[group] += report.duration
+            tests[group] += report.when == "setup"
+    if seconds:
+        terminalreporter.section("time by group, with fixtures, summed over all processes")
+    for group in sorted(seconds, key=seconds.__getitem__, reverse=True):
+        terminalreporter.write_line(f"{seconds[group]:6.0f} s {tests[group]:6} tests  {group}")

@@ -1,4 +1,4 @@
-# Tests main, and then publishes the website, by default at https://OWNER.github.io/REPOSITORY/.
+# Tests the website and then publishes it, by default at https://OWNER.github.io/REPOSITORY/.
 # Before the first run, select Settings > Pages > Source > GitHub Actions.
 name: pages
 
@@ -18,8 +18,19 @@ defaults:
     shell: bash
 
 jobs:
+  # Only the site's own tests, with locked packages on a stable Debian, so that a new release of
+  # Laravel or a problem on another platform cannot keep a course from being published.
   test:
-    uses: ./.github/workflows/test.yml
+    runs-on: ubuntu-24.04
+    container:
+      image: python:3.11-bookworm
+      options: --init
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - run: git config --global --add safe.directory "$PWD"
+      - run: .ci/install website
+      - run: python3 lab.py test --full --group website
 
   build:
     runs-on: ubuntu-24.04

@@ -1,15 +1,15 @@
-# pages.yml calls this for every push to main, and images.yml before it publishes.
+# Tests every change. weekly.yml calls this too, and so does images.yml before it publishes.
 name: test
 
 on:
+  push:
+    branches: [main]
   pull_request:
   workflow_call:
     inputs:
       tier:
         type: string
         default: full
-  schedule:
-    - cron: "43 3 * * 1"
   workflow_dispatch:
 
 permissions:
@@ -55,7 +55,7 @@ jobs:
           python lab.py test --tier=default --nbval notebooks tests/lockcourse/exercises
           tests/project/test_windows.py tests/project/test_layout.py
 
-  # `--full` for every change, and `--all` weekly or on request.
+  # `--full` for every change, and `--all` from weekly.yml.
   with-programs:
     strategy:
       fail-fast: false
@@ -83,7 +83,7 @@ jobs:
       options: --init --privileged
     timeout-minutes: 60
     env:
-      TIER: ${{ inputs.tier || (github.event_name == 'pull_request' && 'full' || 'all') }}
+      TIER: ${{ inputs.tier || 'full' }}
       GROUP: ${{ matrix.group }}
     steps:
       - uses: actions/checkout@v6

@@ -1,5 +1,6 @@
 """`lab.py test --changed` and `--group` select the right tests."""
 
+import re
 import subprocess
 import sys
 
@@ -91,6 +92,17 @@ def test_an_unknown_commit_is_an_error_that_says_what_to_do(capsys):
     with pytest.raises(SystemExit, match="2"):
         runner.main(["--changed", "no-such-commit"])
     assert "'no-such-commit'. Give --changed a commit" in capsys.readouterr().err
+
+
+def test_a_run_reports_the_time_of_each_group():
+    tests = [
+        "tests/lockcompat/test_glossary.py",
+        f"{__file__}::test_shared_checklist_code_selects_every_pattern",
+    ]
+    command = [sys.executable, "-m", "pytest", "-q", *tests]
+    output = subprocess.check_output(command, cwd=ROOT, text=True)
+    counts = {group: count for count, group in re.findall(r"\d+ s +(\d+) tests  (\w+)", output)}
+    assert counts.keys() == {"releases", "project"} and counts["project"] == "1"
 
 
 def test_a_group_collects_only_its_own_tests():

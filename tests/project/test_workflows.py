@@ -1,5 +1,8 @@
 """The workflows run every group of tests, and only tested code is published."""
 
+import subprocess
+import sys
+
 import pytest
 import yaml
 
@@ -7,6 +10,23 @@ from tests.groups import GROUPS
 from tests.project.source import ROOT
 
 WORKFLOWS = sorted((ROOT / ".github" / "workflows").glob("*.yml"))
+#: YAML 1.1 reads the key `on` as a boolean.
+TRIGGERS = True
+PRINT_THE_WEBSITES_NEEDS = """
+import pytest
+
+class Plugin:
+    def pytest_collection_finish(self, session):
+        from tests.tiers import needs_of
+        print(*set().union(*map(needs_of, session.items)))
+
+options = ["--collect-only", "--group=website", "--tier=default", "--tier=full"]
+raise SystemExit(pytest.main([*options, "-p", "no:terminal"], [Plugin()]))
+"""
+
+
+def load(name):
+    return yaml.safe_load((ROOT / ".github/workflows" / name).read_text("utf-8"))
 
 
 @pytest.mark.parametrize("path", WORKFLOWS, ids=lambda path: path.name)
@@ -18,12 +38,35 @@ def test_a_job_with_write_access_waits_for_the_tests_and_runs_no_project_code(pa
         if "write" in job.get("permissions", {}).values():
             actions = {step["uses"].split("@")[0] for step in job["steps"] if "uses" in step}
             assert actions <= {"actions/deploy-pages", "actions/download-artifact"}
-            needed = [workflow["jobs"][name].get("uses") for name in job["needs"]]
-            assert "./.github/workflows/test.yml" in needed
+            assert "test" in job["needs"]
     assert "secrets." not in text
     assert "pull_request_target" not in text
 
 
-def test_every_group_has_a_job():
-    workflow = yaml.safe_load((ROOT / ".github/workflows/test.yml").read_text("utf-8"))
+def test_every_group_has_a_job_that_runs_for_every_change():
+    workflow = load("test.yml")
     assert workflow["jobs"]["with-programs"]["strategy"]["matrix"]["group"] == list(GROUPS)
+    assert {"push", "pull_request"} <= workflow[TRIGGERS].keys()
+
+
+@pytest.mark.parametrize("path", WORKFLOWS, ids=lambda path: path.name)
+def test_a_scheduled_workflow_checks_no_change_because_github_may_disable_it(path):
+    triggers = load(path.name)[TRIGGERS].keys()
+    assert "schedule" not in triggers or triggers <= {"schedule", "workflow_dispatch"}
+
+
+def test_the_image_waits_for_every_group_and_the_repeats_run_weekly():
+    every_group = {"uses": "./.github/workflows/test.yml"}
+    assert load("images.yml")["jobs"]["test"] == every_group
+    assert load("weekly.yml")["jobs"]["test"] == every_group | {"with": {"tier": "all"}}
+
+
+@pytest.mark.slow
+def test_the_website_waits_only_for_its_own_tests_which_need_no_php():
+    jobs = load("pages.yml")["jobs"]
+    assert not any("uses" in job for job in jobs.values())
+    commands = [step["run"] for step in jobs["test"]["steps"][-2:]]
+    assert commands == [".ci/install website", "python3 lab.py test --full --group website"]
+    command = [sys.executable, "-c", PRINT_THE_WEBSITES_NEEDS]
+    needs = set(subprocess.check_output(command, cwd=ROOT, text=True).split())
+    assert {"chromium"} <= needs <= {"chromium", "node", "mariadb", "postgresql", "redis"}
