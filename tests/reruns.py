@@ -11,7 +11,8 @@ TIMEOUT_S = 3600
 
 def rerun(*arguments: str) -> str:
     """Require that the tests pass and that none lacks a program. Return pytest's output."""
-    command = [sys.executable, "-m", "pytest", "-q", "--tier=default", "--tier=full", *arguments]
+    tiers = ["--tier=default", "--tier=full", "--tier=repeats"]
+    command = [sys.executable, "-m", "pytest", "-q", *tiers, *arguments]
     result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
     assert result.returncode == 0, result.stdout + result.stderr
     return result.stdout

@@ -28,6 +28,11 @@ FIXTURE_NEEDS = {
 DESELECTED = pytest.StashKey[dict[str, int]]()
 
 
+def repeat_unless(runs_in_ci: object) -> list[pytest.MarkDecorator]:
+    """Return the marks for one combination of a test's parameters."""
+    return [] if runs_in_ci else [pytest.mark.repeat]
+
+
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--tier",

@@ -9,9 +9,10 @@ from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
-from tests.lockcourse.checklist.patterns.harness.catalogue import scenario, stack_parameters
+from tests.lockcourse.checklist.patterns.harness.catalogue import is_usual, marks, scenario, stacks
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
+from tests.tiers import repeat_unless
 
 DEFINITION = re.compile(r"^(?:(?:function|def|class|const|CREATE TABLE) |(?=\w+ = ))(\w+)", re.M)
 #: The function that opens the transaction, and its arguments before the callback.
@@ -38,7 +39,13 @@ function handleOrder() {
 }""",
 }
 PARENT_ROWS = {"pessimistic_locking": "teams VALUES (1, 1)", "no_overlap": "rooms VALUES (1)"}
-each_stack = pytest.mark.parametrize("language, database", stack_parameters("idempotent_consumer"))
+each_stack = pytest.mark.parametrize(
+    "language, database",
+    [
+        pytest.param(*stack, marks=marks(*stack) + repeat_unless(is_usual(*stack)))
+        for stack in stacks("idempotent_consumer")
+    ],
+)
 
 
 @pytest.mark.parametrize("language", ["python", "php", "laravel"])

@@ -213,6 +213,7 @@ def make_ordinary(lab, tables):
             f"ADD {name} {kind}" for name, kind in ORDINARY_COLUMNS.items() if name not in existing
         ]
         lab.schema += f"ALTER TABLE {table} {', '.join(added)};\n"
+    lab.db.load(lab.schema)
     lab.sql("SET sql_mode = ''")  # The scenario's own rows get 0 in the required column.
 
 

@@ -1,16 +1,18 @@
 """Every pattern's folder is complete, and its code is valid both as stored and as rendered."""
 
+import functools
 import itertools
 import subprocess
 import sys
 
 import pytest
 
-from lockcourse.checklist.code.folders import PATTERNS, languages
+from lockcourse.checklist.code.folders import PATTERNS, code_ids, languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    ci_stacks,
     scenario,
     selected_patterns,
     stacks,
@@ -53,6 +55,23 @@ def test_conditions_use_known_facts_and_values(pattern):
         for fact, values in entry.when.items():
             assert fact in known, f"questions.toml has no fact {fact!r}: {entry.text}"
             assert set(values) <= known[fact], f"Unknown value of {fact}: {entry.text}"
+
+
+def test_ci_runs_every_line_that_any_stack_gets():
+    """`ci_stacks` reads only a pattern's own files, so this also covers those that it includes."""
+
+    def lines(choose):
+        return {
+            line
+            for pattern in code_ids()
+            for case in scenario(pattern)["CASES"]
+            for stack in choose(pattern, case)
+            for code in [rendered(pattern, *stack, case.variant)]
+            for line in (code.source + code.schema).splitlines()
+        }
+
+    rendered = functools.cache(render)
+    assert lines(stacks) - lines(ci_stacks) == set()
 
 
 def test_rendered_python_has_no_undefined_or_unused_names(tmp_path):

@@ -9,6 +9,7 @@ from lockcourse.checklist.code.timeline import load_timeline
 from locklab.engine.report import HOLDS
 from tests.lockcourse.checklist.patterns import timelines
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    ci_stacks,
     databases,
     main_stack,
     marks,
@@ -19,9 +20,10 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.model_checker import STORES, model_check
 from tests.lockcourse.checklist.patterns.harness.php_runtime import Misuse
+from tests.tiers import repeat_unless
 
 
-def runs(is_repeat=lambda pattern, case, stack: False):
+def runs(in_ci=stacks):
     """Every case on every stack. Only the first case of a pattern is in the default tier."""
     return [
         pytest.param(
@@ -31,21 +33,22 @@ def runs(is_repeat=lambda pattern, case, stack: False):
             id="-".join(filter(None, [pattern, case.name, *stack])),
             marks=marks(*stack)
             + ([pytest.mark.slow] if index else [])
-            + ([pytest.mark.repeat] if is_repeat(pattern, case, stack) else []),
+            + repeat_unless(stack in chosen),
         )
         for pattern in selected_patterns()
         for index, case in enumerate(scenario(pattern)["CASES"])
+        for chosen in [in_ci(pattern, case)]
         for stack in stacks(pattern, case)
     ]
 
 
-def repeats_mysql(pattern, case, stack):
-    language, database = stack
-    return database == "mariadb" and (language, "mysql") in stacks(pattern, case)
+def interrupted_twice(pattern, case):
+    return {main_stack(pattern, case)}
 
 
-def is_other_stack(pattern, case, stack):
-    return stack != main_stack(pattern, case)
+def interrupted_once(pattern, case):
+    """A sweep with two interruptions includes the schedules that have only one."""
+    return {*ci_stacks(pattern, case)} - interrupted_twice(pattern, case)
 
 
 MUTANTS = [
@@ -71,21 +74,24 @@ def suits_model_checker(pattern, case, language, database):
     return case.model_check and language == "python" and database in STORES
 
 
-@pytest.mark.parametrize("pattern, case, language, database", runs(repeats_mysql))
-def test_no_work_is_lost_or_duplicated(pattern, case, language, database):
+def check(pattern, case, language, database, thorough):
     with Lab(pattern, case, language, database) as lab:
-        lab.check_schedules()
+        lab.check_schedules(thorough=thorough)
         if lab.contract in ("refuses", "record_then_send"):
             with pytest.raises(CodeError, match="inside a transaction|already an active trans"):
                 lab.run(lab.in_callers_transaction)
             assert not lab.effects
 
 
+@pytest.mark.parametrize("pattern, case, language, database", runs(interrupted_once))
+def test_no_work_is_lost_or_duplicated(pattern, case, language, database):
+    check(pattern, case, language, database, thorough=False)
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("pattern, case, language, database", runs(is_other_stack))
+@pytest.mark.parametrize("pattern, case, language, database", runs(interrupted_twice))
 def test_with_two_interruptions(pattern, case, language, database):
-    with Lab(pattern, case, language, database) as lab:
-        lab.check_schedules(thorough=True)
+    check(pattern, case, language, database, thorough=True)
 
 
 @pytest.mark.parametrize(

@@ -13,6 +13,7 @@ from locklab.__main__ import main
 from locklab.command import explore_options
 from locklab.command.invariants import parse_invariant
 from tests.lockcourse.checklist.patterns.harness.catalogue import databases, selected_patterns
+from tests.tiers import repeat_unless
 
 WORKERS = tomllib.loads(Path(__file__).with_name("verify_workers.toml").read_text("utf-8"))
 PATTERNS = [pattern for pattern in selected_patterns() if load_text(pattern).verify.options]
@@ -41,10 +42,15 @@ def runs():
     for pattern in PATTERNS:
         for database in sorted(set(databases(pattern)) - {"sqlite", "mariadb"}):
             is_primary = database != "postgresql"
-            marks = pytest.mark.needs("php", "virtual-time", *filter(None, [database]))
+            marks = [pytest.mark.needs("php", "virtual-time", *filter(None, [database]))]
+            marks += repeat_unless(is_primary or pattern == "conditional_update")
             yield pytest.param(pattern, database, "call", 0, marks=marks)
             if is_primary and "bug" in WORKERS.get(pattern, {}):
                 yield pytest.param(pattern, database, "bug", 1, marks=marks)
+            if "long_call" in WORKERS.get(pattern, {}):
+                yield pytest.param(
+                    pattern, database, "long_call", 0, marks=[*marks, pytest.mark.repeat]
+                )
 
 
 @pytest.mark.parametrize("pattern", PATTERNS)

@@ -29,13 +29,19 @@ class Call:
 
 
 class SerialLab(Lab):
-    """Runs on MySQL or without a database. Each run has new tables, so IDs start at 1."""
+    """Runs on MySQL or without a database. In each run, IDs start at 1."""
 
     def __init__(self, pattern, case, language, database):
-        super().__init__(pattern, replace(case, changes_schema=bool(database)), language, database)
+        super().__init__(pattern, case, language, database)
         self.scenario_case = self.case
         if database:
             self.sql("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED")
+
+    def empty_tables(self):
+        super().empty_tables()
+        for table in self.db.tables:
+            if "AUTO_INCREMENT=" in self.sql(f"SHOW CREATE TABLE {table}")[0][1]:
+                self.sql(f"ALTER TABLE {table} AUTO_INCREMENT = 1")
 
     def intercept(self, handle, prepare=lambda worker: None):
         """Pass each `Call` to `handle`. Check the outcome, unless `handle` calls `stop()`."""

@@ -6,7 +6,15 @@ import runpy
 
 import pytest
 
-from lockcourse.checklist.code.folders import CODE_FILES, PATTERNS, code_ids, languages
+from lockcourse.checklist.code.folders import (
+    CODE_FILES,
+    DATABASES,
+    PATTERNS,
+    code_ids,
+    languages,
+    read,
+)
+from lockcourse.checklist.code.rendering import _CONDITION, select_blocks
 from lockcourse.checklist.code.texts import load_text
 
 LANGUAGE_NEEDS = {
@@ -14,6 +22,7 @@ LANGUAGE_NEEDS = {
     "php": ["current-php", "redis"],
     "laravel": ["current-php", "redis"],
 }
+USUAL_DATABASE = {"python": "postgresql", "php": "mysql", "laravel": "mysql"}
 
 
 def selected_patterns():
@@ -46,13 +55,49 @@ def marks(language, database):
 
 def main_stack(pattern, case):
     """The stack that is closest to most readers': Laravel's own code or else PHP, on MySQL."""
+    own_languages = languages(pattern)
 
     def rank(stack):
         language, database = stack
-        has_own_code = language in languages(pattern)
+        has_own_code = language in own_languages
         return has_own_code, database == "mysql", language == "laravel", language == "php"
 
     return max(stacks(pattern, case), key=rank)
+
+
+def is_usual(language, database):
+    return database in ("", USUAL_DATABASE[language])
+
+
+@functools.cache
+def selected_lines(pattern, file, language, database, variant):
+    """The positions of the lines that a stack gets. Their text could also be in another branch."""
+    text = load_text(pattern)
+    numbered = "".join(
+        line if _CONDITION.fullmatch(line) else f"{file}:{number}\n"
+        for number, line in enumerate(read(pattern, file).splitlines(keepends=True))
+    )
+    active = language, database, variant or text.losers[-1].variant
+    return {*select_blocks(numbered, active, [*DATABASES, *text.variants, "laravel"], file).split()}
+
+
+def ci_stacks(pattern, case):
+    """Each language on its usual database, and then every stack that has a branch of its own.
+
+    For example, `// if postgresql` in code.php adds PHP on PostgreSQL. Python on SQLite always
+    has its own code, because its placeholders are rewritten.
+    """
+    own_languages, chosen, covered = languages(pattern), [], set()
+    for language, database in sorted(stacks(pattern, case), key=lambda one: not is_usual(*one)):
+        files = [CODE_FILES[language if language in own_languages else "php"]]
+        files += ["schema.sql"] if database else []
+        parts = {(language, database) if (language, database) == ("python", "sqlite") else language}
+        for file in files:
+            parts |= selected_lines(pattern, file, language, database, case.variant)
+        if parts - covered:
+            chosen.append((language, database))
+            covered |= parts
+    return chosen
 
 
 def stack_parameters(pattern):

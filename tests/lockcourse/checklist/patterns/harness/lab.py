@@ -94,6 +94,9 @@ class Lab(ExitStack):
             if (remaining := self.redis.pttl(key)) >= 0:
                 self.redis.pexpire(key, remaining - round(seconds * 1000))
 
+    def empty_tables(self):
+        self.db.empty()
+
     def _reset(self):
         self.state, self.results = {}, {}
         self.effects, self.trace = [], []
@@ -106,7 +109,7 @@ class Lab(ExitStack):
         if self.case.changes_schema:
             self.db.load(self.schema)
         elif self.db:
-            self.db.empty()
+            self.empty_tables()
         if self.case.setup:
             self.case.setup(self)
 

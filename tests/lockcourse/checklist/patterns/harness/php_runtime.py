@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 import tempfile
+from collections import defaultdict
 from pathlib import Path
 
 from lockcourse.checklist.code.scenario import CodeError
@@ -18,6 +19,9 @@ ARGUMENTS = [
     "-ddisable_functions=sleep,usleep,time,microtime,hrtime",  # gates.php redefines them
     str(Path(__file__).with_name("driver.php")),
 ]
+#: The drivers that no test is using, by command. Starting PHP takes longer than most tests, and
+#: a driver keeps nothing from the last one, because it forks a process for each worker.
+IDLE_DRIVERS = defaultdict(list)
 
 
 @functools.cache
@@ -37,6 +41,12 @@ def lean_php():
     return [current_php(), "-c", folder]
 
 
+def take_driver(command):
+    if IDLE_DRIVERS[command]:
+        return IDLE_DRIVERS[command].pop()
+    return subprocess.Popen(command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+
 class Misuse(AssertionError):
     """The code used Laravel in a way that loses data after a lost connection. See laravel.php."""
 
@@ -51,9 +61,8 @@ class PhpRuntime:
         self.connected = False
         self.objects = []
         php = [lab.php] if lab.php else lean_php()
-        command = [*php, *opcache_options(), *ARGUMENTS, lab.language]
-        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-        self.process = subprocess.Popen(command, text=True, **pipes)
+        self.command = (*php, *opcache_options(), *ARGUMENTS, lab.language)
+        self.process = take_driver(self.command)
 
     def _encode(self, value):
         if value is self.db or value is self.redis:
@@ -130,4 +139,8 @@ class PhpRuntime:
             self._request("crash")
 
     def close(self):
-        self.process.communicate(timeout=30)
+        if self.connected and self.worker and self.worker.done:
+            self.disconnect()
+            IDLE_DRIVERS[self.command].append(self.process)
+        else:  # After a failure, the driver's state is unknown.
+            self.process.communicate(timeout=30)
