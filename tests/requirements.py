@@ -38,7 +38,7 @@ class Tier(IntEnum):
 
     DEFAULT = 0  # `lab.py test`
     FULL = 1  # `--full`, which is what CI runs
-    REPEATS = 2  # `--changed`: sweeps that CI runs on another stack
+    REPEATS = 2  # `--changed`: tests that CI runs on another stack
     ALL = 3  # `--all`: tests that detect changes outside the project
 
 

@@ -17,6 +17,7 @@ Playwright drives the browser of the system; it never downloads one.
 
 import json
 import os
+import shutil
 import socket
 import subprocess
 import sys
@@ -176,10 +177,16 @@ class Server:
             self.ask(f"/api/sessions/{session['id']}", "DELETE")
 
 
+def chromium_for_tests() -> str:
+    """Prefer the headless shell, because the full browser draws a window for every context."""
+    chosen = os.environ.get("LABKIT_CHROMIUM")
+    return chosen or shutil.which("chromium-headless-shell") or chromium()
+
+
 @pytest.fixture(scope="module")
 def browser() -> Iterator[Browser]:
     """Chromium. Playwright runs an event loop in this thread, so it must not outlive the module."""
-    path = chromium()
+    path = chromium_for_tests()
     as_root = hasattr(os, "geteuid") and os.geteuid() == 0
     with sync_playwright() as playwright:
         flags = QUIET + ["--no-sandbox", "--disable-gpu"] * as_root

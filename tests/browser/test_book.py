@@ -16,6 +16,7 @@ from lockcourse.book import build, contents, links
 from tests.browser import website
 from tests.browser.helpers import complaints
 from tests.project.source import ROOT
+from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 CHAPTERS = [f"notebooks/{path.stem}.html" for path in sorted(ROOT.glob("notebooks/*.ipynb"))]
@@ -243,15 +244,27 @@ def test_a_pattern_links_to_its_code_which_links_to_its_chapter(visit):
     assert link.get_attribute("href") == "./notebooks/05-let-the-database-decide.html"
 
 
-@pytest.mark.parametrize("address", [*CHAPTERS, "docs/install.html", "search.html"])
-def test_pages_are_accessible_and_fit_the_screen(site_page, visit, address):
-    for scheme, width in (("light", 1400), ("dark", 360)):
-        site_page.emulate_media(color_scheme=scheme)
-        site_page.set_viewport_size({"width": width, "height": 800})
-        page = visit(address)  # each time, so that no CSS transition is in progress
-        open_folds(page)
-        assert complaints(page) == []
-        assert page.evaluate("document.documentElement.scrollWidth") == width
+def screens():
+    """CI checks every page on a dark phone. The pages share their styles, so a few get both."""
+    on_both = [
+        "notebooks/03-outlive-your-lease.html",
+        "notebooks/10-decide.html",
+        "search.html",
+        "docs/install.html",
+    ]
+    for address in sorted({*CHAPTERS, *on_both}):
+        yield address, "dark", 360
+        yield pytest.param(address, "light", 1400, marks=repeat_unless(address in on_both))
+
+
+@pytest.mark.parametrize(("address", "scheme", "width"), [*screens()])
+def test_pages_are_accessible_and_fit_the_screen(site_page, visit, address, scheme, width):
+    site_page.emulate_media(color_scheme=scheme)
+    site_page.set_viewport_size({"width": width, "height": 800})
+    page = visit(address)
+    open_folds(page)
+    assert complaints(page) == []
+    assert page.evaluate("document.documentElement.scrollWidth") == width
 
 
 def test_without_node_the_chapters_are_built_without_python(browser, tmp_path, monkeypatch, capsys):

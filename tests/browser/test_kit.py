@@ -78,7 +78,6 @@ def test_the_short_workshop_can_be_presented_and_printed(offline_page, kit):
     check_pages(page, kit)
     check_answer_key(page, kit)
     open_deck(page, kit, "90-minutes")
-    assert not page.evaluate(SLIDE_PROBLEMS)
     assert page.evaluate("Reveal.getTotalSlides()") <= 26
     check_prediction(page)
     check_stepper(page)

@@ -5,9 +5,12 @@ import pytest
 from tests.browser.conftest import READY, RUN_ALL
 from tests.browser.helpers import notebook
 from tests.project.source import ROOT
+from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.browser
 NAMES = sorted(path.name for path in (ROOT / "notebooks").glob("*.ipynb"))
+#: These chapters have no kind of widget or picture that the others lack, and nbval runs their code.
+REPEATS = ("01-", "02-", "04-", "05-", "05b-", "07-", "08-", "09-")
 NO_WIDGET = ("Error displaying widget", "Loading widget", "Error creating widget")
 
 
@@ -23,7 +26,10 @@ def check(opened) -> None:
     assert opened.page.locator(".Toastify__toast").count() == 0, "something pops up over the page"
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize(
+    "name",
+    [pytest.param(name, marks=repeat_unless(not name.startswith(REPEATS))) for name in NAMES],
+)
 def test_notebook_runs_without_errors(open_notebook, name):
     opened = open_notebook(name)
     opened.show_all()

@@ -6,7 +6,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from locklab.command.build_site import decision
-from locklab.command.checkup import chromium
 from locklab.decision import load
 from tests.lockcompat.recordings import covering, recorded
 
@@ -48,11 +47,11 @@ def link_texts(tmp_path_factory):
 def read_links(folder):
     from playwright.sync_api import sync_playwright
 
-    from tests.browser.conftest import QUIET
+    from tests.browser.conftest import QUIET, chromium_for_tests
 
     texts = {}
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=chromium(), args=QUIET)
+        browser = playwright.chromium.launch(executable_path=chromium_for_tests(), args=QUIET)
         for link in (old["link"] for old in RECORDED.values()):
             with browser.new_page() as page:
                 page.goto(f"{folder.as_uri()}/{link}")

@@ -228,7 +228,7 @@ def test_the_workbook_installs_from_git_and_opens_in_the_current_folder(tmp_path
     who = ["-c", "user.name=Someone", "-c", "user.email=someone@example.org"]
     for words in (["init", "-q"], ["add", "--all"], [*who, "commit", "-q", "-m", "all"]):
         subprocess.run(["git", *words], cwd=repository, check=True)
-    reader = Installed(tmp_path, f"locklab[workbook] @ git+{repository.as_uri()}")
+    reader = Installed(tmp_path, f"locklab[workbook,servers] @ git+{repository.as_uri()}")
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = str(probe.getsockname()[1])

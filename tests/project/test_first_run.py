@@ -18,7 +18,15 @@ def run(project: Path, *command: str | Path) -> str:
     return result.stdout
 
 
-def test_the_first_run_takes_under_500_mb_and_runs_every_chapter(tmp_path):
+@pytest.mark.parametrize(
+    "chapters",
+    [
+        # These use Valkey, PostgreSQL, matplotlib, NumPy and both kinds of widget.
+        pytest.param(["03", "09", "10"], id="sample"),
+        pytest.param([""], id="all", marks=pytest.mark.repeat),
+    ],
+)
+def test_the_first_run_takes_under_500_mb_and_runs_the_chapters(chapters, tmp_path):
     for file in project_files():
         copy = tmp_path / file.relative_to(ROOT)
         copy.parent.mkdir(parents=True, exist_ok=True)
@@ -26,4 +34,5 @@ def test_the_first_run_takes_under_500_mb_and_runs_every_chapter(tmp_path):
     assert "Lock Lab: " in run(tmp_path, sys.executable, "lab.py", "progress")
     kibibytes = int(run(tmp_path, "du", "-sk", ".venv").split()[0])
     assert kibibytes * 1024 < 500_000_000
-    run(tmp_path, ".venv/bin/pytest", "-q", "--nbval", "notebooks")
+    notebooks = [path for name in chapters for path in tmp_path.glob(f"notebooks/{name}*.ipynb")]
+    run(tmp_path, ".venv/bin/pytest", "-q", "--nbval", *notebooks)

@@ -52,7 +52,7 @@ def pytest_configure():
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items):
-    """Leave out PHP and MySQL, which the browser lacks, and tests that call `on_both` already."""
+    """Leave out PHP and MySQL, which the browser lacks."""
     items[:] = [
         item
         for item in items

@@ -9,9 +9,10 @@ from functools import partial
 
 import pytest
 
-from lockcourse.exercises import ch01, ch05, ch05b, ch08
+from lockcourse.exercises import ch01, ch05, ch05b, ch08, ch10
 from tests import reruns
 from tests.lockcourse.browser.sql_on_node import compare
+from tests.lockcourse.exercises import return_designs
 
 pytestmark = pytest.mark.needs("node", "postgresql")
 
@@ -152,6 +153,11 @@ def reserve(condition):
     return partial(ch05.reserve_stock, sql)
 
 
+def wrong_return(name):
+    handler, migration, _ = return_designs.WRONG[name]
+    return partial(ch10.returns_webhook, handler, migration=migration)
+
+
 SUBTRACT = "UPDATE customers SET credit = credit - {price}"
 BOTH = "SELECT id FROM customers WHERE id IN ({}, {}) "
 DELETE = (
@@ -281,6 +287,8 @@ ANSWERS = {
     "UUID key": (table(f", id UUID PRIMARY KEY DEFAULT gen_random_uuid(), {UNIQUE})"), RIGHT),
     "extension": (table(f", {UNIQUE}); CREATE EXTENSION citext"), REFUSED),
     "deferred constraint": (table(f", {UNIQUE} DEFERRABLE INITIALLY DEFERRED)"), REFUSED),
+    "return with only a unique key": (wrong_return("only a unique key"), WRONG),
+    "return without a transaction": (wrong_return("no transaction"), WRONG),
 }
 
 
@@ -297,6 +305,7 @@ def test_an_answer_gets_the_feedback_of_the_real_server(name):
         assert repr(comparison.pglite).startswith(expected)
 
 
+@pytest.mark.repeat
 @pytest.mark.timeout(reruns.TIMEOUT_S)
 def test_no_answer_in_the_graders_tests_gets_a_contradicting_mark():
     output = reruns.rerun("-p", "tests.lockcourse.browser.sql_plugin", "tests/lockcourse/exercises")

@@ -12,6 +12,7 @@ from locklab.sql import POSTGRESQL
 from locklab.stores import postgres
 from locklab.stores.sql_commands import command
 from tests.lockcourse.browser.sql_on_node import on_pglite
+from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.needs("node", "postgresql")
 
@@ -179,7 +180,10 @@ def walk(topic, seed, events):
 
 
 @pytest.mark.parametrize("topic", TOPICS)
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize(
+    "seed", [pytest.param(seed, marks=repeat_unless(seed < 2)) for seed in range(8)]
+)
 def test_random_sessions_get_the_same_replies(topic, seed):
+    """The first seed has two sessions, and the second has three."""
     counts = walk(topic, seed, events=400 if seed else 100)
     assert counts["replies"] > 2 * counts["refusals"]

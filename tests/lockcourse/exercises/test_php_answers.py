@@ -12,7 +12,7 @@ pytestmark = pytest.mark.needs("php")
 STARTERS = Path(__file__).parents[3] / "notebooks" / "php"
 GRADERS = {"02-export": ch02.export_lock, "06-restock": ch06.restock, "07-refund": ch07.refund}
 MYSQL = pytest.param("mysql", marks=pytest.mark.needs("mysql"))
-MARIADB = pytest.param("mariadb", marks=pytest.mark.needs("mariadb"))
+MARIADB = pytest.param("mariadb", marks=[pytest.mark.needs("mariadb"), pytest.mark.repeat])
 
 
 def variation(exercise, *replacements):
@@ -82,7 +82,7 @@ def on_databases(variations):
     for name, (_, *replacements) in variations.items():
         yield pytest.param(name, "mysql", marks=MYSQL.marks)
         if any(re.search(r"\$db|Exception", new) for _, new in replacements):
-            yield name, "postgresql"
+            yield pytest.param(name, "postgresql", marks=pytest.mark.repeat)
 
 
 @pytest.mark.parametrize(("name", "database"), [*on_databases(RESTOCKS)])

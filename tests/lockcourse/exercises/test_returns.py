@@ -6,7 +6,6 @@ import pytest
 
 from lockcourse.exercises import returns
 from lockcourse.exercises.ch10 import returns_webhook
-from tests.lockcourse.browser.sql_plugin import on_both
 from tests.lockcourse.exercises.return_designs import (
     CORRECT,
     SOLUTION,
@@ -15,9 +14,12 @@ from tests.lockcourse.exercises.return_designs import (
     pull_request,
 )
 from tests.project.source import ROOT
+from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("postgresql")]
-DATABASES = ["postgresql", pytest.param("mysql", marks=pytest.mark.needs("mysql"))]
+#: CI grades every design on PostgreSQL, and these on MySQL too.
+ON_MYSQL_IN_CI = {"counter", "snapshot before lock", "only a unique key"}
+MYSQL = pytest.mark.needs("mysql")
 STARTER = (ROOT / "notebooks/php/10-returns.php").read_text("utf-8")
 PHP_SOLUTION = (ROOT / "notebooks/php/solutions/10-returns.php").read_text("utf-8")
 #: The damage that each bug does when it is the only one left.
@@ -69,12 +71,6 @@ def test_a_search_that_runs_out_of_time_is_undecided(monkeypatch):
     assert mark.undecided and "return 503" in mark.sentence
 
 
-def test_a_migration_may_have_several_statements():
-    handler, migration = CORRECT["counter"]
-    mark = returns_webhook(handler, migration=migration)
-    assert mark.solved, mark
-
-
 def test_an_error_in_the_migration_is_reported():
     mark = returns_webhook(SOLUTION, migration=["ALTER TABLE refunds ADD UNIQUE KEY (return_id)"])
     assert not mark.solved and "PostgreSQL's dialect" in mark.sentence
@@ -91,26 +87,36 @@ def test_the_php_starter_fails_and_the_solution_passes():
     assert mark.solved, mark
 
 
-@pytest.mark.needs("node")
-@pytest.mark.parametrize("database", DATABASES)
-class TestManyDesigns:
-    """These are too slow to grade again in test_sql_answers.py, so they compare with PGlite now."""
+def each_design(designs):
+    cases = [(name, "postgresql") for name in designs]
+    cases += [
+        pytest.param(name, "mysql", marks=[MYSQL, *repeat_unless(name in ON_MYSQL_IN_CI)])
+        for name in designs
+    ]
+    return pytest.mark.parametrize(("name", "database"), cases)
 
-    @pytest.mark.parametrize("name", CORRECT)
-    def test_correct_designs_pass(self, name, database):
-        handler, migration = CORRECT[name]
-        mark = on_both(returns_webhook)(handler, migration=migration, database=database)
-        assert mark.solved, mark
 
-    @pytest.mark.parametrize("name", WRONG)
-    def test_wrong_designs_fail(self, name, database):
-        handler, migration, feedback = WRONG[name]
-        mark = on_both(returns_webhook)(handler, migration=migration, database=database)
-        assert not mark.solved and re.search(feedback, mark.sentence), mark
+@each_design(CORRECT)
+def test_correct_designs_pass(name, database):
+    handler, migration = CORRECT[name]
+    mark = returns_webhook(handler, migration=migration, database=database)
+    assert mark.solved, mark
 
-    @pytest.mark.needs("php")
-    @pytest.mark.parametrize("bug", [*DAMAGE, None])
-    def test_the_php_starter_needs_all_three_fixes(self, bug, database):
-        answer = edited(STARTER, *(edit for name, edit in PHP_FIXES.items() if name != bug))
-        mark = returns_webhook(answer, database=database)
-        assert mark.solved == (bug is None) and DAMAGE.get(bug, "") in mark.sentence, mark
+
+@each_design(WRONG)
+def test_wrong_designs_fail(name, database):
+    handler, migration, feedback = WRONG[name]
+    mark = returns_webhook(handler, migration=migration, database=database)
+    assert not mark.solved and re.search(feedback, mark.sentence), mark
+
+
+@pytest.mark.needs("php")
+@pytest.mark.parametrize(
+    "database",
+    [pytest.param("mysql", marks=MYSQL), pytest.param("postgresql", marks=pytest.mark.repeat)],
+)
+@pytest.mark.parametrize("bug", [*DAMAGE, None])
+def test_the_php_starter_needs_all_three_fixes(bug, database):
+    answer = edited(STARTER, *(edit for name, edit in PHP_FIXES.items() if name != bug))
+    mark = returns_webhook(answer, database=database)
+    assert mark.solved == (bug is None) and DAMAGE.get(bug, "") in mark.sentence, mark

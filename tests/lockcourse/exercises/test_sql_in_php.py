@@ -4,6 +4,7 @@ import pytest
 
 from lockcourse.exercises import ch01, ch05, ch05b, ch08
 from lockcourse.workbook.files import CHECKOUT
+from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.needs("php")
 
@@ -16,15 +17,24 @@ EXERCISES = {
     "05b-transfer.php": (ch05b.transfer_credit, "leads to a deadlock"),
     "08-cancel.php": (ch08.cancel_once, "failover breaks"),
 }
-DATABASES = [
-    pytest.param("mysql", marks=pytest.mark.needs("mysql")),
-    "postgresql",
-    pytest.param("mariadb", marks=pytest.mark.needs("mariadb", "mysql")),
+NEEDS = {"mysql": ["mysql"], "postgresql": [], "mariadb": ["mariadb", "mysql"]}
+#: Each database reports a deadlock in its own way, so CI grades this exercise on all of them.
+ON_EVERY_DATABASE = "05b-transfer.php"
+RUNS = [
+    pytest.param(
+        name,
+        database,
+        marks=[
+            pytest.mark.needs(*needs),
+            *repeat_unless(database == "mysql" or name == ON_EVERY_DATABASE),
+        ],
+    )
+    for name in EXERCISES
+    for database, needs in NEEDS.items()
 ]
 
 
-@pytest.mark.parametrize("database", DATABASES)
-@pytest.mark.parametrize("name", EXERCISES)
+@pytest.mark.parametrize(("name", "database"), RUNS)
 def test_the_starter_fails_and_the_solution_passes(name, database):
     grader, feedback = EXERCISES[name]
     starter = grader(FOLDER / name, database=database)

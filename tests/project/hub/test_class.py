@@ -1,7 +1,7 @@
-"""Five learners share a real JupyterHub that runs the files in container/jupyterhub/.
+"""Learners share a real JupyterHub that runs the files in container/jupyterhub/.
 
 The hub, its proxy, its authenticator and DockerSpawner are real. Docker is not: see `engine.py`
-and `image.py`. With `-s`, the tests print the memory figures of docs/benchmarks.md.
+and `image.py`. With `-s` and LOCKLAB_LEARNERS=5, the tests print the figures of docs/benchmarks.md.
 """
 
 import contextlib
@@ -29,9 +29,10 @@ from tests.project.test_images import empty_environment, uv
 pytestmark = pytest.mark.needs("downloads", "mysql", "netns", "node")
 
 SHIPPED = ROOT / "container/jupyterhub"
-NAMES = tuple(f"learner{number}" for number in range(1, 6))
+CLASS_SIZE = int(os.environ.get("LOCKLAB_LEARNERS", 2))
+NAMES = tuple(f"learner{number + 1}" for number in range(CLASS_SIZE))
 #: So many learners choose MySQL. The others keep PostgreSQL, which the demonstrations also use.
-ON_MYSQL = 3
+ON_MYSQL = (CLASS_SIZE + 1) // 2
 CHAPTER = "my-notebooks/05-let-the-database-decide.ipynb"
 
 
@@ -142,7 +143,7 @@ def lesson(engine, learners):
     return [run.result() for run in runs], peaks
 
 
-def test_five_learners_run_chapter_05_at_once_within_their_memory_limit(engine, learners, lesson):
+def test_all_learners_run_chapter_05_at_once_within_their_memory_limit(engine, learners, lesson):
     for learner, output, peak in zip(learners, *lesson, strict=True):
         on_mysql = learner in learners[:ON_MYSQL]
         assert f"cash_in() on {'MySQL' if on_mysql else 'PostgreSQL'}" in output

@@ -8,6 +8,7 @@ import pytest
 
 from lockcourse.checklist.pull_requests import pull_requests
 from tests.lockcourse.checklist.pull_requests.application import Application, needs
+from tests.tiers import repeat_unless
 
 #: Phrases that show that the check fails through the intended race, and not through another fault.
 RACES = {
@@ -26,6 +27,8 @@ RACES = {
 }
 #: Their traces fit other fixes too, so their reports name none.
 WITHOUT_ADVICE = {"cache-stampede", "double-submit", "oauth-refresh", "two-editors"}
+#: CI runs every check on MySQL, and these too. This migration has a branch for each database.
+ALSO_IN_CI = {("webhook-twice", "postgresql"), ("webhook-twice", "mariadb")}
 
 
 def check(application, name, database):
@@ -41,7 +44,14 @@ def own_dialect(change):
 def runs(count=None):
     """Each pull request on its first `count` databases, or once if it needs none."""
     return [
-        pytest.param(name, database, marks=needs(database or own_dialect(change)))
+        pytest.param(
+            name,
+            database,
+            marks=[
+                needs(database or own_dialect(change)),
+                *repeat_unless(database in ("mysql", None) or (name, database) in ALSO_IN_CI),
+            ],
+        )
         for name, change in pull_requests().items()
         for database in change.databases[:count] or [None]
     ]
