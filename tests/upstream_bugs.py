@@ -9,26 +9,22 @@ from collections.abc import Generator
 
 import pytest
 
-from tests.php_stacks import current_php
+from tests.requirements import php_of
 
-#: The versions of Debian's packages in which each marked test has shown its bug.
+#: The versions of Debian testing's packages in which each marked test has shown its bug.
 CONFIRMED = {
-    "php-laravel-framework": {"10.48.29+dfsg-1", "13.31.0+dfsg-1"},
-    "php-redis": {"6.2.0-1"},
-    "php-symfony-lock": {"6.4.50+dfsg-0+deb13u1", "7.4.21+dfsg-1"},
+    "php-laravel-framework": "13.31.0+dfsg-1",
+    "php-redis": "6.2.0-1",
+    "php-symfony-lock": "7.4.21+dfsg-1",
 }
 ADVICE = "Correct docs/facts.toml and the advice that it names, then update tests/upstream_bugs.py."
 
 
 def unconfirmed_packages() -> list[str]:
     """Compare `CONFIRMED` with the versions that `.ci/install-php` has recorded."""
-    lines = (current_php().parents[1] / "versions").read_text("utf-8").splitlines()
+    lines = (php_of("testing").parents[1] / "versions").read_text("utf-8").splitlines()
     installed = dict(line.split() for line in lines)
-    return [
-        f"{name} {installed[name]}"
-        for name, versions in CONFIRMED.items()
-        if installed[name] not in versions
-    ]
+    return [f"{name} {installed[name]}" for name in CONFIRMED if installed[name] != CONFIRMED[name]]
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -30,7 +30,7 @@ def test_workaround():
     ("update", "summary"), [({}, "3 failed in"), ({"php-redis": "99.0-1"}, "1 failed, 2 skipped")]
 )
 def test_a_missing_bug_fails_only_on_a_confirmed_version(update, summary, tmp_path):
-    installed = {name: min(versions) for name, versions in CONFIRMED.items()} | update
+    installed = CONFIRMED | update
     record = tmp_path / "locklab/php-testing/versions"
     record.parent.mkdir(parents=True)
     record.write_text("\n".join(map(" ".join, installed.items())))
