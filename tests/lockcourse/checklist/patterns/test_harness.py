@@ -6,6 +6,7 @@ from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import marks, scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.model_checker import model_check
+from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 
 FILE_COUNTER = {
     "python": """
@@ -87,6 +88,23 @@ def test_schema_changes_under_an_advisory_lock(database):
     case = Case("migrate", migrate, check, setup, changes_schema=True, symmetric=True)
     with Lab("conditional_update", case, "python", database) as lab:
         lab.check_schedules(migrate)
+
+
+@each_server
+def test_a_crashed_worker_has_lost_its_locks_before_the_next_step(database):
+    def setup(lab):  # Rolling back this many rows takes longer than the next step.
+        lab.sql("INSERT INTO products VALUES " + ", ".join(f"({row}, 1)" for row in range(1, 3000)))
+
+    def update_or_lock(worker):
+        if worker.lab.crashed:
+            return worker.sql("SELECT stock FROM products WHERE id = 1 FOR UPDATE SKIP LOCKED")
+        worker.sql("BEGIN")
+        return worker.sql("UPDATE products SET stock = 0")
+
+    case = Case("crash", update_or_lock, lambda lab: "", setup)
+    with Lab("conditional_update", case, "python", database) as lab:
+        lab.run(update_or_lock, Schedule("A", steps=2, then="crash"))
+        assert lab.results == {"A": [(1,)]}
 
 
 @pytest.mark.needs("mysql", "current-php")

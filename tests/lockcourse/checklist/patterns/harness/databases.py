@@ -9,6 +9,7 @@ import time
 import psycopg
 from psycopg.conninfo import conninfo_to_dict
 
+from locklab.stores.mysql.installation import MYSQL
 from locklab.stores.mysql.server import mariadb_server, mysql_server
 from locklab.stores.postgresql.server import database_server
 
@@ -154,7 +155,11 @@ class MySQL(Database):
         )
 
     def is_connected(self, session):
-        return any(row[0] == session for row in self.sql("SHOW PROCESSLIST"))
+        """MySQL hides a closed connection from its process list before it releases the locks."""
+        sessions = "SHOW PROCESSLIST"
+        if self.server.product == MYSQL:
+            sessions = "SELECT processlist_id FROM performance_schema.threads"
+        return any(row[0] == session for row in self.sql(sessions))
 
     def close(self):
         self.sql(f"DROP DATABASE IF EXISTS {self.name}")
