@@ -20,6 +20,7 @@ GROUPS = {
         "tests/browser/test_notebooks.py",
         "tests/browser/test_practice_notebook.py",
         "tests/lockcourse/exercises/test_ch02.py",  # it grades the chapter's listing
+        "tests/project/test_first_run.py",  # a chapter can need a package that learners lack
     ),
     "graders": ("tests/lockcourse/exercises/", "tests/lockcourse/browser/test_sql"),
     "checklist": ("tests/lockcourse/checklist/", "tests/facts/"),
@@ -48,7 +49,6 @@ GROUPS = {
         "tests/project/test_action.py",
         "tests/project/test_dependency_versions.py",
         "tests/project/test_distribution.py",
-        "tests/project/test_first_run.py",
         "tests/project/test_images.py",
     ),
     "project": ("",),  # all the rest

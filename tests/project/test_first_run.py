@@ -8,8 +8,16 @@ from pathlib import Path
 import pytest
 
 from tests.project.source import ROOT, project_files
+from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.needs("downloads")
+
+#: These chapters use Valkey, PostgreSQL, matplotlib, NumPy and both kinds of widget.
+IN_CI = ("03", "09", "10")
+CHAPTERS = [
+    pytest.param(path.stem, marks=repeat_unless(path.stem.startswith(IN_CI)))
+    for path in sorted(ROOT.glob("notebooks/*.ipynb"))
+]
 
 
 def run(project: Path, *command: str | Path) -> str:
@@ -18,21 +26,19 @@ def run(project: Path, *command: str | Path) -> str:
     return result.stdout
 
 
-@pytest.mark.parametrize(
-    "chapters",
-    [
-        # These use Valkey, PostgreSQL, matplotlib, NumPy and both kinds of widget.
-        pytest.param(["03", "09", "10"], id="sample"),
-        pytest.param([""], id="all", marks=pytest.mark.repeat),
-    ],
-)
-def test_the_first_run_takes_under_500_mb_and_runs_the_chapters(chapters, tmp_path):
+@pytest.fixture(scope="module")
+def project(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("first-run")
     for file in project_files():
-        copy = tmp_path / file.relative_to(ROOT)
+        copy = folder / file.relative_to(ROOT)
         copy.parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(file, copy)
-    assert "Lock Lab: " in run(tmp_path, sys.executable, "lab.py", "progress")
-    kibibytes = int(run(tmp_path, "du", "-sk", ".venv").split()[0])
+    assert "Lock Lab: " in run(folder, sys.executable, "lab.py", "progress")
+    kibibytes = int(run(folder, "du", "-sk", ".venv").split()[0])  # before a chapter adds bytecode
     assert kibibytes * 1024 < 500_000_000
-    notebooks = [path for name in chapters for path in tmp_path.glob(f"notebooks/{name}*.ipynb")]
-    run(tmp_path, ".venv/bin/pytest", "-q", "--nbval", *notebooks)
+    return folder
+
+
+@pytest.mark.parametrize("chapter", CHAPTERS)
+def test_a_chapter_runs_in_an_installation_of_under_500_mb(project, chapter):
+    run(project, ".venv/bin/pytest", "-q", "--nbval", f"notebooks/{chapter}.ipynb")
