@@ -1,6 +1,7 @@
 """Every listing enforces what it needs from its callbacks, its caller and the reader's tables."""
 
 import ast
+import functools
 import itertools
 import operator
 import re
@@ -34,6 +35,8 @@ ORDINARY_COLUMNS = {
     "deleted_at": "TIMESTAMP NULL INVISIBLE",
     "required_column": "BIGINT NOT NULL INVISIBLE",
 }
+#: Every pytest process needs each listing several times to collect these tests.
+rendered = functools.cache(render)
 
 
 def each_case(applies=lambda code, language: True):
@@ -51,7 +54,7 @@ def each_case(applies=lambda code, language: True):
         for case in scenario(pattern)["CASES"]
         for language, database in stacks(pattern, case)
         if database in ("mysql", "")
-        and applies(render(pattern, language, database, case.variant), language)
+        and applies(rendered(pattern, language, database, case.variant), language)
     ]
     return pytest.mark.parametrize("pattern, case, language, database", runs)
 
@@ -61,7 +64,7 @@ class Callbacks:
 
     def __init__(self, pattern, case, invoke):
         self.invoke = invoke
-        source = render(pattern, "python", databases(pattern)[0], case.variant).source
+        source = rendered(pattern, "python", databases(pattern)[0], case.variant).source
         self.parameters = {
             node.name: [one.arg for one in node.args.args]
             for node in ast.parse(source).body

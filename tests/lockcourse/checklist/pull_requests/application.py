@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from functools import cache
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -18,6 +18,7 @@ from locklab.stores.mysql.server import mariadb_server, mysql_server
 from locklab.stores.postgresql.server import database_server
 from tests.php_stacks import current_php
 from tests.project.source import ROOT
+from tests.tiers import repeat_unless
 
 APPLICATION = ROOT / "examples/laravel-app"
 PULL_REQUESTS = ROOT / "lockcourse/checklist/pull_requests"
@@ -51,9 +52,16 @@ def needs(*programs: str | None) -> pytest.MarkDecorator:
     return pytest.mark.needs("current-php", "virtual-time", *filter(None, programs))
 
 
-def on_each(*databases: str) -> pytest.MarkDecorator:
-    """Run a test once for each `database`, by default on all three."""
-    cases = [pytest.param(name, marks=needs(name)) for name in databases or DATABASES]
+def on_each(*databases: str, also_in_ci: Collection[str] = ()) -> pytest.MarkDecorator:
+    """Run a test once for each `database`, by default on all three.
+
+    CI runs it on MySQL. In `also_in_ci`, name the databases on which the code or result differs.
+    """
+    in_ci = {"mysql", *also_in_ci}
+    cases = [
+        pytest.param(name, marks=[needs(name), *repeat_unless(name in in_ci)])
+        for name in databases or DATABASES
+    ]
     return pytest.mark.parametrize("database", cases)
 
 

@@ -84,7 +84,7 @@ def test_find_or_create(database, tmp_path):
     run(tmp_path, "find-or-create", database, code)
 
 
-@on_each()
+@on_each(also_in_ci=["postgresql"])
 @pytest.mark.upstream_bug
 def test_find_or_create_misses_the_winner_in_an_old_snapshot(database, tmp_path):
     """PostgreSQL finds it, because it takes a new snapshot for each statement."""
@@ -183,7 +183,7 @@ def test_bookings_of_different_rooms_do_not_deadlock(tmp_path):
     application.explore(first, second.replace("rooms/1", "rooms/2"), *options).expect("holds")
 
 
-@on_each()
+@on_each(also_in_ci=["postgresql"])
 def test_invoice_numbers(database, tmp_path):
     code = r"""
         Product::find(1)->orders()->createMany(array_fill(0, 9, ['total' => 500]));

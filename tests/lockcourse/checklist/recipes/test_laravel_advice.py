@@ -24,7 +24,7 @@ def advice(recipe, database):
 
 @pytest.mark.slow
 @needs("redis")
-@on_each()
+@on_each(also_in_ci=["mariadb", "postgresql"])
 def test_each_form_does_what_its_recipes_promise(database, tmp_path):
     with running("started") as redis:
         url = urlsplit(redis.url)
@@ -38,7 +38,7 @@ def test_each_form_does_what_its_recipes_promise(database, tmp_path):
 
 
 @pytest.mark.upstream_bug
-@on_each()
+@on_each(also_in_ci=["mariadb", "postgresql"])
 def test_a_json_path_mishandles_floats_and_arrays_on_some_databases(database, tmp_path):
     script = r"""
         Schema::create('items', fn ($table) => $table->json('settings'));
