@@ -63,9 +63,9 @@ def test_a_chapter_leaves_out_the_others_unless_their_code_changed_too():
 @pytest.mark.needs("downloads")
 def test_a_changed_chapter_runs_in_a_learners_installation():
     options = ["--collect-only", "-q", *select([CHAPTER]).arguments()]
-    command = [sys.executable, "-m", "pytest", *options, "tests/project/test_first_run.py"]
+    command = [sys.executable, "-m", "pytest", *options, "tests/project"]
     output = subprocess.check_output(command, cwd=ROOT, text=True)
-    assert re.findall(r"::\w+\[(.*)]", output) == ["05-let-the-database-decide"]
+    assert re.findall(r"test_first_run.py::\w+\[(.*)]", output) == ["05-let-the-database-decide"]
 
 
 def test_changes_include_commits_edits_both_names_of_a_move_and_new_files(tmp_path):
