@@ -171,7 +171,11 @@ def test_a_timeout_never_leads_to_a_wrong_answer(php_worker, real, proxy, driver
             worker("connect")
             proxy.arm("delay", position, count)
             where = f"after {count} late replies from number {position}"
-            assert worker("attempt", False) in ([], ["us"]), where
+            for _ in range(100):  # On a busy machine, the client can time out before the fault.
+                holders = worker("attempt", False)
+                assert holders in ([], ["us"]), where
+                if holders or proxy.fired:
+                    break
             if not proxy.fired:
                 assert position, "No command went through the proxy."
                 break
