@@ -42,3 +42,26 @@ def test_claim_has_its_quote_and_evidence(fact):
         assert fact["quote"] in text_of(file), f"{file} does not contain: {fact['quote']}"
     how, _, where = fact["evidence"].partition(": ")
     assert how == "read" or (how == "run" and where in known_tests())
+
+
+def shortest_key_retention_hours() -> int:
+    """The shortest time for which a provider that we name keeps an idempotency key."""
+    claims = [fact["claim"] for fact in FACTS]
+    about_keys = [claim for claim in claims if re.search("Idempotency-Key|Request-Id", claim)]
+    return min(int(hours) for hours in re.findall(r"(\d+) hours?", " ".join(about_keys)))
+
+
+def test_retries_stop_an_hour_before_any_provider_forgets_the_key() -> None:
+    """The hour allows for clock skew, and for a call that stalls after its age was checked."""
+    windows = {
+        str(file.relative_to(ROOT)): int(seconds) / 3600
+        for suffix in ("php", "py")
+        for file in (ROOT / "lockcourse/checklist/patterns/idempotency_key").rglob(f"*.{suffix}")
+        for seconds in re.findall(r"RETRY_WINDOW_SECONDS = (\d+)", file.read_text("utf-8"))
+    }
+    assert windows
+    chapter = "notebooks/07-handle-an-unknown-answer.ipynb"
+    [hours] = re.findall(r"\$createdAt > (\d+) \* 3600", text_of(chapter))
+    windows[chapter] = int(hours)
+    limit = shortest_key_retention_hours() - 1
+    assert [file for file, window in windows.items() if window > limit] == []

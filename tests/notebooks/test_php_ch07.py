@@ -59,7 +59,7 @@ def test_relay_retries_only_recent_unknown_outcomes_with_the_same_key(php, real)
         };
         foreach ([1, 2, 3] as $id) placeOrder($db, $id, 30);
         // PayPal is about to forget this key.
-        $db->exec('UPDATE outbox SET created_at = NOW() - INTERVAL 350 MINUTE WHERE order_id = 3');
+        $db->exec('UPDATE outbox SET created_at = NOW() - INTERVAL 170 MINUTE WHERE order_id = 3');
         for ($run = 0; $run < 3; $run++) relay($db, $provider);
         $states = $db->query('SELECT state FROM outbox ORDER BY id')->fetchAll(PDO::FETCH_COLUMN);
         echo json_encode([$provider->calls, $states]);

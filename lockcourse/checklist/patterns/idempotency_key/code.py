@@ -5,7 +5,7 @@ from contextlib import closing
 
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
-RETRY_WINDOW_SECONDS = 18000  # 5 hours. The provider must remember keys for longer.
+RETRY_WINDOW_SECONDS = 7200  # 2 hours. The provider must remember keys for longer.
 RESUME_AFTER_SECONDS = 300  # Longer than the timeout of `send`.
 
 

@@ -2,7 +2,7 @@
 
 use Illuminate\Support\Facades\DB;
 
-const RETRY_WINDOW_SECONDS = 18000; // 5 hours. The provider must remember keys for longer.
+const RETRY_WINDOW_SECONDS = 7200; // 2 hours. The provider must remember keys for longer.
 const RESUME_AFTER_SECONDS = 300; // Longer than the timeout of $send.
 
 /**

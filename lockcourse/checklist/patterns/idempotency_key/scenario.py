@@ -34,12 +34,12 @@ def capture(worker):
 
 
 def callbacks(worker):
-    """The provider declines the first key, and forgets keys after 6 hours."""
+    """The provider declines the first key, and forgets keys after 3 hours."""
 
     def send(key, request):
         if key == "charge-42-attempt-1":
             return worker.step(f"{request} with key {key}", lambda: "declined")
-        return charge(worker, f"{key} {worker.lab.now // 21600}", request)
+        return charge(worker, f"{key} {worker.lab.now // 10800}", request)
 
     def on_result(result, key, request):
         if result != "declined":
@@ -121,14 +121,14 @@ CASES = [
             finish=resume_after(seconds),
             wrap_in_transaction=False,
         )
-        for name, seconds in [("resumed", 301), ("forgotten_key", 21600)]
+        for name, seconds in [("resumed", 301), ("forgotten_key", 10800)]
     ),
 ]
 MUTANTS = [
     Mutant("python", "send(operation_id, request)", "send(None, request)"),
     Mutant("php", " AND result IS NULL", ""),
     Mutant("laravel", "if ($first &&", "if ("),
-    Mutant("laravel", "18000", "82800"),
+    Mutant("laravel", "7200", "18000"),
     Mutant("laravel", "$result === 'declined'", "$result !== null"),
     Mutant("python", "unfinished_calls(db, prefix)", "unfinished_calls(db)"),
     Mutant("python", "expired_calls(db, prefix)", "expired_calls(db)"),

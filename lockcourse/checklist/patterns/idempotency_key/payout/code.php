@@ -2,7 +2,7 @@
 
 require_once __DIR__ . '/../../../code/includes/transaction.php';
 
-const RETRY_WINDOW_SECONDS = 18000; // 5 hours. The provider must remember keys for longer.
+const RETRY_WINDOW_SECONDS = 7200; // 2 hours. The provider must remember keys for longer.
 // The statuses that each outcome may replace. A payout can still fail after it was paid.
 const REPLACES = [
     'submitted' => ['pending'],

@@ -4,7 +4,7 @@ from contextlib import closing
 
 from lockcourse.checklist.code.includes.transaction import transaction
 
-RETRY_WINDOW_SECONDS = 18000  # 5 hours. The provider must remember keys for longer.
+RETRY_WINDOW_SECONDS = 7200  # 2 hours. The provider must remember keys for longer.
 # The statuses that each outcome may replace. A payout can still fail after it was paid.
 REPLACES = {
     "submitted": ["pending"],

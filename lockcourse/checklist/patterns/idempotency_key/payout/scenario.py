@@ -69,12 +69,12 @@ def lose_reply(worker):
 
 def resume_after(seconds):
     def resume(worker):
-        def send(key, wallet_id, cents):  # The provider forgets keys after 6 hours.
-            return transfer(worker, key if seconds < 21600 else None)
+        def send(key, wallet_id, cents):  # The provider forgets keys after 3 hours.
+            return transfer(worker, key if seconds < 10800 else None)
 
         worker.lab.advance(seconds)
         for payout_id in worker.call("resume_payouts", worker.db, send):
-            assert seconds >= 21600, "A payout that can be retried is left to a person."
+            assert seconds >= 10800, "A payout that can be retried is left to a person."
             worker.call("settle_payout", worker.db, payout_id, "paid")
 
     return resume
@@ -148,7 +148,7 @@ CASES = [
             finish=resume_after(seconds),
             wrap_in_transaction=False,
         )
-        for name, seconds in [("resumed", 60), ("forgotten_key", 21600)]
+        for name, seconds in [("resumed", 60), ("forgotten_key", 10800)]
     ),
 ]
 MUTANTS = [
@@ -160,5 +160,5 @@ MUTANTS = [
     Mutant("php", "$cents, $seenBalance]", "$cents, null]"),
     Mutant("laravel", "$seenBalance !== null", "false"),
     Mutant("laravel", "['pending', 'submitted', 'paid']", "['pending']"),
-    Mutant("laravel", "18000", "82800"),
+    Mutant("laravel", "7200", "18000"),
 ]
