@@ -1,8 +1,11 @@
 """Run the PHP and SQL in chapter 03, and its import loops from the library notes."""
 
+import re
+
 import pytest
 
 from tests.notebooks.listings import listing
+from tests.project.source import ROOT
 from tests.requirements import php_of
 
 pytestmark = pytest.mark.needs("current-php")
@@ -78,11 +81,36 @@ def test_an_expired_lease_is_not_revived(run_import):
     assert len(ttls) == 1 and error
 
 
+each_packing = pytest.mark.parametrize(
+    "packing",
+    [
+        "'serializer' => Redis::SERIALIZER_PHP",
+        "'compression' => Redis::COMPRESSION_LZ4",
+        "'compression' => Redis::COMPRESSION_ZSTD",
+    ],
+)
+
+
+@each_packing
 @pytest.mark.upstream_bug
-def test_laravels_refresh_fails_with_a_serializer(php):
-    code = """
-    bootLaravel(['options' => ['serializer' => Redis::SERIALIZER_PHP]]);
+def test_laravels_refresh_fails_with_a_serializer_or_compression(php, packing):
+    code = f"""
+    bootLaravel(['options' => [{packing}]]);
     $lock = Cache::lock('lock:import', 600);
     echo json_encode([$lock->get(), $lock->refresh(), $lock->release()]);
     """
     assert php(code, program=php_of("testing")) == [True, False, True]
+
+
+@each_packing
+def test_the_lock_connection_of_the_notes_renews_a_lock_from_before_the_deployment(php, packing):
+    notes = (ROOT / "docs/library-notes.md").read_text("utf-8")
+    added = ", ".join(re.findall(r"Add `(.+?)` to the copy", notes))
+    code = f"""
+    bootLaravel(['options' => [{packing}]]);
+    Cache::lock('lock:import', 600, 'owner')->get();
+    bootLaravel(['options' => [{packing}], {added}]);
+    $lock = Cache::restoreLock('lock:import', 'owner');
+    echo json_encode([$lock->refresh(9000), $redis->ttl('lock:import') > 600, $lock->release()]);
+    """
+    assert php(code, program=php_of("testing")) == [True, True, True]

@@ -10,8 +10,8 @@ use Illuminate\Support\Facades\Redis;
  */
 function protectRedisLocks(): void
 {
-    if (config('database.redis.client') === 'predis') {
-        return; // Predis closes the connection itself.
+    if (!extension_loaded('redis') || config('database.redis.client') === 'predis') {
+        return; // Only phpredis needs this. Predis closes the connection itself.
     }
     if (!class_exists(CommandFailed::class) || (int) phpversion('redis') < 6) {
         throw new \LogicException("Safe locks need phpredis 6 and Laravel's CommandFailed event. "
@@ -24,7 +24,8 @@ function protectRedisLocks(): void
         $locks = $store['lock_connection'] ?? $store['connection'] ?? 'default';
         if ($store['driver'] === 'redis' && in_array($locks, $shared, true)) {
             throw new \LogicException("Locks share the Redis connection '$locks'. Copy it under a "
-                . "new name in config/database.php, and set cache.stores.$name.lock_connection.");
+                . "new name in config/database.php, add 'pack_ignore_numbers' => true so that "
+                . "locks can be renewed, and set cache.stores.$name.lock_connection.");
         }
     }
     Redis::enableEvents();

@@ -2,6 +2,7 @@
 
 import functools
 import json
+import os
 import subprocess
 from pathlib import Path
 
@@ -173,6 +174,22 @@ def test_laravel_refuses_to_boot_without_the_event(run):
     edit = ("Events\\CommandFailed;", "Events\\Missing as CommandFailed;")
     report = run(edit=edit) if has_failure_event() else run()
     assert "REDIS_CLIENT=predis" in report["refusal"]
+
+
+def test_laravel_boots_without_phpredis():
+    """As in a CI job or an image build that never connects to Redis."""
+    code = r"""require 'Illuminate/autoload.php';
+        require $argv[1];
+        $app = new Illuminate\Foundation\Application();
+        $app->instance('config', new Illuminate\Config\Repository());
+        config(['database.redis.client' => 'phpredis']);
+        protectRedisLocks();
+        echo extension_loaded('redis') ? 'phpredis is loaded' : 'booted';"""
+    include_path = subprocess.check_output([current_php(), "-r", "echo get_include_path();"])
+    command = [current_php(), "-n", "-c", os.devnull, "-d", f"include_path={include_path.decode()}"]
+    command += ["-r", code, INCLUDES / "protect_redis_locks.php"]
+    php = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert php.stdout + php.stderr == "booted"
 
 
 def test_laravel_refuses_to_boot_with_phpredis_5(run, failure_event):
