@@ -2,17 +2,21 @@
 
 import json
 from pathlib import Path
-from urllib.parse import urlencode
+from urllib.parse import parse_qsl, urlencode
 
 import pytest
 from playwright.sync_api import expect
 
-from lockcourse.checklist.model import catalogue
+from lockcourse.checklist.model import catalogue, next_questions
 from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.strings import strings
+from lockcourse.checklist.web.building import bundle
+from lockcourse.checklist.web.data import packed
 from lockcourse.site.build_site import decision
 from tests.browser.helpers import WEBHOOK, answer_checklist, complaints
+from tests.browser.test_saved_data import HIDE, broken
+from tests.lockcompat.recordings import merged, recorded
 from tests.lockcourse.checklist.recipes.paths import paths
 
 pytestmark = pytest.mark.browser
@@ -20,6 +24,7 @@ OLD_RECORD = Path(__file__).parents[1] / "lockcourse/checklist/saved/model-2.jso
 OLD_LINK = "name=Tickets&shape=guard&scope=one_db&held=no&would_help=D02&confirmed=OWN_ROW_ONLY"
 RECIPES = catalogue().recipes
 OVERSOLD = RECIPES["last_item_oversold"]
+ADVICE_WITHOUT_STACK = {"recipe": "replica_lag", "replica_lag.reader": "job"}
 VARIANT = "conditional_update/coupon_limits"
 
 
@@ -263,6 +268,43 @@ def test_denying_an_assumption_changes_the_pattern(visit):
     assert "one_primary_ok=no" in page.url
     page.goto(page.url + "&view=result")
     expect(page.locator(".refused h1")).to_have_text("No recommendation")
+
+
+def test_every_finished_link_of_a_release_opens_on_its_result(visit):
+    links = [dict(parse_qsl(link)) for link in merged(recorded("links").values())]
+    page = visit()
+    page.evaluate(HIDE)
+    lost = broken(page, filter(next_questions, links), ".headline.provisional, .headline.refused")
+    assert lost == [], "If a recipe has a new question, add it to ADDED_QUESTIONS in resume.js."
+
+
+def test_a_link_to_a_recipe_still_asks_its_first_question(visit):
+    page = visit()
+    page.evaluate(HIDE)
+    links = [{"recipe": recipe.id} for recipe in RECIPES.values() if recipe.questions]
+    assert broken(page, links, ".question") == []
+
+
+def test_saved_advice_lists_the_stack_as_an_open_question(visit):
+    page = visit(urlencode({"also": urlencode(ADVICE_WITHOUT_STACK)}))
+    press(page, "Switch to", "What is your stack?")
+    page.reload()
+    page.get_by_label("Django").check()
+    press(page, "Continue")
+    expect(page.locator(".advice h1")).to_have_text(case_of(ADVICE_WITHOUT_STACK).fixes[0].title)
+
+
+def test_the_widget_opens_saved_advice_on_its_result(visit):
+    render = """async ([source, state]) => {
+        const url = URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
+        const model = { get: (key) => state[key], on() {} };
+        document.body.replaceChildren();
+        await (await import(url)).default.render({ model, el: document.body });
+    }"""
+    state = {"answers": ADVICE_WITHOUT_STACK, "typed": {}, "history": [], "others": []}
+    page = visit()
+    page.evaluate(render, [bundle("widget.js"), state | {"data": {"packed": packed()}}])
+    assert page.locator("h1").inner_text() == case_of(ADVICE_WITHOUT_STACK).fixes[0].title
 
 
 def test_old_link_keeps_all_operations_and_shows_names_as_text(visit):

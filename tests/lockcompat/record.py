@@ -91,6 +91,7 @@ def main(destination: Path) -> None:
     write(destination / "notebooks.json", notebooks(root))
     write(destination / "checklist.json", checklist())
     write(destination / "recipes.json", record_saved.recipes())
+    write(destination / "links.json", record_saved.finished_links())
     with tempfile.TemporaryDirectory() as scratch:
         write(destination / "files.json", record_saved.files(root, Path(scratch)))
         write(destination / "website.json", record_saved.website(Path(scratch)))

@@ -5,6 +5,7 @@ import shutil
 from contextlib import chdir
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlencode
 from unittest.mock import patch
 
 from playwright.sync_api import Page, sync_playwright
@@ -70,6 +71,28 @@ def recipes() -> dict[str, Any]:
         "variants": sorted(model.patterns_and_variants.keys() - model.patterns.keys()),
         "review": {one.id: [*one.choices, UNKNOWN] for one in review.form().questions},
     }
+
+
+def finished_links() -> list[str]:
+    """Return a link's fragment for the end of each path through a recipe's own questions.
+
+    Any other question, such as the stack, gets its typical answer if the interview asks it.
+    """
+    from lockcourse.checklist.model import catalogue
+    from lockcourse.checklist.model.interview import next_questions
+
+    links = []
+    pending = [{"recipe": recipe} for recipe in catalogue().recipes]
+    while pending:
+        answers = pending.pop()
+        questions = next_questions(answers)
+        if not questions:
+            links.append(urlencode(answers))
+        for question in questions[:1]:
+            is_own = question.id.startswith(f"{answers['recipe']}.")
+            values = question.choices if is_own else [question.typical]
+            pending += [answers | {question.id: value} for value in values]
+    return sorted(links)
 
 
 def files(root: Path, scratch: Path) -> dict[str, Any]:

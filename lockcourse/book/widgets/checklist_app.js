@@ -2,6 +2,7 @@
 import { App } from "../../checklist/web/app.js";
 import { loadData } from "../../checklist/web/logic/data.js";
 import { fromFragment, publishedAddress, toFragment } from "../../checklist/web/logic/links.js";
+import { resumed } from "../../checklist/web/resume.js";
 
 const SAVED_CHECKLIST = "checklist";
 
@@ -30,7 +31,7 @@ export async function embed(element, packed, styles) {
 
 function openSaved(app, fragment) {
   try {
-    app.open(fromFragment(fragment));
+    app.open(resumed(fromFragment(fragment)));
   } catch ({ message }) {
     app.open({}, `Cannot open your earlier answers. ${message}. Open the saved record instead, or start again below.`);
   }

@@ -4,6 +4,7 @@ import { NO_RECIPE, RECIPE, data, isEmpty, isStack, own, pick } from "./logic/da
 import { emptyState, toFragment } from "./logic/links.js";
 import { checkAnswers, isCurrent, migrate } from "./logic/migration.js";
 import { completed, nextQuestions } from "./logic/selection.js";
+import { resumed } from "./resume.js";
 import { catalogueScreen, patternScreen } from "./screens/catalogue.js";
 import { h, linkButton } from "./screens/elements.js";
 import { isStarted, operationName } from "./screens/job.js";
@@ -86,7 +87,7 @@ export class App {
 
   switchTo(other) {
     const others = this.state.others.map((one) => (one === other ? operationOf(this.state) : one));
-    this.go({ ...operationOf(other), view: "", others });
+    this.go(resumed({ ...operationOf(other), view: "", others }));
   }
 
   jumpTo(selector) {

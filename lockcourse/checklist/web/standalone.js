@@ -1,13 +1,17 @@
 // The entry point of the page, which keeps its state in the address.
 import { App } from "./app.js";
-import { RECIPE, data, loadData } from "./logic/data.js";
+import { loadData } from "./logic/data.js";
 import { fromFragment, publishedAddress, toFragment } from "./logic/links.js";
+import { resumed } from "./resume.js";
+
+// Marks the history entries that this page wrote, so that reloading or going back returns to the same question.
+const OWN_ENTRY = "lock-lab-screen";
 
 const pageRoot = document.querySelector("#page");
 const pageApp = new App(pageRoot, {
   chapters: pageRoot.dataset.chapters,
   address: publishedAddress(location),
-  save: (state, isNewScreen) => history[isNewScreen ? "pushState" : "replaceState"](null, "", `#${toFragment(state)}`),
+  save: (state, isNewScreen) => history[isNewScreen ? "pushState" : "replaceState"](OWN_ENTRY, "", `#${toFragment(state)}`),
 });
 
 function openAddress() {
@@ -17,13 +21,7 @@ function openAddress() {
   } catch ({ message }) {
     return pageApp.open({}, `Cannot open this link. ${message}. Open the saved record instead, or start again below.`);
   }
-  pageApp.open(wasFinished(state.answers) ? { ...state, view: state.view || "result" } : state);
-}
-
-// Before there were recipes, the stack was asked last. Such a link keeps its result, and lists any newer question as open.
-function wasFinished(answers) {
-  const hasStack = Object.values(data.facts).every((fact) => fact.kind !== "stack" || fact.id in answers);
-  return hasStack && "problem" in answers && !(RECIPE in answers);
+  pageApp.open(history.state === OWN_ENTRY ? state : resumed(state));
 }
 
 await loadData(document.querySelector("#data").textContent);

@@ -1,6 +1,7 @@
 // The entry point of the notebook widget, which shares its state with Python.
 import { App } from "./app.js";
 import { equal, loadData } from "./logic/data.js";
+import { resumed } from "./resume.js";
 import { h } from "./screens/elements.js";
 import { isDraftUnstored } from "./storage.js";
 
@@ -22,7 +23,7 @@ async function render({ model, el }) {
   const app = new App(root, { save, chapters: "./{chapter}.ipynb" });
   const update = () => {
     if (saving || SHARED.every((key) => equal(model.get(key), app.state?.[key]))) return;
-    app.open(Object.fromEntries(SHARED.map((key) => [key, model.get(key)])));
+    app.open(resumed(Object.fromEntries(SHARED.map((key) => [key, model.get(key)]))));
   };
   el.dataset.lmSuppressShortcuts = "true"; // or JupyterLab treats keys as notebook commands
   update();

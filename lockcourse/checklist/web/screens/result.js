@@ -1,7 +1,8 @@
 // The result. Its first screen says what to change, and everything else is folded.
-import { data } from "../logic/data.js";
+import { data, isStack } from "../logic/data.js";
 import { NO_CODE_RULE, denial } from "../logic/recommendation.js";
 import { changedAdvice } from "../logic/records.js";
+import { nextQuestions } from "../logic/selection.js";
 import { resultView } from "../logic/view.js";
 import { codeBlock, highlightDiff } from "./code.js";
 import { chapterLink, fold, h, heading, linkButton, prose, topic } from "./elements.js";
@@ -15,6 +16,8 @@ import { timeline } from "./timeline.js";
 const VISIBLE_QUESTIONS = 2;
 
 const isRefused = (view) => view.refusal && view.result.rule !== NO_CODE_RULE;
+// The stack cannot change which advice without code applies, so the model does not list it. It does change the wording.
+const lacksStack = (app, view) => view.result.rule === NO_CODE_RULE && nextQuestions(app.answers).some((fact) => isStack(fact.id));
 
 export function resultScreen(app) {
   const view = resultView(app.valid);
@@ -37,7 +40,7 @@ function headline(app, view) {
   let [status, label] = ["recommended", "Recommended change"];
   if (view.refusal) [status, label] = ["advice", "Advice for your case"];
   if (view.warnings.length) [status, label] = ["provisional", "Partial solution"];
-  if (view.open_questions.length) [status, label] = ["provisional", data.strings.provisional];
+  if (view.open_questions.length || lacksStack(app, view)) [status, label] = ["provisional", data.strings.provisional];
   if (isRefused(view)) [status, label] = ["refused", ""];
   return h(`div.headline.${status}`,
     label && h("p.eyebrow", label),
@@ -53,6 +56,7 @@ function assumptions(app, view) {
 
 function openQuestions(app, view) {
   const buttons = view.open_questions.map(({ fact, text }) => linkButton(prose(text), () => app.go({ ask: fact })));
+  if (lacksStack(app, view)) buttons.push(linkButton("What is your stack?", () => app.go({ view: "" })));
   const rest = buttons.splice(VISIBLE_QUESTIONS);
   return buttons.length > 0 && h("div.notice",
     topic("open_questions", buttons),
