@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from copy import deepcopy
+from pathlib import Path
 from typing import Any
 
 import anywidget
@@ -16,6 +17,13 @@ from lockcourse.checklist.records import Record
 from lockcourse.checklist.saved import Saved
 from lockcourse.checklist.web.building import bundle, file
 from lockcourse.checklist.web.data import packed
+from lockcourse.workbook import manual
+
+
+def _errata_link() -> str:
+    """The path from the notebook to the errata, or "" if it is not part of a workbook."""
+    paths = (f"{folder}/docs/errata.md" for folder in (manual.FOLDER, ".."))
+    return next((path for path in paths if Path(path).is_file()), "")
 
 
 class _View(anywidget.AnyWidget):
@@ -47,7 +55,7 @@ class Checklist(ipywidgets.VBox):
 
     def __init__(self, page: Page | None = None) -> None:
         self.page = page or Page(OWN)
-        view = _View(data={"packed": packed()})
+        view = _View(data={"packed": packed(), "errata": _errata_link()})
         super().__init__([view])
         for name in ("data", "answers", "typed", "history", "others"):
             traitlets.link((view, name), (self, name))

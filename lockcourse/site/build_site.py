@@ -26,7 +26,7 @@ from lockcourse.checklist.web.building import content, scripts
 from lockcourse.checklist.web.data import DESCRIPTION, TITLE
 from lockcourse.site import front, pages, previews
 from lockcourse.site.case_export import export
-from lockcourse.site.frame import chapter_url, page
+from lockcourse.site.frame import chapter_url, page, source
 from locklab.engine.model.errors import LabkitError, NoServer
 
 
@@ -88,7 +88,8 @@ def write_top_pages(folder: Path, book: bool = False) -> None:
 
 def decision(book: bool = False) -> str:
     """Render the checklist with the site's layout and navigation."""
-    body = content(chapters=chapter_url("{chapter}", repository(), book))
+    errata = "docs/errata.html" if book else source(repository(), "docs/errata.md")
+    body = content(chapters=chapter_url("{chapter}", repository(), book), errata=errata)
     return page(TITLE, body, about=DESCRIPTION, here="decide.html", scripts=scripts(), book=book)
 
 

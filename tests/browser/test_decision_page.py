@@ -307,6 +307,14 @@ def test_the_widget_opens_saved_advice_on_its_result(visit):
     assert page.locator("h1").inner_text() == case_of(ADVICE_WITHOUT_STACK).fixes[0].title
 
 
+def test_the_page_links_to_the_errata(visit, tmp_path):
+    page = visit()
+    expect(page.locator(".errata")).to_be_visible()
+    (tmp_path / "decide.html").write_text(decision(book=True), "utf-8")
+    visit(urlencode(ADVICE_WITHOUT_STACK)).reload()
+    expect(page.get_by_role("link", name="errata")).to_have_attribute("href", "docs/errata.html")
+
+
 def test_old_link_keeps_all_operations_and_shows_names_as_text(visit):
     other = {"name": "<i>Mail</i>", "shape": "unique", "would_help": "D09", "colour": "red"}
     page = visit(f"{OLD_LINK}&{urlencode({'also': urlencode(other)})}")

@@ -5,8 +5,8 @@ import shutil
 from contextlib import chdir
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlencode
 from unittest.mock import patch
+from urllib.parse import urlencode
 
 from playwright.sync_api import Page, sync_playwright
 

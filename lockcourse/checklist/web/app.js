@@ -6,7 +6,7 @@ import { checkAnswers, isCurrent, migrate } from "./logic/migration.js";
 import { completed, nextQuestions } from "./logic/selection.js";
 import { resumed } from "./resume.js";
 import { catalogueScreen, patternScreen } from "./screens/catalogue.js";
-import { h, linkButton } from "./screens/elements.js";
+import { errataNote, h, linkButton } from "./screens/elements.js";
 import { isStarted, operationName } from "./screens/job.js";
 import { questionScreen, stackSwitches } from "./screens/question.js";
 import { resultScreen } from "./screens/result.js";
@@ -28,9 +28,10 @@ export class App {
   openGroups = new Set();
   #earlier = [];
 
-  // `save(state, isNewScreen)` stores the state. `chapters` is a URL template, and `address` is the page's URL, if others can open it.
-  constructor(root, { save, chapters, address = "" }) {
-    Object.assign(this, { root, save, chapters, address });
+  // `save(state, isNewScreen)` stores the state. `chapters` is a URL template, and `errata` a URL; both are empty if unknown.
+  // `address` is the page's URL, if others can open it.
+  constructor(root, { save, chapters, errata, address = "" }) {
+    Object.assign(this, { root, save, chapters, errata, address });
     root.classList.add("lock-lab-decision");
   }
 
@@ -132,7 +133,8 @@ export class App {
     this.facts = completed(own(data.content, state.view) ? this.withStack : answers);
     const screen = this.#screen();
     const ignored = `These answers are not valid, so they are kept but not used: ${Object.keys(unused).join(", ")}.`;
-    this.root.replaceChildren(this.#toolbar(screen), h("div", !isEmpty(unused) && h("p.notice", ignored), screen(this)));
+    const errata = [startScreen, resultScreen, patternScreen].includes(screen) && errataNote(this);
+    this.root.replaceChildren(this.#toolbar(screen), h("div", !isEmpty(unused) && h("p.notice", ignored), screen(this), errata));
   }
 
   #screen() {

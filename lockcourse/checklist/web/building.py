@@ -18,11 +18,12 @@ def page() -> str:
     return Template(file("page.html")).substitute(title=TITLE, content=content(), scripts=scripts())
 
 
-def content(chapters: str = "") -> str:
-    """The styles and root element. `chapters` is a URL with a `{chapter}` field, if known."""
+def content(chapters: str = "", errata: str = "") -> str:
+    """The styles and root element. The URL `chapters` has a `{chapter}` field."""
     return (
         f"<style>\n{file('page.css')}</style>\n"
-        f'<div id="page" data-chapters="{escape(chapters)}"><noscript><p>'
+        f'<div id="page" data-chapters="{escape(chapters)}" data-errata="{escape(errata)}">'
+        "<noscript><p>"
         "This page needs JavaScript. You can also run <code>locklab decide</code> in a terminal."
         "</p></noscript></div>"
     )

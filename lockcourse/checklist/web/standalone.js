@@ -10,6 +10,7 @@ const OWN_ENTRY = "lock-lab-screen";
 const pageRoot = document.querySelector("#page");
 const pageApp = new App(pageRoot, {
   chapters: pageRoot.dataset.chapters,
+  errata: pageRoot.dataset.errata,
   address: publishedAddress(location),
   save: (state, isNewScreen) => history[isNewScreen ? "pushState" : "replaceState"](OWN_ENTRY, "", `#${toFragment(state)}`),
 });

@@ -20,7 +20,7 @@ async function render({ model, el }) {
     saving = false;
     if (isDraftUnstored()) warning.textContent ||= UNSTORED;
   };
-  const app = new App(root, { save, chapters: "./{chapter}.ipynb" });
+  const app = new App(root, { save, chapters: "./{chapter}.ipynb", errata: model.get("data").errata });
   const update = () => {
     if (saving || SHARED.every((key) => equal(model.get(key), app.state?.[key]))) return;
     app.open(resumed(Object.fromEntries(SHARED.map((key) => [key, model.get(key)]))));

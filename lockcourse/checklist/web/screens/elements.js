@@ -56,3 +56,8 @@ export function chapterLink(app, chapter) {
   if (!app.chapters) return h("span", `${label} of the workbook (`, h("code", `${chapter}.ipynb`), ")");
   return h("a", { href: app.chapters.replace("{chapter}", chapter), target: "_blank" }, `${label} of the workbook`);
 }
+
+export function errataNote(app) {
+  const link = app.errata ? h("a", { href: app.errata, target: "_blank" }, "errata") : prose("errata (`docs/errata.md`)");
+  return h("p.soft.errata", "If you copied code from an earlier release, check the ", link, " for corrections.");
+}
