@@ -187,7 +187,10 @@ advice(['settings->theme' => 'json_field_overwritten'], function () {
     same('serif', Item::find(1)->settings['font'], 'A model saves the whole column.');
 });
 
-advice(['sharedLock()->createOrFirst(' => 'duplicate_key_error one_active_record'], function () {
+advice([
+    'firstWhere(...) ?? sharedLock()->createOrFirst(' => 'duplicate_key_error one_active_record '
+        . 'duplicates_already_exist find_or_create_duplicates import_duplicates',
+], function () {
     same(false, race(fn () => Item::firstOrCreate(['code' => 'c']))->wasRecentlyCreated);
     $isOpen = "status = 'open' AND deleted_at IS NULL";
     if (DB::getDriverName() === 'mysql') {
@@ -200,15 +203,22 @@ advice(['sharedLock()->createOrFirst(' => 'duplicate_key_error one_active_record
     }
     $open = ['owner' => 7, 'status' => 'open'];
     Item::create(['status' => 'closed'] + $open);
-    $afterARead = fn () => DB::transaction(function () use ($open) {
-        Item::count();
-        return Item::sharedLock()->createOrFirst($open);
-    });
-    foreach ([fn () => Item::firstOrCreate($open), $afterARead] as $findOrCreate) {
+    $find = fn () => Item::firstWhere($open) ?? Item::sharedLock()->createOrFirst($open);
+    $inTransaction = fn () => DB::transaction($find);
+    foreach ([fn () => Item::firstOrCreate($open), $inTransaction] as $findOrCreate) {
         $loser = race($findOrCreate);
         same([Item::where($open)->sole()->id, false], [$loser->id, $loser->wasRecentlyCreated]);
         $loser->delete();
     }
+
+    // An existing row stays unlocked. With shared locks, two requests that update it would deadlock.
+    $id = Item::create($open)->id;
+    DB::transaction(function () use ($find, $id) {
+        same($id, $find()->id);
+        $other = DB::connectUsing('other', Arr::except(DB::getConfig(), 'name'), force: true);
+        same($id, $other->table('items')->lock('for update nowait')->find($id)->id);
+        $other->disconnect();
+    });
 });
 
 advice(['UniqueConstraint' => 'reference_number_collides seat_taken_twice'], function () {
