@@ -7,7 +7,7 @@ use Illuminate\Database\Eloquent\SoftDeletes;
 
 class Booking extends Model
 {
-    use SoftDeletes; // Cancelling a booking deletes it.
+    use SoftDeletes;
 
     protected $guarded = ['id'];
 }

@@ -24,7 +24,7 @@ return new class extends Migration {
         Schema::create('products', function (Blueprint $products) {
             $products->id();
             $products->integer('stock');
-            $products->integer('price')->default(0);
+            $products->decimal('price', 10, 2)->default(0);
             $products->timestamps();
         });
         Schema::create('orders', function (Blueprint $orders) {
@@ -32,10 +32,15 @@ return new class extends Migration {
             $orders->foreignId('product_id')->constrained();
             $orders->string('customer')->nullable();
             $orders->integer('quantity')->default(1);
-            $orders->integer('total')->default(0);
+            $orders->decimal('total', 10, 2)->default(0);
             $orders->timestamp('paid_at')->nullable();
             $orders->boolean('receipt_sent')->default(false);
             $orders->timestamps();
+        });
+        Schema::create('shipments', function (Blueprint $shipments) {
+            $shipments->id();
+            $shipments->foreignId('order_id')->constrained();
+            $shipments->timestamps();
         });
         Schema::create('customers', function (Blueprint $customers) {
             $customers->id();
@@ -55,6 +60,7 @@ return new class extends Migration {
             $bookings->string('guest');
             $bookings->date('check_in');
             $bookings->date('check_out');
+            $bookings->string('status')->default('confirmed'); // Or cancelled.
             $bookings->timestamps();
             $bookings->softDeletes();
         });
@@ -67,7 +73,7 @@ return new class extends Migration {
             $invoices->id();
             $invoices->foreignId('company_id')->index()->constrained();
             $invoices->foreignId('order_id')->unique()->constrained();
-            $invoices->unsignedInteger('number');
+            $invoices->string('number'); // Such as INV-0041.
             $invoices->timestamps();
         });
     }

@@ -1,9 +1,12 @@
 <?php
 // Pays orders at a fake provider that replays responses and forgets keys after three hours.
 
+use App\Jobs\SendReceipt;
 use App\Models\Order;
 use App\Models\Payment;
+use App\Models\Shipment;
 use App\Services\PaymentService;
+use Brick\Math\Exception\RoundingNecessaryException;
 use Illuminate\Http\Client\ConnectionException;
 use Illuminate\Http\Client\Request;
 use Illuminate\Support\Carbon;
@@ -58,7 +61,8 @@ function newOrder(mixed ...$script): void
 {
     global $order, $provider, $alerts;
     Payment::query()->delete();
-    $order = Order::create(['product_id' => 1, 'total' => 500]);
+    DB::table('jobs')->delete();
+    $order = Order::create(['product_id' => 1, 'total' => '19.99']);
     $provider = new Provider;
     $provider->script = $script;
     $alerts = [];
@@ -80,6 +84,9 @@ function expect(array $statuses, int $charges, bool $paid, int $alerts = 0): voi
     same($statuses, Payment::orderBy('attempt')->pluck('status')->all());
     same($charges, count(array_keys($GLOBALS['provider']->charges, 'succeeded')), 'Charges');
     same($paid, $GLOBALS['order']->fresh()->paid_at !== null, 'Whether the order is paid');
+    $shipments = (int) in_array('paid', $statuses);
+    same($shipments, $GLOBALS['order']->shipments()->count(), 'Shipments');
+    same($shipments, DB::table('jobs')->count(), 'Jobs');
     same($alerts, count($GLOBALS['alerts']), 'Alerts');
 }
 
@@ -95,6 +102,12 @@ Log::listen(function ($entry) {
 });
 $service = new PaymentService;
 
+// Follows the note on dispatching a job next to the shipment.
+config(['queue.connections.database.after_commit' => true]);
+Shipment::created(function () {
+    SendReceipt::dispatch($GLOBALS['order'])->onConnection('database')->beforeCommit();
+});
+
 // A paid order is not charged again, and an invalid request stores nothing.
 newOrder();
 disconnectWhileIdle();
@@ -102,6 +115,21 @@ same([422, 204, 204], [pay(''), pay(), pay()]);
 runSchedulerAfter(5);
 expect(['paid'], charges: 1, paid: true);
 same([1, 'ch_1'], [$provider->posts, Payment::sole()->charge_id]);
+
+// The provider gets exact cents. As floats, 19.99 * 100 and 0.29 * 100 fall just short of them.
+foreach (['19.99' => 1999, '0.29' => 29, '20.00' => 2000, '99999999.99' => 9999999999] as $total => $cents) {
+    newOrder();
+    $order->update(['total' => $total]);
+    same([204, $cents], [pay(), Http::recorded()->last()[0]['amount']]);
+}
+
+// A fraction of a cent is not rounded, and a total in cents is not charged a hundredfold.
+foreach (['19.995' => RoundingNecessaryException::class, 1999 => RuntimeException::class] as $total => $error) {
+    newOrder();
+    $order->total = $total;
+    same($error, get_debug_type(thrown(fn () => $service->pay($order, 'tok_1'))));
+    expect([], charges: 0, paid: false);
+}
 
 // A definite failure is not resent, and allows another card.
 foreach ([402, 400, 'failed'] as $failure) {
@@ -171,7 +199,7 @@ same(204, pay());
 expect(['failed', 'paid'], charges: 1, paid: true, alerts: 1);
 
 // The total changes, or the order is paid in another way.
-foreach ([['total' => 900], ['paid_at' => '2029-12-31 12:00:00']] as $change) {
+foreach ([['total' => '9.00'], ['paid_at' => '2029-12-31 12:00:00']] as $change) {
     $paid = isset($change['paid_at']);
 
     newOrder('lost request');
@@ -186,12 +214,12 @@ foreach ([['total' => 900], ['paid_at' => '2029-12-31 12:00:00']] as $change) {
 }
 
 // After a refund, a late report of the success is ignored, and the new total can be paid.
-newOrder(fn () => $GLOBALS['order']->update(['total' => 900]) ? 'succeeded' : null);
+newOrder(fn () => $GLOBALS['order']->update(['total' => '9.00']) ? 'succeeded' : null);
 pay();
 Payment::sole()->update(['status' => 'refunded']);
 $service->settle(Payment::sole(), succeeded: true);
 same(204, pay());
-same(['refunded' => 500, 'paid' => 900], Payment::oldest('id')->pluck('amount', 'status')->all());
+same(['refunded' => 1999, 'paid' => 900], Payment::oldest('id')->pluck('amount', 'status')->all());
 
 // A slow retry succeeds after the provider has declined its key, and another card has paid.
 newOrder('lost request', function () use ($service) {
@@ -211,7 +239,7 @@ newOrder('lost request', 'lost request', 'lost request', function () use ($servi
     return 500;
 });
 foreach (range(1, 3) as $number) {
-    $service->pay(Order::create(['product_id' => 1, 'total' => 500]), 'tok_1');
+    $service->pay(Order::create(['product_id' => 1, 'total' => '19.99']), 'tok_1');
 }
 runSchedulerAfter(5);
 same(['pending', 'paid', 'failed'], Payment::orderBy('id')->pluck('status')->all());

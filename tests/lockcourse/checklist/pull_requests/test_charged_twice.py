@@ -34,5 +34,6 @@ def test_the_scheduler_can_overtake_a_slow_request(tmp_path):
         *("--http", "PAYMENT_URL GET /charges/*=stubs/charge.json"),
         *("--check", "SELECT * FROM payments WHERE status <> 'paid'"),
         *("--check", "SELECT * FROM orders WHERE id = 1 AND paid_at IS NULL"),
+        *("--check", "SELECT COUNT(*) FROM shipments HAVING COUNT(*) <> 1"),
         *("--check", "one-effect-per-key", "--pauses", "0", "--first"),
     ).expect("holds")

@@ -20,7 +20,7 @@ RACES = {
     "double-submit": ["returns the row (2)", "both got 302"],
     "webhook-twice": ["balance 100", "both got 204"],
     "find-or-create": ["Check-then-act", '"customers"'],
-    "invoice-numbers": ["number 42"],
+    "invoice-numbers": ["INV-0042"],
     "job-before-commit": ["ModelNotFoundException"],
     "last-item": ["stock -1"],
     "overlapping-bookings": ["both got 201", "The room is taken."],

@@ -1,6 +1,8 @@
 """The pull requests that use Laravel's Redis locks: cache-stampede and lock-expires."""
 
 import re
+import subprocess
+from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
@@ -9,6 +11,7 @@ from lockcourse.checklist.pull_requests import pull_requests
 from locklab.servers import running
 from tests.faulty_proxy import FaultyProxy
 from tests.lockcourse.checklist.pull_requests.application import Application, needs
+from tests.php_stacks import current_php, lean_php_ini
 
 pytestmark = needs("redis")
 DASHBOARD = "app/Http/Controllers/DashboardController.php"
@@ -80,10 +83,22 @@ def test_a_late_reply_grants_a_held_lock_only_before_the_change(changes, granted
     assert application.run(script, None, env) == granted
 
 
-def test_the_dashboard_never_waits_and_keeps_its_report_if_a_rebuild_fails(env, tmp_path):
+@pytest.mark.parametrize("name", ["cache-stampede", "lock-expires"])
+def test_the_application_boots_without_phpredis(name, tmp_path):
+    ini = tmp_path / "php.ini"
+    ini.write_text(lean_php_ini().replace("extension=redis.so", ""), "utf-8")
+    prelude = Path(__file__).with_name("prelude.php")
+    script = f"require '{prelude}'; same(false, extension_loaded('redis')); echo 'booted';"
+    command = [current_php(), "-c", ini, "-r", script]
+    folder = Application(tmp_path, name).folder
+    done = subprocess.run(command, cwd=folder, env={}, capture_output=True, text=True)
+    assert done.stdout == "booted", done.stderr
+
+
+def test_the_dashboard_waits_only_for_its_first_report_and_survives_failures(env, tmp_path):
     script = r"""
         Illuminate\Support\Sleep::fake();
-        Illuminate\Support\Sleep::whenFakingSleep(fn () => exit(1)); // No request may wait.
+        Illuminate\Support\Sleep::whenFakingSleep(fn () => Fiber::suspend('waiting'));
         Http::fake(function () use (&$answer) {
             return $answer();
         });
@@ -98,12 +113,15 @@ def test_the_dashboard_never_waits_and_keeps_its_report_if_a_rebuild_fails(env, 
         foreach ($failures as $answer) {
             same(500, $get(), 'A failure must not be cached, or keep the lock.');
         }
-        $answer = function () use ($get, &$meanwhile) {
-            $meanwhile = $get();
+        $second = new Fiber($get); // Any other request that waits fails, because it has no fiber.
+        $answer = function () use ($second, &$meanwhile) {
+            $meanwhile = $second->start() ?? $second->getReturn();
 
             return Http::response([]);
         };
-        same(['[]', 503], [$get(), $meanwhile]);
+        same(['[]', 'waiting'], [$get(), $meanwhile]);
+        $second->resume();
+        same('[]', $second->getReturn());
 
         Illuminate\Support\Carbon::setTestNow(now()->addSeconds(301));
         foreach ($failures as $answer) {

@@ -28,6 +28,11 @@ PRELUDE = r"""
         });
     }
 
+    /** Saves an invoice as the code before the pull request does. */
+    function issueWithoutCounter(int $order_id, string $number): Invoice {
+        return Company::find(1)->invoices()->create(compact('order_id', 'number'));
+    }
+
     /** Makes the next insert of this model throw. */
     function failOnce(string $model): void {
         $model::creating(function () {
@@ -72,8 +77,9 @@ def test_find_or_create(database, tmp_path):
         // The remedy for the stated limit.
         afterARead(function () {
             $winner = rival(fn () => Customer::create(['email' => 'ben', 'name' => 'Ben']));
-            $loser = Customer::withTrashed()->sharedLock()
-                ->createOrFirst(['email' => 'ben'], ['name' => 'N']);
+            $key = ['email' => 'ben'];
+            $loser = Customer::withTrashed()->firstWhere($key)
+                ?? Customer::withTrashed()->sharedLock()->createOrFirst($key, ['name' => 'N']);
             same([$winner->id, false], [$loser->id, $loser->wasRecentlyCreated]);
         });
 
@@ -153,12 +159,15 @@ def test_overlapping_bookings(database, tmp_path):
         }
         same([201, 201], [$status('Ben', '05', 10), $status('Ben', 15, 18)]);
         same(201, $status('Ben', 10, 15, room: 2));
-        Booking::find(1)->delete();
+        Booking::find(1)->update(['status' => 'cancelled']);
+        same(201, $status('Ana', 10, 15), 'A cancelled booking is not taken for a retry.');
+        same(409, $status('Ben', 10, 15));
+        Booking::where('guest', 'Ana@example.test')->update(['status' => 'cancelled']);
         same(201, $status('Ben', 10, 15), 'A cancelled booking does not count.');
 
         $refused = fn () => afterARead(fn () => $book('Ana', 20, 22)->exception);
         same(true, $refused() instanceof LogicException);
-        same(4, Booking::count());
+        same(6, Booking::count());
 
         app()['env'] = 'testing';
         DB::beginTransaction(); // As RefreshDatabase does.
@@ -191,28 +200,64 @@ def test_invoice_numbers(database, tmp_path):
             send('POST', "/api/companies/$company/invoices", compact('order_id'));
         $issue = fn (...$arguments) => $post(...$arguments)->original->number;
 
-        same(42, $issue(2), 'The series continues without a backfill.');
+        same('INV-0042', $issue(2));
         disconnectWhileIdle();
-        same(42, $issue(2), 'A retry gets the same invoice.');
+        same('INV-0042', $issue(2), 'A retry gets the same invoice.');
         failOnce(Invoice::class);
         same(500, afterARead(fn () => $post(3)->getStatusCode()), 'The caller still commits.');
-        same(43, $issue(3), 'Neither the retry nor the failure used a number.');
+        same('INV-0043', $issue(3), 'Neither the retry nor the failure used a number.');
 
-        Company::find(1)->invoices()->create(['order_id' => 4, 'number' => 44]); // The old code.
-        same(45, $issue(5));
+        issueWithoutCounter(4, 'INV-0044');
+        same('INV-0045', $issue(5));
 
         afterARead(function () use ($post, $issue) {
-            same(46, rival(fn () => $issue(6)));
+            same('INV-0046', rival(fn () => $issue(6)));
             same(DB::getDriverName() === 'mysql', $post(6)->exception instanceof Duplicate);
-            same(47, $issue(7), 'The counter is current, although the snapshot is old.');
+            same('INV-0047', $issue(7), 'The counter is current, although the snapshot is old.');
         });
-        same(range(41, 47), Invoice::orderBy('number')->pluck('number')->all());
+        $numbers = array_map(fn ($number) => "INV-00$number", range(41, 47));
+        same($numbers, Invoice::orderBy('number')->pluck('number')->all());
 
-        Invoice::where('number', 47)->delete();
-        same(48, $issue(8), 'A deleted number is not used again.');
-        same(1, $issue(9, Company::create(['name' => 'New'])->id));
-        $repeat = fn () => Company::find(1)->invoices()->create(['order_id' => 10, 'number' => 48]);
-        same(true, thrown($repeat) instanceof Duplicate);
+        Invoice::where('number', 'INV-0047')->delete();
+        same('INV-0048', $issue(8), 'A deleted number is not used again.');
+        same('INV-0001', $issue(9, Company::create(['name' => 'New'])->id));
+    """
+    run(tmp_path, "invoice-numbers", database, code)
+
+
+@on_each()
+def test_invoice_numbers_are_deployed_over_old_duplicates(database, tmp_path):
+    code = r"""
+        Product::find(1)->orders()->createMany(array_fill(0, 9, []));
+        $migrate = fn () => thrown(fn () => Artisan::call('migrate'));
+        Artisan::call('migrate:rollback', ['--step' => 2]);
+        $old = [2 => 'INV-10000', 'INV-10000', 'INV-10000', 'INV-9999'];
+        array_map(issueWithoutCounter(...), array_keys($old), $old);
+        Company::create(['name' => 'B'])->invoices()
+            ->create(['order_id' => 6, 'number' => 'INV-0041']);
+
+        $unknown = issueWithoutCounter(7, '2025/17');
+        same('Invoice 2025/17 has an unknown format.', $migrate()?->getMessage());
+        $unknown->delete();
+
+        // The old code repeats a number just before the index is built.
+        DB::beforeExecuting(function ($sql) use (&$repeated) {
+            if (str_contains($sql, 'old_duplicate_unique')) {
+                $repeated ??= issueWithoutCounter(7, 'INV-9999');
+            }
+        });
+        same([true, null], [$migrate() instanceof Duplicate, $migrate()]);
+        same([10000, 41], Company::orderBy('id')->pluck('last_invoice_number')->all());
+        same($old, Invoice::orderBy('id')->find([2, 3, 4, 5])->pluck('number', 'order_id')->all());
+
+        // It still runs after the migration, but can no longer repeat a number.
+        issueWithoutCounter(8, 'INV-10001');
+        issueWithoutCounter(9, 'INV-10002');
+        foreach (['INV-0041', 'INV-10000', 'INV-10002'] as $number) {
+            same(true, thrown(fn () => issueWithoutCounter(10, $number)) instanceof Duplicate);
+        }
+        $response = send('POST', '/api/companies/1/invoices', ['order_id' => 10]);
+        same('INV-10003', $response->original->number);
     """
     run(tmp_path, "invoice-numbers", database, code)
 

@@ -17,6 +17,7 @@ class BookingController extends Controller
         ]);
 
         $taken = $room->bookings()
+            ->where('status', '!=', 'cancelled')
             ->where('check_in', '<', $stay['check_out'])
             ->where('check_out', '>', $stay['check_in'])
             ->exists();

@@ -12,7 +12,8 @@ class InvoiceController extends Controller
     {
         $data = $request->validate(['order_id' => 'required|integer|exists:orders,id']);
 
-        $number = $company->invoices()->max('number') + 1;
+        $last = $company->invoices()->max('number') ?? 'INV-0000';
+        $number = sprintf('INV-%04d', (int) substr($last, 4) + 1);
 
         return $company->invoices()->firstOrCreate($data, ['number' => $number]);
     }

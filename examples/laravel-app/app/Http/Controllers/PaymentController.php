@@ -16,12 +16,13 @@ class PaymentController extends Controller
         if (! $order->paid_at) {
             $response = Http::post(config('services.payments.url').'/charges', [
                 'order' => $order->id,
-                'amount' => $order->total,
+                'amount' => (int) round($order->total * 100),
                 'card_token' => $card['card_token'],
             ]);
             abort_if($response->paymentRequired(), 402, 'The payment failed.');
             $response->throw();
             $order->update(['paid_at' => now()]);
+            $order->shipments()->create();
         }
 
         return response()->noContent();
