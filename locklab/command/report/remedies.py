@@ -7,6 +7,7 @@ Wrong advice can lose data, so without such evidence the choice is a row lock, o
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
@@ -170,8 +171,13 @@ def _found_no_row(read: Operation) -> bool:
 
 
 def _takes_next_number(read: Operation, write: Operation) -> bool:
-    highest = _single_value(read).replace("(nil)", "0")
-    return highest.isdecimal() and any(str(int(highest) + 1) in row.values() for row in write.rows)
+    """Whether the write stores the successor of what was read, such as INV-0042 after INV-0041."""
+    highest = re.fullmatch(r"(.*?)(\d{1,20})", _single_value(read).replace("(nil)", "0"))
+    if not highest:
+        return False
+    prefix, digits = highest.groups()
+    following = prefix + str(int(digits) + 1).zfill(len(digits))
+    return any(str(value).lower() == following for row in write.rows for value in row.values())
 
 
 def _single_value(read: Operation) -> str:
