@@ -5,6 +5,10 @@ from pathlib import Path
 PATTERNS = Path(__file__).parent.parent / "patterns"
 DATABASES = ("mysql", "mariadb", "postgresql", "sqlite")
 CODE_FILES = {"python": "code.py", "php": "code.php", "laravel": "laravel.php"}
+#: Each framework's language. Without a file of its own, a framework gets that language's file.
+FRAMEWORKS = {"laravel": "php", "symfony": "php", "django": "python"}
+#: Everything that `render()` takes as its `language`.
+LANGUAGES = ("python", "php", *FRAMEWORKS)
 COMMANDS = "commands.txt"
 
 
@@ -28,6 +32,15 @@ def code_ids() -> list[str]:
 def languages(pattern: str) -> list[str]:
     """The languages for which the pattern has a file of its own."""
     return [name for name, file in CODE_FILES.items() if (PATTERNS / pattern / file).exists()]
+
+
+def base_language(language: str) -> str:
+    """For example, "python" for both "django" and "python"."""
+    return FRAMEWORKS.get(language, language)
+
+
+def code_file(pattern: str, language: str) -> str:
+    return CODE_FILES[language if language in languages(pattern) else base_language(language)]
 
 
 def read(pattern: str, file: str) -> str:

@@ -2,12 +2,13 @@
 
 Directives are whole-line comments that start with `#`, `//` or `--`:
 
-    if TAG ... / elif TAG ... / else / endif   keep a block for these databases, variants or Laravel
+    if TAG ... / elif TAG ... / else / endif   keep a block for a database, variant or framework
     begin excerpt / end excerpt                mark the lines that the result shows first
 
-A pattern without a laravel.php offers its code.php for Laravel, with the tag `laravel` active.
+A framework without a file of its own gets code.php or code.py, with its name as an active tag.
 An import from `includes/` is replaced with that file's code, so that the result stands alone.
-Laravel code that takes a connection also gets the function that supplies it.
+A file in `includes/django/` replaces its namesake for Django.
+A PHP framework's code that takes a connection also gets the function that supplies it.
 An included file's excerpt is shown only if the pattern marks none of its own.
 Python code uses `%s` placeholders, which become `?` for sqlite3 in string literals that start
 with an uppercase SQL keyword.
@@ -26,17 +27,23 @@ from lockcourse.checklist.code.folders import (
     CODE_FILES,
     COMMANDS,
     DATABASES,
+    FRAMEWORKS,
+    LANGUAGES,
     PATTERNS,
     PatternFileError,
-    languages,
+    base_language,
+    code_file,
     read,
 )
 from lockcourse.checklist.code.laravel_migration import laravel_migration
 from lockcourse.checklist.code.texts import load_text
 
 INCLUDES = Path(__file__).parent / "includes"
-#: For each parameter that takes a connection, the file whose function supplies it in Laravel.
-_CONNECTIONS = {"PDO $db": "connected_pdo", "Redis $redis": "dedicated_redis"}
+#: For each parameter that takes a connection, the file whose function supplies it.
+_CONNECTIONS = {
+    "laravel": {"PDO $db": "connected_pdo", "Redis $redis": "dedicated_redis"},
+    "symfony": {"PDO $db": "doctrine_pdo"},
+}
 _CONDITION = re.compile(r"\s*(?:#|//|--) (if|elif|else|endif)((?: \w+)*)\s*")
 _EXCERPT = re.compile(r"^ *(#|//|--) begin excerpt\n(.*?)^ *\1 end excerpt\n", re.M | re.S)
 _CONSTANT = re.compile(r"^((?:const )?([A-Z][A-Z0-9_]*) = )(\d[\d_.]*)(?=;|$|  #)", re.M)
@@ -116,13 +123,23 @@ def sqlite_placeholders(source: str) -> str:
     return source
 
 
-def _includes(names: list[str], suffix: str, selected: Callable[[str, str], str]) -> dict[str, str]:
+def _django_imports(source: str) -> str:
+    """Django raises its own exceptions, and imports its MySQL driver as MySQLdb."""
+    source = source.replace("from pymysql import", "from django.db import")
+    return source.replace("from pymysql.constants import", "from MySQLdb.constants import")
+
+
+def _includes(
+    names: list[str], language: str, selected: Callable[[str, str], str]
+) -> dict[str, str]:
     """The code of the named files, and of those that they include."""
     sources = {}
     for name in names:
-        path = INCLUDES / f"{name}{suffix}"
+        file = name + Path(CODE_FILES[base_language(language)]).suffix
+        own = INCLUDES / language / file
+        path = own if own.exists() else INCLUDES / file
         sources[name] = selected(path.read_text("utf-8").removeprefix("<?php\n"), path.name)
-        sources |= _includes(_INCLUDE.findall(sources[name]), suffix, selected)
+        sources |= _includes(_INCLUDE.findall(sources[name]), language, selected)
     return sources
 
 
@@ -174,31 +191,33 @@ def render(
     text = load_text(pattern)
     variant = variant or text.losers[-1].variant
     database = database if text.databases else ""
-    choices = (language, CODE_FILES), (database, text.databases or [""]), (variant, text.variants)
+    choices = (language, LANGUAGES), (database, text.databases or [""]), (variant, text.variants)
     for choice, offered in choices:
         if choice not in offered:
             raise PatternFileError(f"{pattern} has no code for {choice!r}. Use: {list(offered)}.")
 
     def selected(source: str, file: str) -> str:
-        known = [*DATABASES, *text.variants, "laravel"]
+        known = [*DATABASES, *text.variants, *FRAMEWORKS]
         return select_blocks(source, (database, variant, language), known, f"{pattern}/{file}")
 
-    file = CODE_FILES[language if language in languages(pattern) else "php"]
+    file, is_python = code_file(pattern, language), base_language(language) == "python"
     own_source = selected(read(pattern, file), file)
     names = _INCLUDE.findall(own_source)
-    if language == "laravel":
-        names += [name for parameter, name in _CONNECTIONS.items() if parameter in own_source]
-    helpers = _includes(names, Path(file).suffix, selected)
+    connections = _CONNECTIONS.get(language, {})
+    names += [name for parameter, name in connections.items() if parameter in own_source]
+    helpers = _includes(names, language, selected)
     source = "\n\n".join([own_source, *(helpers[name] for name in sorted(set(helpers) - included))])
     source = fill_constants(_INCLUDE.sub("", source), constants or {})
     own_regions = len(_EXCERPT.findall(own_source))
     marked_schema = selected(read(pattern, "schema.sql"), "schema.sql") if database else ""
     schema = _tidy(marked_schema)
-    has_commands = language == "python" and (PATTERNS / pattern / COMMANDS).exists()
+    has_commands = is_python and (PATTERNS / pattern / COMMANDS).exists()
     if (language, database) == ("python", "sqlite"):
         source = sqlite_placeholders(source)
+    if language == "django":
+        source = _django_imports(source)
     return Code(
-        source=_tidy_python(source) if language == "python" else _tidy_php(source),
+        source=_tidy_python(source) if is_python else _tidy_php(source),
         excerpt="\n\n".join(_excerpts(source)[: own_regions or None]),
         schema=schema,
         includes=tuple(helpers),

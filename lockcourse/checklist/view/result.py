@@ -10,6 +10,7 @@ import math
 import re
 from dataclasses import asdict
 
+from lockcourse.checklist.code.folders import FRAMEWORKS
 from lockcourse.checklist.code.rendering import Code, render
 from lockcourse.checklist.code.texts import TRANSACTION_CONTRACTS, load_text
 from lockcourse.checklist.migration import migrate
@@ -184,7 +185,7 @@ def _remaining_limits(result: Recommendation) -> list[str]:
     return [*not_covered, *unresolved, *own, *added]
 
 
-def _usage(code: Code, language: str, database: str, contract: str, facts: Answers) -> View:
+def _usage(code: Code, listing: str, database: str, contract: str, facts: Answers) -> View:
     """How to use the code on the reader's stack: all of it, and what the first screen says."""
     texts = strings()
     sentences: list[str] = []
@@ -193,7 +194,7 @@ def _usage(code: Code, language: str, database: str, contract: str, facts: Answe
         label = catalogue().facts["stack_database"].choices[database].label
         sentences.append(texts["other_database"].format(database=label))
     for one in texts["caveats"]:
-        applies = one["language"] == language and one["source"] in code.source
+        applies = listing in one["listings"] and one["source"] in code.source
         if applies and contract != one.get("unless_contract"):
             (later if one.get("details_only") else sentences).append(one["text"])
     has_database = facts["stack_database"] != "none"
@@ -224,17 +225,18 @@ def pattern_view(
     """
     text, framework = load_text(pattern), facts["stack_framework"]
     language = strings()["languages"][framework]
+    listing = framework if framework in FRAMEWORKS else language
     database = facts["stack_database"] if text.databases else ""
     if database and database not in text.databases:
         database = text.databases[0]
     facts = {**facts, "database": facts["stack_database"], "framework": framework}
     loser = text.loser_for(facts)
     earlier = [Code(**part["code"]) for part in earlier_parts or ()]
-    whole = render(pattern, language, database, loser.variant)
-    code = render(pattern, language, database, loser.variant, after=earlier) if earlier else whole
+    whole = render(pattern, listing, database, loser.variant)
+    code = render(pattern, listing, database, loser.variant, after=earlier) if earlier else whole
     if ttl and "TTL_SECONDS" in code.constants:
         constants = {"TTL_SECONDS": math.ceil(ttl / 1000)}
-        code = render(pattern, language, database, loser.variant, constants, earlier)
+        code = render(pattern, listing, database, loser.variant, constants, earlier)
     command = text.verify.command(language, database)
     steps = [step for step in text.steps if step.applies(facts)]
     own_fix = None if earlier else fix  # A companion keeps its own texts.
@@ -251,7 +253,7 @@ def pattern_view(
         "database": database,
         "variant": loser.variant,
         "code": asdict(code) | {"includes": list(code.includes)},
-        **_usage(whole, language, database, contract, facts),
+        **_usage(whole, listing, database, contract, facts),
         "transaction": TRANSACTION_CONTRACTS[contract],
         "loser": loser.text,
         "guarantees": list(text.guarantees),

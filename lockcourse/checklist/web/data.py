@@ -9,7 +9,7 @@ from itertools import combinations, product
 from pathlib import Path
 from typing import Any
 
-from lockcourse.checklist.code.folders import CODE_FILES
+from lockcourse.checklist.code.folders import FRAMEWORKS, LANGUAGES, base_language
 from lockcourse.checklist.code.rendering import Code, render
 from lockcourse.checklist.code.texts import MAX_NOTES, TRANSACTION_CONTRACTS, load_text
 from lockcourse.checklist.mechanisms import pattern_groups
@@ -56,6 +56,7 @@ def data() -> dict[str, Any]:
         "description": DESCRIPTION,
         "strings": strings(),
         "content": content,
+        "frameworks": FRAMEWORKS,
         "code_blocks": list(blocks),
         "pull_requests": [_pull_request(one) for one in pull_requests().values()],
         "pattern_groups": [asdict(group) for group in pattern_groups()],
@@ -105,7 +106,7 @@ def _pull_request(change: PullRequest) -> dict[str, Any]:
 
 def _content(pattern: str, blocks: CodeBlocks) -> dict[str, Any]:
     text = load_text(pattern)
-    stacks = product(CODE_FILES, text.databases or [""], text.variants)
+    stacks = product(LANGUAGES, text.databases or [""], text.variants)
     return asdict(text) | {
         "renderings": {"/".join(stack): _rendering(blocks, pattern, *stack) for stack in stacks},
     }
@@ -124,7 +125,7 @@ def _rendering(
             earlier = [replace(code, includes=names)]
             shorter = render(pattern, language, database, variant, after=earlier)
             without[",".join(names)] = _shared(shorter, blocks)
-    command = load_text(pattern).verify.command(language, database)
+    command = load_text(pattern).verify.command(base_language(language), database)
     return {"code": _shared(code, blocks), "without": without, "command": command or ""}
 
 

@@ -15,6 +15,10 @@ function atomic(\PDO $db, callable $work): mixed
             ? $work()
             : throw new \RuntimeException('Laravel has another connection. Retry with that one.'));
     }
+    // elif symfony
+    if (!pdoOwners()[$db]->connection->isTransactionActive()) {
+        return transaction($db, $work);
+    }
     // else
     if (!$db->inTransaction()) {
         return transaction($db, $work);
@@ -28,6 +32,8 @@ function atomic(\PDO $db, callable $work): mixed
     try {
         // if laravel
         $result = DB::transaction($work); // Alone, it would keep the writes after a lock timeout.
+        // elif symfony
+        $result = guardEntities($db, fn () => runAndFlush($db, $work));
         // else
         $result = $work();
         // endif

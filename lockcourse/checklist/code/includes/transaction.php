@@ -19,6 +19,29 @@ function transaction(\PDO $db, callable $work): mixed
         return $work();
     });
 }
+// elif symfony
+require_once __DIR__ . '/../includes/doctrine_entities.php';
+
+/** Commits on success and rolls back on error. $work may use $db, DBAL and the entity manager. */
+function transaction(\PDO $db, callable $work): mixed
+{
+    $connection = pdoOwners()[$db]->connection ?? null;
+    if ($db !== $connection?->getNativeConnection()) { // Also after Doctrine has reconnected.
+        throw new \RuntimeException('Pass a new doctrinePdo($entityManager) as $db.');
+    }
+    if ($connection->isTransactionActive()) { // As with the doctrine_transaction middleware.
+        throw new \LogicException('Do not call this inside a transaction.');
+    }
+    try {
+        $commit = fn () => $connection->transactional(fn () => runAndFlush($db, $work));
+        return guardEntities($db, $commit);
+    } catch (\Throwable $error) {
+        if ($connection->isTransactionActive()) { // A deadlock has removed Doctrine's savepoint.
+            $connection->close();
+        }
+        throw $error;
+    }
+}
 // else
 /**
  * Commits on success and rolls back on error. Throws if a transaction is already open.

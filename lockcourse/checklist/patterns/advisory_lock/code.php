@@ -97,6 +97,12 @@ function releaseAdvisoryLock(\PDO $db, string $name): void
     if ($uncommitted) {
         // if laravel
         DB::rollBack(0);
+        // elif symfony
+        $doctrine = pdoOwners()[$db];
+        $doctrine->manager?->close(); // Its entities would keep the changes.
+        while ($doctrine->connection->isTransactionActive()) {
+            $doctrine->connection->rollBack();
+        }
         // else
         $db->rollBack();
         // endif

@@ -1,5 +1,8 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_or_throw.php';
+require_once __DIR__ . '/../../code/includes/report_error.php';
+
 const STALLED_AFTER_SECONDS = 600;
 
 /**
@@ -20,7 +23,7 @@ function recordDelivery(\PDO $db, string $deliveryId, string $payload): void
     // end excerpt
 }
 
-/** Returns 'sent' or 'unconfirmed'. $send returns true on success, and must not retry. */
+/** Returns 'sent' or 'unconfirmed'. $send must not retry. */
 function sendAtMostOnce(\PDO $db, string $deliveryId, callable $send): string
 {
     if ($db->inTransaction()) {
@@ -39,14 +42,8 @@ function sendAtMostOnce(\PDO $db, string $deliveryId, callable $send): string
     if ($claim->rowCount() === 0) { // It was claimed before. $status is from an earlier read.
         return $status === 'sent' ? 'sent' : 'unconfirmed';
     }
-    // if laravel
-    // $send is your call, and returns true, as Http::post(...)->throw()->successful() does.
-    // else
-    // $send is your call, and returns true on success.
-    // endif
-    if ($send($payload) !== true) { // A crash or error leaves 'sending' for a person to check.
-        throw new \RuntimeException('$send did not return true.');
-    }
+    // $send is your call. Return the result of the mailer or HTTP client.
+    callOrThrow($send, $payload); // A crash or error leaves 'sending' for a person to check.
     $db->prepare("UPDATE deliveries SET status = 'sent' WHERE id = ?")->execute([$deliveryId]);
     // end excerpt
     return 'sent';
@@ -62,7 +59,7 @@ function resumeDeliveries(\PDO $db, string $prefix, callable $send): array
                 $unconfirmed[] = $id;
             }
         } catch (\Throwable $error) {
-            error_log("Delivery $id failed: $error");
+            reportError("Delivery $id failed.", $error);
             $unconfirmed[] = $id;
         }
     }

@@ -2,6 +2,7 @@ import logging
 import time
 from contextlib import closing
 
+from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction
 
 STALLED_AFTER_SECONDS = 600
@@ -27,7 +28,7 @@ def record_delivery(db, delivery_id, payload):
 
 
 def send_at_most_once(db, delivery_id, send):
-    """Return "sent" or "unconfirmed". `send` returns True on success, and must not retry."""
+    """Return "sent" or "unconfirmed". `send` must not retry."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     with closing(db.cursor()) as cursor:
@@ -48,9 +49,8 @@ def send_at_most_once(db, delivery_id, send):
         if in_transaction(db):
             raise RuntimeError("Use a connection in autocommit mode.")
         # begin excerpt
-        # send() is your call, and returns True on success.
-        if send(payload) is not True:  # A crash or error leaves 'sending' for a person to check.
-            raise RuntimeError("send() did not return True.")
+        # send() is your call. Return the result of the mailer or HTTP client.
+        call_or_raise(send, payload)  # A crash or error leaves 'sending' for a person to check.
         cursor.execute("UPDATE deliveries SET status = 'sent' WHERE id = %s", (delivery_id,))
         # end excerpt
         return "sent"

@@ -25,10 +25,10 @@ def send_then_record(worker):
 
 
 def remind_during_outage(worker):
-    """The client returns the response to an HTTP 500 instead of throwing."""
+    """The client returns its failure instead of throwing."""
     worker.call("record_delivery", worker.db, "reminder-42", "send the reminder")
     with suppress(CodeError):
-        worker.call("send_at_most_once", worker.db, "reminder-42", lambda body: {"status": 500})
+        worker.call("send_at_most_once", worker.db, "reminder-42", lambda body: False)
 
 
 def record_only(worker):
@@ -100,7 +100,7 @@ CASES = [
 MUTANTS = [
     Mutant("python", "SET status = 'sending'", "SET status = 'sent'"),
     Mutant("php", "AND status = 'pending'", "AND status <> 'sent'"),
-    Mutant("python", "is not True", "is False"),
-    Mutant("php", "!== true", "=== false"),
+    Mutant("python", "call_or_raise(send", "(lambda f, *values: f(*values))(send"),
+    Mutant("php", "callOrThrow($send", "call_user_func($send"),
     Mutant("php", "str_starts_with($id, $prefix)", "true"),
 ]

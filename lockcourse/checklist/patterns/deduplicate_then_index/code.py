@@ -1,7 +1,7 @@
 from contextlib import closing
 
 # if mysql mariadb
-from pymysql import IntegrityError, MySQLError
+from pymysql import DatabaseError, IntegrityError
 from pymysql.constants import ER
 
 # endif
@@ -73,7 +73,7 @@ def add_unique_index(db):
             # This fails until every duplicate has been merged.
             cursor.execute("CREATE UNIQUE INDEX users_one_per_email ON users (email)")
             # end excerpt
-        except MySQLError as error:
+        except DatabaseError as error:
             if error.args[0] != ER.DUP_KEYNAME:  # An earlier run created the index.
                 raise
         # else

@@ -1,5 +1,6 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 const GRACE_SECONDS = 86400; // Longer than any use that is not registered, such as a download.
@@ -66,7 +67,7 @@ function retireAsset(\PDO $db, int $assetId): void
     // end excerpt
 }
 
-/** Call this on a schedule. $deleteFile returns true if the file is gone, now or already. */
+/** Call this on a schedule. $deleteFile must also succeed if the file is already gone. */
 function purgeAssets(\PDO $db, callable $deleteFile): void
 {
     if ($db->inTransaction()) {
@@ -79,9 +80,7 @@ function purgeAssets(\PDO $db, callable $deleteFile): void
         . " AND NOT EXISTS (SELECT 1 FROM asset_uses WHERE asset_id = assets.id)"
     );
     foreach ($query->fetchAll(\PDO::FETCH_COLUMN) as $assetId) {
-        if ($deleteFile($assetId) !== true) { // Your code.
-            throw new \RuntimeException("Asset $assetId was not deleted. The next run retries.");
-        }
+        callOrThrow($deleteFile, $assetId); // Your code.
         $db->prepare("UPDATE assets SET status = 'deleted' WHERE id = ?")->execute([$assetId]);
     }
     // end excerpt

@@ -1,5 +1,6 @@
 from contextlib import closing
 
+from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
 GRACE_SECONDS = 86400  # Longer than any use that is not registered, such as a download.
@@ -75,7 +76,7 @@ def retire_asset(db, asset_id):
 
 
 def purge_assets(db, delete_file):
-    """Call this on a schedule. `delete_file` returns True if the file is gone, now or already."""
+    """Call this on a schedule. `delete_file` must also succeed if the file is already gone."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     with closing(db.cursor()) as cursor:
@@ -86,7 +87,6 @@ def purge_assets(db, delete_file):
             " AND NOT EXISTS (SELECT 1 FROM asset_uses WHERE asset_id = assets.id)"
         )
         for (asset_id,) in cursor.fetchall():
-            if delete_file(asset_id) is not True:  # Your code.
-                raise RuntimeError(f"Asset {asset_id} was not deleted. The next run retries.")
+            call_or_raise(delete_file, asset_id)  # Your code.
             cursor.execute("UPDATE assets SET status = 'deleted' WHERE id = %s", (asset_id,))
         # end excerpt

@@ -1,9 +1,10 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /**
- * $dispatch queues the job or calls the provider, and returns true if that succeeded.
+ * $dispatch queues the job or calls the provider, and returns the result.
  * If it fails, the order is already saved, so retry only the dispatch.
  */
 function placeOrder(\PDO $db, int $orderId, string $details, callable $dispatch): void
@@ -14,10 +15,8 @@ function placeOrder(\PDO $db, int $orderId, string $details, callable $dispatch)
             ->execute([$orderId, $details]);
         // Make the order's other changes here.
     });
-    // $dispatch queues the job or calls the provider, and returns true.
-    if ($dispatch($orderId) !== true) { // After the commit, other connections can see the order.
-        throw new \RuntimeException("Order $orderId is saved, but its dispatch was not confirmed.");
-    }
+    // $dispatch queues the job or calls the provider, and returns the result.
+    callOrThrow($dispatch, $orderId); // After the commit, other connections can see the order.
     // end excerpt
 }
 

@@ -1,10 +1,11 @@
 from contextlib import closing
 
+from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
 
 def place_order(db, order_id, details, dispatch):
-    """`dispatch` queues the job or calls the provider, and returns True if that succeeded.
+    """`dispatch` queues the job or calls the provider, and returns the result.
 
     If it fails, the order is already saved, so retry only the dispatch.
     """
@@ -12,9 +13,8 @@ def place_order(db, order_id, details, dispatch):
     with transaction(db) as cursor:  # This must be the outermost transaction.
         cursor.execute("INSERT INTO orders (id, details) VALUES (%s, %s)", (order_id, details))
         # Make the order's other changes here.
-    # dispatch() queues the job or calls the provider, and returns True.
-    if dispatch(order_id) is not True:  # After the commit, other connections can see the order.
-        raise RuntimeError(f"Order {order_id} is saved, but its dispatch was not confirmed.")
+    # dispatch() queues the job or calls the provider, and returns the result.
+    call_or_raise(dispatch, order_id)  # After the commit, other connections can see the order.
     # end excerpt
 
 

@@ -1,5 +1,6 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/report_error.php';
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 const RETRY_WINDOW_SECONDS = 7200; // 2 hours. The provider must remember keys for longer.
@@ -97,7 +98,7 @@ function resumeCalls(\PDO $db, string $prefix, callable $send, callable $onResul
         try {
             callOnce($db, $key, $request, $send, $onResult);
         } catch (\Throwable $error) {
-            error_log("Call $key will be retried: $error");
+            reportError("Call $key will be retried.", $error);
         }
     }
     return expiredCalls($db, $prefix);

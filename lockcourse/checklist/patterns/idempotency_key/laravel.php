@@ -2,6 +2,8 @@
 
 use Illuminate\Support\Facades\DB;
 
+require_once __DIR__ . '/../../code/includes/report_error.php';
+
 const RETRY_WINDOW_SECONDS = 7200; // 2 hours. The provider must remember keys for longer.
 const RESUME_AFTER_SECONDS = 300; // Longer than the timeout of $send.
 
@@ -89,7 +91,7 @@ function resumeCalls(string $prefix, callable $send, callable $onResult): array
         try {
             callOnce($key, $request, $send, $onResult);
         } catch (\Throwable $error) {
-            error_log("Call $key will be retried: $error");
+            reportError("Call $key will be retried.", $error);
         }
     }
     return expiredCalls($prefix);

@@ -1,5 +1,6 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /** Safe to repeat, and to call in your transaction. $sequence counts from 1 for each key. */
@@ -23,7 +24,7 @@ function enqueueJob(
     // endif
 }
 
-/** Run this on a schedule. $process must return true, or its key waits for the next run. */
+/** Run this on a schedule. If $process fails, its key waits for the next run. */
 function runPendingJobs(\PDO $db, callable $process): void
 {
     $query = $db->query('SELECT DISTINCT queue_key FROM queued_jobs WHERE done = 0');
@@ -81,9 +82,7 @@ function runNextJob(\PDO $db, string $key, callable $process): bool
             return false; // An earlier job has not arrived yet.
         }
         // begin excerpt
-        if ($process($payload, $operationId) !== true) { // Your job, with that row's values.
-            throw new \RuntimeException("$operationId did not return true, so it stays queued.");
-        }
+        callOrThrow($process, $payload, $operationId); // Your job, with that row's values.
         $db->prepare('UPDATE queued_jobs SET done = 1 WHERE id = ?')->execute([$jobId]);
         // end excerpt
         if ($sequence > $queue[0]) {

@@ -1,5 +1,6 @@
 from contextlib import closing
 
+from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
 
@@ -22,7 +23,7 @@ def enqueue_job(db, key, operation_id, payload, sequence=0):
 
 
 def run_pending_jobs(db, process):
-    """Run this on a schedule. `process` must return True, or its key waits for the next run."""
+    """Run this on a schedule. If `process` fails, its key waits for the next run."""
     with closing(db.cursor()) as cursor:
         cursor.execute("SELECT DISTINCT queue_key FROM queued_jobs WHERE done = 0")
         # if mysql mariadb
@@ -80,8 +81,7 @@ def run_next_job(db, key, process):
         if sequence > queue[0] + 1:
             return False  # An earlier job has not arrived yet.
         # begin excerpt
-        if process(payload, operation_id) is not True:  # Your job, with that row's values.
-            raise RuntimeError(f"{operation_id} did not return True, so it stays queued.")
+        call_or_raise(process, payload, operation_id)  # Your job, with that row's values.
         cursor.execute("UPDATE queued_jobs SET done = 1 WHERE id = %s", (job_id,))
         # end excerpt
         if sequence > queue[0]:

@@ -2,7 +2,7 @@
 from contextlib import closing
 
 # endif
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
@@ -45,7 +45,7 @@ def with_locked_teams(db, team_ids, work):
 
     Record any operation ID or outbox message inside `work`.
     """
-    with locking_transaction(db) as cursor:
+    with suppress(WorkRefused), locking_transaction(db) as cursor:
         for team_id in sorted(team_ids):  # A fixed order avoids deadlocks.
             # if sqlite
             # BEGIN IMMEDIATE has already taken the write lock.
@@ -57,8 +57,12 @@ def with_locked_teams(db, team_ids, work):
                 raise LookupError("No such team.")
         result = work()  # Reads, checks and writes while the rows are locked.
         if result is False:
-            db.rollback()
-        return result
+            raise WorkRefused
+    return result
+
+
+class WorkRefused(Exception):
+    """Rolls back the work of a callback that has returned False."""
 
 
 @contextmanager

@@ -1,5 +1,6 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/report_error.php';
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 // Must exceed a worker's maximum run time plus the provider's processing and search delay.
@@ -103,7 +104,7 @@ function resumeRequests(\PDO $db, string $prefix, object $provider, callable $on
                 sendOrReconcile($db, $reference, $provider, $onResult);
             }
         } catch (\Throwable $error) {
-            error_log("Request $reference stays pending: $error");
+            reportError("Request $reference stays pending.", $error);
         }
     }
 }

@@ -48,7 +48,7 @@ function runSerializable(\PDO $db, callable $work): mixed
             // endif
         } catch (WorkDeclined) {
             return false;
-        } catch (\PDOException $error) {
+        } catch (\Exception $error) {
             if ($attempt >= TRANSACTION_ATTEMPTS || !isConflict($error)) {
                 throw $error;
             }
@@ -58,8 +58,11 @@ function runSerializable(\PDO $db, callable $work): mixed
 }
 
 /** A lost connection is not retried, because the commit may have succeeded. */
-function isConflict(\PDOException $error): bool
+function isConflict(?\Throwable $error): bool
 {
+    if (!$error instanceof \PDOException) { // A library such as Doctrine wraps PDO's exception.
+        return $error !== null && isConflict($error->getPrevious());
+    }
     // if mysql mariadb
     // A deadlock, or a row that has changed since the snapshot.
     return in_array($error->errorInfo[1] ?? null, [1213, 1020], true);

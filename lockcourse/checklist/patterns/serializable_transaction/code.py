@@ -1,6 +1,6 @@
 import random
 import time
-from contextlib import closing
+from contextlib import closing, suppress
 
 # if sqlite
 from sqlite3 import SQLITE_BUSY
@@ -47,23 +47,30 @@ def run_serializable(db, work):
             with closing(db.cursor()) as cursor:  # This applies to the next transaction only.
                 cursor.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
             # endif
-            with transaction(db):
+            with suppress(WorkDeclined), transaction(db):
                 # if postgresql
                 with closing(db.cursor()) as cursor:
                     cursor.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
                 # endif
                 result = work()  # Reads, checks the rule, and writes.
                 if result is False:
-                    db.rollback()
-                return result
+                    raise WorkDeclined  # Rolls back.
+            return result
         except Exception as error:
             if attempt == TRANSACTION_ATTEMPTS or not is_conflict(error):
                 raise
         time.sleep(random.uniform(0, 0.02 * 2**attempt))  # Backoff with jitter.
 
 
+class WorkDeclined(Exception):
+    """Rolls back the work of a callback that has returned False."""
+
+
 def is_conflict(error):
     """A lost connection is not retried, because the commit may have succeeded."""
+    # if django
+    error = error.__cause__ or error  # Django wraps the error of the driver.
+    # endif
     # if mysql mariadb
     return error.args[:1] in ((1213,), (1020,))  # Deadlock, or row changed since the snapshot.
     # elif postgresql

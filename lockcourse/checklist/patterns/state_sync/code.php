@@ -1,5 +1,7 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_or_throw.php';
+
 const MAX_PUSHES = 5;
 
 /** Call this in your change's transaction. Store a deletion as a state too. */
@@ -20,9 +22,9 @@ function setDesiredState(\PDO $db, string $itemId, string $state): void
 /**
  * Call this after each commit. Returns 'done' or 'requeue'.
  *
- * $send($id, $state, $version) returns true once the receiver has confirmed the state.
+ * $send($id, $state, $version) sends the state, and returns the receiver's response.
 // if laravel
- * For example: fn ($id, $state) => Http::withBody($state)->put("$url/$id")->throw()->successful()
+ * For example: fn ($id, $state) => Http::withBody($state)->put("$url/$id")
 // endif
  */
 function pushState(\PDO $db, string $itemId, callable $send): string
@@ -33,9 +35,7 @@ function pushState(\PDO $db, string $itemId, callable $send): string
     // begin excerpt
     [$state, $version] = readDesiredState($db, $itemId); // After the commit, read that row.
     for ($push = 0; $push < MAX_PUSHES; $push++) { // A few rounds. $send is your API call.
-        if ($send($itemId, $state, $version) !== true) { // The whole state, never a difference.
-            throw new \RuntimeException("The receiver did not confirm $itemId. Retry later.");
-        }
+        callOrThrow($send, $itemId, $state, $version); // The whole state, never a difference.
         $sentVersion = $version;
         [$state, $version] = readDesiredState($db, $itemId);
         if ($version === $sentVersion) {

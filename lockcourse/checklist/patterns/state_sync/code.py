@@ -1,5 +1,6 @@
 from contextlib import closing
 
+from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction
 
 MAX_PUSHES = 5
@@ -24,16 +25,15 @@ def set_desired_state(db, item_id, state):
 def push_state(db, item_id, send):
     """Call this after each commit. Return "done" or "requeue".
 
-    `send(id, state, version)` returns True once the receiver has confirmed the state.
+    `send(id, state, version)` sends the state, and returns the receiver's response.
     """
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     # begin excerpt
-    # After the commit. send() is your API call, and returns True once it is confirmed.
+    # After the commit. send() is your API call, and returns the response.
     state, version = read_desired_state(db, item_id)  # Reads that row.
     for _ in range(MAX_PUSHES):  # A few rounds.
-        if send(item_id, state, version) is not True:  # The whole state, never a difference.
-            raise RuntimeError(f"The receiver did not confirm {item_id}. Retry later.")
+        call_or_raise(send, item_id, state, version)  # The whole state, never a difference.
         sent_version = version
         state, version = read_desired_state(db, item_id)
         if version == sent_version:

@@ -72,8 +72,8 @@ CASES = [
     ),
 ]
 MUTANTS = [
-    Mutant("python", "is not True", "is None"),
-    Mutant("php", "!== true", "=== null"),
+    Mutant("python", "call_or_raise(send", "(lambda f, *values: f(*values))(send"),
+    Mutant("php", "callOrThrow($send", "call_user_func($send"),
     Mutant("python", "version == sent_version", "True"),
     Mutant("php", "version + 1", "version"),
 ]

@@ -39,7 +39,7 @@ function retryTransaction(\PDO $db, callable $work): mixed
             return transaction($db, fn () => throwIfFalse($work())); // All or nothing.
         } catch (WorkDeclined) {
             return false;
-        } catch (\PDOException $error) {
+        } catch (\Exception $error) {
             if ($attempt >= TRANSACTION_ATTEMPTS || !isConflict($error)) {
                 throw $error;
             }
@@ -49,8 +49,11 @@ function retryTransaction(\PDO $db, callable $work): mixed
 }
 
 /** A lost connection is not retried, because the commit may have succeeded. */
-function isConflict(\PDOException $error): bool
+function isConflict(?\Throwable $error): bool
 {
+    if (!$error instanceof \PDOException) { // A library such as Doctrine wraps PDO's exception.
+        return $error !== null && isConflict($error->getPrevious());
+    }
     // if mysql mariadb
     // A deadlock, or a row that has changed since the snapshot.
     return in_array($error->errorInfo[1] ?? null, [1213, 1020], true);

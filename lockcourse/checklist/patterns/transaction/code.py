@@ -1,6 +1,6 @@
 import random
 import time
-from contextlib import closing
+from contextlib import closing, suppress
 
 # if sqlite
 from sqlite3 import SQLITE_BUSY
@@ -38,11 +38,11 @@ def retry_transaction(db, work):
     # begin excerpt
     for attempt in range(1, TRANSACTION_ATTEMPTS + 1):  # With a random pause in between.
         try:
-            with transaction(db):  # Commits everything or nothing.
+            with suppress(WorkDeclined), transaction(db):  # Commits everything or nothing.
                 result = work()  # Your statements, such as the loop above.
                 if result is False:
-                    db.rollback()
-                return result
+                    raise WorkDeclined  # Rolls back.
+            return result
         except Exception as error:
             if attempt == TRANSACTION_ATTEMPTS or not is_conflict(error):  # Such as a deadlock.
                 raise
@@ -50,8 +50,15 @@ def retry_transaction(db, work):
         time.sleep(random.uniform(0, 0.02 * 2**attempt))  # Backoff with jitter.
 
 
+class WorkDeclined(Exception):
+    """Rolls back the work of a callback that has returned False."""
+
+
 def is_conflict(error):
     """A lost connection is not retried, because the commit may have succeeded."""
+    # if django
+    error = error.__cause__ or error  # Django wraps the error of the driver.
+    # endif
     # if mysql mariadb
     return error.args[:1] in ((1213,), (1020,))  # Deadlock, or row changed since the snapshot.
     # elif postgresql

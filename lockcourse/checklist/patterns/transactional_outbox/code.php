@@ -1,6 +1,10 @@
 <?php
 
+require_once __DIR__ . '/../../code/includes/call_or_throw.php';
+require_once __DIR__ . '/../../code/includes/report_error.php';
+
 const OUTBOX_RETRY_SECONDS = 60; // Longer than the timeout of $send.
+const OUTBOX_MAX_RETRY_SECONDS = 3600;
 
 function addToOutbox(\PDO $db, string $payload): void
 {
@@ -14,7 +18,7 @@ function addToOutbox(\PDO $db, string $payload): void
     // end excerpt
 }
 
-/** Call this in a loop. $send($key, $payload) returns true once the receiver confirms. */
+/** Call this in a loop. $send($key, $payload) returns your mailer's or HTTP client's result. */
 function relayOutbox(\PDO $db, callable $send): void
 {
     if ($db->inTransaction()) {
@@ -28,21 +32,33 @@ function relayOutbox(\PDO $db, callable $send): void
     );
     $due->execute([time()]);
     foreach ($due->fetchAll(\PDO::FETCH_NUM) as [$id, $payload, $attempts]) {
-        $claim->execute([time() + OUTBOX_RETRY_SECONDS, $id, $attempts]);
+        $claim->execute([nextAttemptAt($attempts), $id, $attempts]);
         if ($claim->rowCount() === 0) {
             continue; // Another relay claimed it.
         }
         // begin excerpt
-        // A background relay claims each due row. $send is your call, and returns true.
+        // A background relay claims each due row. $send returns the result of your call.
         try {
-            if ($send($id, $payload) !== true) { // The ID is the idempotency key.
-                throw new \RuntimeException('$send did not return true.');
-            }
+            callOrThrow($send, $id, $payload); // The ID is the idempotency key.
+            $db->prepare('DELETE FROM outbox WHERE id = ?')->execute([$id]);
+        } catch (UnclearResult $error) {
+            parkMessage($db, $id, $error); // Keeps it for a person to check.
         } catch (\Throwable $error) {
-            error_log("Outbox message $id will be retried: $error");
-            continue;
+            reportError("Outbox message $id will be retried.", $error);
         }
-        $db->prepare('DELETE FROM outbox WHERE id = ?')->execute([$id]);
         // end excerpt
     }
+}
+
+/** The delay doubles with each attempt, up to a limit. No message is ever dropped. */
+function nextAttemptAt(int $attempts): int
+{
+    return time() + min(OUTBOX_RETRY_SECONDS * 2 ** $attempts, OUTBOX_MAX_RETRY_SECONDS);
+}
+
+/** Keeps a message that may have been delivered. To send it again, set its due_at to 0. */
+function parkMessage(\PDO $db, string $id, UnclearResult $error): void
+{
+    $db->prepare('UPDATE outbox SET due_at = ? WHERE id = ?')->execute([PHP_INT_MAX, $id]);
+    reportError("Outbox message $id is parked.", $error);
 }

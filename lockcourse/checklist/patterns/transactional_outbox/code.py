@@ -1,11 +1,14 @@
 import logging
 import secrets
+import sys
 import time
 from contextlib import closing
 
+from lockcourse.checklist.code.includes.call_or_raise import UnclearResult, call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction
 
 OUTBOX_RETRY_SECONDS = 60  # Longer than the timeout of `send`.
+OUTBOX_MAX_RETRY_SECONDS = 3600
 
 
 def add_to_outbox(db, payload):
@@ -22,7 +25,7 @@ def add_to_outbox(db, payload):
 
 
 def relay_outbox(db, send):
-    """Call this in a loop. `send(key, payload)` returns True once the receiver confirms."""
+    """Call this in a loop. `send(key, payload)` returns your mailer's or HTTP client's result."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     with closing(db.cursor()) as cursor:
@@ -34,19 +37,35 @@ def relay_outbox(db, send):
             cursor.execute(
                 "UPDATE outbox SET attempts = attempts + 1, due_at = %s"
                 " WHERE id = %s AND attempts = %s",
-                (int(time.time()) + OUTBOX_RETRY_SECONDS, message_id, attempts),
+                (next_attempt_at(attempts), message_id, attempts),
             )
             if cursor.rowcount == 0:
                 continue  # Another relay claimed it.
             if in_transaction(db):
                 raise RuntimeError("Use a connection in autocommit mode.")
             # begin excerpt
-            # A background relay claims each due row. send() is your call, and returns True.
+            # if django
+            # A background relay claims each due row. send() is your call, for example:
+            # lambda key, email: send_mail("Welcome", "Hello!", None, [email])
+            # else
+            # A background relay claims each due row. send() returns the result of your call.
+            # endif
             try:
-                if send(message_id, payload) is not True:  # The ID is the idempotency key.
-                    raise RuntimeError("send() did not return True.")
+                call_or_raise(send, message_id, payload)  # The ID is the idempotency key.
+                cursor.execute("DELETE FROM outbox WHERE id = %s", (message_id,))
+            except UnclearResult:
+                park_message(cursor, message_id)  # Keeps it for a person to check.
             except Exception:
                 logging.exception("Outbox message %r will be retried.", message_id)
-                continue
-            cursor.execute("DELETE FROM outbox WHERE id = %s", (message_id,))
             # end excerpt
+
+
+def next_attempt_at(attempts):
+    """The delay doubles with each attempt, up to a limit. No message is ever dropped."""
+    return int(time.time()) + min(OUTBOX_RETRY_SECONDS * 2**attempts, OUTBOX_MAX_RETRY_SECONDS)
+
+
+def park_message(cursor, message_id):
+    """Keep a message that may have been delivered. To send it again, set its due_at to 0."""
+    cursor.execute("UPDATE outbox SET due_at = %s WHERE id = %s", (sys.maxsize, message_id))
+    logging.exception("Outbox message %r is parked.", message_id)

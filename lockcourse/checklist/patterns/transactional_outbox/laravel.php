@@ -2,7 +2,11 @@
 
 use Illuminate\Support\Facades\DB;
 
+require_once __DIR__ . '/../../code/includes/call_or_throw.php';
+require_once __DIR__ . '/../../code/includes/report_error.php';
+
 const OUTBOX_RETRY_SECONDS = 60; // Longer than the timeout of $send.
+const OUTBOX_MAX_RETRY_SECONDS = 3600;
 
 function addToOutbox(string $payload): void
 {
@@ -19,7 +23,7 @@ function addToOutbox(string $payload): void
     // end excerpt
 }
 
-/** Call this in a loop. $send($key, $payload) returns true once the receiver confirms. */
+/** Call this in a loop. $send($key, $payload) returns your mailer's or HTTP client's result. */
 function relayOutbox(callable $send): void
 {
     if (DB::transactionLevel() > 0) {
@@ -30,21 +34,35 @@ function relayOutbox(callable $send): void
         // Outside a transaction, Laravel would repeat a write after a lost connection.
         $claimed = DB::transaction(fn () => DB::table('outbox')
             ->where(['id' => $message->id, 'attempts' => $message->attempts])
-            ->increment('attempts', 1, ['due_at' => time() + OUTBOX_RETRY_SECONDS]));
+            ->increment('attempts', 1, ['due_at' => nextAttemptAt($message->attempts)]));
         if ($claimed === 0) {
             continue; // Another relay claimed it.
         }
         // begin excerpt
-        // A background relay claims each due row. $send is your call.
-        try { // $send returns true, as Http::post(...)->throw()->successful() does.
-            if ($send($message->id, $message->payload) !== true) { // The ID is the idempotency key.
-                throw new \RuntimeException('$send did not return true.');
-            }
+        // A background relay claims each due row. $send is your call, for example:
+        // fn ($id, $email) => Mail::to($email)->send(new Welcome())
+        try {
+            callOrThrow($send, $message->id, $message->payload); // The ID is the idempotency key.
+            DB::transaction(fn () => DB::table('outbox')->delete($message->id));
+        } catch (UnclearResult $error) {
+            parkMessage($message->id, $error); // Keeps it for a person to check.
         } catch (\Throwable $error) {
-            error_log("Outbox message {$message->id} will be retried: $error");
-            continue;
+            reportError("Outbox message {$message->id} will be retried.", $error);
         }
-        DB::transaction(fn () => DB::table('outbox')->delete($message->id));
         // end excerpt
     }
+}
+
+/** The delay doubles with each attempt, up to a limit. No message is ever dropped. */
+function nextAttemptAt(int $attempts): int
+{
+    return time() + min(OUTBOX_RETRY_SECONDS * 2 ** $attempts, OUTBOX_MAX_RETRY_SECONDS);
+}
+
+/** Keeps a message that may have been delivered. To send it again, set its due_at to 0. */
+function parkMessage(string $id, UnclearResult $error): void
+{
+    $message = DB::table('outbox')->where('id', $id);
+    DB::transaction(fn () => $message->update(['due_at' => PHP_INT_MAX]));
+    reportError("Outbox message $id is parked.", $error);
 }

@@ -47,8 +47,8 @@ def relay_later(worker):
 
 
 def relay_during_outage(worker):
-    """The client returns the response to an HTTP 500 instead of throwing."""
-    worker.call("relay_outbox", worker.db, lambda key, payload: {"status": 500})
+    """The client returns its failure instead of throwing."""
+    worker.call("relay_outbox", worker.db, lambda key, payload: False)
 
 
 def add_message(lab):
@@ -101,10 +101,10 @@ CASES = [
     ),
 ]
 MUTANTS = [
-    Mutant("python", "send(message_id,", "send(secrets.token_hex(16),"),
+    Mutant("python", "send, message_id,", "send, secrets.token_hex(16),"),
     Mutant("php", "$claim->rowCount() === 0", "false"),
-    Mutant("laravel", "$send($message->id,", "$send($message->id . $message->attempts,"),
-    Mutant("python", "is not True", "is False"),
-    Mutant("php", "!== true", "=== false"),
-    Mutant("laravel", "!== true", "=== false"),
+    Mutant("laravel", "$send, $message->id,", "$send, $message->id . $message->attempts,"),
+    Mutant("python", "call_or_raise(send", "(lambda f, *values: f(*values))(send"),
+    Mutant("php", "callOrThrow($send", "call_user_func($send"),
+    Mutant("laravel", "callOrThrow($send", "call_user_func($send"),
 ]

@@ -101,14 +101,14 @@ function remainingLimits({ code, companions, unmetNeeds, unaskedNeeds, facts, fi
   return [...notCovered, ...unresolved, ...unasked, ...(fix?.limits ?? text.limits), ...added];
 }
 
-function usage({ source }, language, database, contract, facts) {
+function usage({ source }, listing, database, contract, facts) {
   const sentences = [];
   const later = [];
   if (database && database !== facts.stack_database && usesDatabase(source)) {
     sentences.push(fill(data.strings.other_database, { database: data.facts.stack_database.choices[database].label }));
   }
   for (const one of data.strings.caveats) {
-    const applies = one.language === language && source.includes(one.source);
+    const applies = one.listings.includes(listing) && source.includes(one.source);
     if (applies && contract !== one.unless_contract) (one.details_only ? later : sentences).push(one.text);
   }
   const stated = facts.stack_database === "none" ? "" : (data.strings.contract_captions[contract] ?? "");
@@ -125,12 +125,13 @@ export function patternView(pattern, facts, earlierParts = [], ttl = null, fix =
   const text = data.content[pattern];
   const framework = facts.stack_framework;
   const language = data.strings.languages[framework];
+  const listing = framework in data.frameworks ? framework : language;
   let database = text.databases.length ? facts.stack_database : "";
   if (database && !text.databases.includes(database)) [database] = text.databases;
   const values = { ...facts, database: facts.stack_database, framework };
   const applies = ({ when }) => holds(when, values);
   const loser = text.losers.find(applies);
-  const rendering = text.renderings[`${language}/${database}/${loser.variant}`];
+  const rendering = text.renderings[`${listing}/${database}/${loser.variant}`];
   const steps = text.steps.filter(applies);
   const ownFix = earlierParts.length ? null : fix;
   const hints = { ...text.equivalents, ...ownFix?.hint };
@@ -146,7 +147,7 @@ export function patternView(pattern, facts, earlierParts = [], ttl = null, fix =
     database,
     variant: loser.variant,
     code: withTtl(codeAfter(rendering, earlierParts), ttl),
-    ...usage(expanded(rendering.code), language, database, contract, facts),
+    ...usage(expanded(rendering.code), listing, database, contract, facts),
     transaction: data.transaction_contracts[contract],
     loser: loser.text,
     guarantees: text.guarantees,

@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from lockcourse.checklist.code.folders import LANGUAGES, base_language
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.code.texts import load_text
@@ -38,6 +39,7 @@ function handleOrder() {
     %s(%sfn () => processOnce('order_1', fn () => addToOutbox('receipt')));
 }""",
 }
+HANDLERS |= {"django": HANDLERS["python"], "symfony": HANDLERS["php"]}
 PARENT_ROWS = {"pessimistic_locking": "teams VALUES (1, 1)", "no_overlap": "rooms VALUES (1)"}
 each_stack = pytest.mark.parametrize(
     "language, database",
@@ -48,7 +50,7 @@ each_stack = pytest.mark.parametrize(
 )
 
 
-@pytest.mark.parametrize("language", ["python", "php", "laravel"])
+@pytest.mark.parametrize("language", LANGUAGES)
 def test_companions_define_different_names(language):
     model = catalogue()
     for main, pattern in model.patterns.items():
@@ -66,7 +68,7 @@ def test_companions_define_different_names(language):
 @pytest.mark.parametrize("pattern", ENTRY_POINTS)
 def test_operation_id_and_outbox_join_the_callback(pattern, language, database):
     function, arguments = ENTRY_POINTS[pattern]
-    if language != "python":
+    if base_language(language) == "php":
         function = re.sub(r"_(.)", lambda match: match[1].upper(), function)
 
     def setup(lab):

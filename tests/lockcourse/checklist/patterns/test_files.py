@@ -7,12 +7,13 @@ import sys
 
 import pytest
 
-from lockcourse.checklist.code.folders import PATTERNS, code_ids, languages
+from lockcourse.checklist.code.folders import PATTERNS, base_language, code_ids, languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     ci_stacks,
+    raced_stacks,
     scenario,
     selected_patterns,
     stacks,
@@ -71,13 +72,13 @@ def test_ci_runs_every_line_that_any_stack_gets():
         }
 
     rendered = functools.cache(render)
-    assert lines(stacks) - lines(ci_stacks) == set()
+    assert lines(stacks) - lines(ci_stacks) - lines(raced_stacks) == set()
 
 
 def test_rendered_python_has_no_undefined_or_unused_names(tmp_path):
     for pattern in selected_patterns():
         for key, code in renderings(pattern):
-            if key[0] == "python":
+            if base_language(key[0]) == "python":
                 name = "_".join([*pattern.split("/"), *key])
                 (tmp_path / f"{name}.py").write_text(code.source, "utf-8")
     command = [sys.executable, "-m", "ruff", "check", "--isolated", "--select=F,E4", "."]
@@ -104,7 +105,9 @@ def test_php_qualifies_global_classes(pattern):
                 echo "$token->text ";
             }
         }"""
-    sources = {code.source for key, code in renderings(pattern) if key[0] != "python"}
+    sources = {
+        code.source for key, code in renderings(pattern) if base_language(key[0]) != "python"
+    }
     for source in sources:
         command = ["php", "-r", print_unqualified]
         assert subprocess.check_output(command, input=source, text=True) == ""

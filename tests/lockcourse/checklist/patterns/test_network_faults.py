@@ -9,6 +9,7 @@ import redis
 from lockcourse.checklist.code.rendering import INCLUDES, render
 from tests.faulty_proxy import FaultyProxy
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    ADAPTED,
     scenario,
     selected_patterns,
     stacks,
@@ -30,7 +31,11 @@ def first_cases():
         seen = set()
         for case in scenario(pattern)["CASES"]:
             for language, database in stacks(pattern, case):
-                if database in ("", "mysql") and (case.variant, language) not in seen:
+                if (
+                    language not in ADAPTED
+                    and database in ("", "mysql")
+                    and (case.variant, language) not in seen
+                ):
                     seen.add((case.variant, language))
                     name = f"{pattern}-{case.name}-{language}"
                     yield pytest.param(pattern, case, language, database, id=name)

@@ -78,7 +78,7 @@ def test_queue_keeps_order_despite_gaps_duplicates_and_failures(language, databa
             processed.append(name)
             return True
 
-        with pytest.raises(CodeError, match="n1 did not return"):
+        with pytest.raises(CodeError, match="is unclear"):
             call("run_pending_jobs", partial(process, "n1"))
         assert processed == ["x", "X"]
         call("run_pending_jobs", partial(process, None))
@@ -138,7 +138,7 @@ def test_failed_refresh_stays_pending_and_does_not_block_the_others(language, da
     def steps(call, worker):
         for name in "ab":
             call("request_refresh", name)
-        with pytest.raises(CodeError, match="of a did not return"):
+        with pytest.raises(CodeError, match="is unclear"):
             call("run_pending_refreshes", lambda name: name == "b" or {"status": 500})
         refreshed = []
         call("run_pending_refreshes", lambda name: not refreshed.append(name))
@@ -151,8 +151,8 @@ def test_failed_refresh_stays_pending_and_does_not_block_the_others(language, da
 def test_task_is_done_only_if_its_work_reports_success(language, database):
     def steps(call, worker):
         worker.sql("INSERT INTO tasks (payload) VALUES ('a')")
-        for result in (None, {"status": 500}):
-            with pytest.raises(CodeError, match="returned neither"):
+        for result in (False, {"status": 500}):
+            with pytest.raises(CodeError, match="returned a failure|is unclear"):
                 call("run_next_task", lambda *task, result=result: result, fail)
             worker.sql("UPDATE tasks SET claimed_until = 0")
         assert call("run_next_task", lambda *task: True, lambda *result: None)
@@ -260,12 +260,17 @@ def test_schema_changes_apply_once_and_in_order(language, database):
 def test_uncommitted_work_does_not_outlive_the_lock(language, database):
     def steps(call, worker):
         def work():
-            worker.runtime.control("begin")
+            if language == "django":  # An atomic block cannot outlast the callback.
+                worker.db.set_autocommit(False)
+            else:
+                worker.runtime.control("begin")
             worker.sql("INSERT INTO reports VALUES ('daily')")
 
         with pytest.raises(CodeError, match="did not commit"):
             call("run_locked", "long name " * 30, work)
         assert worker.sql("SELECT name FROM reports") == []
+        if language == "django":
+            worker.db.rollback()
 
     run("advisory_lock", steps, language, database)
 

@@ -9,10 +9,13 @@ from lockcourse.checklist.code.timeline import load_timeline
 from locklab.engine.report import HOLDS
 from tests.lockcourse.checklist.patterns import timelines
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    ADAPTED,
     ci_stacks,
     databases,
     main_stack,
     marks,
+    raced_stacks,
+    requirements,
     scenario,
     selected_patterns,
     stacks,
@@ -20,6 +23,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 from tests.lockcourse.checklist.patterns.harness.model_checker import STORES, model_check
 from tests.lockcourse.checklist.patterns.harness.php_runtime import Misuse
+from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 from tests.tiers import repeat_unless
 
 
@@ -31,7 +35,7 @@ def runs(in_ci=stacks):
             case,
             *stack,
             id="-".join(filter(None, [pattern, case.name, *stack])),
-            marks=marks(*stack)
+            marks=requirements(*stack)
             + ([pytest.mark.slow] if index else [])
             + repeat_unless(stack in chosen),
         )
@@ -74,6 +78,17 @@ def suits_model_checker(pattern, case, language, database):
     return case.model_check and language == "python" and database in STORES
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "pattern, case, language, database",
+    [run for run in runs() if run.values[2:] in raced_stacks(*run.values[:2])],
+)
+def test_on_the_frameworks_connection(pattern, case, language, database):
+    """CI sweeps the same statements without the framework, so one race is enough here."""
+    with Lab(pattern, case, language, database) as lab:
+        lab.run(schedule=Schedule(case.workers, 2))
+
+
 def check(pattern, case, language, database, thorough):
     with Lab(pattern, case, language, database) as lab:
         lab.check_schedules(thorough=thorough)
@@ -89,7 +104,10 @@ def test_no_work_is_lost_or_duplicated(pattern, case, language, database):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("pattern, case, language, database", runs(interrupted_twice))
+@pytest.mark.parametrize(
+    "pattern, case, language, database",
+    [run for run in runs(interrupted_twice) if run.values[2] not in ADAPTED],
+)
 def test_with_two_interruptions(pattern, case, language, database):
     check(pattern, case, language, database, thorough=True)
 

@@ -26,7 +26,9 @@ def open_lab(pattern, language, database, **changes):
 def test_deadlock_is_retried_while_attempts_remain(language, database, attempts):
     case = scenario("transaction")["CASES"][0]
     case = replace(case, constants={"TRANSACTION_ATTEMPTS": attempts})
-    unordered = ("sorted(", "list(") if language == "python" else ("ksort($changes);", "")
+    unordered = (
+        ("sorted(", "list(") if language in ("python", "django") else ("ksort($changes);", "")
+    )
     with Lab("transaction", case, language, database, unordered) as lab:
         if attempts == 1:
             with pytest.raises(CodeError, match="[Dd]eadlock"):
@@ -151,7 +153,10 @@ class User extends \\Illuminate\\Database\\Eloquent\\Model
 }
 function getOrCreateUser(string $email): array
 {
-    $user = DB::transaction(fn () => User::sharedLock()->createOrFirst(['email' => $email]));
+    $key = ['email' => $email];
+    $user = DB::transaction(
+        fn () => User::firstWhere($key) ?? User::sharedLock()->createOrFirst($key),
+    );
     return ['id' => $user->id, 'created' => $user->wasRecentlyCreated];
 }
 function unused("""
@@ -267,7 +272,7 @@ def test_batch_is_committed_before_its_jobs_can_start(language, database):
 def test_a_status_that_replaces_no_other_is_ignored(language, database):
     case = scenario("state_transition/forward_only")["CASES"][0]
     case = replace(case, workers="A", check=lambda lab: "")
-    empty_list = ('["new"]', "[]") if language == "python" else ("['new']", "[]")
+    empty_list = ('["new"]', "[]") if language in ("python", "django") else ("['new']", "[]")
     with Lab("state_transition/forward_only", case, language, database, empty_list) as lab:
         lab.run()
         assert lab.results == {"A": "new"}

@@ -235,7 +235,7 @@ def test_the_job_stops_without_its_lock_and_a_later_attempt_finishes(env, tmp_pa
     [
         pytest.param("database", "[]", False, marks=pytest.mark.upstream_bug),
         pytest.param("redis", "[]", False, marks=pytest.mark.upstream_bug),
-        ("redis", "['serializer' => 0, 'compression' => 0]", True),
+        ("redis", "['pack_ignore_numbers' => true]", True),
     ],
 )
 def test_the_notes_on_where_a_held_lock_can_be_refreshed(
@@ -245,7 +245,7 @@ def test_the_notes_on_where_a_held_lock_can_be_refreshed(
         Illuminate\Support\Carbon::setTestNow(now());
         $config = ['options' => ['serializer' => \Redis::SERIALIZER_PHP]];
         $config += config('database.redis');
-        $config['locks']['options'] = {lock_options};
+        $config['locks'] += {lock_options};
         app()->instance('redis', new Illuminate\Redis\RedisManager(app(), 'phpredis', $config));
         Cache::purge('redis');
         $lock = Cache::store('{store}')->lock('index-articles', 60);

@@ -1,7 +1,5 @@
 """Follow the first screens' advice for Django, in Django and on real databases."""
 
-import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
@@ -9,16 +7,15 @@ from functools import partial
 from threading import Barrier
 from types import SimpleNamespace
 
-import pymysql
 import pytest
 
 from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.patterns.harness.databases import open_database, query, statements
+from tests.lockcourse.checklist.patterns.harness.django_runtime import database_settings, django_db
 from tests.lockcourse.checklist.recipes.paths import paths
 
-pytestmark = [pytest.mark.needs("downloads"), pytest.mark.server]
+pytestmark = [pytest.mark.slow, pytest.mark.server]
 
-DJANGO = "django==5.2.20"  # Debian's is too old for SQLite's options and the Redis cache.
 SERVERS = ("mysql", "mariadb", "postgresql")
 SQLITE = {"transaction_mode": "IMMEDIATE", "timeout": 20, "init_command": "PRAGMA journal_mode=WAL"}
 
@@ -34,35 +31,26 @@ everywhere = on(*SERVERS, "sqlite")
 
 @pytest.fixture(scope="module")
 def django(tmp_path_factory):
-    """Install Django in a temporary folder, and return the models and the names in use."""
-    folder = tmp_path_factory.mktemp("django")
-    install = ["uv", "pip", "install", "--quiet", "--python", sys.executable, "--target", folder]
-    subprocess.run([sys.executable, "-m", *install, DJANGO], check=True)
-    with pytest.MonkeyPatch.context() as patch:
-        patch.syspath_prepend(folder)
-        patch.setitem(sys.modules, "MySQLdb", pymysql)
-        from django import conf, db, setup
-        from django.db import models, transaction
+    """The models and the names in use."""
+    from django.db import models, transaction
 
-        if not conf.settings.configured:
-            conf.settings.configure(LOGGING_CONFIG=None)
-            setup()
+    db, label = django_db(), tmp_path_factory.mktemp("django").name
 
-        def model(name, base=models.Model, /, **fields):
-            meta = type("Meta", (), {"app_label": folder.name, "db_table": f"{name.lower()}s"})
-            return type(name, (base,), {"__module__": __name__, "Meta": meta, **fields})
+    def model(name, base=models.Model, /, **fields):
+        meta = type("Meta", (), {"app_label": label, "db_table": f"{name.lower()}s"})
+        return type(name, (base,), {"__module__": __name__, "Meta": meta, **fields})
 
-        number = partial(models.IntegerField, default=0)
-        text = partial(models.CharField, max_length=50)
-        date = partial(models.DateTimeField, null=True)
-        user = model("User", email=text(), deleted_at=date())
-        owner = models.ForeignKey(user, models.CASCADE, null=True)
-        item = model("Item", n=number(), note=text(), user=owner, changed=date(auto_now=True))
-        tables = {"User": user, "Item": item, "Book": model("Book", item)}
-        tables["Serial"] = model("Serial", name=text(unique=True), n=number())
-        tables["Booking"] = model("Booking", room=number(), start=number(), end=number())
-        names = {"db": db, "F": models.F, "atomic": transaction.atomic, "tables": tables.values()}
-        yield SimpleNamespace(**tables, **names)
+    number = partial(models.IntegerField, default=0)
+    text = partial(models.CharField, max_length=50)
+    date = partial(models.DateTimeField, null=True)
+    user = model("User", email=text(), deleted_at=date())
+    owner = models.ForeignKey(user, models.CASCADE, null=True)
+    item = model("Item", n=number(), note=text(), user=owner, changed=date(auto_now=True))
+    tables = {"User": user, "Item": item, "Book": model("Book", item)}
+    tables["Serial"] = model("Serial", name=text(unique=True), n=number())
+    tables["Booking"] = model("Booking", room=number(), start=number(), end=number())
+    names = {"db": db, "F": models.F, "atomic": transaction.atomic, "tables": tables.values()}
+    return SimpleNamespace(**tables, **names)
 
 
 class App(SimpleNamespace):
@@ -119,15 +107,7 @@ def app(request, django, tmp_path):
     name, connections = request.param, django.db.connections
     with closing(open_database(name, tmp_path)) as server:
         server.drop_tables()
-        if name == "sqlite":
-            engine, database, options = "sqlite3", server.path, SQLITE
-        elif name == "postgresql":
-            options = dict(server.settings)
-            engine, database = name, options.pop("dbname", "postgres")
-        else:
-            engine, database, options = "mysql", server.name, server.server.address
-        settings = {"ENGINE": f"django.db.backends.{engine}", "NAME": database}
-        connections.settings["default"].update(settings, OPTIONS=dict(options))
+        connections.settings["default"].update(database_settings(server, SQLITE))
         connections["default"] = connections.create_connection("default")
         with closing(django.db.connection):
             with django.db.connection.schema_editor() as editor:

@@ -1,5 +1,6 @@
 <?php
 
+require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
 // if laravel
 require_once __DIR__ . '/../../../code/includes/on_this_connection.php';
 
@@ -35,7 +36,7 @@ function runPendingRefreshes(\PDO $db, callable $work): void
     }
 }
 
-/** Returns true if $work ran. It must load the current data, and return true if it succeeds. */
+/** Returns true if $work ran. It must load the current data. */
 function refreshIfRequested(\PDO $db, string $name, callable $work): bool
 {
     if ($db->inTransaction()) {
@@ -64,13 +65,9 @@ function refreshIfRequested(\PDO $db, string $name, callable $work): bool
             return false;
         }
         // if laravel
-        if (onThisConnection($db, fn () => $work($name)) !== true) { // Forbids reconnecting.
-            throw new \RuntimeException("The refresh of $name did not return true.");
-        }
+        onThisConnection($db, fn () => callOrThrow($work, $name)); // Forbids reconnecting.
         // else
-        if ($work($name) !== true) { // Your job, which loads the current data.
-            throw new \RuntimeException("The refresh of $name did not return true.");
-        }
+        callOrThrow($work, $name); // Your job, which loads the current data.
         // endif
         // A change during the work has raised `requested` beyond $seen, so it stays pending.
         $db->prepare('UPDATE refreshes SET completed = ? WHERE name = ?')->execute([$seen, $name]);

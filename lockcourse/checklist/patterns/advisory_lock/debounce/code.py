@@ -1,5 +1,6 @@
 from contextlib import closing
 
+from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction
 
 
@@ -43,7 +44,7 @@ def run_pending_refreshes(db, work):
 
 
 def refresh_if_requested(db, name, work):
-    """Return True if `work` ran. It must load the current data, and return True if it succeeds."""
+    """Return True if `work` ran. It must load the current data."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     # if postgresql
@@ -67,8 +68,7 @@ def refresh_if_requested(db, name, work):
             if (row := cursor.fetchone()) is None:
                 return False
             seen = row[0]
-            if work(name) is not True:  # Your job, which loads the current data.
-                raise RuntimeError(f"The refresh of {name} did not return True.")
+            call_or_raise(work, name)  # Your job, which loads the current data.
             # A change during the work has raised `requested` beyond `seen`, so it stays pending.
             cursor.execute("UPDATE refreshes SET completed = %s WHERE name = %s", (seen, name))
             # end excerpt

@@ -1,5 +1,6 @@
 <?php
 
+require_once __DIR__ . '/../../../code/includes/report_error.php';
 require_once __DIR__ . '/../../../code/includes/transaction.php';
 
 const RETRY_WINDOW_SECONDS = 7200; // 2 hours. The provider must remember keys for longer.
@@ -116,7 +117,7 @@ function resumePayouts(\PDO $db, callable $send): array
         try {
             payOut($db, $payout->id, $payout->wallet_id, $payout->cents, $send);
         } catch (\Throwable $error) {
-            error_log("Payout {$payout->id} stays pending: $error");
+            reportError("Payout {$payout->id} stays pending.", $error);
             $unresolved[] = $payout->id;
         }
     }

@@ -2,6 +2,8 @@
 
 use Illuminate\Support\Facades\DB;
 
+require_once __DIR__ . '/../../../code/includes/report_error.php';
+
 const RETRY_WINDOW_SECONDS = 7200; // 2 hours. The provider must remember keys for longer.
 // The statuses that each outcome may replace. A payout can still fail after it was paid.
 const REPLACES = [
@@ -116,7 +118,7 @@ function resumePayouts(callable $send): array
         try {
             payOut($payout->id, $payout->wallet_id, $payout->cents, $send);
         } catch (\Throwable $error) {
-            error_log("Payout {$payout->id} stays pending: $error");
+            reportError("Payout {$payout->id} stays pending.", $error);
             $unresolved[] = $payout->id;
         }
     }

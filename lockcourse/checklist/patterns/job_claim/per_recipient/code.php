@@ -1,8 +1,12 @@
 <?php
 
-const CLAIM_SECONDS = 600; // Much longer than the timeout of $send.
+require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
+require_once __DIR__ . '/../../../code/includes/report_error.php';
 
-/** $send($occasion, $recipientId) sends one message, and returns true if it was accepted. */
+const CLAIM_SECONDS = 600; // Much longer than the timeout of $send.
+const MAX_RETRY_SECONDS = 3600;
+
+/** $send($occasion, $recipientId) sends one message, and returns the mailer's result. */
 function sendToEach(\PDO $db, string $occasion, iterable $recipientIds, callable $send): void
 {
     if ($db->inTransaction()) {
@@ -14,11 +18,9 @@ function sendToEach(\PDO $db, string $occasion, iterable $recipientIds, callable
             continue; // It has been sent, or another run is sending it.
         }
         try {
-            if ($send($occasion, $recipientId) !== true) {
-                throw new \RuntimeException('$send did not return true.');
-            }
+            callOrThrow($send, $occasion, $recipientId);
         } catch (\Throwable $error) {
-            error_log("$occasion for $recipientId will be retried: $error");
+            markFailed($db, $occasion, $recipientId, $error); // Reports it, and delays the retry.
             continue;
         }
         markSent($db, $occasion, $recipientId); // Sets sent_at now, not at the end of the run.
@@ -50,6 +52,26 @@ function markSent(\PDO $db, string $occasion, int $recipientId): void
 {
     $db->prepare('UPDATE mailings SET sent_at = ? WHERE occasion = ? AND recipient_id = ?')
         ->execute([time(), $occasion, $recipientId]);
+}
+
+/**
+ * Doubles the delay after each failure. An unclear result parks the message, because it may have
+ * been delivered. To send it again, set its claimed_until to 0.
+ */
+function markFailed(\PDO $db, string $occasion, int $recipientId, \Throwable $error): void
+{
+    $select = $db->prepare('SELECT failures FROM mailings WHERE occasion = ? AND recipient_id = ?');
+    $select->execute([$occasion, $recipientId]);
+    [$failures] = $select->fetchAll(\PDO::FETCH_COLUMN);
+    $delay = min(CLAIM_SECONDS * 2 ** $failures, MAX_RETRY_SECONDS);
+    [$until, $outcome] = $error instanceof UnclearResult
+        ? [PHP_INT_MAX, 'is parked']
+        : [time() + $delay, 'will be retried'];
+    $db->prepare(
+        'UPDATE mailings SET failures = failures + 1, claimed_until = ?
+         WHERE occasion = ? AND recipient_id = ?'
+    )->execute([$until, $occasion, $recipientId]);
+    reportError("$occasion for $recipientId $outcome.", $error);
 }
 
 /** Schedule this for each kind of occasion, such as 'reminder:', to retry unsent messages. */

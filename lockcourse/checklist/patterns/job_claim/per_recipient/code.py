@@ -1,14 +1,17 @@
 import logging
+import sys
 import time
 from contextlib import closing
 
+from lockcourse.checklist.code.includes.call_or_raise import UnclearResult, call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
 CLAIM_SECONDS = 600  # Much longer than the timeout of `send`.
+MAX_RETRY_SECONDS = 3600
 
 
 def send_to_each(db, occasion, recipient_ids, send):
-    """`send(occasion, recipient_id)` sends one message, and returns True if it was accepted."""
+    """`send(occasion, recipient_id)` sends one message, and returns the mailer's result."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     # begin excerpt
@@ -16,10 +19,9 @@ def send_to_each(db, occasion, recipient_ids, send):
         if not claim_message(db, occasion, recipient_id):
             continue  # It has been sent, or another run is sending it.
         try:
-            if send(occasion, recipient_id) is not True:
-                raise RuntimeError("send() did not return True.")
-        except Exception:
-            logging.exception("%s for %s will be retried", occasion, recipient_id)
+            call_or_raise(send, occasion, recipient_id)
+        except Exception as error:
+            mark_failed(db, occasion, recipient_id, error)  # Logs it, and delays the retry.
             continue
         mark_sent(db, occasion, recipient_id)  # Sets sent_at now, not at the end of the run.
     # end excerpt
@@ -54,6 +56,29 @@ def mark_sent(db, occasion, recipient_id):
             "UPDATE mailings SET sent_at = %s WHERE occasion = %s AND recipient_id = %s",
             (int(time.time()), occasion, recipient_id),
         )
+
+
+def mark_failed(db, occasion, recipient_id, error):
+    """Double the delay after each failure.
+
+    An unclear result parks the message, because it may have been delivered. To send it again, set
+    its claimed_until to 0.
+    """
+    with closing(db.cursor()) as cursor:
+        cursor.execute(
+            "SELECT failures FROM mailings WHERE occasion = %s AND recipient_id = %s",
+            (occasion, recipient_id),
+        )
+        delay = min(CLAIM_SECONDS * 2 ** cursor.fetchone()[0], MAX_RETRY_SECONDS)
+        until, outcome = int(time.time()) + delay, "will be retried"
+        if isinstance(error, UnclearResult):
+            until, outcome = sys.maxsize, "is parked"
+        cursor.execute(
+            "UPDATE mailings SET failures = failures + 1, claimed_until = %s"
+            " WHERE occasion = %s AND recipient_id = %s",
+            (until, occasion, recipient_id),
+        )
+    logging.exception("%s for %s %s.", occasion, recipient_id, outcome)
 
 
 def resume_messages(db, prefix, send):

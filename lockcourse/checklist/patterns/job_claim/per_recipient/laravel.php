@@ -2,9 +2,13 @@
 
 use Illuminate\Support\Facades\DB;
 
-const CLAIM_SECONDS = 600; // Much longer than the timeout of $send.
+require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
+require_once __DIR__ . '/../../../code/includes/report_error.php';
 
-/** $send($occasion, $recipientId) sends one message, and returns true if it was accepted. */
+const CLAIM_SECONDS = 600; // Much longer than the timeout of $send.
+const MAX_RETRY_SECONDS = 3600;
+
+/** $send($occasion, $recipientId) sends one message, and returns the mailer's result. */
 function sendToEach(string $occasion, iterable $recipientIds, callable $send): void
 {
     if (DB::transactionLevel() > 0) {
@@ -16,12 +20,10 @@ function sendToEach(string $occasion, iterable $recipientIds, callable $send): v
         if (!claimMessage($message)) {
             continue; // It has been sent, or another run is sending it.
         }
-        try { // $send returns true, as Http::post(...)->throw()->successful() does.
-            if ($send($occasion, $recipientId) !== true) {
-                throw new \RuntimeException('$send did not return true.');
-            }
+        try { // For example, fn ($_, $id) => Mail::to(User::find($id))->send(new Reminder())
+            callOrThrow($send, $occasion, $recipientId);
         } catch (\Throwable $error) {
-            error_log("$occasion for $recipientId will be retried: $error");
+            markFailed($message, $error); // Reports it, and delays the retry.
             continue;
         }
         markSent($message); // Sets sent_at now, not at the end of the run.
@@ -46,6 +48,22 @@ function claimMessage(array $message): bool
 function markSent(array $message): void
 {
     DB::transaction(fn () => DB::table('mailings')->where($message)->update(['sent_at' => time()]));
+}
+
+/**
+ * Doubles the delay after each failure. An unclear result parks the message, because it may have
+ * been delivered. To send it again, set its claimed_until to 0.
+ */
+function markFailed(array $message, \Throwable $error): void
+{
+    $row = DB::table('mailings')->where($message);
+    $failures = $row->clone()->useWritePdo()->value('failures');
+    $delay = min(CLAIM_SECONDS * 2 ** $failures, MAX_RETRY_SECONDS);
+    [$until, $outcome] = $error instanceof UnclearResult
+        ? [PHP_INT_MAX, 'is parked']
+        : [time() + $delay, 'will be retried'];
+    DB::transaction(fn () => $row->increment('failures', 1, ['claimed_until' => $until]));
+    reportError("{$message['occasion']} for {$message['recipient_id']} $outcome.", $error);
 }
 
 /** Schedule this for each kind of occasion, such as 'reminder:', to retry unsent messages. */

@@ -19,9 +19,9 @@ def run(worker):
 
 
 def run_during_outage(worker):
-    """The client returns the response to an HTTP 500 instead of throwing."""
+    """The client returns its failure instead of throwing."""
     for occasion in ("reminder", "invoice"):
-        worker.call("send_to_each", worker.db, occasion, RECIPIENTS, lambda *_: {"status": 500})
+        worker.call("send_to_each", worker.db, occasion, RECIPIENTS, lambda *_: False)
 
 
 def resume(worker):
@@ -34,7 +34,7 @@ def mark_at_the_end(worker):
         for recipient in RECIPIENTS:
             worker.effect(f"Email recipient {recipient}")
         worker.sql("DELETE FROM mailings")
-        worker.sql("INSERT INTO mailings VALUES ('reminder', 1, 0, 1), ('reminder', 2, 0, 1)")
+        worker.sql("INSERT INTO mailings VALUES ('reminder', 1, 0, 1, 0), ('reminder', 2, 0, 1, 0)")
     return "done"
 
 
@@ -66,9 +66,9 @@ MUTANTS = [
     Mutant("python", " AND sent_at IS NULL AND", " AND"),
     Mutant("php", "time() + CLAIM_SECONDS", "0"),
     Mutant("laravel", "->where('claimed_until', '<=', time())", ""),
-    Mutant("python", "is not True", "is False"),
-    Mutant("php", "!== true", "=== false"),
-    Mutant("laravel", "!== true", "=== false"),
+    Mutant("python", "call_or_raise(send", "(lambda f, *values: f(*values))(send"),
+    Mutant("php", "callOrThrow($send", "call_user_func($send"),
+    Mutant("laravel", "callOrThrow($send", "call_user_func($send"),
     Mutant("python", "occasion.startswith(prefix)", "True"),
     Mutant("php", "str_starts_with($occasion, $prefix)", "true"),
     Mutant("laravel", "str_starts_with($message->occasion, $prefix)", "true"),

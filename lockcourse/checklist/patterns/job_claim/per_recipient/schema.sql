@@ -7,6 +7,7 @@ CREATE TABLE mailings (
     recipient_id BIGINT NOT NULL,
     claimed_until BIGINT NOT NULL DEFAULT 0, -- Unix time
     sent_at BIGINT, -- Unix time
+    failures INTEGER NOT NULL DEFAULT 0,
     -- begin excerpt
     PRIMARY KEY (occasion, recipient_id) -- Of the new table, mailings.
     -- end excerpt

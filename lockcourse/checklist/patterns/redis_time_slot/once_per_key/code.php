@@ -1,5 +1,6 @@
 <?php
 
+require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../../code/includes/call_redis.php';
 
 const REMEMBER_SECONDS = 86400; // How late a duplicate can arrive.
@@ -12,9 +13,7 @@ function notifyOnce(\Redis $redis, string $eventKey, callable $send): bool
     if (!callRedis($redis, $claim)) { // Runs the command, and throws if it fails.
         return false; // Another worker has claimed this event.
     }
-    if ($send() !== true) { // Keep the key afterwards, so that a late duplicate is skipped too.
-        throw new \RuntimeException('The message may not have been sent. $send must return true.');
-    }
+    callOrThrow($send); // Keep the key afterwards, so that a late duplicate is skipped too.
     return true;
     // end excerpt
 }

@@ -1,5 +1,7 @@
 import secrets
 
+from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
+
 REMEMBER_SECONDS = 86400  # How late a duplicate can arrive.
 
 
@@ -11,7 +13,6 @@ def notify_once(redis, event_key, send):
     # The GET finds our own token if redis-py has resent the SET after a timeout.
     if not (is_first or redis.get(key) in (token, token.encode())):
         return False  # Another worker has claimed this event.
-    if send() is not True:  # Keep the key afterwards, so that a late duplicate is skipped too.
-        raise RuntimeError("The message may not have been sent. `send` must return True.")
+    call_or_raise(send)  # Keep the key afterwards, so that a late duplicate is skipped too.
     return True
     # end excerpt

@@ -2,6 +2,7 @@
 
 use Illuminate\Support\Facades\Cache;
 
+require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../../code/includes/protect_redis_locks.php';
 
 const REMEMBER_SECONDS = 86400; // How late a duplicate can arrive.
@@ -16,9 +17,7 @@ function notifyOnce(string $eventKey, callable $send): bool
         return false; // Another worker has claimed this event.
     }
     // Never release the key, so that a late duplicate is skipped too.
-    if ($send() !== true) { // For example, fn () => Http::post($url, $message)->successful()
-        throw new \RuntimeException('The message may not have been sent. $send must return true.');
-    }
+    callOrThrow($send); // For example, fn () => Http::post($url, $message)
     return true;
     // end excerpt
 }

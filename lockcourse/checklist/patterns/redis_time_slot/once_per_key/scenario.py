@@ -32,7 +32,7 @@ def check(lab):
 
 def report_failure(worker):
     try:
-        worker.call("notify_once", worker.redis, "order-42", lambda: {"status": 500})
+        worker.call("notify_once", worker.redis, "order-42", lambda: False)
     except CodeError:
         return "failed"
 
@@ -50,7 +50,7 @@ MUTANTS = [
     Mutant("python", "nx=True, ", ""),
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", "    return true;", "$marker->release(); return true;"),
-    Mutant("python", "is not True", "is False"),
-    Mutant("php", "!== true", "=== false"),
-    Mutant("laravel", "$send() !== true", "$send() === false"),
+    Mutant("python", "call_or_raise(send", "(lambda f, *values: f(*values))(send"),
+    Mutant("php", "callOrThrow($send", "call_user_func($send"),
+    Mutant("laravel", "callOrThrow($send", "call_user_func($send"),
 ]

@@ -1,5 +1,6 @@
 <?php
 
+require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../../code/includes/transaction.php';
 
 const CLAIM_SECONDS = 300; // Longer than the slowest task.
@@ -53,8 +54,8 @@ function claimNextTask(\PDO $db): ?array
 }
 
 /**
- * Call this in a loop. Returns false if no task is available. If $work succeeds, it must return
- * true or a string, such as a file name. $save receives that, and must write through $db.
+ * Call this in a loop. Returns false if no task is available. $work may return a string, such as
+ * a file name. $save receives that string or else true, and must write through $db.
  */
 function runNextTask(\PDO $db, callable $work, callable $save): bool
 {
@@ -62,9 +63,11 @@ function runNextTask(\PDO $db, callable $work, callable $save): bool
         return false;
     }
     [$taskId, $payload, $attempt] = $task;
-    $result = $work($taskId, $payload); // After the claim has committed, outside any transaction.
-    if ($result !== true && !is_string($result)) {
-        throw new \RuntimeException("Task $taskId returned neither true nor a string.");
+    try {
+        callOrThrow($work, $taskId, $payload); // The claim has committed. No transaction is open.
+        $result = true;
+    } catch (UnclearResult $other) {
+        $result = is_string($other->result) ? $other->result : throw $other;
     }
     // begin excerpt
     transaction($db, function () use ($db, $taskId, $attempt, $save, $result) {

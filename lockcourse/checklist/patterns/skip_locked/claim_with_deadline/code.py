@@ -1,5 +1,8 @@
+# if mysql mariadb
 from contextlib import closing
 
+# endif
+from lockcourse.checklist.code.includes.call_or_raise import UnclearResult, call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
 CLAIM_SECONDS = 300  # Longer than the slowest task.
@@ -45,15 +48,19 @@ def claim_next_task(db):
 def run_next_task(db, work, save):
     """Call this in a loop. Return False if no task is available.
 
-    If `work` succeeds, it must return True or a string, such as a file name.
-    `save` receives that, and must write through `db`.
+    `work` may return a string, such as a file name.
+    `save` receives that string or else True, and must write through `db`.
     """
     if not (task := claim_next_task(db)):
         return False
     task_id, payload, attempt = task
-    result = work(task_id, payload)  # After the claim has committed, outside any transaction.
-    if result is not True and not isinstance(result, str):
-        raise RuntimeError(f"Task {task_id} returned neither True nor a string.")
+    try:
+        call_or_raise(work, task_id, payload)  # The claim has committed. No transaction is open.
+        result = True
+    except UnclearResult as other:
+        result = other.args[0]
+        if not isinstance(result, str):
+            raise
     # begin excerpt
     with transaction(db) as cursor:  # After the work. `attempt` is the number from the claim.
         finish = "UPDATE tasks SET done = 1 WHERE id = %s AND attempts = %s"

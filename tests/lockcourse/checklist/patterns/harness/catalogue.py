@@ -7,22 +7,24 @@ import runpy
 import pytest
 
 from lockcourse.checklist.code.folders import (
-    CODE_FILES,
     DATABASES,
+    FRAMEWORKS,
+    LANGUAGES,
     PATTERNS,
+    base_language,
+    code_file,
     code_ids,
     languages,
     read,
 )
 from lockcourse.checklist.code.rendering import _CONDITION, select_blocks
 from lockcourse.checklist.code.texts import load_text
+from tests.tiers import repeat_unless
 
-LANGUAGE_NEEDS = {
-    "python": [],
-    "php": ["current-php", "redis"],
-    "laravel": ["current-php", "redis"],
-}
-USUAL_DATABASE = {"python": "postgresql", "php": "mysql", "laravel": "mysql"}
+LANGUAGE_NEEDS = {"python": [], "php": ["current-php", "redis"]}
+USUAL_DATABASE = {"python": "postgresql", "php": "mysql"}
+#: These get their language's statements, and differ from it in how they connect and commit.
+ADAPTED = ("django", "symfony")
 
 
 def selected_patterns():
@@ -42,14 +44,19 @@ def databases(pattern):
 def stacks(pattern, case=None):
     return [
         (language, database)
-        for language in (case and case.languages) or CODE_FILES
+        for language in (case and case.languages) or LANGUAGES
         for database in (case and case.databases) or databases(pattern)
+        if database or language not in ADAPTED
     ]
 
 
 def marks(language, database):
+    return requirements(language, database) + repeat_unless(language not in ADAPTED)
+
+
+def requirements(language, database):
     servers = [] if database in ("", "sqlite") else [database]
-    needs = LANGUAGE_NEEDS[language] + servers
+    needs = LANGUAGE_NEEDS[base_language(language)] + servers
     return [pytest.mark.needs(*needs), pytest.mark.slow] if needs else []
 
 
@@ -66,7 +73,7 @@ def main_stack(pattern, case):
 
 
 def is_usual(language, database):
-    return database in ("", USUAL_DATABASE[language])
+    return database in ("", USUAL_DATABASE[base_language(language)])
 
 
 @functools.cache
@@ -78,26 +85,35 @@ def selected_lines(pattern, file, language, database, variant):
         for number, line in enumerate(read(pattern, file).splitlines(keepends=True))
     )
     active = language, database, variant or text.losers[-1].variant
-    return {*select_blocks(numbered, active, [*DATABASES, *text.variants, "laravel"], file).split()}
+    return {
+        *select_blocks(numbered, active, [*DATABASES, *text.variants, *FRAMEWORKS], file).split()
+    }
 
 
 def ci_stacks(pattern, case):
     """Each language on its usual database, and then every stack that has a branch of its own.
 
     For example, `// if postgresql` in code.php adds PHP on PostgreSQL. Python on SQLite always
-    has its own code, because its placeholders are rewritten.
+    has its own code, because its placeholders are rewritten. Django and Symfony need a branch.
     """
-    own_languages, chosen, covered = languages(pattern), [], set()
-    for language, database in sorted(stacks(pattern, case), key=lambda one: not is_usual(*one)):
-        files = [CODE_FILES[language if language in own_languages else "php"]]
+    chosen, covered = [], set()
+    order = sorted(stacks(pattern, case), key=lambda one: (one[0] in ADAPTED, not is_usual(*one)))
+    for language, database in order:
+        files = [code_file(pattern, language)]
         files += ["schema.sql"] if database else []
         parts = {(language, database) if (language, database) == ("python", "sqlite") else language}
         for file in files:
             parts |= selected_lines(pattern, file, language, database, case.variant)
-        if parts - covered:
+        if parts - covered - set(ADAPTED):
             chosen.append((language, database))
             covered |= parts
     return chosen
+
+
+def raced_stacks(pattern, case):
+    """The stacks on which CI runs a single race: Django on each of its backends, and Symfony."""
+    django = [("django", name) for name in ("mysql", "postgresql", "sqlite")]
+    return [stack for stack in stacks(pattern, case) if stack in [*django, ("symfony", "mysql")]]
 
 
 def stack_parameters(pattern):

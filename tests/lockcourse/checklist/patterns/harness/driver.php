@@ -71,6 +71,8 @@ final class Driver
 {
     public static float $now = 0;
     public static bool $laravel;
+    public static bool $symfony;
+    public static ?\Doctrine\ORM\EntityManager $doctrine = null;
     public static bool $gated = false;
     public static ?\PDO $db = null;
     public static \Redis $redis;
@@ -105,6 +107,9 @@ final class Driver
         if (self::$laravel) {
             bootListing();
         }
+        if (self::$symfony && function_exists('App\doctrinePdo')) {
+            self::$db = \App\doctrinePdo(self::$doctrine = entityManager(self::$db));
+        }
         self::$gated = true;
         return $session;
     }
@@ -126,7 +131,8 @@ final class Driver
 
     public static function control(string $method): void
     {
-        self::$laravel ? DB::connection()->$method() : self::$db->$method();
+        $framework = self::$laravel ? DB::connection() : self::$doctrine?->getConnection();
+        ($framework ?? self::$db)->$method();
     }
 
     public static function inTransaction(): bool
@@ -155,6 +161,10 @@ final class Driver
 Driver::$laravel = $argv[1] === 'laravel';
 if (Driver::$laravel) {
     require __DIR__ . '/laravel.php';
+}
+Driver::$symfony = $argv[1] === 'symfony';
+if (Driver::$symfony) {
+    require __DIR__ . '/doctrine.php';
 }
 set_error_handler(function (int $level, string $message, string $file, int $line): bool {
     return error_reporting() & $level ? throw new \ErrorException("$message ($file:$line)") : true;

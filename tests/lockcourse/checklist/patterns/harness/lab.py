@@ -11,14 +11,17 @@ from pathlib import Path
 import fakeredis
 import redis
 
+from lockcourse.checklist.code.folders import base_language
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from locklab.servers import running
 from tests.lockcourse.checklist.patterns.harness.databases import open_database
+from tests.lockcourse.checklist.patterns.harness.django_runtime import DjangoRuntime
 from tests.lockcourse.checklist.patterns.harness.php_runtime import PhpRuntime
 from tests.lockcourse.checklist.patterns.harness.python_runtime import PythonRuntime
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule, Scheduler, sweep
 
+RUNTIMES = {"python": PythonRuntime, "django": DjangoRuntime}
 START_TIME = 1_800_000_000.0
 #: Every schedule recreates its files, which is faster in memory.
 IN_MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
@@ -58,7 +61,7 @@ class Lab(ExitStack):
         self.db = self.enter_context(closing(open_database(database, root))) if database else None
         if self.db:
             self.db.load(self.schema)
-        if language == "python":
+        if base_language(language) == "python":
             self.redis = fakeredis.FakeRedis(server=fakeredis.FakeServer(), decode_responses=True)
         else:
             self.redis = redis.Redis.from_url(redis_url(), decode_responses=True)
@@ -77,7 +80,7 @@ class Lab(ExitStack):
 
     def runtime(self, name):
         if name not in self.runtimes:
-            runtime = PythonRuntime(self) if self.language == "python" else PhpRuntime(self)
+            runtime = RUNTIMES.get(self.language, PhpRuntime)(self)
             self.runtimes[name] = self.enter_context(closing(runtime))
         self.runtimes[name].connect()
         return self.runtimes[name]

@@ -7,6 +7,7 @@ namespace Harness;
 use Illuminate\Cache\{RedisStore, Repository};
 use Illuminate\Config;
 use Illuminate\Container\Container;
+use Illuminate\Contracts\Debug\ExceptionHandler;
 use Illuminate\Database;
 use Illuminate\Events\Dispatcher;
 use Illuminate\Redis\Connections\{PhpRedisConnection, PredisConnection};
@@ -59,6 +60,14 @@ function bootLaravel(?array $pdoArguments, array $settings, \Closure $connectRed
         $capsule->bootEloquent();
         $app->instance('db', $capsule->getDatabaseManager());
     }
+    $app->instance(ExceptionHandler::class, new class {
+        public array $reported = [];
+
+        public function report(\Throwable $error): void
+        {
+            error_log($this->reported[] = $error->getMessage());
+        }
+    });
     $app->instance('events', new Dispatcher($app));
     $app->instance('redis', $redis = new GatedRedisManager($app, $settings, $connectRedis));
     $store = (new RedisStore($redis))->setLockConnection('locks');

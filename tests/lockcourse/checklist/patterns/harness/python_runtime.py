@@ -63,6 +63,10 @@ class Cursor(Proxy):
     def fetchone(self):
         return next(self.rows, None)
 
+    def fetchmany(self, size):
+        """Django stops only at the driver's own empty result: a list, or a tuple on MySQL."""
+        return list(itertools.islice(self.rows, size)) or self._target.fetchmany(size)
+
     def fetchall(self):
         return list(self.rows)
 

@@ -1,0 +1,32 @@
+def call_or_raise(callback, *arguments):
+    """Call your code, and raise an error unless it succeeded.
+
+    Return the result of your mailer, queue or HTTP client, or a boolean. Return nothing only if
+    every failure raises an error, which an HTTP 500 may not.
+    """
+    result = callback(*arguments)
+    # if django
+    if getattr(result, "pk", None) is not None and not result._state.adding:  # A saved model.
+        return
+    # else
+    if result == {}:  # smtplib returns the refused recipients.
+        return
+    # endif
+    if result is None or type(result).__name__ == "AsyncResult":  # Celery has queued the task.
+        return
+    status = getattr(result, "status_code", getattr(result, "status", None))
+    if isinstance(status, int):
+        if not 200 <= status < 300:
+            raise RuntimeError(f"The callback returned HTTP status {status}.")
+    elif result == 0:  # False, or no email was sent.
+        raise RuntimeError("The callback returned a failure.")
+    elif result != 1:  # Neither True nor one email.
+        raise UnclearResult(result)
+
+
+class UnclearResult(TypeError):
+    """A result that can mean either success or failure, such as the body of a response."""
+
+    def __str__(self):
+        kind = type(self.args[0]).__name__
+        return f"The callback's result ({kind}) is unclear. Return True or False."

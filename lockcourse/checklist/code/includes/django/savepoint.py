@@ -1,0 +1,1 @@
+from lockcourse.checklist.code.includes.transaction import atomic  # noqa: F401

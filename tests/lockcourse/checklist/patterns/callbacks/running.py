@@ -1,0 +1,45 @@
+"""Run a test as one worker, with an application's code loaded beside the listing."""
+
+from pathlib import Path
+
+import pytest
+
+from lockcourse.checklist.code.folders import DATABASES, FRAMEWORKS
+from lockcourse.checklist.code.scenario import Case
+from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    databases,
+    is_usual,
+    requirements,
+)
+from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.tiers import repeat_unless
+
+
+def stack(framework, database, *values):
+    marks = requirements(framework, database) + repeat_unless(is_usual(framework, database))
+    return pytest.param(framework, database, *values, marks=marks)
+
+
+def on(frameworks=FRAMEWORKS, names=DATABASES):
+    stacks = [stack(framework, name) for framework in frameworks for name in names]
+    return pytest.mark.parametrize("framework, database", stacks)
+
+
+def on_each(patterns):
+    stacks = [
+        stack(framework, name, pattern)
+        for pattern in patterns
+        for framework in FRAMEWORKS
+        for name in databases(pattern)
+    ]
+    return pytest.mark.parametrize("framework, database, pattern", stacks)
+
+
+def run(pattern, framework, database, php_part, test):
+    """`php_part` selects the PHP file to load, such as "clients" for laravel_clients.php."""
+    case = Case("test", test, lambda lab: "", workers="A", wrap_in_transaction=False)
+    with Lab(pattern, case, framework, database) as lab:
+        if FRAMEWORKS[framework] == "php":
+            file = Path(__file__).with_name(f"{framework}_{php_part}.php")
+            lab.sources.append(file.read_text("utf-8"))
+        lab.run()

@@ -1,0 +1,160 @@
+"""The listings understand what the frameworks' mailers, queues and HTTP clients return."""
+
+from itertools import pairwise
+
+import pytest
+
+from lockcourse.checklist.code.folders import FRAMEWORKS
+from lockcourse.checklist.code.scenario import CodeError
+from tests.lockcourse.checklist.patterns.callbacks.django_clients import Clients
+from tests.lockcourse.checklist.patterns.callbacks.running import on_each, run, stack
+from tests.lockcourse.checklist.patterns.harness.catalogue import USUAL_DATABASE
+
+pytestmark = pytest.mark.slow
+
+HOUR = 3600
+OUTBOX, MAILING = RELAYS = "transactional_outbox", "job_claim/per_recipient"
+SEND = object()
+#: Each listing's call that sends a message, after the call or statement that records it.
+CALLS = {
+    OUTBOX: [("add_to_outbox", "text"), ("relay_outbox", SEND)],
+    MAILING: [None, ("send_to_each", "reminder", [1], SEND)],
+    "at_most_once": [("record_delivery", "a", "text"), ("send_at_most_once", "a", SEND)],
+    "redis_time_slot/once_per_key": [None, ("notify_once", "a", SEND)],
+    "state_sync": [("set_desired_state", "a", "text"), ("push_state", "a", SEND)],
+    "dispatch_after_commit": [None, ("place_order", 1, "text", SEND)],
+    "per_key_queue": [("enqueue_job", "key", "a", "text"), ("run_pending_jobs", SEND)],
+    "advisory_lock/debounce": [("request_refresh", "a"), ("refresh_if_requested", "a", SEND)],
+    "skip_locked/claim_with_deadline": [
+        "INSERT INTO tasks (id, payload) VALUES (1, 'text')",
+        ("run_next_task", SEND, lambda task, result: None),
+    ],
+    "deferred_deletion": [
+        "INSERT INTO assets (id, status, delete_after) VALUES (1, 'retired', 0)",
+        ("purge_assets", SEND),
+    ],
+}
+CLIENTS = {
+    "laravel": ["mail", "sync_mail", "queued_mail", "job", "http", "unreturned_http", "boolean"],
+    "symfony": ["mail", "job", "http", "guzzle"],
+    "django": ["mail", "silent_mail", "http", "boolean"],
+}
+
+
+class Application:
+    """Has one message to send, and records when its receiver is contacted."""
+
+    def __init__(self, worker, pattern, caplog):
+        self.worker, self.lab, self.caplog = worker, worker.lab, caplog
+        self.is_php = FRAMEWORKS[self.lab.language] == "php"
+        self.is_down, self.delivered, self.refused = False, [], []
+        record, self.call = CALLS[pattern]
+        if self.is_php:
+            worker.call("connect_to", self.receive)
+        if isinstance(record, str):
+            self.lab.sql(record)
+        elif record:
+            worker.transaction(lambda: worker.call(record[0], worker.db, *record[1:]))
+
+    def receive(self):
+        (self.refused if self.is_down else self.delivered).append(self.lab.now)
+        return not self.is_down
+
+    def send(self, client):
+        callback = f"App\\{client}" if self.is_php else getattr(Clients(self.receive), client)
+        function, *arguments = (callback if one is SEND else one for one in self.call)
+        self.worker.call(function, self.worker.db if self.lab.db else self.worker.redis, *arguments)
+
+    def keep_sending(self, client, times, interval=HOUR):
+        for _ in range(times):
+            self.send(client)
+            self.lab.advance(interval)
+
+    def reported(self):
+        if self.is_php:
+            return self.worker.call("reported")
+        return [record.message for record in self.caplog.records if record.exc_info]
+
+
+@pytest.fixture
+def with_application(framework, database, pattern, caplog):
+    def run_test(test):
+        def in_worker(worker):
+            test(Application(worker, pattern, caplog))
+
+        run(pattern, framework, database, "clients", in_worker)
+
+    return run_test
+
+
+@on_each(CALLS)
+def test_the_mailers_result_counts_as_a_success(with_application):
+    def test(app):
+        app.send("mail")
+        assert (len(app.delivered), app.reported()) == (1, [])
+
+    with_application(test)
+
+
+@on_each(sorted(set(CALLS) - set(RELAYS)))
+def test_a_failed_response_is_an_error(with_application):
+    def test(app):
+        app.is_down = True
+        with pytest.raises(CodeError, match="HTTP status 503"):
+            app.send("http")
+
+    with_application(test)
+
+
+@pytest.mark.parametrize(
+    "framework, database, pattern, client",
+    [
+        stack(framework, USUAL_DATABASE[language], OUTBOX, client)
+        for framework, language in FRAMEWORKS.items()
+        for client in CLIENTS[framework]
+    ],
+)
+def test_a_failure_is_reported_and_then_delivered_once(with_application, client):
+    def test(app):
+        app.is_down = True
+        app.keep_sending(client, 1)
+        app.is_down = False
+        app.keep_sending(client, 3)
+        assert ["will be retried" in text for text in app.reported()] == [True]
+        assert (len(app.refused), len(app.delivered)) == (1, 1)
+        assert not app.lab.sql("SELECT id FROM outbox")
+
+    with_application(test)
+
+
+@on_each(RELAYS)
+def test_a_message_outlasts_an_outage_of_a_day(with_application):
+    def test(app):
+        app.is_down = True
+        app.keep_sending("mail", 12, interval=HOUR / 6)
+        app.keep_sending("mail", 22)
+        app.is_down, recovered = False, app.lab.now
+        app.keep_sending("mail", 3)
+        assert app.delivered == [recovered]
+        assert len(app.reported()) == len(app.refused)
+        early = [time for time in app.refused if time < app.refused[0] + 2 * HOUR]
+        assert [later - time for time, later in pairwise(early)][-3:] == [600, 1200, 2400]
+
+    with_application(test)
+
+
+@on_each(RELAYS)
+@pytest.mark.parametrize("client", ["body", "status"])
+def test_an_unclear_result_neither_loses_nor_repeats_a_message(with_application, pattern, client):
+    def test(app):
+        app.is_down = True
+        app.keep_sending(client, 3)
+        assert len(app.refused) == 1
+        assert ["is parked" in text for text in app.reported()] == [True]
+        app.is_down = False
+        table, column = ("outbox", "due_at") if pattern == OUTBOX else ("mailings", "claimed_until")
+        app.lab.sql(f"UPDATE {table} SET {column} = 0")
+        app.keep_sending("http", 2)
+        assert len(app.delivered) == 1
+
+    with_application(test)

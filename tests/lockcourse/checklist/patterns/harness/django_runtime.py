@@ -1,0 +1,106 @@
+"""Run a pattern's code on Django's own connection, so that its callbacks can use the ORM."""
+
+import functools
+import importlib
+import sys
+
+import pymysql
+import pytest
+
+from lockcourse.checklist.code.scenario import CodeError
+from tests.lockcourse.checklist.patterns.harness.databases import PostgreSQL, SQLite, query
+from tests.lockcourse.checklist.patterns.harness.python_runtime import Cursor, PythonRuntime
+from tests.lockcourse.checklist.patterns.harness.worker import Crash
+
+
+@functools.cache
+def django_db():
+    """Set Django up, and return `django.db`. PyMySQL replaces mysqlclient, which has no wheels."""
+    from django import conf, db, setup
+
+    conf.settings.configure(LOGGING_CONFIG=None)
+    setup()
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setitem(sys.modules, "MySQLdb", pymysql)
+        importlib.import_module("django.db.backends.mysql.base")
+    return db
+
+
+def database_settings(server, sqlite_options):
+    """An entry of `DATABASES` for a scratch database."""
+    if isinstance(server, SQLite):
+        engine, name, options = "sqlite3", server.path, sqlite_options
+    elif isinstance(server, PostgreSQL):
+        options = dict(server.settings)
+        engine, name = "postgresql", options.pop("dbname", "postgres")
+    else:
+        engine, name, options = "mysql", server.name, server.server.address
+    return {"ENGINE": f"django.db.backends.{engine}", "NAME": name, "OPTIONS": dict(options)}
+
+
+class DjangoRuntime(PythonRuntime):
+    SQLITE = {
+        "transaction_mode": "IMMEDIATE",
+        "timeout": 0,
+        "init_command": "PRAGMA synchronous = OFF",
+    }
+
+    def __init__(self, lab):
+        self.django = django_db()
+        self.wrapper = None
+        super().__init__(lab)
+        self.db = self.django.connection
+
+    def _import(self, name, *arguments):
+        return super()._import(name.replace("MySQLdb", "pymysql"), *arguments)
+
+    def connect(self):
+        if self.connection or not self.lab.db:
+            return
+        settings = {"default": database_settings(self.lab.db, self.SQLITE)}
+        self.wrapper = wrapper = self.django.ConnectionHandler(settings)["default"]
+        wrapper.inc_thread_sharing()  # Each attempt of a worker has a new thread.
+        self.session = query(wrapper, self.lab.db.session_query)[0][0]
+        self.connection = wrapper.connection
+        create_cursor, set_autocommit = wrapper.create_cursor, wrapper._set_autocommit
+
+        def gated_set_autocommit(enabled):
+            if self.worker.crashed:  # On MySQL, the clean-up of atomic() would commit.
+                raise Crash
+            if not enabled:
+                self.worker.gate("sql", "BEGIN")
+            set_autocommit(enabled)
+
+        wrapper.create_cursor = lambda name=None: Cursor(create_cursor(name), runtime=self)
+        wrapper._set_autocommit = gated_set_autocommit
+        wrapper._commit = self._gated("sql", "COMMIT", wrapper._commit)
+        wrapper._rollback = self._gated("sql", "ROLLBACK", wrapper._rollback)
+
+    def use_in_this_thread(self):
+        self.django.connections["default"] = self.wrapper
+
+    def call(self, function, *arguments):
+        self.use_in_this_thread()
+        return super().call(function, *arguments)
+
+    def sql(self, statement):
+        try:
+            return query(self.wrapper, statement)
+        except self.django.Error as error:
+            raise CodeError(type(error).__name__, str(error)) from error
+
+    def control(self, verb):
+        from django.db import transaction
+
+        self.use_in_this_thread()
+        if verb == "begin":
+            transaction.atomic().__enter__()
+            return
+        if verb == "rollback":
+            transaction.set_rollback(True)
+        elif transaction.get_rollback():
+            raise RuntimeError("The code ended its caller's transaction")
+        transaction.atomic().__exit__(None, None, None)
+
+    def in_transaction(self):
+        return bool(self.connection) and (self.wrapper.in_atomic_block or super().in_transaction())

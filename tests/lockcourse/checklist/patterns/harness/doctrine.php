@@ -1,0 +1,31 @@
+<?php
+
+// Doctrine's connection and entity manager, on top of the gated PDO.
+
+namespace Harness;
+
+use Doctrine\{DBAL, ORM};
+
+require_once 'Doctrine/ORM/autoload.php';
+
+// Compile the large classes once, before the driver forks.
+array_map('class_exists', [DBAL\Connection::class, ORM\EntityManager::class, ORM\UnitOfWork::class]);
+
+function entityManager(\PDO $pdo): ORM\EntityManager
+{
+    $driver = match ($pdo->getAttribute(\PDO::ATTR_DRIVER_NAME)) {
+        'mysql' => new DBAL\Driver\PDO\MySQL\Driver(),
+        'pgsql' => new DBAL\Driver\PDO\PgSQL\Driver(),
+        'sqlite' => new DBAL\Driver\PDO\SQLite\Driver(),
+    };
+    $driver = new class ($driver) extends DBAL\Driver\Middleware\AbstractDriverMiddleware {
+        public function connect(array $params): DBAL\Driver\Connection
+        {
+            return new DBAL\Driver\PDO\Connection($params['pdo']);
+        }
+    };
+    $config = new ORM\Configuration();
+    $config->setMetadataDriverImpl(new ORM\Mapping\Driver\AttributeDriver([]));
+    $config->enableNativeLazyObjects(true);
+    return new ORM\EntityManager(new DBAL\Connection(['pdo' => $pdo], $driver), $config);
+}
