@@ -48,7 +48,7 @@ _CONDITION = re.compile(r"\s*(?:#|//|--) (if|elif|else|endif)((?: \w+)*)\s*")
 _EXCERPT = re.compile(r"^ *(#|//|--) begin excerpt\n(.*?)^ *\1 end excerpt\n", re.M | re.S)
 _CONSTANT = re.compile(r"^((?:const )?([A-Z][A-Z0-9_]*) = )(\d[\d_.]*)(?=;|$|  #)", re.M)
 _INCLUDE = re.compile(
-    r"^(?:from lockcourse\.checklist\.code\.includes\.|require_once .*/includes/)(\w+).*\n", re.M
+    r"^(?:from lockcourse\S+\.includes\.(?:\w+\.)?|require_once .*/includes/)(\w+).*\n", re.M
 )
 _IMPORT = re.compile(r"^(?:import|from) (\w+).*\n", re.M)
 _USE = re.compile(r"^use .*;\n", re.M)

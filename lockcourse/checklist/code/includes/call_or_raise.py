@@ -12,6 +12,8 @@ def call_or_raise(callback, *arguments):
     if result == {}:  # smtplib returns the refused recipients.
         return
     # endif
+    if type(result).__name__ == "EagerResult":  # Celery has run the task, as it does in tests.
+        result = result.successful()
     if result is None or type(result).__name__ == "AsyncResult":  # Celery has queued the task.
         return
     status = getattr(result, "status_code", getattr(result, "status", None))

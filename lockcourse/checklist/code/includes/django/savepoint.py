@@ -1,1 +1,1 @@
-from lockcourse.checklist.code.includes.transaction import atomic  # noqa: F401
+from lockcourse.checklist.code.includes.django.transaction import atomic  # noqa: F401

@@ -17,6 +17,7 @@ SERVERS = ("mysql", "mariadb", "postgresql")
 CALLS = {
     DEBIT: ("debit", 1, "refund-1", 30),
     CONSUMER: ("process_once", "refund-1"),
+    "per_key_queue": ("run_pending_jobs",),
     "transaction": ("retry_transaction",),
     "serializable_transaction": ("run_serializable",),
     "pessimistic_locking": ("with_locked_teams", []),
@@ -115,6 +116,20 @@ def test_returning_false_rolls_back(with_application):
     def test(app):
         assert app.listing(lambda: app.credit() or False) is False
         assert (app.amount, app.jobs) == (0, [])
+
+    with_application(test)
+
+
+@on(["django", "laravel"])
+@pytest.mark.parametrize("pattern", ["per_key_queue"])
+def test_a_job_may_return_the_model_that_it_created(with_application, framework):
+    def create(*job):
+        return credits().create(id=2, amount=30)
+
+    def test(app):
+        app.worker.call("enqueue_job", app.worker.db, "key", "a", "text")
+        app.listing(create if framework == "django" else "App\\createCredit")
+        assert app.lab.sql("SELECT done FROM queued_jobs") == [(1,)]
 
     with_application(test)
 

@@ -1,10 +1,12 @@
 """The listings understand what the frameworks' mailers, queues and HTTP clients return."""
 
+import subprocess
 from itertools import pairwise
 
 import pytest
 
 from lockcourse.checklist.code.folders import FRAMEWORKS
+from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.callbacks.django_clients import Clients
 from tests.lockcourse.checklist.patterns.callbacks.running import on_each, run, stack
@@ -158,3 +160,39 @@ def test_an_unclear_result_neither_loses_nor_repeats_a_message(with_application,
         assert len(app.delivered) == 1
 
     with_application(test)
+
+
+CELERY_AND_SMTPLIB = """
+import smtplib
+from unittest.mock import Mock
+from celery import Celery
+
+app = Celery(broker="memory://")
+
+@app.task
+def divide(number):
+    return 1 / number
+
+def outcome(callback, *arguments):
+    try:
+        call_or_raise(callback, *arguments)
+    except Exception as error:
+        return type(error).__name__
+    return "ok"
+
+def send_mail(*recipients):
+    server = Mock(does_esmtp=False, rcpt=lambda name, _: (250 if name == "ana" else 450, ""))
+    server.mail = server.data = lambda *_: (250, "")
+    return smtplib.SMTP.sendmail(server, "shop", recipients, "Thank you.")
+
+print(outcome(send_mail, "ana"), outcome(send_mail, "ana", "ben"), outcome(divide.delay, 0))
+app.conf.task_always_eager = True
+print(outcome(divide.delay, 1), outcome(divide.delay, 0))
+"""
+
+
+@pytest.mark.needs("django")
+def test_the_results_of_celery_and_smtplib():
+    script = render(OUTBOX, "python", "sqlite").source + CELERY_AND_SMTPLIB
+    output = subprocess.check_output(["/usr/bin/python3", "-c", script], text=True)
+    assert output.splitlines() == ["ok UnclearResult ok", "ok RuntimeError"]
