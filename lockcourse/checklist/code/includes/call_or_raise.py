@@ -5,16 +5,9 @@ def call_or_raise(callback, *arguments):
     every failure raises an error, which an HTTP 500 may not.
     """
     result = callback(*arguments)
-    # if django
-    if getattr(result, "pk", None) is not None and not result._state.adding:  # A saved model.
-        return
-    # else
-    if result == {}:  # smtplib returns the refused recipients.
-        return
-    # endif
     if type(result).__name__ == "EagerResult":  # Celery has run the task, as it does in tests.
         result = result.successful()
-    if result is None or type(result).__name__ == "AsyncResult":  # Celery has queued the task.
+    if result is None or is_receipt(result):
         return
     status = getattr(result, "status_code", getattr(result, "status", None))
     if isinstance(status, int):
@@ -24,6 +17,16 @@ def call_or_raise(callback, *arguments):
         raise RuntimeError("The callback returned a failure.")
     elif result != 1:  # Neither True nor one email.
         raise UnclearResult(result)
+
+
+def is_receipt(result):
+    if type(result).__name__ == "AsyncResult":  # Celery has queued the task.
+        return True
+    # if django
+    return hasattr(result, "pk") and not result._state.adding  # A saved model.
+    # else
+    return result == {}  # smtplib returns the refused recipients.
+    # endif
 
 
 class UnclearResult(TypeError):

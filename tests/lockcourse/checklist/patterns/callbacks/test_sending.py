@@ -90,9 +90,9 @@ def with_application(framework, database, pattern, caplog):
 
 
 @on_each(CALLS)
-def test_the_mailers_result_counts_as_a_success(with_application):
+def test_the_mailers_result_counts_as_a_success(with_application, pattern):
     def test(app):
-        app.send("mail")
+        app.keep_sending("mail", 3 if pattern in RELAYS else 1)
         assert (len(app.delivered), app.reported()) == (1, [])
 
     with_application(test)
