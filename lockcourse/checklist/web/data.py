@@ -115,18 +115,21 @@ def _content(pattern: str, blocks: CodeBlocks) -> dict[str, Any]:
 def _rendering(
     blocks: CodeBlocks, pattern: str, language: str, database: str, variant: str
 ) -> dict[str, Any]:
-    """The code; for a companion, also without each set of helpers that may precede it."""
+    """The code; for a companion, also what differs if an earlier part has some of its helpers."""
     code = render(pattern, language, database, variant)
     roles = {role for role, uses in catalogue().uses.items() for use in uses if use.code == pattern}
     helpers = code.includes if roles - {"main", "recipe"} else ()
-    without = {}
+    whole, without = _shared(code, blocks), {}
     for count in range(1, len(helpers) + 1):
         for names in combinations(helpers, count):
             earlier = [replace(code, includes=names)]
             shorter = render(pattern, language, database, variant, after=earlier)
-            without[",".join(names)] = _shared(shorter, blocks)
+            fields = _shared(shorter, blocks)
+            without[",".join(names)] = {
+                key: one for key, one in fields.items() if one != whole[key]
+            }
     command = load_text(pattern).verify.command(base_language(language), database)
-    return {"code": _shared(code, blocks), "without": without, "command": command or ""}
+    return {"code": whole, "without": without, "command": command or ""}
 
 
 def _shared(code: Code, blocks: CodeBlocks) -> dict[str, Any]:
@@ -134,8 +137,8 @@ def _shared(code: Code, blocks: CodeBlocks) -> dict[str, Any]:
 
     Many patterns repeat the same helpers, too far apart for gzip to notice.
     """
-    fields = asdict(code)
-    for name in ("source", "excerpt", "schema", "migration"):
+    fields = dict(vars(code))
+    for name in ("source", "excerpt", "schema", "migration", "commands"):
         paragraphs = fields[name].split("\n\n")
         fields[name] = [blocks.setdefault(paragraph, len(blocks)) for paragraph in paragraphs]
     return fields

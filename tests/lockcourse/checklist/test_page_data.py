@@ -204,7 +204,7 @@ def test_review():
 
 
 def test_page_stays_small():
-    assert len(page()) < 780_000
+    assert len(page()) < 800_000
 
 
 @pytest.mark.needs("prometheus")

@@ -179,13 +179,13 @@ function replacedTexts(fix, facts) {
 
 function codeAfter({ code, without }, earlierParts) {
   const repeated = code.includes.filter((name) => earlierParts.some((part) => part.code.includes.includes(name)));
-  return expanded(repeated.length ? without[repeated.join()] : code);
+  return expanded({ ...code, ...without[repeated.join()] });
 }
 
 // data.py stores each text as the numbers of its paragraphs.
 function expanded(code) {
   const text = (name) => [name, code[name].map((number) => data.code_blocks[number]).join("\n\n")];
-  return { ...code, ...Object.fromEntries(["source", "excerpt", "schema", "migration"].map(text)) };
+  return { ...code, ...Object.fromEntries(["source", "excerpt", "schema", "migration", "commands"].map(text)) };
 }
 
 function withTtl(code, ttl) {

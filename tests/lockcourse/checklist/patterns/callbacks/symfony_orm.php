@@ -23,6 +23,11 @@ function addCredit(bool $flush = true): void
     }
 }
 
+function refreshCredit(): void
+{
+    Driver::$doctrine->refresh(Driver::$doctrine->find(Credit::class, 1));
+}
+
 function nextRequest(): void
 {
     doctrinePdo(Driver::$doctrine = \Harness\entityManager(Driver::$db));

@@ -195,6 +195,18 @@ def test_doctrines_connection_works_again_after_a_deadlock(with_application):
     with_application(test)
 
 
+@on(["symfony"])
+@pytest.mark.parametrize("pattern", [DEBIT])
+def test_a_refreshed_entity_keeps_another_workers_change(with_application):
+    def test(app):
+        app.credit()
+        app.lab.sql("UPDATE credits SET amount = 100")
+        app.listing(lambda: app.worker.call("refresh_credit") or app.credit())
+        assert app.amount == 130
+
+    with_application(test)
+
+
 @on(["symfony"], SERVERS)
 @pytest.mark.parametrize(
     "pattern, function",
