@@ -19,6 +19,9 @@ function guardEntities(\PDO $db, callable $work): mixed
     if (!$manager = pdoOwners()[$db]->manager) {
         return $work();
     }
+    if (!$manager->isOpen()) { // The flush would fail only after $work has had its effects.
+        throw new \RuntimeException('The EntityManager is closed. Retry the request or message.');
+    }
     $changes = new EntityChanges($manager);
     $manager->getEventManager()->addEventListener('onFlush', $changes);
     try {

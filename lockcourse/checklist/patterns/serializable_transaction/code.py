@@ -74,7 +74,8 @@ def is_conflict(error):
     # if mysql mariadb
     return error.args[:1] in ((1213,), (1020,))  # Deadlock, or row changed since the snapshot.
     # elif postgresql
-    return getattr(error, "sqlstate", "") in ("40P01", "40001")  # Deadlock, serialization failure.
+    state = getattr(error, "sqlstate", None) or getattr(error, "pgcode", None)  # psycopg 3 or 2
+    return state in ("40P01", "40001")  # Deadlock, serialization failure.
     # else
     return getattr(error, "sqlite_errorcode", 0) & 0xFF == SQLITE_BUSY
     # endif

@@ -177,8 +177,8 @@ def test_an_entity_cannot_carry_a_rolled_back_change_into_a_retry(with_applicati
     def test(app):
         app.credit_and_fail(flush)
         with pytest.raises(CodeError, match="EntityManager is closed"):
-            app.listing(lambda: app.credit(flush))
-        assert app.amount == 0
+            app.listing(lambda: app.jobs.append("an email") or app.credit(flush))
+        assert (app.amount, app.jobs) == (0, [])
 
     with_application(test)
 
