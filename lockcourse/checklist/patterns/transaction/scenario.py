@@ -59,7 +59,7 @@ MUTANTS = [
     Mutant("python", "result is False", "False"),
     Mutant("php", "$result === false", "false"),
     Mutant("laravel", "$result === false", "false"),
-    Mutant("python", "with transaction(db):", "if True:"),
+    Mutant("python", ", transaction(db):", ":"),
     Mutant("php", "return transaction($db, ", "return call_user_func("),
     Mutant("laravel", "DB::transaction(", "call_user_func("),
 ]
