@@ -201,6 +201,6 @@ def _static_footer(closing: bool) -> str:
     if closing:
         return fold("Show the answers", _answer_key(CLOSING, {})) + _opening_answer_key({})
     return (
-        "<p>Run this cell to vote, or write down your choices and the faulty lines. "
+        "<p>Run the notebook to vote, or write down your choices and the faulty lines. "
         "Chapter 10 has the answers.</p>"
     )

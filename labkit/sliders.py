@@ -8,7 +8,7 @@ from typing import Any
 
 import ipywidgets as widgets
 
-from labkit.stored_widget import StoredWidget
+from labkit.stored_widget import StoredWidget, static_image
 from lockcourse.bugs.lease import lease_run
 from lockcourse.bugs.lease_picture import lease_picture as lease_picture
 from locklab.drawing.sheet import Picture
@@ -40,10 +40,12 @@ class Sliders(StoredWidget):
         for slider in sliders.values():
             slider.observe(self._refresh, "value")
         values = ", ".join(f"{setting} {slider.value}" for setting, slider in sliders.items())
+        run = self.run
+        image = static_image(draw(run).svg, f"The {name} simulation, with {values}")
         super().__init__(
             [*sliders.values(), self._output],
             plain=f"{name} sliders: {values}",
-            static=f"<p>{escape(self.run)}</p>\n<p>Run this cell to move the sliders.</p>",
+            static=f"{image}\n<p>{escape(run)}</p>\n<p>Run the notebook to move the sliders.</p>",
         )
         self._refresh()
 

@@ -92,12 +92,18 @@ def be_the_scheduler(
     widget = StoredWidget(
         _View(stepper, challenge, hidden, present, hint, progress_id).controls,
         plain=f"be the scheduler: {goal or state or 'hidden: ' + hide}",
-        static=static(stepper, hidden, goal),
+        static=static(stepper, hidden, goal, source=not _defined_in_notebook(worker)),
     )
     widget.add_class("ll-stepper")
     if present:
         widget.add_class("ll-present")
     return widget
+
+
+def _defined_in_notebook(worker: Worker | Mapping[str, Worker]) -> bool:
+    """Whether the reader can already see all the workers' code in a cell."""
+    functions = worker.values() if isinstance(worker, Mapping) else [worker]
+    return all(function.__module__ == "__main__" for function in functions)
 
 
 class _View:

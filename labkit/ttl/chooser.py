@@ -54,7 +54,7 @@ class TtlChooser(StoredWidget):
         super().__init__(
             [self._slider, fold],
             plain=f"TTL chooser: {choice.recommendation if choice else self.chooser.error}",
-            static=f"{picture}\n<p>Run this cell to move the TTL or try your own durations.</p>",
+            static=f"{picture}\n<p>Run the notebook to move the TTL or try your own durations.</p>",
         )
 
     def _control(self, name: str) -> Any:

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from base64 import b64encode
 from collections.abc import Callable
 
 import ipywidgets as widgets
 
+from labkit.stored_widget import static_image
 from lockcourse.ttl.calculation import Row, TtlChoice
 from lockcourse.ttl.histogram import LEFT, RIGHT_MARGIN, WIDTH, Histogram
 from lockcourse.ttl.stops import Stops, describe_costs
-from locklab.drawing.svg import escape
 
 _HANDLE = 8  #: half the width of the slider's handle, in pixels
 
@@ -51,11 +50,10 @@ class TtlSlider(widgets.VBox):
         self._draw()
 
     def static(self) -> str:
-        """Embed the picture as an image, because untrusted notebooks lose inline SVG."""
+        """The picture and the costs, for viewers without a kernel."""
         row = self._row()
-        svg = b64encode(self._histogram.svg(row, standalone=True).encode()).decode()
-        alt = escape(self._histogram.alt(row))
-        return f'<img src="data:image/svg+xml;base64,{svg}" alt="{alt}">\n{self.costs.value}'
+        image = static_image(self._histogram.svg(row, standalone=True), self._histogram.alt(row))
+        return f"{image}\n{self.costs.value}"
 
     def _row(self) -> Row:
         return self._estimate(max(self.slider.value, self._stops.shortest_ms))

@@ -21,7 +21,7 @@ def static_html(page: Draft) -> str:
             body += f"<details><summary>Limits and details</summary>{_text(details)}</details>"
     else:
         title = TITLE
-        body = f"<p>{escape(DESCRIPTION)} Run this cell to start.</p>"
+        body = f"<p>{escape(DESCRIPTION)} Run the notebook to start.</p>"
         body += _table(_examples())
     return f'<div style="{_STYLE}"><h4>{escape(title)}</h4>{body}</div>'
 

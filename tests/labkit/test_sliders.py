@@ -21,14 +21,15 @@ def shown(widget):
     return widget.children[-1].value
 
 
-def test_the_sliders_are_saved_as_text(sliders):
+def test_the_sliders_are_saved_as_a_picture_and_text(sliders):
     bundle = sliders._repr_mimebundle_()
     assert VIEW in bundle
     output = "lease sliders: ttl_ms 300, pause_ms 600, work_ms 200, workers 2"
     assert bundle["text/plain"] == repr(sliders) == output
     assert "<svg" not in bundle["text/html"]  # untrusted notebooks strip SVG markup
+    assert '<img src="data:image/svg+xml;base64,' in bundle["text/html"]
     assert "A and B from 301 to 501 ms" in bundle["text/html"]
-    assert "Run this cell" in bundle["text/html"]
+    assert "Run the notebook" in bundle["text/html"]
 
 
 def test_releasing_a_slider_updates_the_picture_and_summary(sliders):

@@ -74,7 +74,7 @@ def test_the_widget_is_saved_as_static_text():
         "be the scheduler: A B A; A will run: GET balance · B will run: SET lock B"
     )
     assert "<svg" not in bundle["text/html"]  # untrusted notebooks strip SVG markup
-    for text in ("SET lock A", "Run this cell", "Stored data", "A▶", "B▶", 'scope="col"'):
+    for text in ("SET lock A", "Run the notebook", "Stored data", "A▶", "B▶", 'scope="col"'):
         assert text in bundle["text/html"]
     assert bundle == {**screen("A B A").twin._repr_mimebundle_(), VIEW: bundle[VIEW]}
 
@@ -298,6 +298,13 @@ def test_the_static_form_shows_code_instead_of_an_empty_table():
     static = screen().twin._repr_mimebundle_()["text/html"]
     assert "<table" not in static
     assert escape('A▶ B▶     if me.redis.get("lock") is None:') in static
+    assert "balance = 100" in static and "A: GET lock · B: GET lock" in static
+
+
+def test_the_static_form_does_not_repeat_code_from_a_cell(monkeypatch):
+    monkeypatch.setattr(look_then_take, "__module__", "__main__")
+    static = screen().twin._repr_mimebundle_()["text/html"]
+    assert "me.redis" not in static and "▶" not in static
     assert "balance = 100" in static and "A: GET lock · B: GET lock" in static
 
 

@@ -75,14 +75,18 @@ def report(stepper: Stepper, hidden: Collection[str] = (), present: bool = False
     return f'<div class="ll-panes">{"".join(panes)}</div>{history}'
 
 
-def static(stepper: Stepper, hidden: Collection[str] = (), goal: str = "") -> str:
-    """HTML for viewers without a kernel. It avoids CSS and inline SVG, which they may strip."""
+def static(
+    stepper: Stepper, hidden: Collection[str] = (), goal: str = "", *, source: bool = True
+) -> str:
+    """HTML for viewers without a kernel. It avoids CSS and inline SVG, which they may strip.
+
+    Args:
+        source: whether to list the workers' code.
+    """
     title = f"Goal: {escape(goal)}" if goal else "Be the scheduler."
-    parts = [
-        f"<p><b>{title}</b> Run this cell to choose each step yourself. "
-        f"{CURRENT} marks each worker's current line.</p>"
-    ]
-    for group in _groups(stepper, hidden, shared=True):
+    legend = f" {CURRENT} marks each worker's current line." if source else ""
+    parts = [f"<p><b>{title}</b> Run the notebook to choose each step yourself.{legend}</p>"]
+    for group in _groups(stepper, hidden, shared=True) if source else ():
         parts.append(
             _static_listing(listing(group)) or f"<p>{_heading(stepper, group)}: {NO_SOURCE}</p>"
         )
