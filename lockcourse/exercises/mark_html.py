@@ -10,6 +10,8 @@ from locklab.engine.model.trace import Trace
 
 #: A timeline that is much taller than this scrolls, so that a mark fits on one screen.
 _VISIBLE_HEIGHT_PX = 600
+#: A listing of a whole file scrolls beyond this height, for the same reason.
+_FILE_HEIGHT_PX = 340
 
 
 def aside(text: str) -> str:
@@ -34,6 +36,18 @@ def fold(title: str, text: str, *, is_open: bool = False) -> str:
     return (
         f'<details{" open" if is_open else ""}><summary style="cursor:pointer">{title}</summary>'
         f"{listing(text)}</details>"
+    )
+
+
+def graded_php(code: str) -> str:
+    """Return the listing of a PHP file, in the page's own colors, or "" if there is none."""
+    if not code:
+        return ""
+    return (
+        '<details open><summary style="cursor:pointer">The PHP that was graded</summary>'
+        '<pre tabindex="0" style="margin:.4em 0;padding:.5em;border:1px solid #8888;'
+        "background:none;color:inherit;font-family:monospace;white-space:pre;"
+        f'max-height:{_FILE_HEIGHT_PX}px;overflow:auto">{escape(code)}</pre></details>'
     )
 
 

@@ -80,6 +80,9 @@ class Mark:
         excerpt: a preformatted listing of the lines at which an error occurred.
         output: what the answer printed, unless the trace has it.
         graded: a sentence that names what was graded, such as the file and the database.
+        php: the content of the PHP file that was graded, because the cell shows only Python.
+        explains_errors: whether the sentence describes an unusual situation, without which an
+            error in the code would make no sense to the learner.
     """
 
     solved: bool
@@ -90,6 +93,8 @@ class Mark:
     excerpt: str = ""
     output: str = ""
     graded: str = ""
+    php: str = ""
+    explains_errors: bool = False
 
     def __post_init__(self) -> None:
         interrupts.raise_if_cell_interrupted()  # an incomplete search must not lead to a mark
@@ -103,7 +108,8 @@ class Mark:
     def led_by(self, error: code_errors.CodeError) -> Mark:
         """Start with an error in the code, and keep the rest only if the schedule may matter."""
         trace = self.trace
-        if trace is None or error.in_lua or code_errors.is_sequential(trace):
+        stands_alone = trace is None or error.in_lua or code_errors.is_sequential(trace)
+        if stands_alone and not self.explains_errors:
             output = self.output or (trace.output if trace else "")
             return Mark(False, error.sentence, excerpt=error.excerpt, output=output)
         return replace(self, sentence=f"{error.sentence}\n{self.sentence}", excerpt=error.excerpt)
@@ -124,6 +130,7 @@ class Mark:
             parts.append(mark_html.listing(self.source))
         is_short = output.count("\n") < _UNFOLDED_OUTPUT_LINES
         parts.append(mark_html.fold("Output", output, is_open=is_short))
+        parts.append(mark_html.graded_php(self.php))
         return result_html(
             self._status,
             self.sentence,

@@ -27,7 +27,7 @@ import re
 import shutil
 import tempfile
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 from pathlib import Path
 from typing import Any, NamedTuple, Protocol, TypeGuard
@@ -109,7 +109,7 @@ def python_function(function: Callable[..., Any]) -> WorkerFactory:
 def grade_php(
     answer: PhpSource, grade: Callable[[PhpAnswer], Mark], helpers: Sequence[Path] = ()
 ) -> Mark:
-    """Call `grade` with the answer, and add the answer's lines and output to the mark.
+    """Call `grade` with the answer, and add the answer's code and output to the mark.
 
     Args:
         helpers: PHP files to load after the answer. They can offer it functions, or define the
@@ -126,12 +126,14 @@ def grade_php(
             return Mark(False, problem)
         if shutil.which("php") is None:
             return Mark(False, missing_php())
+        is_in_cell = path.parent == Path(folder)
+        code = "" if is_in_cell else path.read_text("utf-8-sig", "replace").rstrip()
         php = PhpAnswer(path.resolve(), helpers)
         try:
             mark = grade(php)
         except LabkitError as error:
             mark = Mark(False, str(error))
-        return explained(mark, php.path, php.log)
+        return replace(explained(mark, php.path, php.log), php=code)
 
 
 @dataclass(frozen=True)

@@ -41,6 +41,7 @@ _USES_LARAVEL = re.compile(
     r"|method Redis::\w+\(\) cannot be called statically|undefined method Redis::connection\("
     r"|Failed opening required '.*autoload\.php'"
 )
+_OUT_OF_MEMORY = re.compile(r"Allowed memory size of (\d+) bytes exhausted")
 _MISSING_CLASS = re.compile(r'Class "(?:\S+\\)?(\w+)" not found')
 _MISSING_CONSTANT = re.compile(r'Undefined constant "(?:\S+\\)?(\w+)"')
 _PREPARE = re.compile(r"^[ \t]*((?P<name>\$\w+) *= *)?\$\w+->prepare\((?s:.*?)\);", re.MULTILINE)
@@ -91,6 +92,18 @@ def file_problem(path: Path) -> str:
     return ""
 
 
+def _runaway_feedback(error: str) -> str:
+    """Explain an error that says that PHP ran out of memory or stack, or return ""."""
+    if limit := _OUT_OF_MEMORY.search(error):
+        return (
+            f"Your code was stopped because it used more than {int(limit[1]) // 2**20} MB of "
+            "memory. Look for a function that calls itself, or a loop that never ends."
+        )
+    if "exit code SIGSEGV" in error:
+        return "PHP crashed with a segmentation fault. Look for a function that calls itself."
+    return ""
+
+
 def explained(mark: Mark, path: Path, log: RunLog) -> Mark:
     """Return the mark with the error, the lines and the output that concern it."""
     return _Answer(path, log).explain(mark)
@@ -118,6 +131,8 @@ class _Answer:
         if failure := self.log.unusable:
             output = self._printed({"Your code": failure.output})
             return Mark(False, "", output=output).led_by(self._why_unusable(failure))
+        if sentence := _runaway_feedback(mark.sentence):  # PHP died before the driver could report
+            return Mark(False, sentence)
         trace = None if mark.solved else mark.trace
         outputs = self._outputs(trace)
         mark = replace(mark, output=self._printed(outputs))
@@ -186,6 +201,8 @@ class _Answer:
                 f"class. It defines {defined}. Check the name, and save the file."
             )
             return CodeError(sentence, "")
+        if sentence := _runaway_feedback(failure.message):
+            return self._error(sentence, failure.lines)
         for extension, pattern in _USES_EXTENSION.items():
             if pattern.search(failure.message):
                 return CodeError(missing_extension(extension), "")

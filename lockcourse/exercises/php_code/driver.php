@@ -143,6 +143,7 @@ final class Driver
     }
 }
 
+ini_set('memory_limit', '128M'); // PHP's default, which Debian removes on the command line.
 ini_set('display_errors', '1');
 ini_set('log_errors', '0');
 ini_set('error_log', '');

@@ -1,5 +1,7 @@
 """How a PHP answer is found and run, and how its errors are reported."""
 
+import html
+
 import pytest
 
 from lockcourse.exercises import ch01, php, php_feedback
@@ -162,3 +164,37 @@ def test_a_late_worker_gets_its_arguments_and_returns_its_result():
 
     mark = php.grade_php("function same($redis, $value) { $redis->incr('n'); return $value; }", run)
     assert "{'a': [1, 2.0, None, '{é}']}" in mark.sentence
+
+
+@pytest.mark.needs("php")
+@pytest.mark.parametrize("body", ["$redis->incr($key);", "$redis->set($key, 1);", "return 1 1;"])
+def test_a_verdict_shows_the_file_as_it_was_graded(tmp_path, body):
+    path, code = tmp_path / "answer.php", source(f"{body} // </pre><b>R&D")
+    path.write_text(code)
+    mark = grade(path)
+    path.write_text("<?php // A later edit.")
+    verdict, listing = mark._repr_html_().split("The PHP that was graded")
+    assert "solved" in verdict.lower()
+    assert "<b>" not in listing and code in html.unescape(listing)
+
+
+@pytest.mark.needs("php")
+@pytest.mark.parametrize(
+    "body",
+    [
+        "static $depth = 0; if ($depth++ < 2_000_000) increment($redis, $key);",
+        "$redis->get($key); for ($i = 0; $i < 200_000; $i++) $rows[] = str_repeat($key, 1_000);",
+    ],
+    ids=["recursion", "loop"],
+)
+def test_an_answer_cannot_take_all_the_memory(body):
+    """Both answers stop by themselves, so that a missing limit does not harm the machine."""
+    mark = grade(source(body))
+    assert mark.sentence.startswith("Your code was stopped because it used more than 128 MB")
+    assert "answer.php:3" in mark.excerpt and not mark.output
+
+
+@pytest.mark.needs("php")
+def test_recursion_that_overflows_the_native_stack_is_explained():
+    sentence = grade(source("array_map(fn () => increment($redis, $key), [1]);")).sentence
+    assert "calls itself" in sentence or "Infinite recursion?" in sentence  # from PHP 8.3
