@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 
 from lockcourse.exercises.databases import Database
@@ -11,12 +13,14 @@ from lockcourse.exercises.payment_api import PaymentApi
 from lockcourse.exercises.php import DB, PhpSource, Url, WorkerFactory, grade_function
 from lockcourse.exercises.queue_jobs import database_for, mark_job, no_open_transaction
 from lockcourse.exercises.tracking import tracked
+from locklab.engine.report import Exploration
 from locklab.engine.runtime.handles import Lab, Me
 from locklab.stores import service
 
 #: A and B are concurrent deliveries of one job. R is its redelivery, and L is a rerun after the
-#: provider has forgotten the key. C is another refund for the same order.
-REFUND_IDS = {"A": 1, "B": 1, "R": 1, "L": 1, "C": 2}
+#: provider has forgotten the key. C is another refund for the same order. E arrives early, before
+#: its refund has a row.
+REFUND_IDS = {"A": 1, "B": 1, "R": 1, "L": 1, "C": 2, "E": 3}
 DAY_S = 86_400
 START_DELAY_S = {"C": 1, "R": 3_600, "L": 3 * DAY_S}
 ORDER_ID = 42
@@ -63,6 +67,32 @@ def _acknowledged_by(workers: str) -> Callable[[Lab], str | None]:
     return acknowledged
 
 
+def _waits_for_its_row(lab: Lab) -> str | None:
+    """A refund without a committed row is neither paid nor acknowledged."""
+    if lab.shared.provider.done():
+        return "worker E paid a refund that has no committed row, and may still be rolled back"
+    result = lab.returned.get("E", "requeue")  # an exception also requeues the job
+    if result == "ack":
+        return "worker E acknowledged the job, so a refund that commits later will never be paid"
+    return None if result == "requeue" else f'worker E returned {result!r} instead of "requeue"'
+
+
+class _MissingRowCriterion(Criterion):
+    """A criterion under which a correct job changes nothing, and may raise an exception."""
+
+    def failure(self, exploration: Exploration) -> Mark | None:
+        if not (exploration.counterexample or exploration.stop or exploration.error):
+            return None
+        mark = super().failure(replace(exploration, raised=Counter()))
+        return mark and replace(mark, explains_errors=True)
+
+
+_EARLY_JOB = (
+    "A job can arrive before the transaction that inserts its refund has committed, so worker E "
+    "finds no row."
+)
+
+
 @tracked("refund-once")
 def refund(job: Callable[[Me, int, int], str] | PhpSource, database: str | None = None) -> Mark:
     """Grade a queue job that pays a refund. An exception or a crash requeues the job.
@@ -100,6 +130,7 @@ def _grade(database: Database, job: WorkerFactory) -> Mark:
                 start=BEFORE_MIDNIGHT,
             ),
         ),
+        _MissingRowCriterion(_EARLY_JOB, bounds(workers="E", check=_waits_for_its_row)),
         Criterion(
             "After a crash or a timeout, the redelivered job (worker R) must leave "
             "the refund paid exactly once.",
@@ -124,6 +155,9 @@ def _grade(database: Database, job: WorkerFactory) -> Mark:
             bounds(faults="?", pauses=1),
         ),
         Criterion(LEFT_OPEN, bounds(workers="AR", faults="A~", check=no_open_transaction)),
+        _MissingRowCriterion(
+            f"{_EARLY_JOB} {LEFT_OPEN}", bounds(workers="E", check=no_open_transaction)
+        ),
     ]
     return mark_job(
         workers, criteria, "Each refund is paid once, despite duplicate jobs, timeouts and crashes."

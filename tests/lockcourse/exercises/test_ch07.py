@@ -10,14 +10,18 @@ from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import ServiceTimeout
 
 
-def answer(key="refund-{refund}", timeout="requeue", guard="state"):
+def answer(key="refund-{refund}", timeout="requeue", guard="state", missing="requeue"):
     def job(me, order, refund):
         db, provider = me.shared.db, me.shared.provider
         day = time.gmtime(time.time()).tm_yday
         name = key.format(order=order, refund=refund, uuid=uuid.uuid4(), day=day) or None
-        done = "SELECT id FROM refunds WHERE id = ? AND state = 'done'"
+        state = db.execute("SELECT state FROM refunds WHERE id = ?", refund).value
+        if state is None and missing == "raise":
+            raise LookupError(refund)
+        if state is None and missing != "ignore":
+            return missing
         claim = "UPDATE refunds SET state = 'sending' WHERE id = ? AND state = 'pending'"
-        if guard in ("state", "claim") and db.execute(done, refund).rows:
+        if guard in ("state", "claim") and state == "done":
             return "ack"
         if guard == "claim" and not db.execute(claim, refund).rowcount:
             return "requeue"
@@ -52,7 +56,7 @@ def under_a_redis_lock(me, order, refund):
 
 
 @pytest.mark.parametrize(
-    "job", [answer(), answer(timeout="raise", guard="lookup"), under_a_redis_lock]
+    "job", [answer(), answer(timeout="raise", guard="lookup", missing="raise"), under_a_redis_lock]
 )
 def test_correct_answers_pass(job):
     mark = ch07.refund(job)
@@ -73,12 +77,24 @@ def test_correct_answers_pass(job):
         (answer(guard="claim"), "did not acknowledge"),
         (answer(guard=None), "three days later"),
         (retry_then_assume_success, "keeps timing out"),
+        (answer(missing="ignore"), "paid a refund that has no committed row"),
+        (answer(missing="ack"), "never be paid"),
     ],
 )
 def test_mistakes_are_explained(job, feedback):
     mark = ch07.refund(job)
     assert not mark.solved
     assert feedback in mark.sentence
+
+
+def test_a_job_that_finds_no_row_must_end_its_transaction():
+    def job(me, order, refund):
+        if me.shared.db.execute("SELECT id FROM refunds WHERE id = ?", refund).rows:
+            return answer()(me, order, refund)
+        me.shared.db.execute("BEGIN")
+        return "requeue"
+
+    assert "finds no row. A worker leaves its transaction open" in ch07.refund(job).sentence
 
 
 @pytest.mark.slow

@@ -93,12 +93,14 @@ def test_a_restock_is_graded(name, database):
 
 KEY, REQUEUE = '"refund-$refundId"', "return 'requeue'; // The key"
 IS_DONE = "$state === 'done'"
+IS_MISSING, NO_ROW = "$state === false", "return 'requeue'; // The row"
 EXISTS = f"refundExists($providerUrl, {KEY})"
 ROW_LOCK = [
     ("$select =", "$db->beginTransaction(); $select ="),
     ("id = ?');", "id = ? FOR UPDATE');"),
     ("return 'ack'; //", "$db->commit(); return 'ack'; //"),
     ("return 'ack';\n}", "$db->commit(); return 'ack';\n}"),
+    (NO_ROW, f"$db->rollBack(); {NO_ROW}"),
 ]
 ROLL_BACK = (REQUEUE, f"$db->rollBack(); {REQUEUE}")
 REFUNDS = {
@@ -116,6 +118,8 @@ REFUNDS = {
     "key in single quotes": ("different refunds", (KEY, "'refund-$refundId'")),
     "ignores a timeout": ("got 0", (REQUEUE, "//")),
     "never checks the state": ("three days later", (IS_DONE, "false")),
+    "pays without a row": ("no committed row", (IS_MISSING, "false")),
+    "warns and pays without a row": ("no committed row", ("fetchColumn()", "fetch()['state']")),
     "wrong endpoint": ("only has POST /refunds", ('/refunds"', '/refund"')),
 }  # fmt: skip
 
