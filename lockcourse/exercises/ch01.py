@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from lockcourse.exercises import grading_progress
@@ -49,8 +49,7 @@ _SQL_ONLY = Invariant("The checkout does not use Redis", _uses_redis)
 class _Scenario:
     description: str
     customer_id: int
-    price: int
-    workers: str = "A"
+    prices: Mapping[str, int]  #: by worker
     faults: str = ""
 
     def credit_is_correct(self, lab: Lab) -> str | None:
@@ -70,11 +69,12 @@ class _Scenario:
 
     def _wrong_total(self, lab: Lab, left: int) -> str | None:
         start = CREDITS[self.customer_id]
-        expected = start - sum(lab.returned.values()) * self.price
-        if CRASHED in lab.outcome.values() and left == expected - self.price:
+        expected = start - sum(self.prices[name] for name, paid in lab.returned.items() if paid)
+        crashed = (name for name, outcome in lab.outcome.items() if outcome == CRASHED)
+        if any(left == expected - self.prices[name] for name in crashed):
             return None  # The crashed worker paid but could not report it.
         # An earlier scenario rules out a lost update as the cause of an unaffordable purchase.
-        if (expected < 0 and (start - left) % self.price == 0) or expected < left == start:
+        if (expected < 0 and start - left in self.prices.values()) or expected < left == start:
             return (
                 "your function returned True although it changed 0 rows. "
                 "Return True only if the UPDATE affected one row"
@@ -82,10 +82,9 @@ class _Scenario:
         if left != expected:
             return (
                 f"your function confirmed purchases worth {start - expected}, "
-                f"but deducted {start - left}. Let the UPDATE subtract the price, "
-                "and return whether it changed a row"
+                f"but deducted {start - left}"
             )
-        if not all(lab.returned.values()) and left >= self.price:
+        if any(not paid and left >= self.prices[name] for name, paid in lab.returned.items()):
             return f"your function returned False although a credit of {left} is enough"
         return None
 
@@ -93,28 +92,32 @@ class _Scenario:
         def setup(lab: Lab) -> None:
             lab.shared.db = review.database.declare(*_SCHEMA)
 
+        label = "price" if len(self.prices) == 1 else "prices"
+        prices = " and ".join(map(str, self.prices.values()))
         criterion = Criterion(
             f"Your function fails {self.description} "
-            f"(credit {CREDITS[self.customer_id]}, price {self.price}).",
+            f"(credit {CREDITS[self.customer_id]}, {label} {prices}).",
             {
                 "setup": setup,
                 "check": [_SQL_ONLY, ends_its_transaction, self.credit_is_correct, review.observer],
-                "workers": self.workers,
                 "faults": self.faults,
                 "pauses": 1 if self.faults else 0,
             },
         )
         praise = "Every purchase is deducted, and the customer cannot overspend."
-        return mark_fix(checkout(self.customer_id, self.price), [criterion], praise)
+        workers = {name: checkout(self.customer_id, price) for name, price in self.prices.items()}
+        return mark_fix(workers, [criterion], praise)
 
 
 _SCENARIOS = (
-    _Scenario("for a single purchase", 1, 30),
-    _Scenario("when the credit is exactly enough", 2, 45),
-    _Scenario("for two concurrent purchases", 1, 30, "AB"),
-    _Scenario("when only one of two purchases is affordable", 2, 23, "AB"),
-    _Scenario("when a worker stalls or crashes", 2, 30, "AB", faults="!"),
-    _Scenario("when a worker stalls or crashes", 1, 30, "AB", faults="!"),
+    _Scenario("for a single purchase", 1, {"A": 30}),
+    _Scenario("when the credit is exactly enough", 2, {"A": 45}),
+    # With equal prices, the write that loses an update would change 0 rows on MySQL.
+    _Scenario("for two concurrent purchases", 1, {"A": 30, "B": 20}),
+    _Scenario("when only one of two purchases is affordable", 2, {"A": 23, "B": 23}),
+    _Scenario("for two concurrent purchases", 1, {"A": 30, "B": 30}),
+    _Scenario("when a worker stalls or crashes", 2, {"A": 30, "B": 30}, faults="!"),
+    _Scenario("when a worker stalls or crashes", 1, {"A": 30, "B": 30}, faults="!"),
 )
 
 

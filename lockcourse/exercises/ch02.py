@@ -72,7 +72,7 @@ def _wrong_acquire(worker: str, step: Transition) -> str | None:
     if expires_at_ms is None:
         return (
             "the lock has no TTL, so a crash at this point would block the account's exports "
-            "forever. Set the TTL in the command that creates the key"
+            "forever"
         )
     if (ttl_s := (expires_at_ms - step.at_ms) / 1000) != TTL_S:
         return f"the lock must last {TTL_S} seconds, but its TTL is {ttl_s:,g} seconds"

@@ -65,7 +65,7 @@ class Job:
         if self._ttl <= DURATION_S[stage]:
             raise _Mistake(
                 f"{stage}() takes {DURATION_S[stage]} seconds, but the lease has only "
-                f"{self._ttl:g} left when it starts. Renew it for longer than the stage takes."
+                f"{self._ttl:g} left when it starts."
             )
         if self._ttl > MAX_TTL_S[stage]:
             raise _Mistake(

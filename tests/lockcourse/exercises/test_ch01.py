@@ -3,6 +3,7 @@
 import pytest
 
 from lockcourse.exercises.ch01 import spend_credit
+from locklab.drawing.timeline import timeline
 
 
 def update(where="id = {id} AND credit >= {price}", *, ignore_count=False):
@@ -55,7 +56,7 @@ def test_safe_answer_passes(answer):
         (update("id = {id} AND credit > 0"), "fell to -1"),
         (update("credit >= {price}"), "another customer"),
         (update("missing_column = 1"), "missing_column"),
-        (transaction(""), "worth 60, but deducted 30"),
+        (transaction(""), "worth 50, but deducted 30"),
         (transaction("FOR UPDATE", always_commit=False), "transaction"),
         (subtract_then_refund, "crashes"),
     ],
@@ -64,3 +65,13 @@ def test_wrong_answer_is_explained(answer, feedback):
     mark = spend_credit(answer)
     assert not mark.solved
     assert feedback in mark.sentence
+
+
+def test_a_lost_update_is_described_without_its_fix():
+    assert spend_credit(transaction("")).sentence.endswith("but deducted 30.")
+
+
+@pytest.mark.needs("mysql")
+def test_the_write_that_loses_an_update_changes_a_row_on_mysql():
+    svg = timeline(spend_credit(transaction(""), database="mysql").trace).svg
+    assert "overwrites" in svg and "1 row" in svg and "0 rows" not in svg

@@ -37,6 +37,10 @@ def assert_graded(mark, feedback):
     assert feedback in mark.sentence, mark
 
 
+def test_the_starters_bug_is_described_without_its_fix():
+    assert grade_python(cell("def request_export")).sentence.endswith("exports forever.")
+
+
 def test_the_feedback_names_the_starters_mistakes_one_by_one():
     source = cell("def request_export")
     for feedback, *fix in [

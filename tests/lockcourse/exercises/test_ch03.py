@@ -67,3 +67,7 @@ def test_a_thin_margin_passes_with_a_warning():
 
 def test_an_exception_shows_its_line():
     assert "job.renew()" in renew_between_stages(lambda job: job.renew()).source
+
+
+def test_the_starters_bug_is_described_without_its_fix():
+    assert "renew" not in renew_between_stages(report(None, None)).sentence.lower()

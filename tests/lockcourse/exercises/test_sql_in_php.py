@@ -11,7 +11,7 @@ pytestmark = pytest.mark.needs("php")
 FOLDER = CHECKOUT / "php"
 #: Each file's grader, and what it says about the starter.
 EXERCISES = {
-    "01-spend.php": (ch01.spend_credit, "worth 60, but deducted 30"),
+    "01-spend.php": (ch01.spend_credit, "worth 50, but deducted 30"),
     "05-gift-card.php": (ch05.cash_in_gift_card, "A returned 50; B returned 50"),
     "05b-keep-one-card.php": (ch05b.keep_one_card, "A returned True; B returned True"),
     "05b-transfer.php": (ch05b.transfer_credit, "leads to a deadlock"),
@@ -40,6 +40,7 @@ def test_the_starter_fails_and_the_solution_passes(name, database):
     starter = grader(FOLDER / name, database=database)
     assert not starter.solved
     assert feedback in starter.sentence
+    assert starter.php == (FOLDER / name).read_text("utf-8").rstrip()
     solution = (FOLDER / "solutions" / name).read_text("utf-8")
     mark = grader(solution.replace("<?php", "<?php namespace Shop;"), database=database)
     assert mark.solved, mark
