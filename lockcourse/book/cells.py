@@ -1,10 +1,10 @@
 """Divide a code cell into the code that teaches something, and the harness around it.
 
-Imports are always harness, and so is a last line that only displays a widget, a figure or a
+Imports are harness, and so is a last line that only displays a widget, a figure or a
 recording. A cell's metadata can say more, under the key "website":
 
     "hide": ["RELEASE"]    also hide these top-level definitions, or all code if it is true
-    "show": true           keep the last line, because the text discusses it
+    "show": true           keep the imports and the last line, because the reader needs them
     "needs": "a server"    the cell cannot run in a browser, so show its saved output
 """
 
@@ -53,7 +53,7 @@ class CodeCell:
             raise ValueError(f'its "website" metadata has the unknown option "{min(unknown)}"')
         hide = options.get("hide", [])
         self._hides_all, self._hidden = hide is True, set() if hide is True else set(hide)
-        self._shows_call, self._needs = options.get("show", False), options.get("needs", "")
+        self._shows_all, self._needs = options.get("show", False), options.get("needs", "")
         if missing := self._hidden.difference(*map(_defined_names, self.statements)):
             raise ValueError(f'it hides "{min(missing)}", which it does not define')
 
@@ -74,7 +74,7 @@ class CodeCell:
 
     def parts(self, figures: Iterable[str]) -> Parts:
         """Divide the source. `figures` names the functions whose calls are harness."""
-        is_figure = self.function in {*figures, *_RECORDED} and not self._shows_call
+        is_figure = self.function in {*figures, *_RECORDED} and not self._shows_all
         hidden_names = set(self._hidden)
         if self.call and self.function == "live_or_recorded":
             hidden_names.add(ast.unparse(self.call.args[0]))
@@ -86,7 +86,7 @@ class CodeCell:
             text, start = "\n".join(lines[start : statement.end_lineno]), statement.end_lineno or 0
             is_hidden = (
                 self._hides_all
-                or isinstance(statement, ast.Import | ast.ImportFrom)
+                or (isinstance(statement, ast.Import | ast.ImportFrom) and not self._shows_all)
                 or _defined_names(statement) & hidden_names
                 or (is_figure and statement is self.statements[-1])
             )

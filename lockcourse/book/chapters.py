@@ -158,18 +158,10 @@ class _Page:
 def _with_folds(cells: list[spoilers.Cell], blocks: dict[str, str]) -> str:
     """Join the prose and the rendered code cells, with one fold around each answer."""
     texts = [blocks[cell["id"]] if cell["id"] in blocks else cell["source"] for cell in cells]
-    # Backwards, so that the earlier offsets stay valid.
-    for answer in reversed(list(spoilers.answers(cells))):
-        if not any(cells[index]["source"][start:end].strip() for index, start, end in answer):
-            continue
-        first, last = answer[0], answer[-1]
-        texts[last.cell] = _insert(texts[last.cell], last.end, _CLOSE_FOLD)
-        texts[first.cell] = _insert(texts[first.cell], first.start, _OPEN_FOLD)
+    for first, last in spoilers.answers(cells):
+        texts[last] = texts[last].replace(spoilers.END, _CLOSE_FOLD)
+        texts[first] = _OPEN_FOLD + texts[first]
     return "\n\n".join(texts)
-
-
-def _insert(text: str, offset: int, addition: str) -> str:
-    return text[:offset] + addition + text[offset:]
 
 
 def _without_grader_calls(markdown: str, cells: list[CodeCell]) -> str:
@@ -194,7 +186,7 @@ def _raw(html: str) -> str:
 
 def _workbook_note(chapter: str, repository: str) -> str:
     text = (
-        "This chapter is also a Jupyter notebook, in which you can answer in PHP and use MySQL. "
+        "This page is part of a Jupyter workbook, in which you can answer in PHP and use MySQL. "
         "Run it [on your machine](../docs/install.md)"
     )
     if binder := binder_url(chapter, repository):

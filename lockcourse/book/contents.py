@@ -16,6 +16,7 @@ from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.mechanisms import pattern_groups
 from lockcourse.checklist.model.loading import catalogue
 from lockcourse.checklist.web.data import DESCRIPTION
+from lockcourse.workbook.files import ONE_HOUR
 
 APPENDIX = ("examples/README.md", "container/README.md", "CHANGELOG.md", "CONTRIBUTING.md")
 
@@ -23,7 +24,7 @@ APPENDIX = ("examples/README.md", "container/README.md", "CHANGELOG.md", "CONTRI
 def pages(root: Path) -> dict[str, str]:
     """Return each generated page by its file name."""
     parts = {
-        "Course": ["notebooks/*"],
+        "Course": [f"notebooks/{ONE_HOUR}", "notebooks/*"],
         "Tools": ["decide", "patterns", "faults", "quiz"],
         **manual_groups(root / "docs"),
     }

@@ -1,12 +1,14 @@
 """The web version of `be_the_scheduler`: an inline stepper, and a page for links to it."""
 
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 
 from lockcourse.book.widgets import Place, Widget
 from lockcourse.bugs.case import Workers
 from lockcourse.site import embedding
 from lockcourse.site.graph import STATES_MAX, Export, Graph
+from lockcourse.workbook.files import chapter_number
 from locklab.drawing.stepper.challenge import Challenge
 from locklab.drawing.svg import escape
 from locklab.engine.model.errors import LabkitError
@@ -26,6 +28,7 @@ NUMBERED = {
     "05b-avoid-the-traps": ("challenge-write-skew", "challenge-deadlock"),
     "07-handle-an-unknown-answer": ("cell-9", "charge-twice"),
     "08-lose-the-lock-server": ("cell-6",),
+    "one-hour": ("challenge-naive", "challenge-release", "challenge-pause"),
 }
 _DEFAULT_GOAL = "Violate the invariant."
 
@@ -95,7 +98,7 @@ class ChapterStepper:
 
     @property
     def _title(self) -> str:
-        return f"Stepper for chapter {self._place.chapter.partition('-')[0]}"
+        return f"Stepper for chapter {chapter_number(Path(self._place.chapter))}"
 
     def _page(self, anchor: str) -> str:
         chapter = escape(self._place.chapter)

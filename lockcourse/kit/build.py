@@ -28,10 +28,11 @@ from lockcourse.site import embedding
 from lockcourse.site.quiz import explanation
 from lockcourse.site.sheet import QUESTIONS
 from lockcourse.workbook import manual
-from lockcourse.workbook.files import WorkbookError, originals
+from lockcourse.workbook.files import ONE_HOUR, WorkbookError, originals
 
-#: The chapter that participants work through after the course. It has no deck.
+#: The chapter that participants work through after the course.
 PRACTICE = "11"
+_NO_DECK = (PRACTICE, ONE_HOUR)
 _HERE = Path(__file__).parent
 _MARKER = ".locklab-kit"
 _REVEAL_FILES = ("LICENSE", "dist/reveal.css", "dist/reveal.js", "plugin/notes/notes.js")
@@ -67,7 +68,7 @@ def _files(notebooks: Path) -> Iterator[tuple[str, str]]:
     environment = _environment()
     template = environment.get_template
     workbook = list(map(Chapter, originals(notebooks)))
-    chapters = {chapter.number: chapter for chapter in workbook if chapter.number != PRACTICE}
+    chapters = {chapter.number: chapter for chapter in workbook if chapter.number not in _NO_DECK}
     yield from _decks(environment, chapters)
     yield "checklist.html", checklist_page()
     for chapter in workbook:

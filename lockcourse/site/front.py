@@ -20,6 +20,7 @@ from lockcourse.site.frame import (
     script,
     source,
 )
+from lockcourse.workbook.files import ONE_HOUR
 from locklab.drawing.svg import escape
 
 TTL_MS, WORK_MS = 300, 100
@@ -106,10 +107,10 @@ def _slider_geometry(run: Run) -> dict[str, str]:
 
 def _start_link() -> str:
     return (
-        f'<p><a class="main" href="{chapter_url(FIRST_CHAPTER, "", book=True)}">'
-        "Start the course</a></p>"
-        '<p class="why">It runs in your browser, with nothing to install. '
-        "The first chapter takes 15 minutes.</p>"
+        f'<p><a class="main" href="{chapter_url(ONE_HOUR, "", book=True)}">'
+        "Learn it in one hour</a></p>"
+        '<p class="why">It runs in your browser, with nothing to install. If you have more time, '
+        f'<a href="{chapter_url(FIRST_CHAPTER, "", book=True)}">start the course</a>.</p>'
     )
 
 

@@ -1,8 +1,8 @@
 """Make the edition of a notebook that readers get.
 
-It has no outputs except the questions. Answers are folded (see `spoilers`), and so are the imports
-and the fixtures that the website hides. An exercise with a PHP form gets a cell that shows its hint
-and solution in the reader's language.
+It has all the original's code, but no outputs except the questions. Answers are folded (see
+`spoilers`), and so are the imports, the fixtures and the calls that display a question. An exercise
+with a PHP form gets a cell that shows its hint and solution in the reader's language.
 """
 
 import json
@@ -27,7 +27,7 @@ def readers_edition(notebook: str) -> str:
     """Return the JSON of the reader's edition, given that of the original."""
     content = json.loads(notebook)
     cells = _with_hint_cells(spoilers.fold_answers(content["cells"]))
-    content["cells"] = [part for cell in cells for part in _with_folded_setup(cell)]
+    content["cells"] = [part for cell in cells for part in _with_folded_harness(cell)]
     for cell in content["cells"]:
         if cell["cell_type"] == "code":
             cell["outputs"], cell["execution_count"] = list(spoilers.previews(cell)), None
@@ -59,20 +59,23 @@ def _with_hint_cells(cells: list[Cell]) -> list[Cell]:
     return cells
 
 
-def _with_folded_setup(cell: Cell) -> list[Cell]:
-    """Fold a cell that is all harness, or move the harness at its start into a folded cell."""
+def _with_folded_harness(cell: Cell) -> list[Cell]:
+    """Fold a cell that is all harness. Otherwise, move its fixtures and question to folded cells."""
     if cell["cell_type"] != "code" or "jupyter" in cell["metadata"]:
         return [cell]
-    source = "".join(cell["source"])
-    code = CodeCell({"id": "", "outputs": [], **cell, "source": source})
-    before, visible, _ = code.parts(figures=())
+    source, outputs = "".join(cell["source"]), {"outputs": cell["outputs"]}
+    code = CodeCell({"id": "", **cell, "source": source})
+    before, visible, after = code.parts(figures=spoilers.QUESTIONS)
     if not visible:
-        folded = _with_source(cell, (_WIDGET if cell["outputs"] else _SETUP) + source)
-        return [folded | {"metadata": cell["metadata"] | {"jupyter": {"source_hidden": True}}}]
-    if len(before.splitlines()) < _MIN_FIXTURE_LINES:
-        return [cell]
-    rest = source[source.index(before) + len(before) :].lstrip("\n")
-    return [_folded_cell(f"{code.id}-setup", _SETUP + before), _with_source(cell, rest)]
+        return [_folded_cell(code.id, (_WIDGET if code.outputs else _SETUP) + source) | outputs]
+    setup, question = [], []
+    if len(before.splitlines()) >= _MIN_FIXTURE_LINES:
+        setup = [_folded_cell(f"{code.id}-setup", _SETUP + before)]
+        source = source.partition(before)[2].lstrip("\n")
+    if spoilers.is_question(after):
+        question = [_folded_cell(f"{code.id}-question", _WIDGET + after) | outputs]
+        source, cell = source.rpartition(after)[0].rstrip("\n"), cell | {"outputs": []}
+    return [*setup, _with_source(cell, source), *question]
 
 
 def _folded_cell(cell_id: str, source: str) -> Cell:

@@ -6,6 +6,8 @@ from pathlib import Path
 #: The location of the original notebooks in an installed wheel and in a Git checkout.
 INSTALLED = Path(__file__).with_name("notebooks")
 CHECKOUT = Path(__file__).resolve().parents[2] / "notebooks"
+#: The whole argument in one notebook. It stands beside the chapters, so it has no number.
+ONE_HOUR = "one-hour"
 #: In a reader's folder, maps each file to the fingerprint of the version last copied.
 RECORD = ".handed-out.json"
 #: Selects live or recorded results in the cells that need PHP or MySQL; see `labkit.recorded`.
@@ -35,25 +37,25 @@ def command(name: str) -> str:
 
 
 def originals(folder: Path) -> list[Path]:
-    """The notebooks of the workbook, in reading order."""
+    """The chapters in reading order, followed by the one-hour notebook."""
     notebooks = sorted(folder.glob("[0-9][0-9]*-*.ipynb"))
     if not notebooks:
         raise WorkbookError(
             f"there are no notebooks in {folder.resolve()}. Run this in the project folder,"
             " the one that holds lab.py and notebooks/."
         )
-    return notebooks
+    return [*notebooks, *folder.glob(f"{ONE_HOUR}.ipynb")]
 
 
 def chapter_number(notebook: Path) -> str:
-    """Return the chapter number, such as `01` for `01-break-a-naive-lock.ipynb`."""
-    return notebook.name.split("-")[0]
+    """Return `01` for `01-break-a-naive-lock.ipynb`, or the name of a notebook without a number."""
+    return notebook.stem.split("-")[0] if notebook.name[:1].isdigit() else notebook.stem
 
 
 def find_by_number(number: str, notebooks: list[Path]) -> Path:
     """Find a notebook by its chapter number (`01` or `1`) or its file name."""
     known = {chapter_number(path): path for path in notebooks}
-    wanted = chapter_number(Path(number)).removesuffix(".ipynb")
+    wanted = chapter_number(Path(number))
     for name in (wanted, "0" + wanted):
         if name in known:
             return known[name]

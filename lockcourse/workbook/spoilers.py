@@ -1,58 +1,48 @@
 """Find the questions and answers in a notebook, and fold the answers for a reader's copy.
 
-An original reads straight through. It marks each answer with an HTML comment, on a line of its own
-in a Markdown cell:
+An original reads straight through. An answer begins right after its question, and ends with an HTML
+comment on a line of its own:
 
     predict("03-pause")          the question: a cell that calls `predict` or `be_the_scheduler`
     timeline(replay(...))        folded, both the code and its output
     A reads 100 in step 2 ...    folded
     <!-- end of answer -->
-    ## What pauses a process?    visible
-
-The answer begins right after the question. To begin it later, put `<!-- answer -->` there.
+    This is a stale write ...    visible, because a reader who wins does not open the answer
 """
 
 import html
 import re
 from collections.abc import Iterator
-from typing import Any, NamedTuple
-
-from locklab.drawing.svg import svg_image
+from typing import Any
 
 Cell = dict[str, Any]
 
-START, END = "<!-- answer -->", "<!-- end of answer -->"
-_QUESTION = re.compile(r"\b(?:predict|be_the_scheduler)\(")
-#: Without the margin, the next paragraph looks like the content of the fold.
-_FOLD = '<details style="margin-bottom: 1em"><summary>Show the answer</summary>'
-_RESULTS = '<div class="tex2jax_ignore mathjax_ignore" style="margin: 1em 0">{}</div>'
+END = "<!-- end of answer -->"
+#: The functions that display a prediction or a challenge.
+QUESTIONS = ("predict", "be_the_scheduler")
+_QUESTION = re.compile(rf"\b(?:{'|'.join(QUESTIONS)})\(")
+#: A collapsed heading hides the cells up to the next heading of the same or a higher level.
+_ANSWER_HEADING, _NEXT_HEADING = "### Show the answer", "### What this shows"
+_ENDS_SECTION = re.compile("#{1,3} ")
 #: Ends a question that was handed out with the notebook, and so is not the reader's work.
 _PREVIEW_END = "Run the cell to answer.\n"
 
 
-class Passage(NamedTuple):
-    """The part of a cell's source that belongs to an answer. `cell` is the cell's index."""
-
-    cell: int
-    start: int
-    end: int
-
-
 def fold_answers(cells: list[Cell]) -> list[Cell]:
-    """Turn each answer into one fold, which has the stored results of its code cells."""
-    emptied = set()
-    for answer in reversed(list(answers(cells))):  # backwards, so that earlier offsets stay valid
-        parts = [_as_markdown(cells[passage.cell], passage) for passage in answer]
-        if not (text := "\n\n".join(filter(None, parts))):
-            continue
-        for passage in answer:
-            cell, source = cells[passage.cell], "".join(cells[passage.cell]["source"])
-            fold = f"{_FOLD}\n\n{text}\n\n</details>" if passage is answer[-1] else ""
-            remaining = source[: passage.start], fold, source[passage.end :]
-            cell["source"] = "\n\n".join(filter(None, remaining)).splitlines(keepends=True)
-            if not cell["source"]:
-                emptied.add(passage.cell)
-    return [cell for index, cell in enumerate(cells) if index not in emptied]
+    """Put each answer's cells under a collapsed heading."""
+    cells = list(cells)
+    for first, last in reversed(list(answers(cells))):  # backwards, so that indexes stay valid
+        cell_id, following = cells[last]["id"], cells[last + 1 :]
+        answer, _, rest = (part.strip() for part in "".join(cells[last]["source"]).partition(END))
+        heading = _markdown(f"{cell_id}-heading", _ANSWER_HEADING)
+        heading["metadata"]["jp-MarkdownHeadingCollapsed"] = True
+        folded = [*cells[first:last], *([_markdown(cell_id, answer)] if answer else [])]
+        if not rest and following and following[0]["cell_type"] == "markdown":
+            rest = "".join(following.pop(0)["source"])
+        if not _ENDS_SECTION.match(rest):
+            rest = f"{_NEXT_HEADING}\n\n{rest}"
+        cells[first:] = [heading, *folded, _markdown(f"{cell_id}-lesson", rest), *following]
+    return cells
 
 
 def is_preview(output: dict[str, Any]) -> bool:
@@ -65,42 +55,25 @@ def is_question(code: str) -> bool:
     return bool(_QUESTION.search(code))
 
 
-def answers(cells: list[Cell]) -> Iterator[list[Passage]]:
-    """Yield the passages of each answer. An answer whose end is not marked is left out."""
-    answer: list[Passage] | None = None
+def answers(cells: list[Cell]) -> Iterator[tuple[int, int]]:
+    """Yield the indexes of each answer's first cell, and of the cell that marks its end.
+
+    An answer that is empty, or whose end is not marked, is left out.
+    """
+    first = None
     for index, cell in enumerate(cells):
-        source, start = "".join(cell["source"]), 0
+        source = "".join(cell["source"])
         if cell["cell_type"] == "code" and is_question(source):
-            answer = []
-            continue
-        if cell["cell_type"] == "markdown":
-            for marker in re.finditer(f"(?m)^(?:{START}|{END})$", source):
-                if marker[0] == START:
-                    answer, start = [], marker.end()
-                elif answer is not None:
-                    yield [*answer, Passage(index, start, marker.start())]
-                    answer = None
-        if answer is not None:
-            answer.append(Passage(index, start, len(source)))
+            first = index + 1
+        elif first is not None and END in source.splitlines():
+            if first < index or not source.startswith(END):
+                yield first, index
+            first = None
 
 
-def _as_markdown(cell: Cell, passage: Passage) -> str:
-    text = "".join(cell["source"])[passage.start : passage.end].strip("\n")
-    if cell["cell_type"] != "code":
-        return text
-    # In Markdown, a blank line would end the HTML.
-    results = "".join(map(_as_html, cell["outputs"])).replace("\n", "&#10;")
-    return f"```python\n{text}\n```\n\n{_RESULTS.format(results)}"
-
-
-def _as_html(output: dict[str, Any]) -> str:
-    data = {mime: "".join(lines) for mime, lines in output.get("data", {}).items()}
-    text = data.get("text/plain") or "".join(output.get("text", ""))
-    if "text/html" in data:
-        return data["text/html"]
-    if svg := data.get("image/svg+xml"):
-        return svg_image(svg, text)
-    return f"<pre>{html.escape(text)}</pre>"
+def _markdown(cell_id: str, text: str) -> Cell:
+    lines = text.splitlines(keepends=True)
+    return {"cell_type": "markdown", "id": cell_id, "metadata": {}, "source": lines}
 
 
 def previews(cell: Cell) -> Iterator[dict[str, Any]]:

@@ -121,12 +121,16 @@ def test_the_manual_is_grouped_by_its_readme(tmp_path):
     ]
 
 
-def test_the_front_page_leads_into_the_course(visit):
+@pytest.mark.parametrize(
+    ("link", "title"),
+    [("Learn it in one hour", "Redis locks in one hour"), ("start the course", "00. Start here")],
+)
+def test_the_front_page_leads_into_the_course(visit, link, title):
     page = visit("index.html")
-    start = page.get_by_role("link", name="Start the course")
+    start = page.get_by_role("link", name=link)
     expect(start).to_be_in_viewport()
     start.click()
-    expect(page.locator("h1")).to_contain_text("00. Start here")
+    expect(page.locator("h1")).to_contain_text(title)
 
 
 @pytest.mark.parametrize("address", CHAPTERS)

@@ -6,35 +6,38 @@ from collections.abc import Iterator
 
 import pytest
 
-from lockcourse.workbook.spoilers import END, START, answers
+from lockcourse.browser.definitions import needed
+from lockcourse.workbook.spoilers import END, answers, is_question
 from tests.notebooks.contents import NOTEBOOKS
 from tests.notebooks.rules import Cell, source, without_blocks
 
-QUESTION = re.compile(r"(?s)\bpredict\(|\bbe_the_scheduler\(.*\bgoal=")
 #: Folding these cells would hide something that the reader has to use.
 INTERACTIVE = re.compile(r"\bexercises\.|_sliders?\(|\bchoose_database\(")
 
 
 def problems(cells: list[Cell]) -> Iterator[str]:
-    marked = list(answers(cells))
-    questions = [
-        index
-        for index, cell in enumerate(cells)
-        if cell["cell_type"] == "code" and QUESTION.search(source(cell))
-    ]
+    code = [source(cell) if cell["cell_type"] == "code" else "" for cell in cells]
+    questions = [index for index, text in enumerate(code) if is_question(text)]
+    ends = [index for index, cell in enumerate(cells) if END in source(cell).splitlines()]
     for question, following in zip(questions, [*questions[1:], len(cells)], strict=False):
-        if not any(question < answer[-1].cell < following for answer in marked):
+        if not any(question < end < following for end in ends):
             yield f"cell {question + 1} asks a question: put {END} after its answer"
-    text = "\n".join(map(source, cells))
-    if text.count(END) != len(marked):
-        yield f"{END} must follow a question or {START}, on a line of its own"
-    for passage in (passage for answer in marked for passage in answer):
-        cell, where = cells[passage.cell], f"the answer in cell {passage.cell + 1}"
-        text = source(cell)[passage.start : passage.end]
-        if cell["cell_type"] == "markdown" and re.search(r"(?m)^#+ ", without_blocks(text)):
+    if "\n".join(map(source, cells)).count(END) > len(questions):
+        yield f"{END} must follow a question, on a line of its own"
+    for first, last in answers(cells):
+        where, folded = f"the answer from cell {first + 1}", range(first, last + 1)
+        prose = "\n".join(source(cells[index]) for index in folded if not code[index])
+        prose = without_blocks(prose.partition(END)[0])
+        if re.search(r"(?m)^#+ ", prose):
             yield f"{where} contains a heading, which must stay visible"
-        if cell["cell_type"] == "code" and INTERACTIVE.search(text):
+        if "**" in re.sub(r"\*\*Steps? .*?\*\*", "", prose):
+            yield f"{where} contains a definition or a conclusion, which must stay visible"
+        if any(INTERACTIVE.search(code[index]) for index in folded):
             yield f"{where} contains an exercise or a widget, which must stay visible"
+        for index in range(last, len(cells)):
+            used = {item.cell for item in needed(code[index], code[:index])}
+            if used.intersection(folded):
+                yield f"{where} defines a name that cell {index + 1} needs, but readers may skip it"
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
@@ -48,6 +51,7 @@ def test_every_question_marks_its_answer(path):
         ('predict("a")', "It is 70.", "asks a question"),
         ('be_the_scheduler(\n    buy, goal="Win")', "Run A A t.", "asks a question"),
         ('predict("a")', f"It is 70.\n\n## Next\n\n{END}", "contains a heading"),
+        ('predict("a")', f"This is **write skew**.\n\n{END}", "contains a definition"),
         ("buy()", f"It is 70.\n\n{END}", "must follow a question"),
     ],
 )

@@ -4,10 +4,10 @@ from pathlib import Path
 
 from lockcourse.book.widgets import Place, Widget, backup
 from lockcourse.book.widgets.assets import shared_and
+from lockcourse.workbook.files import CHECKOUT, chapter_number, find_by_number, originals
 from lockcourse.workbook.progress import chapters, items
 from locklab.drawing.svg import escape
 
-_NOTEBOOKS = Path(__file__).resolve().parents[3] / "notebooks"
 _ASSETS = shared_and("progress.js", *backup.SCRIPTS)
 
 
@@ -19,7 +19,7 @@ def progress(place: Place) -> Widget:
 def indicator(place: Place) -> Widget:
     """Render a button with the chapter's score, which opens the summary line and the list."""
     html = (
-        f'<lab-progress-button class="widget" data-chapter="{place.chapter.partition("-")[0]}">'
+        f'<lab-progress-button class="widget" data-chapter="{chapter_number(Path(place.chapter))}">'
         '<dialog aria-label="Your progress"><form method="dialog" class="row">'
         f"<b>Your progress</b><button>Close</button></form>{_panel(unfolded=True)}</dialog>"
         "</lab-progress-button>"
@@ -29,8 +29,7 @@ def indicator(place: Place) -> Widget:
 
 def chapter_page(number: str) -> str:
     """Return the file name of a chapter's page, given a number such as "05b"."""
-    (notebook,) = _NOTEBOOKS.glob(f"{number}-*.ipynb")
-    return f"{notebook.stem}.html"
+    return f"{find_by_number(number, originals(CHECKOUT)).stem}.html"
 
 
 def _panel(unfolded: bool) -> str:

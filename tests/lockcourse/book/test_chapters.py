@@ -9,7 +9,7 @@ from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook, new_outp
 from lockcourse.book import chapters, definitions
 from lockcourse.book.cells import CodeCell
 from lockcourse.book.prose import for_the_web
-from lockcourse.workbook.spoilers import END, START
+from lockcourse.workbook.spoilers import END
 from locklab.engine.model.errors import LabkitError
 
 EXAMPLE = """from labkit import replay, timeline
@@ -74,7 +74,8 @@ def test_a_mistake_in_a_marker_names_its_cell(render, cell, problem):
     ("options", "visible"),
     [
         ({}, EXAMPLE[EXAMPLE.index("# The") : EXAMPLE.index("\n\n\ntimeline")]),
-        ({"hide": ["PRICE"], "show": True}, EXAMPLE[EXAMPLE.index("def") :]),
+        ({"hide": ["PRICE"]}, EXAMPLE[EXAMPLE.index("def") : EXAMPLE.index("\n\n\ntimeline")]),
+        ({"show": True}, EXAMPLE),
         ({"hide": True}, ""),
     ],
 )
@@ -101,7 +102,9 @@ def test_an_answer_has_one_fold_around_its_figures_and_text(render):
     page = render(
         code('from labkit import predict\npredict("01-crash")'),
         code(EXAMPLE, printed="a timeline", hide=True),
-        f"First answer.\n\n{END}\n\nVisible.\n\n{START}\n\nSecond answer.\n\n{END}",
+        f"First answer.\n\n{END}\n\nVisible.",
+        code('predict("02-third-worker")'),
+        f"Second answer.\n\n{END}",
         code('predict("01-second-update")'),
         f"{END}\n\nThis question has no answer to fold.",
     )

@@ -2,6 +2,7 @@
 
 import ast
 import json
+import re
 
 import nbformat
 import pytest
@@ -10,7 +11,7 @@ from nbformat.v4 import new_code_cell, new_notebook
 from labkit import LabkitError, hints
 from lockcourse.exercises import settings
 from lockcourse.exercises.php_forms import forms
-from lockcourse.workbook import files, spoilers
+from lockcourse.workbook import files
 from lockcourse.workbook.edition import readers_edition
 
 ORIGINALS = files.originals(files.CHECKOUT)
@@ -34,6 +35,12 @@ def test_a_fixture_moves_to_a_folded_cell_unless_it_is_short():
     assert edition("n = 1\nexplore(buy)", hide=["n"]) == [(False, "n = 1\nexplore(buy)")]
 
 
+def test_a_challenges_call_and_hint_are_folded_below_its_visible_code():
+    worker, call = "def buy(me):\n    pass", 'be_the_scheduler(buy, hint="Take turns.")'
+    visible, (is_folded, question) = edition(f"{worker}\n\n\n{call}")
+    assert visible == (False, worker) and is_folded and question.endswith(f"\n{call}")
+
+
 def statements(cells):
     code = (cell for cell in cells if cell["cell_type"] == "code")
     sources = ("".join(cell["source"]) for cell in code if not cell["id"].startswith("hints-"))
@@ -41,15 +48,15 @@ def statements(cells):
 
 
 @pytest.mark.parametrize("original", ORIGINALS, ids=lambda path: path.stem)
-def test_a_copy_runs_the_originals_code_except_that_of_the_answers(original):
+def test_a_copy_runs_all_the_originals_code_and_folds_only_the_harness(original):
     text = original.read_text("utf-8")
     copy = nbformat.reads(readers_edition(text), as_version=4)
     nbformat.validate(copy)
-    cells = json.loads(text)["cells"]
-    folded = {passage.cell for answer in spoilers.answers(cells) for passage in answer}
-    kept = [cell for index, cell in enumerate(cells) if index not in folded]
-    assert statements(copy.cells) == statements(kept)
-    assert not any("image/png" in json.dumps(cells[index]) for index in folded), "not displayed"
+    assert statements(copy.cells) == statements(json.loads(text)["cells"])
+    for cell in (cell for cell in copy.cells if cell.cell_type == "code"):
+        is_folded = "jupyter" in cell.metadata
+        misplaced = r"def \w+\(me\b" if is_folded else r"be_the_scheduler\(|predict\("
+        assert not re.search(misplaced, cell.source), cell.id
 
 
 @pytest.mark.parametrize("form", forms().values(), ids=lambda form: form.name)

@@ -10,10 +10,8 @@ from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook, new_outp
 from labkit import predict
 from lockcourse.workbook import copies
 from lockcourse.workbook.edition import readers_edition
-from lockcourse.workbook.spoilers import END, START
+from lockcourse.workbook.spoilers import END
 from tests.lockcourse.workbook.test_copies import NAME, Project
-
-FOLD = '<details style="margin-bottom: 1em"><summary>Show the answer</summary>\n\n{}\n\n</details>'
 
 
 def chapter(*prose: str) -> str:
@@ -44,21 +42,25 @@ def test_a_question_that_was_not_run_does_not_make_jupyter_distrust_the_notebook
     assert notary.check_cells(new_notebook(cells=edition(END)))
 
 
-def test_the_code_its_result_and_the_prose_up_to_the_marker_become_one_fold():
-    _, answer = edition("It is 70.", f"A lost update.\n\n{END}\n\n## Next")
-    result = (
-        '<div class="tex2jax_ignore mathjax_ignore" style="margin: 1em 0">'
-        "<pre>&lt;70&#10;&#10;40</pre></div>"
-    )
-    content = f"```python\nreplay(buy)\n```\n\n{result}\n\nIt is 70.\n\nA lost update."
-    assert answer.source == FOLD.format(content) + f"\n\n{END}\n\n## Next"
+def test_the_answer_stays_real_cells_under_a_collapsed_heading():
+    _, heading, code, *prose = edition("It is 70.", f"B wrote it.\n\n{END}\n\n## Next")
+    assert heading.source == "### Show the answer"
+    assert heading.metadata == {"jp-MarkdownHeadingCollapsed": True}
+    assert (code.cell_type, code.source, code.outputs) == ("code", "replay(buy)", [])
+    assert [cell.source for cell in prose] == ["It is 70.", "B wrote it.", "## Next"]
 
 
-def test_an_answer_can_begin_later_and_a_cell_can_hold_several():
-    _, code, prose = edition(f"Try it.\n{START}\nOne\n{END}\nAgain.\n{START}\nTwo\n{END}")
-    assert code.source == "replay(buy)"
-    assert FOLD.format("One") in prose.source and FOLD.format("Two") in prose.source
-    assert prose.source.startswith("Try it.") and f"{END}\nAgain." in prose.source
+@pytest.mark.parametrize(
+    ("prose", "lesson"),
+    [
+        ([f"{END}\n\nA lost update."], "### What this shows\n\nA lost update."),
+        ([END, "A lost update."], "### What this shows\n\nA lost update."),
+        ([END, "#### Too low"], "### What this shows\n\n#### Too low"),
+        ([END, "### Next"], "### Next"),
+    ],
+)
+def test_a_heading_ends_the_fold_before_the_lesson(prose, lesson):
+    assert [cell.source for cell in edition(*prose)[2:]] == ["replay(buy)", lesson]
 
 
 def test_nothing_is_folded_without_a_marker():

@@ -1,0 +1,75 @@
+"""The claims of the one-hour notebook that its own outputs do not show."""
+
+import re
+import subprocess
+import sys
+
+import pytest
+import redis
+
+from labkit import explore, mariadb, only_the_owner_releases
+from locklab.engine.report import HOLDS, VIOLATED
+from tests.notebooks.contents import NOTEBOOKS, prose, sources
+from tests.notebooks.listings import listing
+from tests.notebooks.test_execution import chapter_on_mysql, run_cell
+
+__all__ = ["chapter_on_mysql"]
+
+(HOUR,) = (path for path in NOTEBOOKS if path.stem == "one-hour")
+(LOCK,) = (code for code in sources(HOUR, "code") if "def acquire(" in code)
+PRINTED = ["True", "False", "False", "True"]
+
+
+def test_the_lock_runs_when_pasted_into_a_script():
+    result = subprocess.run([sys.executable, "-c", LOCK], capture_output=True, text=True)
+    assert re.findall("True|False", result.stdout) == PRINTED, result.stderr
+    assert "labkit" not in LOCK
+
+
+def test_the_lock_and_redis_pys_own_work_on_a_real_server(redis_server, capsys):
+    with redis.Redis.from_url(redis_server.url) as client:
+        exec(LOCK.replace("FakeRedis(decode_responses=True)", "real"), {"real": client})
+        assert re.findall("True|False", capsys.readouterr().out) == PRINTED
+        lock = eval(
+            re.search(r"`(client\.lock.*?)`", prose(HOUR))[1], {"client": client, "key": "k"}
+        )
+        with lock:
+            assert 0 < client.ttl("k") <= 60 and lock.blocking_timeout == 2
+
+
+@pytest.mark.needs("postgresql", "mysql")
+def test_the_fixes_hold_with_pauses_and_on_mysql(chapter_on_mysql):
+    hour, code = chapter_on_mysql("one")
+    for source, name in code:
+        run_cell(source, name, vars(hour))
+    invariants = [hour.credit_adds_up, only_the_owner_releases.on("lock:credit")]
+    assert explore(hour.buy_with_fence, setup=hour.with_fence, check=invariants).verdict == HOLDS
+
+    hour.sqlite = hour.postgres = mariadb
+    for worker, check, faults, expected in [
+        (hour.buy_with_lock, hour.invariants, "", VIOLATED),
+        (hour.buy_without_lock, hour.invariants, "", HOLDS),
+        (hour.buy_without_lock, hour.paid_once, "", VIOLATED),
+        (hour.pay, hour.paid_once, "!?", HOLDS),
+    ]:
+        result = explore(worker, setup=hour.with_payments, check=check, faults=faults)
+        assert result.verdict == expected, worker.__name__
+
+
+@pytest.mark.needs("current-php")
+def test_laravels_lock_skips_a_second_worker_and_is_released(php):
+    result = php(
+        "bootLaravel(); $runs = 0; $attempt = function ($rebuildReport) {",
+        listing("one", "Cache::lock("),
+        """};
+        $work = function () use (&$runs) { $runs++; };
+        $attempt(function () use ($work, $attempt) { $work(); $attempt($work); });
+        echo json_encode([$runs, $redis->exists('lock:report')]);""",
+    )
+    assert result == [1, 0]
+
+
+def test_the_six_questions_are_those_of_chapter_10():
+    expected = re.findall(r"(?m)^\*\*\d\. (.+?\?)\*\*", prose(HOUR.with_name("10-decide.ipynb")))
+    assert len(expected) == 6
+    assert re.findall(r"(?m)^\d\. \*\*(.+?\?)\*\*", prose(HOUR)) == expected
