@@ -60,7 +60,7 @@ def _with_hint_cells(cells: list[Cell]) -> list[Cell]:
 
 
 def _with_folded_harness(cell: Cell) -> list[Cell]:
-    """Fold a cell that is all harness. Otherwise, move its fixtures and question to folded cells."""
+    """Fold a cell that is all harness, or move its fixtures and its question to folded cells."""
     if cell["cell_type"] != "code" or "jupyter" in cell["metadata"]:
         return [cell]
     source, outputs = "".join(cell["source"]), {"outputs": cell["outputs"]}
