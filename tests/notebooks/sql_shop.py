@@ -8,6 +8,7 @@ SCHEMA = (
     "CREATE TABLE redemptions (code VARCHAR(20) PRIMARY KEY, customer_id INT NOT NULL)",
     "CREATE TABLE products (id INT PRIMARY KEY, stock INT)",
     "INSERT INTO products VALUES (1, 3)",
+    "CREATE TABLE reservations (customer_id INT, product_id INT)",
     "CREATE TABLE invoices (id INT PRIMARY KEY, customer_id INT, due INT)",
     "CREATE TABLE refunds (id INT PRIMARY KEY, customer_id INT, amount INT)",
     "INSERT INTO refunds VALUES (1, 1, 30), (2, 1, 5)",

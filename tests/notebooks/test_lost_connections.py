@@ -18,11 +18,13 @@ TABLES = {
     "products (id INT PRIMARY KEY, stock INT)": "(1, 10)",
     "redemptions (code VARCHAR(20) PRIMARY KEY, customer_id INT)": "('other', 1)",
     "payments (id VARCHAR(20) PRIMARY KEY, amount INT)": "('other', 1)",
+    "reservations (customer_id INT, product_id INT)": "(1, 7)",
     "refunds (id INT PRIMARY KEY)": "(1), (2)",
 }
 # A fencing token may advance without a purchase, so it is left out.
 CONTENTS = """SELECT credit, version, stock, (SELECT COUNT(*) FROM redemptions),
-    (SELECT COUNT(*) FROM payments), (SELECT COUNT(*) FROM refunds) FROM customers, products"""
+    (SELECT COUNT(*) FROM payments), (SELECT COUNT(*) FROM refunds),
+    (SELECT COUNT(*) FROM reservations) FROM customers, products"""
 
 
 class Driver(NamedTuple):
@@ -35,13 +37,14 @@ class Driver(NamedTuple):
 
 DRIVERS = {
     "01-sale": Driver("01", "DB::table", "%s return $sold;"),
-    "04-fencing": Driver("04", "DB::getPdo", "%s return $bought;"),
+    "04-fencing": Driver("notes", "DB::getPdo", "%s return $bought;"),
     "05-voucher": Driver("05", "$redeemed =", "%s return $redeemed;"),
     "05-stock": Driver("05", "$taken =", "%s return $taken;"),
     "05-optimistic": Driver(
         "05", "$saved =", "$row = DB::table('customers')->first(); %s return $saved;"
     ),
-    "05-pessimistic": Driver("05", "lockForUpdate", "%s return $bought;"),
+    "05-pessimistic": Driver("05", "$bought =", "%s return $bought;"),
+    "05-parent-row": Driver("05", "$reserved =", "%s return $reserved;"),
     "05b-retry": Driver(
         "05b",
         "DB::transaction($work",

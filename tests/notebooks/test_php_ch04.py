@@ -30,7 +30,7 @@ def run(php, real):
 @pytest.fixture(params=["pdo", "laravel"])
 def buy(request):
     if request.param == "laravel":
-        return "bootLaravel();" + listing("04", "DB::getPdo")
+        return "bootLaravel();" + listing("notes", "DB::getPdo")
     return "$bought = updateCredit($db, $id, $calculate);"
 
 

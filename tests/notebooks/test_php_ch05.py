@@ -46,6 +46,21 @@ def test_duplicate_key_from_another_statement_is_not_already_redeemed(shop):
     ) == ["database error", True]
 
 
+@pytest.mark.parametrize("shop", ["PostgreSQL"], indirect=True)
+def test_postgresql_needs_a_savepoint_to_keep_other_writes_after_a_duplicate(shop):
+    assert shop("""
+        $insert = fn () => DB::table('customers')->insert(['id' => 1]);
+        foreach ([$insert, fn () => DB::transaction($insert)] as $duplicate) {
+            $read = DB::transaction(function () use ($duplicate) {
+                DB::table('customers')->decrement('credit', 30);
+                attempt($duplicate);
+                return attempt(fn () => DB::table('customers')->value('credit'));
+            });
+            $out[] = [$read, credit()];
+        }
+    """) == [["database error", 100], [70, 70]]
+
+
 def test_pdo_reports_a_duplicate_key_with_the_code_that_the_chapter_gives(shop):
     assert shop("""
         try { $db->exec('INSERT INTO customers VALUES (1, 100, 1)'); }
@@ -95,6 +110,18 @@ def test_pessimistic_purchase_locks_the_row_before_writing(shop):
         "Statement::$before['UPDATE'] = fn () => $GLOBALS['held'] = customerIsLocked();",
         "$out = [laravel($db, 1, 70), $held, laravel($db, 1, 70), customerIsLocked(), credit()];",
     ) == [True, True, False, False, 30]
+
+
+def test_reservations_are_counted_under_the_customers_lock_in_a_new_transaction(shop):
+    assert shop(
+        laravel("$reserved", "$id, $productId"),
+        """
+        $out[] = DB::transaction(fn () => attempt(fn () => laravel($db, 1, 7)));
+        DB::listen(function () use (&$held) { $held[] = customerIsLocked(); });
+        $out[] = array_map(fn ($product) => laravel($db, 1, $product), [7, 8, 9, 10]);
+        $out[] = array_unique($held);
+        """,
+    ) == ["Do not call this inside a transaction", [True, True, True, False], [True]]
 
 
 def test_nested_laravel_transaction_does_not_commit(shop):
