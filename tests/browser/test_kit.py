@@ -14,6 +14,9 @@ from tests.notebooks.contents import NOTEBOOKS
 
 pytestmark = [pytest.mark.browser, pytest.mark.needs("postgresql")]
 
+#: The one-hour notebook has no deck, and is not in the answer key.
+NUMBERED = [path for path in NOTEBOOKS if path.name[0].isdigit()]
+
 #: Shows each slide in both languages, and each stepper at every step of its solution.
 SLIDE_PROBLEMS = """() => Reveal.getSlides().flatMap((slide, index) => {
   Reveal.slide(index);
@@ -90,7 +93,7 @@ def test_every_slide_fits_and_no_question_or_exercise_is_missing(offline_page, k
     for agenda in agendas.load():
         open_deck(page, kit, agenda.id)
         problems += page.evaluate(SLIDE_PROBLEMS)
-    for chapter in map(Chapter, NOTEBOOKS):
+    for chapter in map(Chapter, NUMBERED):
         if chapter.number == PRACTICE:
             continue
         open_deck(page, kit, chapter.number)
@@ -136,8 +139,9 @@ def check_pages(page, folder):
 
 def check_answer_key(page, folder):
     page.goto((folder / "answer-key.html").as_uri())
-    exercises = sum(len(Chapter(path).exercises) for path in NOTEBOOKS)
-    challenges = sum(map(len, progress.chapters().values())) - exercises
+    exercises = sum(len(Chapter(path).exercises) for path in NUMBERED)
+    tasks = [ids for number, ids in progress.chapters().items() if number[0].isdigit()]
+    challenges = sum(map(len, tasks)) - exercises
     assert page.locator(".schedule").count() == challenges
     python, php = ["def spend(", "rowcount"], ["function spendCredit(", "execute()", "DB::"]
     page.get_by_role("button", name="PHP").click()

@@ -7,8 +7,9 @@ import sys
 import pytest
 
 from labkit import exercises
+from lockcourse.bugs.rounds import ROUNDS
 from lockcourse.bugs.snippets import CLOSING
-from lockcourse.kit import figures
+from lockcourse.kit import agendas, figures
 from lockcourse.kit.build import _environment
 from lockcourse.kit.chapter import Chapter
 from lockcourse.kit.listings import compact, excerpt, highlight, plain_phpredis
@@ -22,7 +23,8 @@ from tests.labkit.traces import TRACES
 from tests.notebooks.contents import NOTEBOOKS
 from tests.notebooks.listings import LISTINGS, called_functions, defined_functions
 
-CHAPTERS = {chapter.number: chapter for chapter in map(Chapter, NOTEBOOKS)}
+NUMBERED = [path for path in NOTEBOOKS if path.name[0].isdigit()]
+CHAPTERS = {chapter.number: chapter for chapter in map(Chapter, NUMBERED)}
 
 
 def plain(markup):
@@ -31,7 +33,7 @@ def plain(markup):
 
 def test_notes_have_the_advice_and_then_the_quoted_section_collapsed():
     outline = "## One <!-- A first fix -->\nBody\nNote: Advice\n"
-    (slide,) = slides(Chapter(NOTEBOOKS[0]), outline)
+    (slide,) = slides(CHAPTERS["00"], outline)
     advice, _, prose = slide.notes.partition("<details>")
     assert (slide.body.strip(), advice.strip()) == ("Body", "Advice")
     assert "DECRBY" in prose and "mutual exclusion" not in prose
@@ -39,7 +41,7 @@ def test_notes_have_the_advice_and_then_the_quoted_section_collapsed():
 
 def test_an_outline_is_split_by_activity():
     outline = "=== race\n## One\n## Two\nNote: Advice\n=== chapter\n## Three\n"
-    (race, race_slides), (_, (third,)) = sections(Chapter(NOTEBOOKS[0]), outline)
+    (race, race_slides), (_, (third,)) = sections(CHAPTERS["00"], outline)
     assert race == "race" and [slide.notes for slide in race_slides] == ["", "Advice"]
     assert third.title == "Three"
 
@@ -66,7 +68,7 @@ def test_an_excerpt_or_mark_that_no_longer_matches_is_an_error():
 @pytest.mark.parametrize("quote", ["no such code", "explore("])
 def test_a_missing_or_ambiguous_quotation_names_the_outline(quote):
     with pytest.raises(WorkbookError, match=r"outlines/00\.jinja"):
-        Chapter(NOTEBOOKS[0]).output(quote)
+        CHAPTERS["00"].output(quote)
 
 
 def test_the_handout_starts_with_the_choice_and_needs_no_unprinted_function():
@@ -82,7 +84,8 @@ def test_the_handout_starts_with_the_choice_and_needs_no_unprinted_function():
 
 @pytest.mark.needs("php")
 def test_the_handouts_lock_works_without_its_workarounds(tmp_path):
-    code = plain_phpredis("\n".join(map(CHAPTERS["02"].php, ["acquireLock", "releaseLock"])))
+    functions = map(CHAPTERS["02"].php, ["acquireLock", "releaseLock"])
+    code = plain_phpredis(compact("\n".join(functions)))
     assert "callRedis" not in code and "_pack" not in code
     (tmp_path / "lock.php").write_text(f"<?php\n{code}\n")
     assert exercises.ch02.lock(str(tmp_path / "lock.php")).solved
@@ -100,6 +103,18 @@ def test_the_quiz_numbers_the_lines_that_its_explanations_cite():
     listings = re.findall(r"(?s)<pre.*?</pre>", quiz)
     for snippet, listing in zip(CLOSING, listings, strict=True):
         assert plain(listing) == html.unescape(numbered_code(snippet))
+
+
+def test_every_workshop_teaches_what_the_round_after_a_week_asks():
+    taught_in = {
+        "end-trials": "conditional-update",
+        "track-parcel": "conditional-update",
+        "leave-workspace": "parent-row",
+        "send-gift-card": "idempotency-keys",
+    }
+    needed = {taught_in[snippet.key] for snippet in ROUNDS["week"].snippets["php"]}
+    for agenda in agendas.load():
+        assert needed <= {activity.id for activity in agenda.activities if not activity.optional}
 
 
 def test_a_long_timeline_is_split_into_rows():
