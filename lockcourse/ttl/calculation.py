@@ -1,8 +1,9 @@
 """Recommend a lock TTL from measured run durations.
 
 A short TTL expires during slow runs, and a long one blocks other workers after a crash. This module
-estimates both costs for a range of TTLs. It recommends a TTL that covers a whole run, or renewal if
-that would exceed the allowed recovery time. The estimates assume independent, typical runs.
+estimates both costs for a range of TTLs. It recommends the longest TTL that the allowed recovery
+time permits, because a sample can miss a rare pause. It adds renewal unless that TTL covers twice
+the longest run, or an enforced time limit. The estimates assume independent, typical runs.
 
 The checklist in `lockcourse.checklist` shares the `ttl` formula and `CLOCK_ERROR`.
 """
@@ -182,11 +183,10 @@ def _explain_formula(settings: Mapping[str, float]) -> str:
     bound = (
         f"the hard time limit ({settings['hard_cap_ms']:,.0f} ms)"
         if "hard_cap_ms" in settings
-        else f"the longest run ({settings['work_max_ms']:,.0f} ms) or twice the p99 (2 x "
-        f"{settings['work_p99_ms']:,.0f} ms), whichever is larger"
+        else f"twice the longest run (2 x {settings['work_max_ms']:,.0f} ms)"
     )
     return (
-        f"To cover a whole run, the lease needs {settings['full_run_ttl_ms']:,.0f} ms. That is "
+        f"Without renewal, the lease needs at least {settings['full_run_ttl_ms']:,.0f} ms. That is "
         f"{bound}, plus {settings['pause_ms']:g} ms for extra pauses, "
         f"{settings['final_write_p99_ms']:g} ms for the final write, "
         f"{settings['redis_p999_ms']:g} ms for the Redis round trip and {CLOCK_ERROR:.0%} "
@@ -195,17 +195,17 @@ def _explain_formula(settings: Mapping[str, float]) -> str:
 
 
 def _explain_recovery(inputs: _Inputs, settings: Mapping[str, float]) -> Iterator[str]:
-    blocked = f"{settings['full_run_ttl_ms']:,.0f} ms. You allow {inputs.recover_ms:,.0f} ms."
+    allowed = f"You allow {inputs.recover_ms:,.0f} ms"
     if _needs_renewal(settings):
-        yield f"After a crash, that would block other workers for up to {blocked}"
+        yield f"After a crash, that would block other workers for too long. {allowed}."
         yield (
             "Use that limit as the TTL and renew the lease. The holder should stop working "
             f"{settings['stop_after_ms']:,.0f} ms after sending its last successful renewal."
         )
         return
     yield (
-        f"After a crash, other workers are blocked for up to {blocked} A longer TTL "
-        "would make stale writes rarer, but recovery slower."
+        f"{allowed} for recovery after a crash. Use that limit as the TTL, because your "
+        "measurements can miss a rare pause."
     )
     yield (
         f"The holder should stop working {settings['holder_deadline_ms']:,.0f} ms after "
@@ -236,7 +236,7 @@ def _caveats(inputs: _Inputs, quantiles: tuple[Quantile, ...]) -> Iterator[str]:
 def _design_changes(inputs: _Inputs, settings: Mapping[str, float]) -> Iterator[str]:
     if _needs_renewal(settings):
         yield (
-            f"A TTL that covers a whole run ({settings['full_run_ttl_ms']:,.0f} ms) would make "
+            f"A TTL that needs no renewal ({settings['full_run_ttl_ms']:,.0f} ms) would make "
             "recovery from a crash too slow. Renew the lease, split the work into shorter "
             "jobs, or use a queue."
         )
@@ -279,8 +279,8 @@ class TtlChoice:
 
     Attributes:
         rows: the candidate TTLs that were compared.
-        ttl_ms: the recommended TTL.
-        renew_every_ms: the renewal interval, or None if the TTL covers a whole run.
+        ttl_ms: the recommended TTL, which is the longest acceptable wait after a crash.
+        renew_every_ms: the renewal interval, or None if the TTL is well above the longest run.
         recommendation: a short summary.
         reasons: how the TTL was derived.
         changes: suggested design changes for problems that no TTL can solve.
@@ -462,7 +462,7 @@ def choose_ttl(
     extra_ttls = [inputs.validate_ttl("ttls_ms", value) for value in ttls_ms]
     settings = _settings(inputs)
     ttl_ms = int(settings["ttl_ms"])
-    required_ttls = [*extra_ttls, int(settings["full_run_ttl_ms"]), ttl_ms, int(recover_ms)]
+    required_ttls = [*extra_ttls, int(settings["full_run_ttl_ms"]), ttl_ms]
     renew = settings.get("renew_every_ms")
     return TtlChoice(
         durations,
@@ -478,13 +478,11 @@ def choose_ttl(
 def _settings(inputs: _Inputs) -> dict[str, float]:
     """Compute the TTL and the holder's deadline, with renewal if recovery would be too slow."""
     settings = dict(inputs.numbers)
-    measured = max(settings.get("work_max_ms", 0), 2 * settings.get("work_p99_ms", 0))
-    settings["work_bound_ms"] = settings.get("hard_cap_ms", measured)
+    settings["work_bound_ms"] = settings.get("hard_cap_ms", 2 * settings["work_max_ms"])
     settings["full_run_ttl_ms"] = max(ttl(settings), SHORTEST_TTL_MS)
-    max_ttl_ms = inputs.validate_ttl("recover_ms", inputs.recover_ms)
-    settings["ttl_ms"] = min(settings["full_run_ttl_ms"], max_ttl_ms)
+    settings["ttl_ms"] = inputs.validate_ttl("recover_ms", inputs.recover_ms)
     deadline = math.floor(settings["ttl_ms"] * (1 - CLOCK_ERROR) - settings["final_write_p99_ms"])
-    if settings["full_run_ttl_ms"] > max_ttl_ms:
+    if settings["full_run_ttl_ms"] > settings["ttl_ms"]:
         settings["renew_every_ms"] = max(1, math.floor(settings["ttl_ms"] / 3))
         settings["stop_after_ms"] = deadline
     else:

@@ -1,4 +1,4 @@
-"""Draw a histogram of run durations with a chosen TTL and the recommended range.
+"""Draw a histogram of run durations with a chosen TTL and the recommended one.
 
 Both axes are logarithmic, because the rare slow runs decide the TTL. The time axis spans the TTLs
 that the slider offers, so that the slider's handle sits below the TTL's line.
@@ -28,11 +28,9 @@ def format_time(ms: float) -> str:
 
 
 def recommendation(choice: TtlChoice) -> str:
-    """Name the TTLs that cover every measured run and still allow a timely recovery."""
-    shortest, longest = format_time(choice.ttl_ms), format_time(choice.numbers["recover_ms"])
-    if choice.renew_every_ms is not None:
-        return f"{longest}, with renewal"
-    return longest if shortest == longest else f"{shortest} to {longest}"
+    """Name the recommended TTL, and say whether it needs renewal."""
+    renewal = "without renewal" if choice.renew_every_ms is None else "with renewal"
+    return f"{format_time(choice.ttl_ms)}, {renewal}"
 
 
 class Histogram:
@@ -104,12 +102,9 @@ class Histogram:
                 yield element("rect", x=x, y=y, width=width, height=BOTTOM - y, fill=colour)
 
     def _recommended(self) -> Iterator[str]:
-        start, end = self._x(self._choice.ttl_ms), self._x(self._choice.numbers["recover_ms"])
-        width = max(3, end - start)
-        yield element(
-            "rect", x=start, y=20, width=width, height=BOTTOM - 20, fill=GREEN, opacity=0.3
-        )
-        centre = min(max((start + end) / 2, 130), self._width - 130)
+        x = self._x(self._choice.ttl_ms)
+        yield element("rect", x=x - 3, y=20, width=6, height=BOTTOM - 20, fill=GREEN, opacity=0.5)
+        centre = min(max(x, 130), self._width - 130)
         label = f"recommended: {recommendation(self._choice)}"
         yield text(label, centre, 14, text_anchor="middle")
 

@@ -11,15 +11,14 @@ class Stops:
     """The slider's positions, one for each edge of the histogram's bars.
 
     Attributes:
-        ttls_ms: the TTL at each position. Both ends of the recommended range are among them.
+        ttls_ms: the TTL at each position. The recommended one is among them.
         initial_ms: the TTL nearest to the p99, which is a tempting but poor choice.
         shortest_ms: the TTL to use for any position below it, which leaves no time for work.
     """
 
     def __init__(self, choice: TtlChoice) -> None:
         self.ttls_ms = list(Histogram(choice).edges)
-        for exact in (int(choice.numbers["recover_ms"]), choice.ttl_ms):
-            self.ttls_ms[self.ttls_ms.index(self._nearest(exact))] = exact
+        self.ttls_ms[self.ttls_ms.index(self._nearest(choice.ttl_ms))] = choice.ttl_ms
         self.initial_ms = self._nearest(choice.numbers["work_p99_ms"])
         self.shortest_ms = max(SHORTEST_TTL_MS, ttl({**choice.numbers, "work_bound_ms": 1}))
 

@@ -51,7 +51,9 @@ def choose_a_ttl(page):
     page.get_by_label("Overlapping runs", exact=True).focus()
     for key in ("Space", "ArrowDown", "Enter"):
         page.keyboard.press(key)
-    page.get_by_text("Recommended: TTL 3,731 ms, without renewal.", exact=True).first.wait_for()
+    page.get_by_text(
+        "Recommended: TTL 5,000 ms, renewed every 1,666 ms.", exact=True
+    ).first.wait_for()
     runs = page.get_by_label("Runs per day", exact=True)
     runs.fill("20.000")
     runs.press("Tab")

@@ -26,9 +26,9 @@ def shown(chooser):
 
 def test_the_saved_output_has_the_histogram_and_the_recommendation(chooser):
     bundle = chooser._repr_mimebundle_()
-    assert bundle["text/plain"].startswith("TTL chooser: Recommended: TTL 3,7")
+    assert bundle["text/plain"].startswith("TTL chooser: Recommended: TTL 5,000 ms, renewed")
     picture = ET.fromstring(b64decode(re.search('base64,(.*?)"', bundle["text/html"])[1]))
-    assert "recommended: 3.73 s to 5 s" in picture.itertext()
+    assert "recommended: 5 s, with renewal" in picture.itertext()
     assert 'alt="Histogram of 2,000 runs' in bundle["text/html"]
 
 
@@ -49,9 +49,9 @@ def test_the_slider_trades_expired_leases_for_the_wait_after_a_crash(chooser):
     ("arguments", "recommended"),
     [
         ({"recover_ms": 1000}, "1 s, with renewal"),
-        ({"text": "1 2 3 2 1", "unit": "ms"}, "to 5 s"),
+        ({"text": "1 2 3 2 1", "unit": "ms"}, "5 s, without renewal"),
         ({"text": "30 31 30 32 45", "unit": "min", "recover_ms": 100}, "100 ms, with renewal"),
-        ({"text": "300 300 300 300 300", "final_write_p99_ms": 2000}, "2.63 s to 5 s"),
+        ({"text": "300 300 300 300 300", "final_write_p99_ms": 2000}, "5 s, without renewal"),
     ],
 )
 def test_both_ends_of_the_slider_work_for_unusual_data(arguments, recommended):

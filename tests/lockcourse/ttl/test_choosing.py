@@ -1,6 +1,7 @@
 """Choosing a TTL: the comparison table, the recommendation and its reasons."""
 
 import math
+from functools import partial
 
 import numpy as np
 import pytest
@@ -20,13 +21,22 @@ def row_of(choice, ttl_ms):
     return next(row for row in choice.rows if row.ttl_ms == ttl_ms)
 
 
-def test_the_ttl_matches_the_checklists_formula():
+def test_the_longest_acceptable_ttl_is_recommended():
+    choice = choose_ttl(HUNDRED, **DAY)
+    assert (choice.ttl_ms, choice.renew_every_ms) == (5_000, None)
+
+
+@pytest.mark.parametrize(("hard_cap_ms", "work_ms"), [(None, 2 * 200), (150, 150)])
+def test_a_ttl_needs_renewal_below_twice_the_longest_run_or_the_time_limit(hard_cap_ms, work_ms):
     extras = {"pause_ms": 40, "final_write_p99_ms": 10, "redis_p999_ms": 5}
-    choice = choose_ttl(HUNDRED, **DAY, **extras)
-    # the work bound is twice p99 (199): more than the longest run
-    assert choice.ttl_ms == ttl({"work_bound_ms": 2 * 199, **extras}) == math.ceil(453 / 0.99)
-    capped = choose_ttl(HUNDRED, **DAY, **extras, hard_cap_ms=150)
-    assert capped.ttl_ms == ttl({"work_bound_ms": 150, **extras})
+    enough = math.ceil((work_ms + 55) / 0.99)
+    choose = partial(choose_ttl, HUNDRED, runs_per_day=1_000, hard_cap_ms=hard_cap_ms, **extras)
+    assert choose(recover_ms=enough).renew_every_ms is None
+    assert choose(recover_ms=enough - 1).renew_every_ms == (enough - 1) // 3
+
+
+def test_the_runs_that_a_time_limit_would_abort_are_counted():
+    capped = choose_ttl(HUNDRED, **DAY, hard_cap_ms=150)
     assert "would have aborted 50 of the 100 runs" in str(capped)
 
 
@@ -78,7 +88,7 @@ def test_renewal_is_recommended_when_the_ttl_would_delay_recovery():
 
 def test_a_long_tail_calls_for_another_design():
     choice = choose_ttl([*HUNDRED, 4_000], **DAY, harm=False)
-    assert choice.change_design and "times as long as the median" in choice.changes[0]
+    assert choice.change_design and "times as long as the median" in choice.changes[-1]
     assert not choose_ttl([*HUNDRED, 4_000], **DAY, harm=False, hard_cap_ms=500).change_design
 
 
