@@ -330,6 +330,13 @@ class Exploration:
         return replace(self.bounds, pauses=0, lasting=False)
 
     @property
+    def _counted_bounds(self) -> Bounds:
+        """The bounds of a failed search, without pauses if time passed in none of its schedules."""
+        if self.exact and self.fails_without_pause and not self.time_passed:
+            return replace(self.bounds, pauses=0, lasting=False)
+        return self.bounds
+
+    @property
     def exact(self) -> bool:
         """Whether the search counted every schedule, so that its counts are exact."""
         return not (self.stop or self.error or self.reads_reduced)
@@ -426,7 +433,7 @@ class Exploration:
             return f"violated, before any such schedule was complete ({self.bounds})"
         if self.verdict == VIOLATED:
             counts = f"{at_least}{self.violating:,} of {at_least}{self.schedules:,} schedules"
-            return f"violated in {counts} ({self.bounds})"
+            return f"violated in {counts} ({self._counted_bounds})"
         if self.verdict == HOLDS:
             return f"holds within bounds: {self._nothing_found}"
         if self.verdict == UNDECIDED:

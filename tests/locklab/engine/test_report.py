@@ -122,6 +122,14 @@ def test_a_passing_report_lists_what_was_and_was_not_tried():
     assert "Not tried: longer pauses, a third pause, lost requests, failover, a fourth" in tried
 
 
+@pytest.mark.parametrize(("worker", "pauses"), [(look_then_take, "no pauses"), (lease, "1 pause")])
+def test_a_failing_and_a_passing_report_agree_about_pauses(worker, pauses):
+    failed, passed = (explore(worker, check=check) for check in (mutual_exclusion, anything))
+    assert failed.counterexample and not passed.counterexample
+    for result in failed, passed:
+        assert f"(2 workers, {pauses}, no injected failures)" in result.summary
+
+
 def test_a_check_is_described_by_its_docstring_or_name():
     def undocumented(lab):
         return None
