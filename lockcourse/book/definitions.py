@@ -6,6 +6,7 @@ The chapter's own cells define the workers and their settings, so a page cannot 
 import ast
 import linecache
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import redirect_stdout
 from functools import partial
 from typing import Any
 
@@ -30,7 +31,8 @@ def evaluate(
     for index, cell in enumerate(cells):
         filename, lines = f"<{chapter}, {cell.id}>", cell.source.splitlines(keepends=True)
         linecache.cache[filename] = (len(cell.source), None, lines, filename)
-        exec(compile(ast.Module(statements[index], []), filename, "exec"), namespace)
+        with redirect_stdout(None):  # the page shows the saved output
+            exec(compile(ast.Module(statements[index], []), filename, "exec"), namespace)
         if index in calls:
             web_version = partial(web_versions[cell.function], Place(chapter, cell.id))
             code = compile(ast.Expression(calls[index]), filename, "eval")

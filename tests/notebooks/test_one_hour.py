@@ -7,7 +7,7 @@ import sys
 import pytest
 import redis
 
-from labkit import explore, mariadb, only_the_owner_releases
+from labkit import explore, mariadb, only_the_owner_releases, replay
 from locklab.engine.report import HOLDS, VIOLATED
 from tests.notebooks.contents import NOTEBOOKS, prose, sources
 from tests.notebooks.listings import listing
@@ -54,6 +54,10 @@ def test_the_fixes_hold_with_pauses_and_on_mysql(chapter_on_mysql):
     ]:
         result = explore(worker, setup=hour.with_payments, check=check, faults=faults)
         assert result.verdict == expected, worker.__name__
+
+    hour.CUSTOMERS.append("UPDATE customers SET credit = 20")
+    retried = replay(hour.pay, "A A A A B B B B", setup=hour.with_payments, check=hour.paid_once)
+    assert retried.broken is None and "not enough credit" in str(retried)
 
 
 @pytest.mark.needs("current-php")
