@@ -33,6 +33,7 @@ DRIVERS = {
         "notes", "function withLock", "lock", "withLock($redis, 'lock', 600_000, $work);"
     ),
     "02-Laravel": Driver("02", "Cache::lock(", "lock:credit", client="Laravel"),
+    "one-hour-Laravel": Driver("one", "Cache::lock(", "lock:report", client="Laravel"),
     "Symfony": Driver(
         "notes",
         "new LockFactory",
@@ -81,7 +82,7 @@ $observer->select($number);
 [$id, $price, $batches] = [1, 0, [1]];
 
 // Notes whose lock is in the selected database while the listing is in its critical section.
-$work = $checkout = $import = function () use ($observer, $key, &$holders) {
+$work = $checkout = $import = $rebuildReport = function () use ($observer, $key, &$holders) {
     $holders[] = $observer->exists($key) ? ($GLOBALS['held'] ? 'another worker' : 'us') : 'nobody';
     return 0;
 };
