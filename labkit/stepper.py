@@ -18,6 +18,7 @@ import ipywidgets as widgets
 from labkit.stored_widget import StoredWidget
 from lockcourse.bugs.case import Case
 from lockcourse.workbook import progress
+from lockcourse.workbook.files import WorkbookError
 from locklab.drawing.stepper import challenge as challenges
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.challenge import Challenge
@@ -106,6 +107,14 @@ def _defined_in_notebook(worker: Worker | Mapping[str, Worker]) -> bool:
     return all(function.__module__ == "__main__" for function in functions)
 
 
+def _is_solved(progress_id: str) -> bool:
+    folder = progress.readers_folder()
+    try:
+        return folder is not None and progress.load(folder).get(progress_id) == progress.SOLVED
+    except WorkbookError:  # the challenge can be played without it
+        return False
+
+
 class _View:
     """The stepper's controls, refreshed from the model after every action."""
 
@@ -123,6 +132,7 @@ class _View:
         self._written_hint, self._hints_given = hint, 0
         # An ID from another version of the workbook is ignored, so that its notebooks still run.
         self._progress_id = progress_id if progress_id in progress.items() else ""
+        self._solved_before = _is_solved(self._progress_id)
         self._given_schedule, self._save_problem = stepper.schedule, ""
         self._present, self._keys = present, Keys()
         self._requested: set[Callable[[], str]] = set()
@@ -279,7 +289,7 @@ class _View:
         if not self._hidden:
             challenge.record_win()
             self._save_progress(challenge.original)
-        self._goal.value = goal_banner(challenge)
+        self._goal.value = goal_banner(challenge, solved_before=self._solved_before)
         self._switch.description = "Back to the original" if challenge.on_fix else "Try the fix"
         self._switch.disabled = bool(self._hidden)
         if challenge.solved and not challenge.on_fix:

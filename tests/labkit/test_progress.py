@@ -178,6 +178,14 @@ def test_a_challenge_counts_the_readers_own_steps(folder):
     assert progress.load(folder) == {"beat-lease": "solved"}
 
 
+def test_a_challenge_that_is_run_again_says_that_it_was_solved(folder):
+    for schedule in ("A A", ATTACK):
+        screen = challenge(progress_id="beat-lease")
+        assert "Solved" not in screen.twin.children[0].value
+        screen.named["Schedule"].value = schedule
+    assert "Solved before" in challenge(progress_id="beat-lease").twin.children[0].value
+
+
 def test_a_win_that_came_with_the_cell_is_not_the_readers(folder):
     screen = challenge(ATTACK, progress_id="beat-lease")
     screen.click("Undo")

@@ -47,10 +47,12 @@ def status(messages: Sequence[tuple[str, str]]) -> str:
     return f'<div role="status">{paragraphs}</div>'
 
 
-def goal_banner(challenge: Challenge) -> str:
+def goal_banner(challenge: Challenge, *, solved_before: bool = False) -> str:
     """The goal, which code it applies to, and whether the reader has reached it."""
     label = "Same goal, against the fix:" if challenge.on_fix else "Goal:"
     solved = '<b class="ll-solved">✓ Solved</b>' if challenge.solved else ""
+    if solved_before and not solved and not challenge.on_fix:
+        solved = '<b class="ll-solved">✓ Solved before</b>'
     return f'<p class="ll-goal"><span><b>{label}</b> {escape(challenge.goal)}</span>{solved}</p>'
 
 
