@@ -17,6 +17,7 @@ GROUPS = {
         "notebooks/",
         "tests/notebooks/",
         "tests/labkit/",
+        "tests/browser/test_jupyter_extension.py",
         "tests/browser/test_notebooks.py",
         "tests/browser/test_practice_notebook.py",
         "tests/lockcourse/exercises/test_ch02.py",  # it grades the chapter's listing

@@ -3,6 +3,7 @@
 copies      create and update the reader's working copies
 edition     what a working copy folds and hides
 files       locate the original notebooks
+jupyter/    Jupyter's default settings, and an extension for reopening, Shift+Enter and links
 manual      copy the documentation for readers who have no clone
 opening     launch Jupyter
 progress    remember what the reader has tried and solved

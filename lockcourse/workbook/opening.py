@@ -14,7 +14,7 @@ from lockcourse.workbook.files import WorkbookError
 from locklab.command.screen import is_headless
 
 HERE = Path(__file__).resolve().parent
-SETTINGS = HERE / "jupyter"  # disables the news prompt and the update check
+SETTINGS = HERE / "jupyter"  # our default settings and our extension
 #: The upload limit for widgets. Jupyter's default is 10 MB.
 UPLOAD_BYTES = 60_000_000
 
@@ -27,7 +27,14 @@ def notebooks(folder: Path, program: str = "jupyterlab") -> None:
     """
     _show_progress(folder)
     print(f"Opening {folder.resolve()} at the address below. Press Ctrl-C to stop.", flush=True)
+    os.environ.update(jupyter_environment())
     _run_module(program, jupyter_options(folder, program))
+
+
+def jupyter_environment() -> dict[str, str]:
+    """Load our extension from its source, because `git pull` does not update the installed copy."""
+    folders = [os.environ.get("JUPYTER_PATH"), str(SETTINGS)]
+    return {"JUPYTER_PATH": os.pathsep.join(filter(None, folders))}
 
 
 def jupyter_options(folder: Path, program: str = "jupyterlab") -> list[str]:

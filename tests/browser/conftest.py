@@ -245,11 +245,20 @@ def tab(one_firefox: Firefox) -> Iterator[Firefox]:
 
 @pytest.fixture(scope="session")
 def lab_server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
-    folder = tmp_path_factory.mktemp("jupyter")
+    yield from serve(tmp_path_factory.mktemp("jupyter"))
+
+
+@pytest.fixture(scope="session")
+def notebook_server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
+    """The server of `lab.py --notebook`."""
+    yield from serve(tmp_path_factory.mktemp("jupyter"), "notebook")
+
+
+def serve(folder: Path, program: str = "jupyterlab") -> Iterator[Server]:
     server = Server(folder, port := free_port())
     server.root.mkdir()
     log = folder / "log"
-    with running(server_command(server, port), folder, log) as process:
+    with running(server_command(server, port, program), folder, log) as process:
         end = time.monotonic() + SECONDS
         while not answers(server):
             alive = process.poll() is None and time.monotonic() < end
@@ -264,12 +273,12 @@ def free_port() -> int:
         return probe.getsockname()[1]
 
 
-def server_command(server: Server, port: int) -> list[str]:
+def server_command(server: Server, port: int, program: str = "jupyterlab") -> list[str]:
     """What `lab.py` would start, on our folder and port, and open to questions from the page."""
     ours = ("--ServerApp.root_dir", "--LabApp.default_url", "--no-browser")
-    options = opening.jupyter_options(Path("notebooks"))
+    options = opening.jupyter_options(Path("notebooks"), program)
     return [
-        *(sys.executable, "-m", "jupyterlab"),
+        *(sys.executable, "-m", program),
         *(option for option in options if not option.startswith(ours)),
         "--no-browser",
         f"--ServerApp.root_dir={server.root}",
@@ -277,6 +286,7 @@ def server_command(server: Server, port: int) -> list[str]:
         "--ServerApp.port_retries=0",
         f"--IdentityProvider.token={TOKEN}",
         "--LabApp.expose_app_in_browser=True",
+        "--JupyterNotebookApp.expose_app_in_browser=True",
     ]
 
 
@@ -285,6 +295,7 @@ def running(command: list[str], folder: Path, log: Path) -> Iterator[subprocess.
     """The server, with nothing of the user's own Jupyter, until the tests are over."""
     places = ("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR", "IPYTHONDIR")
     environment = os.environ | {name: str(folder / name.lower()) for name in places}
+    environment |= opening.jupyter_environment()
     environment["JUPYTERLAB_SETTINGS_DIR"] = str(folder / "settings")
     environment["JUPYTERLAB_WORKSPACES_DIR"] = str(folder / "workspaces")
     with log.open("w") as output:

@@ -88,11 +88,12 @@ def files_of_the_packages() -> set[str]:
 @pytest.mark.slow
 def test_the_wheel_contains_exactly_the_packages_data_and_notebooks(wheel):
     names = set(zipfile.ZipFile(wheel).namelist())
-    ours = {name for name in names if ".dist-info/" not in name}
+    ours = {name for name in names if not name.startswith("locklab-")}
     assert ours == files_of_the_packages()
     for kind in (".css", ".html", ".csv", "overrides.json"):
         assert any(name.endswith(kind) for name in ours), kind
     assert any(name.endswith("licenses/LICENSE") for name in names)
+    assert any(name.endswith("share/jupyter/labextensions/locklab/package.json") for name in names)
 
 
 @pytest.mark.slow

@@ -1,5 +1,7 @@
 """Which program `python -m lockcourse.workbook` starts, and with which options."""
 
+import hashlib
+import json
 import os
 import runpy
 import sys
@@ -45,6 +47,21 @@ def test_jupyter_notebook_opens_the_same_copy(became):
     assert main(["open", "--notebook"]) == 0
     assert became[0] == "notebook"
     assert "--JupyterNotebookApp.default_url=/notebooks/my-notebooks/01-first.ipynb" in became
+
+
+def test_the_extension_is_added_to_the_readers_own_path(became, monkeypatch):
+    monkeypatch.setenv("JUPYTER_PATH", "mine")
+    assert main(["open"]) == 0
+    assert os.environ["JUPYTER_PATH"].split(os.pathsep) == ["mine", str(opening.SETTINGS)]
+
+
+def test_the_address_of_the_extension_changes_with_its_code():
+    """Jupyter tells browsers to cache an extension for a year."""
+    folder = opening.SETTINGS / "labextensions" / "locklab"
+    address = json.loads((folder / "package.json").read_bytes())["jupyterlab"]["_build"]["load"]
+    file, _, version = address.partition("?v=")
+    digest = hashlib.sha256((folder / file).read_text("utf-8").encode()).hexdigest()[:8]
+    assert version == digest, f"Write ?v={digest} in {folder / 'package.json'}."
 
 
 def test_the_originals_are_opened_with_a_warning_and_nothing_is_copied(became, tmp_path, capsys):

@@ -1,0 +1,177 @@
+// An extension for JupyterLab and Jupyter Notebook. docs/workbook.md describes what readers see.
+//
+// It imports nothing, so it needs no build: the last statement is the module federation container
+// that Jupyter's builder would generate. Jupyter starts without an extension that fails to load.
+// Browsers cache this file, so its hash is in package.json. test_opening.py prints the new one.
+(() => {
+  "use strict";
+
+  const WIDGET_VIEW = "application/vnd.jupyter.widget-view+json";
+  const NOTE = "This is a saved view. To continue, choose <b>Run &gt; Run All Cells</b>.";
+  /** The class of a notebook that uses labkit. Other notebooks are left alone. */
+  const WORKBOOK = "ll-workbook";
+  const MARGIN_PX = 8;
+
+  // -- reopening ----------------------------------------------------------------------------------
+
+  function* widgetOutputs(model) {
+    for (const { outputs } of model.cells) {
+      for (let index = 0; index < (outputs?.length ?? 0); index++) {
+        const view = outputs.get(index).data[WIDGET_VIEW];
+        if (view) yield { outputs, index, id: view.model_id };
+      }
+    }
+  }
+
+  function withoutWidget(output) {
+    // Earlier releases saved advice to run one cell, which fails in a new kernel.
+    const saved = [output.data["text/html"] ?? ""].flat().join("");
+    const fallback = saved.replace("Run this cell to ", "Run the notebook to ");
+    const note = `<p class="alert alert-info">${NOTE}</p>`;
+    const data = { ...output.data, "text/html": note + fallback };
+    delete data[WIDGET_VIEW];
+    return { ...output, data };
+  }
+
+  /** Replace each widget that the kernel does not have with the HTML that was saved beside it. */
+  async function showFallbacks({ model, sessionContext }) {
+    // List the widgets first, because the reply omits those that are created after the request.
+    const lost = new Set(Array.from(widgetOutputs(model), ({ id }) => id));
+    const kernel = sessionContext.session?.kernel;
+    if (kernel && lost.size) {
+      const reply = await kernel.requestCommInfo({ target_name: "jupyter.widget" });
+      for (const id of Object.keys(reply.content.comms)) lost.delete(id);
+    }
+    const { dirty } = model;
+    for (const { outputs, index, id } of widgetOutputs(model)) {
+      if (lost.has(id)) outputs.set(index, withoutWidget(outputs.get(index).toJSON()));
+    }
+    model.dirty = dirty;
+  }
+
+  async function watchKernel(context) {
+    const { sessionContext } = context;
+    const check = () => showFallbacks(context).catch(warn);
+    await sessionContext.ready;
+    sessionContext.kernelChanged.connect(check);
+    sessionContext.connectionStatusChanged.connect((_, status) => {
+      if (status === "connected") check(); // a restart also reconnects
+    });
+    check();
+  }
+
+  // -- Shift+Enter --------------------------------------------------------------------------------
+
+  /** Scroll as little as possible to show an output, or its top if it is taller than the window. */
+  function reveal(output, scroller) {
+    const box = output.getBoundingClientRect();
+    const view = scroller.getBoundingClientRect();
+    if (!box.height) return;
+    const hiddenBelow = Math.max(0, box.bottom - view.bottom);
+    scroller.scrollTop += Math.min(hiddenBelow, box.top - view.top - MARGIN_PX);
+  }
+
+  /** Keep the output of the cell that was just run in view, until the reader does anything else. */
+  function followOutput(notebook) {
+    const output = notebook.widgets[notebook.activeCellIndex - 1]?.outputArea?.node;
+    if (!output) return;
+    const observer = new ResizeObserver(() => reveal(output, notebook.outerNode));
+    const listeners = new AbortController();
+    const stop = () => {
+      observer.disconnect();
+      listeners.abort();
+    };
+    observer.observe(output);
+    for (const type of ["keydown", "pointerdown", "wheel"]) {
+      window.addEventListener(type, stop, { capture: true, signal: listeners.signal });
+    }
+  }
+
+  function improveShiftEnter({ commands, shell }) {
+    // Otherwise the browser holds the next cell still, and output grows off the top of the window.
+    const style = document.head.appendChild(document.createElement("style"));
+    style.textContent = `.${WORKBOOK} .jp-WindowedPanel-outer { overflow-anchor: none; }`;
+
+    commands.commandExecuted.connect((_, { id }) => {
+      if (id === "notebook:run-cell-and-select-next" && shell.currentWidget?.hasClass(WORKBOOK)) {
+        followOutput(shell.currentWidget.content);
+      }
+    });
+    // Move on from a stepper, because running its cell again would discard the reader's schedule.
+    // Nothing has the focus after a click that disables its button, as a winning step often does.
+    const unfocused = `body:not(:focus-within):has(.${WORKBOOK}:not(.lm-mod-hidden))`;
+    for (const selector of [".ll-stepper", unfocused]) {
+      commands.addKeyBinding({ command: "notebook:move-cursor-down", keys: ["Shift Enter"], selector });
+    }
+  }
+
+  // -- links in the manual ------------------------------------------------------------------------
+
+  function githubAnchor(heading) {
+    const words = heading.textContent.toLowerCase().replace(/[^\p{L}\p{N}_ -]/gu, "");
+    return `#${words.replaceAll(" ", "-")}`;
+  }
+
+  /** Accept GitHub's anchors, such as #laravel-locks where Jupyter expects #Laravel-locks. */
+  function acceptGithubAnchors(page) {
+    const scrollTo = async (anchor) => {
+      await page.content.ready;
+      await new Promise(requestAnimationFrame);
+      const headings = [...page.node.querySelectorAll("h1, h2, h3, h4, h5, h6")];
+      headings.find((heading) => githubAnchor(heading) === anchor)?.scrollIntoView();
+    };
+    const setFragment = page.setFragment.bind(page);
+    page.setFragment = (anchor) => {
+      setFragment(anchor);
+      scrollTo(anchor).catch(warn);
+    };
+    page.node.addEventListener("click", ({ target }) => {
+      const link = target.closest("a[href^='#']");
+      if (link) scrollTo(link.getAttribute("href")).catch(warn);
+    });
+  }
+
+  /** Resolve a link to a chapter in notebooks/ to the reader's copy, if there is one. */
+  function preferReadersCopies({ urlResolver }, contents) {
+    const resolveUrl = urlResolver.resolveUrl.bind(urlResolver);
+    urlResolver.resolveUrl = async (...link) => {
+      const original = await resolveUrl(...link);
+      const copy = original.replace(/(^|\/)(notebooks\/[^/]+\.ipynb)$/, "$1my-$2");
+      if (copy === original) return original;
+      return contents.get(decodeURI(copy), { content: false }).then(() => copy, () => original);
+    };
+  }
+
+  // -- registration -------------------------------------------------------------------------------
+
+  function warn(error) {
+    console.warn("Lock Lab's extension failed:", error);
+  }
+
+  function activate(app) {
+    // `extend` is async and nothing waits for it, so it cannot stop a document from opening.
+    const onOpen = (viewer, extend) =>
+      app.docRegistry.addWidgetExtension(viewer, {
+        createNew: (widget, context) => void extend(widget, context).catch(warn),
+      });
+
+    onOpen("Notebook", async (panel, context) => {
+      await context.ready;
+      if (context.model.sharedModel.cells.some(({ source }) => /\blabkit\b/.test(source))) {
+        panel.addClass(WORKBOOK);
+        await watchKernel(context);
+      }
+    });
+    onOpen("Markdown Preview", async (page, context) => {
+      acceptGithubAnchors(page);
+      preferReadersCopies(context, app.serviceManager.contents);
+    });
+    improveShiftEnter(app);
+  }
+
+  const plugin = { id: "locklab:workbook", autoStart: true, activate };
+  (window._JUPYTERLAB ??= {}).locklab = {
+    init() {},
+    get: async () => () => ({ __esModule: true, default: plugin }),
+  };
+})();

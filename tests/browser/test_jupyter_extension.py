@@ -1,0 +1,147 @@
+"""Shift+Enter, reopening and the manual's links, on a laptop's screen."""
+
+import nbformat
+import pytest
+from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook, new_output
+from playwright.sync_api import expect
+
+from lockcourse.workbook.regenerate import METADATA
+from tests.browser.conftest import READY, RUN_ALL, SECONDS, TOKEN
+from tests.notebooks.rules import WIDGET_VIEW
+
+pytestmark = pytest.mark.browser
+
+PANEL = "jupyterapp.shell.currentWidget"
+NOTE = "To continue, choose Run > Run All Cells."
+PROSE = "A paragraph.\n\n" * 40
+STEPPER = "import labkit\nlabkit.exercises.nb00.by_hand()"
+
+
+@pytest.fixture(params=["lab_server", pytest.param("notebook_server", marks=pytest.mark.repeat)])
+def program(request):
+    return request.param
+
+
+@pytest.fixture
+def server(request, program):
+    server = request.getfixturevalue(program)
+    yield server
+    server.end_kernels()
+
+
+@pytest.fixture
+def page(browser, server):
+    with browser.new_context(viewport={"width": 1366, "height": 768}) as context:
+        context.set_default_timeout(1000 * SECONDS)
+        yield context.new_page()
+
+
+@pytest.fixture
+def clone(server, tmp_path):
+    for name in ("docs", "notebooks", "my-notebooks"):
+        (server.root / tmp_path.name / name).mkdir(parents=True)
+    return server.root / tmp_path.name
+
+
+@pytest.fixture
+def open_chapter(page, server, program, clone):
+    def open_with(*cells):
+        for folder in ("notebooks", "my-notebooks"):
+            content = new_notebook(cells=list(cells), metadata=METADATA)
+            nbformat.write(content, clone / folder / "01.ipynb")
+        view = f"lab/workspaces/{clone.name}/tree" if program == "lab_server" else "notebooks"
+        page.goto(f"{server.address}/{view}/{clone.name}/my-notebooks/01.ipynb?token={TOKEN}")
+        page.wait_for_function(READY)
+
+    return open_with
+
+
+def saved_widget():
+    """A cell as an earlier release saved it."""
+    data = {WIDGET_VIEW: {"model_id": "gone"}, "text/html": "<p>Run this cell to vote.</p>"}
+    return new_code_cell("import labkit", outputs=[new_output("display_data", data)])
+
+
+def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapter):
+    verdict = "display('top'); print('line\\n' * 80)"
+    prose = [new_markdown_cell(PROSE) for _ in range(2)]
+    open_chapter(prose[0], new_code_cell(STEPPER), new_code_cell(verdict), prose[1])
+    page.get_by_role("paragraph").first.click()
+    for _ in range(2):
+        page.keyboard.press("Shift+Enter")
+    expect(page.locator(".ll-stepper")).to_be_in_viewport(ratio=0.99)
+
+    for step in ("A: GET", "B: GET", "B: SET", "A: SET"):
+        page.get_by_role("button", name=step).click()
+    won = page.get_by_text("That took 4 steps")
+    won.wait_for()
+    page.keyboard.press("Shift+Enter")
+    expect(page.locator(".jp-Cell:focus")).to_contain_text("display")
+    expect(won).to_be_attached()
+
+    page.keyboard.press("Shift+Enter")
+    page.locator(".jp-OutputArea").get_by_text("line line").wait_for()
+    expect(page.locator(".jp-OutputArea").get_by_text("'top'")).to_be_in_viewport()
+
+
+def test_a_widget_gives_way_to_its_fallback_only_when_its_kernel_is_gone(
+    page, server, open_chapter
+):
+    note, button = page.get_by_text(NOTE), page.get_by_role("button", name="A: GET")
+    open_chapter(saved_widget(), new_code_cell(STEPPER))
+    page.get_by_text("Run the notebook to vote.").wait_for()
+    page.evaluate(RUN_ALL)
+    button.wait_for()
+    page.wait_for_function(READY)
+    expect(note).to_have_count(0)
+    page.evaluate(f"{PANEL}.context.save()")
+    page.reload()
+    button.click()
+    page.get_by_role("button", name="A: SET").wait_for()
+
+    page.evaluate(f"{PANEL}.sessionContext.restartKernel()")
+    note.wait_for()
+
+    address = page.url
+    page.goto("about:blank")
+    server.end_kernels()
+    page.goto(address)
+    note.wait_for()
+    expect(page.get_by_text("Possible next steps")).to_be_visible()
+    expect(page.get_by_text("Error displaying widget")).to_have_count(0)
+    assert page.evaluate(f"{PANEL}.model.cells.get(1).trusted && !{PANEL}.model.dirty")
+
+
+@pytest.mark.parametrize("program", ["lab_server"])  # Jupyter Notebook links to the raw file
+def test_links_lead_to_the_heading_and_back_to_the_readers_copy(page, clone, open_chapter):
+    section = "## Laravel's `Cache` locks\n\n[chapter 01](../notebooks/01.ipynb)"
+    (clone / "docs" / "notes.md").write_text(f"{PROSE}{section}\n\n{PROSE}")
+    open_chapter(new_markdown_cell("[the notes](../docs/notes.md#laravels-cache-locks)"))
+    page.locator("a[href*='/files/']", has_text="the notes").click()
+    expect(page.get_by_role("heading", name="Cache locks")).to_be_in_viewport()
+    assert "/my-notebooks/01.ipynb" in page.get_by_text("chapter 01").get_attribute("href")
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "await context.ready;",
+        pytest.param("const plugin =", marks=pytest.mark.repeat),
+        pytest.param("improveShiftEnter(app);", marks=pytest.mark.repeat),
+        pytest.param("const { dirty }", marks=pytest.mark.repeat),
+    ],
+)
+def test_a_notebook_opens_and_runs_if_the_extension_fails(page, open_chapter, statement):
+    def break_extension(route):
+        failure = "window.failed = true; throw new Error('broken');"
+        response = route.fetch()
+        route.fulfill(
+            response=response, body=response.text().replace(statement, failure + statement)
+        )
+
+    page.route("**/workbook.js*", break_extension)
+    open_chapter(new_code_cell("print('labkit', 6 * 7)"))
+    page.wait_for_function("window.failed")
+    page.evaluate(RUN_ALL)
+    page.get_by_text("labkit 42").wait_for()
+    expect(page.get_by_role("dialog")).to_have_count(0)
