@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from lockcourse.exercises import grading_progress
 from lockcourse.exercises.databases import resolve
@@ -109,13 +109,15 @@ class _Scenario:
         return mark_fix(workers, [criterion], praise)
 
 
+_EQUAL_PRICES = _Scenario("for two concurrent purchases", 1, {"A": 30, "B": 30})
+#: A clearer example of a lost update, because MySQL reports 0 rows for a write of the same value.
+#: It does not decide the mark: the checker may suspect a deadlock between two different statements.
+_DIFFERENT_PRICES = replace(_EQUAL_PRICES, prices={"A": 30, "B": 20})
 _SCENARIOS = (
     _Scenario("for a single purchase", 1, {"A": 30}),
     _Scenario("when the credit is exactly enough", 2, {"A": 45}),
-    # With equal prices, the write that loses an update would change 0 rows on MySQL.
-    _Scenario("for two concurrent purchases", 1, {"A": 30, "B": 20}),
+    _EQUAL_PRICES,
     _Scenario("when only one of two purchases is affordable", 2, {"A": 23, "B": 23}),
-    _Scenario("for two concurrent purchases", 1, {"A": 30, "B": 30}),
     _Scenario("when a worker stalls or crashes", 2, {"A": 30, "B": 30}, faults="!"),
     _Scenario("when a worker stalls or crashes", 1, {"A": 30, "B": 30}, faults="!"),
 )
@@ -134,6 +136,9 @@ def spend_credit(spend: Spend | PhpSource, *, database: str | None = None) -> Ma
             mark = scenario.grade(checkout, review)
             if not mark.solved:
                 break
+        if scenario is _EQUAL_PRICES and not mark.undecided:
+            clearer = _DIFFERENT_PRICES.grade(checkout, review)
+            mark = mark if clearer.solved or clearer.undecided else clearer
         return review.applied_to(mark, must_suit_mysql=False)
 
     mark = with_hints(grade_function(spend, grade, "spendCredit", DB), spend, server)
