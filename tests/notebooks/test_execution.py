@@ -119,6 +119,7 @@ def test_chapter_05_has_the_same_verdicts_on_mysql(chapter_on_mysql):
         (chapter.redeem, chapter.VOUCHERS, chapter.credited_once, HOLDS),
         (chapter.buy_optimistic, chapter.VERSIONED, chapter.credit_adds_up, HOLDS),
         (chapter.buy_pessimistic, *checkout, HOLDS),
+        (chapter.reserve, chapter.RESERVATIONS, chapter.at_most_three, HOLDS),
         (chapter.lock_inside_transaction, *checkout, VIOLATED),
         (chapter.lock_around_transaction, *checkout, HOLDS),
     ]:
