@@ -11,6 +11,8 @@
   /** The class of a notebook that uses labkit. Other notebooks are left alone. */
   const WORKBOOK = "ll-workbook";
   const MARGIN_PX = 8;
+  /** Jupyter's own scroll to the next cell can come this long after a quick cell's output. */
+  const SETTLE_MS = 1000;
 
   // -- reopening ----------------------------------------------------------------------------------
 
@@ -75,13 +77,22 @@
   function followOutput(notebook) {
     const output = notebook.widgets[notebook.activeCellIndex - 1]?.outputArea?.node;
     if (!output) return;
-    const observer = new ResizeObserver(() => reveal(output, notebook.outerNode));
+    const scroller = notebook.outerNode;
+    let settledAt = 0;
+    const observer = new ResizeObserver(() => {
+      settledAt = performance.now() + SETTLE_MS;
+      reveal(output, scroller);
+    });
+    const onScroll = () => {
+      if (performance.now() < settledAt) reveal(output, scroller);
+    };
     const listeners = new AbortController();
     const stop = () => {
       observer.disconnect();
       listeners.abort();
     };
     observer.observe(output);
+    scroller.addEventListener("scroll", onScroll, { signal: listeners.signal });
     for (const type of ["keydown", "pointerdown", "wheel"]) {
       window.addEventListener(type, stop, { capture: true, signal: listeners.signal });
     }
