@@ -9,6 +9,8 @@ use Illuminate\Mail\{Mailable, MailManager};
 use Illuminate\Support\Facades\{Http, Mail};
 use Symfony\Component\Mailer;
 
+require_once 'GuzzleHttp/autoload.php'; // Debian's Laravel 10 does not load it.
+
 function connectTo(\Closure $receiver): void
 {
     $app = app();
