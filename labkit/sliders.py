@@ -8,11 +8,11 @@ from typing import Any
 
 import ipywidgets as widgets
 
-from labkit.stored_widget import StoredWidget, static_image
+from labkit.stored_widget import StoredWidget
 from lockcourse.bugs.lease import lease_run
 from lockcourse.bugs.lease_picture import lease_picture as lease_picture
 from locklab.drawing.sheet import Picture
-from locklab.drawing.svg import escape
+from locklab.drawing.svg import escape, svg_image
 from locklab.engine.model.errors import LabkitError
 
 
@@ -41,7 +41,7 @@ class Sliders(StoredWidget):
             slider.observe(self._refresh, "value")
         values = ", ".join(f"{setting} {slider.value}" for setting, slider in sliders.items())
         run = self.run
-        image = static_image(draw(run).svg, f"The {name} simulation, with {values}")
+        image = svg_image(draw(run).svg, f"The {name} simulation, with {values}")
         super().__init__(
             [*sliders.values(), self._output],
             plain=f"{name} sliders: {values}",

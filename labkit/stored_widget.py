@@ -2,19 +2,10 @@
 
 from __future__ import annotations
 
-from base64 import b64encode
 from collections.abc import Callable, Sequence
 from typing import Any
 
 import ipywidgets as widgets
-
-from locklab.drawing.svg import escape
-
-
-def static_image(svg: str, alt: str) -> str:
-    """Embed a picture as an image, because untrusted notebooks lose inline SVG."""
-    encoded = b64encode(svg.encode()).decode()
-    return f'<img src="data:image/svg+xml;base64,{encoded}" alt="{escape(alt)}">'
 
 
 class StoredWidget(widgets.VBox):

@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 import ipywidgets as widgets
 
-from labkit.stored_widget import static_image
 from lockcourse.ttl.calculation import Row, TtlChoice
 from lockcourse.ttl.histogram import LEFT, RIGHT_MARGIN, WIDTH, Histogram
 from lockcourse.ttl.stops import Stops, describe_costs
+from locklab.drawing.svg import svg_image
 
 _HANDLE = 8  #: half the width of the slider's handle, in pixels
 
@@ -52,7 +52,7 @@ class TtlSlider(widgets.VBox):
     def static(self) -> str:
         """The picture and the costs, for viewers without a kernel."""
         row = self._row()
-        image = static_image(self._histogram.svg(row, standalone=True), self._histogram.alt(row))
+        image = svg_image(self._histogram.svg(row, standalone=True), self._histogram.alt(row))
         return f"{image}\n{self.costs.value}"
 
     def _row(self) -> Row:

@@ -6,7 +6,8 @@ from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook, new_outp
 from playwright.sync_api import expect
 
 from lockcourse.workbook.regenerate import METADATA
-from tests.browser.conftest import READY, RUN_ALL, SECONDS, TOKEN
+from lockcourse.workbook.spoilers import END, fold_answers
+from tests.browser.conftest import CELLS, READY, RUN_ALL, SECONDS, TOKEN
 from tests.notebooks.rules import WIDGET_VIEW
 
 pytestmark = pytest.mark.browser
@@ -15,6 +16,13 @@ PANEL = "jupyterapp.shell.currentWidget"
 NOTE = "To continue, choose Run > Run All Cells."
 PROSE = "A paragraph.\n\n" * 40
 STEPPER = "import labkit\nlabkit.exercises.nb00.by_hand()"
+TIMELINE = """
+def count(me):
+    for _ in range(5):
+        me.redis.incr("count")
+
+labkit.timeline(labkit.replay(count, "A B " * 5))
+"""
 
 
 @pytest.fixture(params=["lab_server", pytest.param("notebook_server", marks=pytest.mark.repeat)])
@@ -82,6 +90,25 @@ def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapt
     page.keyboard.press("Shift+Enter")
     page.locator(".jp-OutputArea").get_by_text("line line").wait_for()
     expect(page.locator(".jp-OutputArea").get_by_text("'top'")).to_be_in_viewport()
+
+
+def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapter):
+    cells = [
+        new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
+        new_code_cell(TIMELINE),
+        new_markdown_cell(f"The walk-through.\n\n{END}\n\nThe definition."),
+    ]
+    open_chapter(*nbformat.from_dict(fold_answers(cells)))
+    page.evaluate(RUN_ALL)
+    page.wait_for_function(f"({CELLS})().every(cell => cell.count)")
+    paragraphs = page.get_by_role("paragraph")
+    expect(paragraphs.filter(has_text="The definition.")).to_be_visible()
+    expect(paragraphs.filter(has_text="The walk-through.")).to_be_hidden()
+
+    page.get_by_text("2 cells hidden").click()
+    output = page.locator(".jp-RenderedSVG")
+    expect(output.locator("img")).to_be_visible()
+    assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
 
 
 def test_a_widget_gives_way_to_its_fallback_only_when_its_kernel_is_gone(page, open_chapter):

@@ -10,7 +10,7 @@ from tests.tiers import repeat_unless
 pytestmark = pytest.mark.browser
 NAMES = sorted(path.name for path in (ROOT / "notebooks").glob("*.ipynb"))
 #: These chapters have no kind of widget or picture that the others lack, and nbval runs their code.
-REPEATS = ("01-", "02-", "04-", "05-", "05b-", "07-", "08-", "09-")
+REPEATS = ("01-", "02-", "04-", "05-", "05b-", "07-", "08-", "09-", "one-")
 NO_WIDGET = ("Error displaying widget", "Loading widget", "Error creating widget")
 
 

@@ -11,6 +11,12 @@
   /** The class of a notebook that uses labkit. Other notebooks are left alone. */
   const WORKBOOK = "ll-workbook";
   const MARGIN_PX = 8;
+  const STYLE = `
+    /* Otherwise the browser holds the next cell still, and output grows off the top of the window. */
+    .${WORKBOOK} .jp-WindowedPanel-outer { overflow-anchor: none; }
+    /* Otherwise a laptop's screen cuts off the last step of a timeline. */
+    .${WORKBOOK} .jp-RenderedSVG img { max-width: 100%; }
+  `;
   /** Jupyter's own scroll to the next cell can come this long after a quick cell's output. */
   const SETTLE_MS = 1000;
 
@@ -99,10 +105,6 @@
   }
 
   function improveShiftEnter({ commands, shell }) {
-    // Otherwise the browser holds the next cell still, and output grows off the top of the window.
-    const style = document.head.appendChild(document.createElement("style"));
-    style.textContent = `.${WORKBOOK} .jp-WindowedPanel-outer { overflow-anchor: none; }`;
-
     commands.commandExecuted.connect((_, { id }) => {
       if (id === "notebook:run-cell-and-select-next" && shell.currentWidget?.hasClass(WORKBOOK)) {
         followOutput(shell.currentWidget.content);
@@ -177,6 +179,7 @@
       acceptGithubAnchors(page);
       preferReadersCopies(context, app.serviceManager.contents);
     });
+    document.head.appendChild(document.createElement("style")).textContent = STYLE;
     improveShiftEnter(app);
   }
 
