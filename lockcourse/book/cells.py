@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
 #: What the functions that display a recording need, unless they have a `needs` argument.
-_RECORDED = {"run_for_real": "valkey", "live_or_recorded": ""}
+RECORDED = {"run_for_real": "valkey", "live_or_recorded": ""}
 _PROGRAMS = {"valkey": "a real Valkey server", "mariadb": "a real MariaDB server", "php": "PHP"}
 _OPTIONS = {"hide", "show", "needs"}
 
@@ -60,8 +60,8 @@ class CodeCell:
     @property
     def needs(self) -> str:
         """What it needs and a browser lacks, such as "a real MariaDB server", or ""."""
-        if self.function in _RECORDED:
-            needs = self.argument("needs") or _RECORDED[self.function]
+        if self.function in RECORDED:
+            needs = self.argument("needs") or RECORDED[self.function]
             return " and ".join(_PROGRAMS[need] for need in needs.split())
         if any("image/png" in output.get("data", {}) for output in self.outputs):
             return "matplotlib"
@@ -74,7 +74,7 @@ class CodeCell:
 
     def parts(self, figures: Iterable[str]) -> Parts:
         """Divide the source. `figures` names the functions whose calls are harness."""
-        is_figure = self.function in {*figures, *_RECORDED} and not self._shows_all
+        is_figure = self.function in figures and not self._shows_all
         hidden_names = set(self._hidden)
         if self.call and self.function == "live_or_recorded":
             hidden_names.add(ast.unparse(self.call.args[0]))

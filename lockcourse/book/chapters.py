@@ -12,7 +12,7 @@ from pathlib import Path
 import nbformat
 
 from lockcourse.book import definitions, outputs, prose, runnable, steppers
-from lockcourse.book.cells import CodeCell, Parts
+from lockcourse.book.cells import RECORDED, CodeCell, Parts
 from lockcourse.book.widgets import (
     Place,
     Widget,
@@ -114,7 +114,7 @@ class _Page:
         return _raw(f'<div class="{kind}"{self._anchor(cell)}>{html}</div>') if html else ""
 
     def _content(self, cell: CodeCell, figure: str | None) -> str:
-        parts = cell.parts(WEB_VERSIONS)
+        parts = cell.parts([*WEB_VERSIONS, *RECORDED])
         if runnable.find_exercise(cell.source):
             return self._runnable(cell, Parts("", cell.source, ""), "")
         # A widget is computed in advance, so editing the code above it would have no effect.

@@ -65,7 +65,7 @@ def _with_folded_harness(cell: Cell) -> list[Cell]:
         return [cell]
     source, outputs = "".join(cell["source"]), {"outputs": cell["outputs"]}
     code = CodeCell({"id": "", **cell, "source": source})
-    before, visible, after = code.parts(figures=spoilers.QUESTIONS)
+    before, visible, after = code.parts(figures=[*spoilers.QUESTIONS, "live_or_recorded"])
     if not visible:
         return [_folded_cell(code.id, (_WIDGET if code.outputs else _SETUP) + source) | outputs]
     setup, question = [], []

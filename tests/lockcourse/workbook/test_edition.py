@@ -41,6 +41,11 @@ def test_a_challenges_call_and_hint_are_folded_below_its_visible_code():
     assert visible == (False, worker) and is_folded and question.endswith(f"\n{call}")
 
 
+def test_a_run_on_a_real_server_stays_open_for_editing():
+    call = 'run_for_real(buy, maxmemory_policy="volatile-lru")'
+    assert edition(call) == [(False, call)]
+
+
 def statements(cells):
     code = (cell for cell in cells if cell["cell_type"] == "code")
     sources = ("".join(cell["source"]) for cell in code if not cell["id"].startswith("hints-"))
