@@ -280,6 +280,7 @@ def test_without_node_the_chapters_are_built_without_python(browser, tmp_path, m
         (checkout / name).write_text("# Title")
     (checkout / "notebooks").mkdir()
     shutil.copy(ROOT / f"notebooks/{chapter}.ipynb", checkout / "notebooks")
+    shutil.copytree(ROOT / "docs/pictures", checkout / "docs/pictures")
     monkeypatch.setattr(build, "ROOT", checkout)
     monkeypatch.setattr(contents, "APPENDIX", ())
     index = "# Title\n```{toctree}\n:glob:\n*/*\n```"
