@@ -18,8 +18,8 @@ from locklab.command.report.locks import Misuse, locks_in, misuses, outlasted, t
 from locklab.command.report.pauses import Pause, longest_pause
 from locklab.command.report.races import Operation, Race, find_races, operations
 from locklab.engine.invariants.builtin import only_the_owner_releases
+from locklab.engine.invariants.holdings import Holding
 from locklab.engine.invariants.lock_rules import OUTLAST_FIX, Mistake
-from locklab.engine.invariants.locks import Holding
 from locklab.engine.invariants.name_guesses import is_queue_name
 from locklab.engine.invariants.serial.outcome.conflicts import (
     DEADLOCK,

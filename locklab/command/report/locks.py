@@ -8,8 +8,9 @@ from typing import NamedTuple
 
 from locklab.command.report.races import Operation
 from locklab.drawing.captions import duration
+from locklab.engine.invariants.holdings import Holding, holdings
 from locklab.engine.invariants.lock_rules import OUTLAST_FIX
-from locklab.engine.invariants.locks import Holding, holdings, overruns
+from locklab.engine.invariants.locks import overruns
 from locklab.engine.invariants.name_guesses import is_lock_name
 from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.invariants.serial.outcome.conflicts import is_refusal

@@ -7,6 +7,7 @@ data_access      records which data the workers read and changed
 name_guesses     the guesses from English names, and the verdicts that each may change
 incidental       cache fills, heartbeats and errors, which are no evidence of work
 business_data    requires that the workers reached the data that an invariant is about
+holdings         follows what a worker creates, until it is removed or expires
 locks            recognizes which keys are locks
 lock_rules       the rules of `correct_lock`
 ownership        infers which worker owns each lock in Redis

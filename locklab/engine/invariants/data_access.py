@@ -6,10 +6,10 @@ key with a TTL on condition that the key does not exist.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+from locklab.engine.invariants.holdings import writes_if_absent
 from locklab.engine.invariants.ownership import delivered_replies
 from locklab.engine.invariants.serial.comparison.records import Record, delta
 from locklab.engine.invariants.serial.serializability import SoloRun
@@ -18,14 +18,6 @@ from locklab.engine.model.contents import differences, scan
 from locklab.engine.model.response import response_in
 from locklab.engine.model.store import Contents, frozen
 from locklab.engine.model.transitions import Transition
-
-#: Marks a conditional write, either as an argument or inside a Lua script.
-_IF_ABSENT = re.compile(rb"""(?i)(^|['"])(NX|[HM]?SETNX|EXISTS)(['"]|$)""")
-
-
-def writes_if_absent(command: Command) -> bool:
-    """Whether a write depends on its key or field not existing yet."""
-    return any(_IF_ABSENT.search(word) for argv in command.argvs for word in argv)
 
 
 class Write(NamedTuple):

@@ -10,9 +10,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from locklab.engine.invariants.locks import Locks, acquired_keys, held_keys
+from locklab.engine.invariants.holdings import acquired_keys, held_keys
+from locklab.engine.invariants.locks import Locks, work_in
 from locklab.engine.invariants.ownership import (
     OwnedLock,
+    may_acquire,
     mentions_key,
     owners,
     wrongly_released,
@@ -22,7 +24,7 @@ from locklab.engine.invariants.serial.exclusions import CheckWithExclusions, Fin
 from locklab.engine.invariants.serial.outcome.history import History, track_history
 from locklab.engine.invariants.vacuity import KeyScope
 from locklab.engine.model.transitions import Transition
-from locklab.engine.model.verdict import Doubt
+from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import State, StateSpace
 
 Lease = tuple[str, str]  # a worker and a key
@@ -52,6 +54,46 @@ class Mistake(str):
         return mistake
 
 
+class _Parts(NamedTuple):
+    """Whether work under several locks or throttles may rightly differ from every serial run.
+
+    Attributes:
+        expired: those of `Locks.others` that have expired.
+        is_unguarded: whether a worker did a lock's work without it, which nothing excuses.
+    """
+
+    asked: frozenset[Lease] = frozenset()
+    acquired: frozenset[Lease] = frozenset()
+    expired: frozenset[str] = frozenset()
+    is_unguarded: bool = False
+
+    def after(self, step: Transition, locks: Locks, held: frozenset[Lease]) -> _Parts:
+        keys, worker = locks.keys | locks.others, step.move.worker or ""
+        if len(keys) < 2 or self.is_unguarded:
+            return self
+        if not step.command:
+            gone = {key for key in locks.others if key in step.before and key not in step.after}
+            return self._replace(expired=self.expired | gone)
+        work = work_in(step, locks.keys)
+        if any(text in work and (worker, key) not in held for key, text in locks.guarded):
+            return _Parts(is_unguarded=True)
+        asked = {(worker, key) for key in locks.keys if mentions_key(step.command, key)}
+        acquired = {(worker, key) for key in keys & acquired_keys(step)}
+        return self._replace(asked=self.asked | asked, acquired=self.acquired | acquired)
+
+    def doubt(self, difference: str, locks: Locks) -> Doubt | None:
+        suspects = set(self.expired)
+        for worker, missed in sorted(self.asked - self.acquired):
+            own = {key for holder, key in self.acquired if holder == worker}
+            if own & locks.keys:
+                details = {"worker": worker, "key": missed, "difference": difference}
+                return Doubt(Reason.ITEM_SKIPPED, details)
+            suspects |= own
+        if not suspects:
+            return None
+        return Doubt(Reason.OTHER_LEASE, {"key": min(suspects), "difference": difference})
+
+
 class LockMemory(NamedTuple):
     """The monitor's memory.
 
@@ -70,6 +112,7 @@ class LockMemory(NamedTuple):
     lost: frozenset[Lease] = frozenset()
     history: History | None = History()
     acquiring: frozenset[Lease] = frozenset()
+    parts: _Parts = _Parts()
 
 
 def watch_locks(
@@ -99,7 +142,8 @@ def watch_locks(
     if history and step.at_ms:
         history = _excuse(history, ended & {worker for worker, _ in acquiring})
     acquired = memory.acquired | new
-    return LockMemory(memory.locks, owned, acquired, held, lost, history, acquiring), None
+    parts = memory.parts.after(step, locks, memory.held | new) if history else _Parts()
+    return LockMemory(memory.locks, owned, acquired, held, lost, history, acquiring, parts), None
 
 
 def _works(lease: Lease, step: Transition) -> bool:
@@ -134,7 +178,8 @@ def _mistakes(
         text = f"{command} released {lock.key}, which {lock.owner} held"
         yield Mistake.of(text, lock.key, _RELEASE)
     if lock := wrongly_renewed(memory.owned, owned, step, is_lock):
-        if (worker, lock.key) in memory.acquired:
+        is_acquisition = lock.key in step.overwritten_keys or may_acquire(step.command)
+        if (worker, lock.key) in memory.acquired or not is_acquisition:
             text = f"{command} renewed {lock.key}, which {lock.owner} held by then"
             yield Mistake.of(text, lock.key, _RENEW)
         else:
@@ -158,4 +203,7 @@ class LockCheck(SerialCheck):
 
 class _UnlessExpired(CheckWithExclusions):
     def __call__(self, memory: LockMemory, state: State) -> str | Doubt | None:
-        return None if memory.history is None else super().__call__(memory.history, state)
+        finding = None if memory.history is None else super().__call__(memory.history, state)
+        if isinstance(finding, str) and memory.locks:
+            return memory.parts.doubt(finding, memory.locks) or finding
+        return finding

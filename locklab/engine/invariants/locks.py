@@ -14,45 +14,19 @@ expires is a permanent marker, not a lock.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
 from itertools import pairwise, permutations
 from typing import NamedTuple
 
-from locklab.engine.invariants.data_access import writes_if_absent
-from locklab.engine.invariants.ownership import mentions_key, occupied, released
+from locklab.engine.invariants.holdings import Holding, holdings
+from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.invariants.serial.net_changes import changed_locations
 from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.commands import RAISED
-from locklab.engine.model.contents import differences
-from locklab.engine.model.store import Contents
 from locklab.engine.model.transitions import Transition, matches
 from locklab.engine.search.state_space import BUDGET, VIOLATED, State, StateSpace
 
 _EVENTS = {"enter": "enters the critical section", "effect": "performs a side effect"}
-
-
-@dataclass
-class Holding:
-    """The time for which a key that a worker created exists. Steps are numbered from 1.
-
-    Attributes:
-        end: the step that removed the key, or the first one that found it gone.
-        renewed_ms, ttl_ms: when its TTL was last set, and to what.
-    """
-
-    worker: str
-    key: str
-    start: int
-    is_atomic: bool
-    end: int | None = None
-    is_released: bool = False
-    has_expired: bool = False
-    renewed_ms: int = 0
-    ttl_ms: int | None = None
-
-    def covers(self, step: int) -> bool:
-        return self.start <= step and (self.end is None or step <= self.end)
 
 
 class Overrun(NamedTuple):
@@ -77,6 +51,7 @@ class Locks(NamedTuple):
         error: what ended one of them, which may explain a missing lock.
         guarded: each lock with the work that is only ever done under it; see `work_in`.
         empty: the locks that are released before anything else happens.
+        others: the throttles, and the locks that the key pattern leaves out.
     """
 
     keys: frozenset[str] = frozenset()
@@ -84,52 +59,7 @@ class Locks(NamedTuple):
     error: str = ""
     guarded: frozenset[tuple[str, str]] = frozenset()
     empty: frozenset[str] = frozenset()
-
-
-def held_keys(contents: Contents) -> set[str]:
-    return {key for key, _ in occupied(contents, lambda _: True)}
-
-
-def acquired_keys(step: Transition) -> set[str]:
-    """Return the keys that were free before the step's command, and are not afterwards."""
-    before, after = differences(step.before, step.after)
-    if any(isinstance(entry.value, list) for entry in (*before.values(), *after.values())):
-        return set()  # It moves a job, for example from Laravel's queue to its reserved jobs.
-    return held_keys(after) - held_keys(before) if step.command else set()
-
-
-def holdings(steps: Iterable[Transition]) -> list[Holding]:
-    """Follow every key that a worker creates. The steps may leave out those that only pass time."""
-    found: list[Holding] = []
-    for number, step in enumerate(steps, 1):
-        for holding in found:
-            if holding.end is None:
-                _follow(holding, number, step)
-        for key in sorted(acquired_keys(step)):
-            assert step.command and step.move.worker
-            is_atomic = writes_if_absent(step.command) or step.command.name in ("EVAL", "FCALL")
-            found.append(Holding(step.move.worker, key, number, is_atomic))
-            _record_ttl(found[-1], step)
-    return found
-
-
-def _follow(holding: Holding, number: int, step: Transition) -> None:
-    key = holding.key
-    if key not in step.before or (key not in step.after and not step.command):
-        holding.end, holding.has_expired = number, True
-    elif key not in step.after or not held_keys({key: step.after[key]}):
-        holding.end = number
-        holding.is_released = step.move.worker == holding.worker and bool(
-            released(step, lambda name: name == key)
-        )
-    elif step.before[key].expires_at_ms != step.after[key].expires_at_ms:
-        _record_ttl(holding, step)
-
-
-def _record_ttl(holding: Holding, step: Transition) -> None:
-    expiry_ms = step.after[holding.key].expires_at_ms
-    holding.renewed_ms = step.at_ms
-    holding.ttl_ms = None if expiry_ms is None else expiry_ms - step.at_ms
+    others: frozenset[str] = frozenset()
 
 
 def overruns(steps: Sequence[Transition]) -> Iterator[Overrun]:
@@ -151,12 +81,13 @@ def find_locks(space: StateSpace, pattern: str = "*") -> Locks:
         if (run := alone[first])
     )
     runs = list(filter(None, [*alone.values(), *second]))
-    keys: set[str] = set()
+    found: set[str] = set()
     for run in runs:
         for holding in holdings(run.steps):
-            is_candidate = holding.key not in keys and matches(holding.key, pattern)
-            if is_candidate and (pattern != "*" or _is_lock(serial, run, holding)):
-                keys.add(holding.key)
+            is_named = pattern != "*" and matches(holding.key, pattern)
+            if holding.key not in found and (is_named or _is_lock(serial, run, holding)):
+                found.add(holding.key)
+    keys = {key for key in found if matches(key, pattern)}
     if pattern == "*":  # Beside a lock that is released, a key that is not is only a throttle.
         keys = {key for key in keys if any(_returns_to(key, run) for run in runs)} or keys
     return Locks(
@@ -165,6 +96,7 @@ def find_locks(space: StateSpace, pattern: str = "*") -> Locks:
         next((f"Worker {run.worker} {run.ended}" for run in runs if run.ended.how == RAISED), ""),
         frozenset((key, work) for key in keys for work in _guarded_by(key, runs, keys)),
         frozenset(key for key in keys if not any(_is_used(key, run) for run in runs)),
+        frozenset(found - keys),
     )
 
 

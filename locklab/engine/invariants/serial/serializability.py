@@ -36,6 +36,7 @@ from dataclasses import dataclass
 from itertools import combinations, pairwise, permutations, product
 from typing import Any, NamedTuple, TypeVar
 
+from locklab.engine.invariants.holdings import acquired_locations
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.differences import Difference
 from locklab.engine.invariants.serial.comparison.records import Record
@@ -385,11 +386,13 @@ class SerialExecutions:
 
     @functools.cached_property
     def locks(self) -> set[Location]:
-        """Locations that behave like locks: used in between, but free at the start and the end."""
+        """Locations that behave like locks: acquired, but free at the start and the end."""
+        runs = {run for each in self.results(self.worker_names) for run in each.runs}
+        acquired = {location for run in runs for location in acquired_locations(run.steps)}
         store_states = {self.start, *self.final_states(self.worker_names)}
         return {
             location
-            for location in self.freed - self.free_valued_data
+            for location in (acquired & self.freed) - self.free_valued_data
             if all(self.value(store_state, location) is None for store_state in store_states)
         }
 

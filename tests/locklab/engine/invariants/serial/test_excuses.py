@@ -88,3 +88,18 @@ def test_a_busy_lock_does_not_excuse_a_failure_that_the_client_cannot_see(error,
         me.redis.delete("lock")
 
     assert explore(count, check=serializable_outcome, pauses=0).verdict == expected
+
+
+def test_rows_that_a_job_deletes_and_inserts_again_are_not_locks():
+    def setup(lab):
+        lab.shared.db = sqlite(
+            "CREATE TABLE matches (id INTEGER PRIMARY KEY AUTOINCREMENT, pair TEXT UNIQUE)"
+        )
+
+    def rebuild(me):
+        me.shared.db.execute("DELETE FROM matches")
+        me.shared.db.execute("INSERT INTO matches (pair) VALUES ('1-2')")
+
+    result = explore(rebuild, setup=setup, check=serializable_outcome, pauses=0)
+    assert result.verdict == "violated"
+    assert "failed after a duplicate key" in result.counterexample.reason
