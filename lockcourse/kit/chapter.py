@@ -36,9 +36,14 @@ class Exercise(NamedTuple):
         return FENCE.findall(self.solution)[0][1]
 
     @property
-    def php_form(self) -> PhpForm | None:
+    def id(self) -> str | None:
+        """The progress ID of the grader that the cell calls."""
         exercise = find_exercise(self.starter)
-        return forms().get(exercise.id) if exercise else None
+        return exercise.id if exercise else None
+
+    @property
+    def php_form(self) -> PhpForm | None:
+        return forms().get(self.id) if self.id else None
 
 
 class Chapter:
@@ -72,6 +77,10 @@ class Chapter:
 
     def paragraph(self, start: str, offset: int = 0) -> str:
         return self.paragraphs[self.position(start) + offset]
+
+    def exercise(self, item_id: str) -> Exercise:
+        """Return the exercise that has this progress ID."""
+        return self._one(item_id, (item for item in self.exercises if item.id == item_id))
 
     def python(self, name: str) -> str:
         """Return the definition of a top-level function or variable."""

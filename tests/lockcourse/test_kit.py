@@ -136,3 +136,22 @@ def test_a_missing_package_gives_the_install_command(tmp_path, capsys, monkeypat
     monkeypatch.setitem(sys.modules, "sphinx_revealjs", None)
     assert main(["kit", str(tmp_path)]) == 1
     assert "locklab[workbook,servers,kit]" in capsys.readouterr().err
+
+
+def test_the_trainers_notes_follow_an_exercise_that_moves(monkeypatch):
+    chapter = Chapter(CHAPTERS["05b"].path)
+    chapter.exercises.reverse()
+    chapter.question_keys.clear()  # predictions and challenges would run searches
+    monkeypatch.setattr(figures, "challenges", lambda _: [])
+    template = _environment().get_template
+    macros = template("macros.jinja").make_module({"chapter": chapter})
+    slide = macros.exercise("keep-one-card", "keep one card", ["removeCard"])
+    key = template("answer-key.html").render(chapters={"05b": chapter})
+    assert "exercise 2: keep one card" in slide
+    for text in slide, key.partition("<h3>Exercise 2")[2]:
+        assert "removeCard" in text and "Counting before locking" in text
+
+
+def test_the_trainers_notes_name_exactly_the_exercises():
+    ids = {item.id for chapter in CHAPTERS.values() for item in chapter.exercises}
+    assert set(_environment().globals["exercise_notes"]) == ids
