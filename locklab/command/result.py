@@ -211,6 +211,8 @@ def _exploration_json(exploration: Exploration) -> dict[str, Any]:
         "excused": list(exploration.excused),
         "uncompared_output": list(exploration.uncompared_output),
         "uncompared_ttls": list(exploration.blind_spots.ttls),
+        "uncompared": list(exploration.blind_spots.uncompared),
+        "warnings": list(exploration.blind_spots.warnings),
         "ignored": list(exploration.ignored),
         "unmatched_patterns": list(exploration.unmatched_patterns),
         "warning": str(doubt or ""),

@@ -153,8 +153,9 @@ class _WinnersPath:
 
 def find_blind_spots(program: Program, space: StateSpace, data: DataAccess) -> BlindSpots:
     """Call this once every schedule has passed, while the state space is still open."""
+    warnings, uncompared = tuple(sorted(space.warnings)), tuple(sorted(space.uncompared))
     if not space.has_external_worker:
-        return BlindSpots()
+        return BlindSpots(warnings=warnings, uncompared=uncompared)
     agreement = program.checks.agreement
     targets = {
         _without_values(record.table.lower() or record.location[0])
@@ -166,6 +167,8 @@ def find_blind_spots(program: Program, space: StateSpace, data: DataAccess) -> B
         next(_repeated_paths(program, space, targets), None),
         tuple(sorted(agreement.uncompared_ttls)),
         shared_memory=sum(each.shares_memory for each in programs) > 1,
+        warnings=warnings,
+        uncompared=uncompared,
     )
 
 

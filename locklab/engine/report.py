@@ -167,11 +167,15 @@ class BlindSpots:
     Attributes:
         ttls: the compared keys that end with a TTL that a worker set.
         shared_memory: whether requests that had a server each may share one in production.
+        warnings: a sentence for each piece of code that the search may not have reached.
+        uncompared: what else changed but was not compared, such as an encrypted session.
     """
 
     repeated_path: RepeatedPath | None = None
     ttls: tuple[str, ...] = ()
     shared_memory: bool = False
+    warnings: tuple[str, ...] = ()
+    uncompared: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -532,6 +536,8 @@ class Exploration:
             yield from locks.describe_pass()
         if self.repeated_path:
             yield str(self.repeated_path)
+        if self.verdict == HOLDS:
+            yield from (f"Warning: {warning}" for warning in self.blind_spots.warnings)
         if self.verdict == GAVE_UP and self.without_pauses and not self.locks:
             yield self.without_pauses.fairness
 
@@ -539,8 +545,11 @@ class Exploration:
         longer = "longer pauses, " if self.short_pauses else ""
         memory = f", {_SHARED_MEMORY}" if self.blind_spots.shared_memory else ""
         yield f"Not tried: {longer}{self.tried.not_tried}{memory}."
+        uncompared = list(self.blind_spots.uncompared)
         if ttls := self.blind_spots.ttls:
-            yield f"Not compared: the length of the TTL of {', '.join(ttls)}."
+            uncompared.append(f"the length of the TTL of {', '.join(ttls)}")
+        if uncompared:
+            yield f"Not compared: {'; '.join(uncompared)}."
         if self.verdict == HOLDS:
             yield from self.guesses
 

@@ -145,6 +145,9 @@ class StateSpace:
         self.excused_workers: set[str] = set()  # those of them that the report names
         # Workers whose output differed from the serial run in a schedule that passed.
         self.uncompared_output: set[str] = set()
+        # For a passing report: sentences on what was not reached, and names of uncompared data.
+        self.warnings: set[str] = stores_of.warnings if stores_of else set()
+        self.uncompared: set[str] = stores_of.uncompared if stores_of else set()
         # The steps of each serial order that the check has run, for the report to compare with.
         self.serial_runs: dict[tuple[str, ...], tuple[Transition, ...]] = {}
         if stores_of is None:
