@@ -45,8 +45,8 @@ _NO_EXPIRY_HINT = (
     "time in a value, add --deadline 10001 (ms)."
 )
 _OWNERSHIP_HINT = (
-    "This invariant covers only the final state. To check whether a worker can release another "
-    "worker's lock, add --check only-the-owner-releases"
+    "This invariant covers only the final state. To check how the lock is acquired and released, "
+    "use --check correct-lock"
 )
 
 
@@ -149,7 +149,7 @@ def render_exploration(
     exploration = replace(exploration, program_runs=runs)
     status, headline, details = exploration.outline()
     shown_above = str(exploration.repeated_path), failure and failure.diagnosis.lock
-    details = [line for line in details if line not in shown_above]
+    details = [line for line in details if line not in (*shown_above, *exploration.evidence)]
     facts = [
         *filter(_FACT.match, details),
         *(failure.facts(exploration) if failure else ()),
@@ -166,7 +166,7 @@ def render_exploration(
             for command, sources in (caution.writes.items() if caution else ())
         ],
     }
-    report = Report(status, headline, facts, notes, failure, caution)
+    report = Report(status, headline, facts, notes, failure, caution, exploration.evidence)
     return Result(report, data, _EXIT_CODES[exploration.verdict], trace, exploration)
 
 
@@ -209,6 +209,12 @@ def _exploration_json(exploration: Exploration) -> dict[str, Any]:
         "work_done": exploration.worked,
         "raised": dict(exploration.raised),
         "excused": list(exploration.excused),
+        "excuses": [
+            {"worker": worker, "row": row, "ending": ending}
+            for worker, row, ending in exploration.excuses
+        ],
+        "deciding_row": exploration.deciding_row,
+        "serial_runs": [list(map(asdict, order)) for order in exploration.serial_runs],
         "uncompared_output": list(exploration.uncompared_output),
         "uncompared_ttls": list(exploration.blind_spots.ttls),
         "uncompared": list(exploration.blind_spots.uncompared),

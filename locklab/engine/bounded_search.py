@@ -31,7 +31,7 @@ from locklab.engine.model.verdict import Coverage, Effort, Phase, Reason, Stop, 
 from locklab.engine.program import Program
 from locklab.engine.progress import Reporter
 from locklab.engine.replay import Execution
-from locklab.engine.report import BlindSpots, Bounds, Counterexample, Exploration
+from locklab.engine.report import BlindSpots, Bounds, Counterexample, Exploration, SerialPart
 from locklab.engine.runtime import interrupts, time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.breadth_first import Layers, best_schedule
@@ -46,6 +46,7 @@ from locklab.engine.search.state_space import (
     StateSpace,
 )
 from locklab.engine.search.timed_schedule import TimedSchedule
+from locklab.engine.serial_summary import summarize_serial_runs
 from locklab.engine.soundness.leftover_jobs import nonempty_queues
 from locklab.engine.soundness.long_pauses import KnownReads
 from locklab.engine.soundness.probes import Assessment, Probes
@@ -116,6 +117,7 @@ class BoundedSearch:
         self._stop: Stop | None = None
         self._assessment = Assessment()
         self._blind_spots = BlindSpots()
+        self._serial_runs: tuple[tuple[SerialPart, ...], ...] = ()
         self.needs_long_pauses = False
 
         self._phase = Phase.EXHAUSTIVE
@@ -359,6 +361,8 @@ class BoundedSearch:
             differing=tuple(sorted(program.checks.agreement.differing)),
             effort=effort,
             blind_spots=self._blind_spots,
+            serial_runs=self._serial_runs,
+            excuses=tuple(sorted(space.excuses)),
         )
 
     def _expand(self, layer: Mapping[State, int]) -> None:
@@ -399,6 +403,8 @@ class BoundedSearch:
                 self._assessment = probes.assess()
         if not (self.needs_long_pauses or self._assessment.doubt):
             self._blind_spots = find_blind_spots(self._program, self._space, self._evidence.data)
+            if self._space.has_external_worker and self._evidence.tracks_data:
+                self._serial_runs = summarize_serial_runs(self._space)
 
     def _probes(self) -> Probes:
         tally = self._tally

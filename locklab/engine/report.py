@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from locklab.engine.invariants.lock_rules import Mistake
+from locklab.engine.invariants.serial.outcome.excuses import Ruling
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.doubts import independent_doubts
 from locklab.engine.model.formatting import apply_display_names
@@ -27,6 +28,7 @@ HOLDS = Verdict.HOLDS
 GAVE_UP = Verdict.GAVE_UP
 UNDECIDED = Verdict.UNDECIDED
 
+_CHANGES_MAX = 6
 _FAULT_NAMES = {
     moves.LOST_REPLY: ("lost reply", "lost replies"),
     moves.LOST_REQUEST: ("lost request", "lost requests"),
@@ -230,6 +232,21 @@ class CheckedLocks:
         )
 
 
+@dataclass(frozen=True, slots=True, order=True)
+class SerialPart:
+    """What one worker did in a serial run, as predicates such as "got 200"."""
+
+    worker: str
+    ending: str
+    changes: tuple[str, ...]
+
+    def __str__(self) -> str:
+        changes = list(self.changes) or ["changed nothing"]
+        if len(changes) > _CHANGES_MAX:
+            changes[_CHANGES_MAX - 1 :] = [f"made {len(changes) - _CHANGES_MAX + 1} more changes"]
+        return f"{self.worker} {', '.join([self.ending, *changes[:-1]])}, and {changes[-1]}."
+
+
 @dataclass(slots=True)
 class Exploration:
     """The result of `explore`. Print it for a report, or read `verdict`.
@@ -287,6 +304,9 @@ class Exploration:
         without_pauses: the result of the first stage, if it completed and found no violation.
         pauses_reduced: whether pauses that cannot change what a worker does were left out.
         locks: what each `correct_lock` invariant covered.
+        serial_runs: what external programs do in one or two serial orders, after a pass.
+        excuses: each program that was excused in some schedule, with the row of the table of
+            excuses and how it ended.
     """
 
     program: str
@@ -341,6 +361,8 @@ class Exploration:
     without_pauses: WithoutPauses | None = None
     pauses_reduced: bool = False
     locks: tuple[CheckedLocks, ...] = ()
+    serial_runs: tuple[tuple[SerialPart, ...], ...] = ()
+    excuses: tuple[tuple[str, int, str], ...] = ()
 
     @property
     def worked(self) -> int:
@@ -398,6 +420,31 @@ class Exploration:
     def repeated_path(self) -> RepeatedPath | None:
         """The winner's path that two workers took, if the verdict is nevertheless "holds"."""
         return self.blind_spots.repeated_path if self.verdict == HOLDS else None
+
+    @property
+    def deciding_row(self) -> int | None:
+        """The row of the table of excuses that made the verdict "violated" or "undecided"."""
+        if self.counterexample and isinstance(self.counterexample.reason, Ruling):
+            return self.counterexample.reason.row
+        return self.cause.row if self.cause else None
+
+    @property
+    def evidence(self) -> list[str]:
+        """The paragraphs from which a reader can tell whether a pass means what they think."""
+        if self.verdict != HOLDS:
+            return []
+        paragraphs = [line for locks in self.locks for line in locks.describe_pass()]
+        paragraphs += (f"Warning: {warning}" for warning in self.blind_spots.warnings)
+        headings = "One at a time (check that this is what you intend):", "In another order:"
+        for heading, order in zip(headings, self.serial_runs, strict=False):
+            paragraphs.append("\n  ".join([heading, *map(str, order)]))
+        workers: dict[tuple[int, str], list[str]] = {}
+        for worker, row, ending in self.excuses:
+            workers.setdefault((row, ending), []).append(worker)
+        return paragraphs + [
+            f"Excused: in some schedules, {' or '.join(names)} {ending} instead; see {_row(row)}."
+            for (row, ending), names in workers.items()
+        ]
 
     @property
     def undecided(self) -> str:
@@ -504,17 +551,16 @@ class Exploration:
         counterexample = self.counterexample
         yield from self._lead()
         yield f"Invariant: {self.rule}."
-        if counterexample is not None:
-            yield f"Result: {self.summary}."
-        else:
-            yield f"Result: {self._nothing_found}."
+        yield f"Result: {self.summary if counterexample else self._nothing_found}."
+        if self.deciding_row:
+            yield f"Decided by: {_row(self.deciding_row)}."
         yield from (f"Also in doubt: {doubt}" for doubt in self.doubts if doubt != self.cause)
         yield from self._caveats()
         yield from self._clock_notes()
         if counterexample is None:
             yield from self._omissions()
             progress = "completed the critical section" if self.sections else "ran to completion"
-            if self.worked or not (self.stop or self.error):
+            if not self.serial_runs and (self.worked or not (self.stop or self.error)):
                 yield f"At least one worker {progress} in {_schedules(self.worked)}."
             yield from self._idle_notes()
             yield from self._allowances()
@@ -532,20 +578,23 @@ class Exploration:
             yield f"{label}: {schedule or '(no steps)'}{legend}"
             if isinstance(counterexample.reason, Mistake):
                 yield f"Fix: {counterexample.reason.fix}"
-        for locks in self.locks if self.verdict == HOLDS else ():
-            yield from locks.describe_pass()
         if self.repeated_path:
             yield str(self.repeated_path)
-        if self.verdict == HOLDS:
-            yield from (f"Warning: {warning}" for warning in self.blind_spots.warnings)
+        yield from self.evidence
         if self.verdict == GAVE_UP and self.without_pauses and not self.locks:
             yield self.without_pauses.fairness
 
     def _omissions(self) -> Iterator[str]:
         longer = "longer pauses, " if self.short_pauses else ""
         memory = f", {_SHARED_MEMORY}" if self.blind_spots.shared_memory else ""
-        yield f"Not tried: {longer}{self.tried.not_tried}{memory}."
+        seeds = ""
+        if self.seed is not None and self.verdict == HOLDS:
+            seeds = f", other random values ({option('seed', self.seed + 1)})"
+        yield f"Not tried: {longer}{self.tried.not_tried}{memory}{seeds}."
         uncompared = list(self.blind_spots.uncompared)
+        ignored = [each for each in self.ignored if each not in self.unmatched_patterns]
+        if ignored and self.serial_runs:
+            uncompared.append(f"the changes to {', '.join(ignored)}, which you chose to ignore")
         if ttls := self.blind_spots.ttls:
             uncompared.append(f"the length of the TTL of {', '.join(ttls)}")
         if uncompared:
@@ -655,25 +704,18 @@ class Exploration:
     def _coverage_caveats(self) -> Iterator[str]:
         if self.coverage:
             yield f"Covered so far: {self.coverage}."
+        skipped = []
         if self.reads_reduced:
-            yield (
-                "Reads of data that no worker writes were tried in only one order, because their "
-                "order cannot matter. Schedule counts are therefore lower bounds."
-            )
+            skipped.append("other orders of reads of data that no worker writes")
         if self.pauses_reduced and self.time_passed:
-            yield (
-                "Pauses were tried only where they can change what a worker does, which was found "
-                "by repeating its runs with long pauses."
-            )
+            skipped.append("pauses that changed nothing in trial runs")
+        if skipped and self.counterexample is None:
+            switch = option("reductions", '"off"')
+            yield f"Skipped: {', and '.join(skipped)} ({switch} tries them)."
 
     def _sandbox_caveats(self) -> Iterator[str]:
         if self.unobserved:
             yield f"Shared files and connections cannot be detected here ({self.unobserved})."
-        if self.seed is not None and self.verdict == HOLDS:
-            yield (
-                "One random seed was tried. If the program makes random choices, also try "
-                f"{option('seed', self.seed + 1)}."
-            )
 
     def _clock_notes(self) -> Iterator[str]:
         if self.start_time_s != EPOCH_S:
@@ -694,6 +736,10 @@ def _count_faults(fault: str, number: int) -> str:
     """Describe a fault budget. For example, ("A!", 1) gives "1 crash of A"."""
     qualifier = f" of {fault[0]}" if len(fault) > 1 else ""
     return _count(number, *_FAULT_NAMES[fault[-1]]) + qualifier
+
+
+def _row(number: int) -> str:
+    return f"row {number} of the table of excuses in docs/verdicts.md"
 
 
 def _some(names: frozenset[str]) -> str:

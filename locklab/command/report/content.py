@@ -153,6 +153,7 @@ class Report:
     notes: Sequence[str] = ()
     failure: Failure | None = None
     caution: Caution | None = None
+    evidence: Sequence[str] = ()
 
     @property
     def title(self) -> str:

@@ -152,6 +152,8 @@ class Reason(StrEnum):
     LEASE_OUTLASTED = auto()
     UNGUARDED_WORK = auto()
     LOCK_GUARDS_NOTHING = auto()
+    ITEM_SKIPPED = auto()
+    OTHER_LEASE = auto()
 
     # Only data that may be unimportant differs.
     BOOKKEEPING_DIFFERS = auto()
@@ -201,6 +203,7 @@ class Doubt:
         schedule: a counterexample outside the bounds, if a probe found one.
         retry_with: the options to set or add for a more conclusive search.
         hint: a closing sentence that is specific to a front end or to a kind of worker.
+        row: the row of the table of excuses that raised it, if one did.
     """
 
     reason: Reason
@@ -208,6 +211,7 @@ class Doubt:
     schedule: Schedule | None = None
     retry_with: Mapping[str, str | int | tuple[str, ...]] = field(default_factory=dict)
     hint: str | None = None
+    row: int | None = field(default=None, compare=False)
 
     def describe(self, *, advice: bool = True) -> str:
         """Return the message. Pass `advice=False` if the reader cannot change the options."""
@@ -370,6 +374,16 @@ _MESSAGES = {
     Reason.LOCK_GUARDS_NOTHING: (
         "{key} is released before its holder sends another command. Hold it during the work. If "
         'that work uses neither Redis nor SQL, print "labkit: effect NAME" in it.'
+    ),
+    Reason.ITEM_SKIPPED: (
+        "Worker {worker} got one lock but not {key}, so it may have done only part of its work: "
+        "{difference}. If it may skip a busy item, run the check with a single item. Otherwise "
+        "acquire all locks before the first write."
+    ),
+    Reason.OTHER_LEASE: (
+        "The result differs from a serial run, possibly because of {key}, which was not checked as "
+        "a lock: {difference}. If it is a lock, use a key pattern that matches all your locks. If "
+        "it is a throttle, set it without a TTL in the setup, so that every worker skips that work."
     ),
     Reason.WAIT_UNFINISHED: (
         "Worker {worker} was still waiting for {key} after {attempts} attempts, so what it does on "

@@ -84,7 +84,7 @@ def test_a_lock_helps_only_if_the_worker_checks_again(php, checks_again):
 
 def test_the_keys_whose_ttl_was_not_compared_are_named(php):
     found = passing(php("$redis->incr('n'); $redis->incr('hits'); $redis->expire('hits', 60);"))
-    assert "\nNot compared: the length of the TTL of hits.\n" in str(found)
+    assert "Not compared: the length of the TTL of hits." in str(found).splitlines()
     assert render_exploration(found).data["uncompared_ttls"] == ["hits"]
 
 

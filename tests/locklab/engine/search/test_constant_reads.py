@@ -54,7 +54,7 @@ def test_constant_reads_neither_multiply_states_nor_use_up_steps():
 
     result = explore(worker, check=serializable, first=True, moves_max=20)
     assert (result.verdict, result.exact, result.states) == ("holds within bounds", False, 45)
-    assert "lower bounds" in str(result)
+    assert "Skipped: other orders of reads" in str(result)
     assert explore(worker, check=serializable, first=True, reductions="off").exact
 
 

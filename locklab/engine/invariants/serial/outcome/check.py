@@ -95,8 +95,12 @@ class OutcomeCheck(DataCheck):
         super()._record_pass(final, omitted, result)
         for run in result.runs:
             evidence = Evidence(self._baseline, final, run.worker, result)
-            if not evidence.faulted and not judge(evidence, ENDS_OTHERWISE):
+            if judge(evidence, ENDS_OTHERWISE):  # It has no excuse, so it ended as in `result`.
+                continue
+            if not evidence.faulted:
                 self._space.excused_workers.add(run.worker)
+            if self._space.has_external_worker and evidence.ended != run.ended:
+                self._record_excuse(evidence, ENDS_OTHERWISE)
         if _printing_otherwise(final, result):
             matches = matching_results(final.history.changes, self._serial, final.store_state)
             alternatives = [each for others, each in matches if others == omitted]

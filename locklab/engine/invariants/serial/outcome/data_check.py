@@ -19,7 +19,14 @@ from locklab.engine.invariants.serial.outcome.endings import (
     sessions_in,
 )
 from locklab.engine.invariants.serial.outcome.evidence import Evidence
-from locklab.engine.invariants.serial.outcome.excuses import AFTER_EXCUSE, OMISSION, judge
+from locklab.engine.invariants.serial.outcome.excuses import (
+    AFTER_EXCUSE,
+    OMISSION,
+    Row,
+    Ruling,
+    first_fitting,
+    judge,
+)
 from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.invariants.serial.outcome.webhooks import find_doubtful_order
@@ -30,6 +37,7 @@ from locklab.engine.invariants.serial.serializability import (
     matching_results,
 )
 from locklab.engine.model.commands import NOT_STARTED, final_outcome
+from locklab.engine.model.redaction import describe_ending
 from locklab.engine.model.response import Response, response_in
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, State
@@ -153,18 +161,25 @@ class DataCheck:
     def _describe(self, final: FinalState, objection: str) -> str:
         """Describe a violation: the data, and then why the worker is not excused."""
         difference = closest_difference(self._serial, final.store_state)
-        return f"{difference}. W{objection.removeprefix('w')}"
+        text = f"{difference}. W{objection.removeprefix('w')}"
+        return Ruling.of(text, objection.row) if isinstance(objection, Ruling) else text
 
     def _record_pass(
         self, final: FinalState, omitted: frozenset[str], result: SerialResult
     ) -> None:
         """Record what the report must mention about a schedule that passes."""
         started = {worker for worker in omitted if final.endings[worker].how != NOT_STARTED}
+        for worker in started if self._space.has_external_worker else ():
+            self._record_excuse(Evidence(self._baseline, final, worker), OMISSION)
         started -= self._too_late(final)
         self._serial.refused |= started
         self._space.excused_workers |= {
             worker for worker in started if not final.history.conflicts_of(worker).faulted
         }
+
+    def _record_excuse(self, evidence: Evidence, rows: Iterable[Row]) -> None:
+        if row := first_fitting(evidence, rows):
+            self._space.excuses.add((evidence.worker, row.number, describe_ending(evidence.ended)))
 
 
 def _asks_to_log_in(response: Response) -> bool:

@@ -8,6 +8,7 @@ applies. docs/verdicts.md defines the terms, and contains the output of `as_mark
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from typing import NamedTuple
 
 from locklab.engine.invariants.serial.outcome.endings import SERIALLY, Ending, phrase
@@ -18,6 +19,18 @@ from locklab.engine.model.verdict import Doubt, Reason
 
 #: The refusals that tell a client to retry, if necessary after reloading. Any other is final.
 RETRY_STATUSES = 408, 409, 412, 423, 425, 429, 503
+
+
+class Ruling(str):
+    """The text of a violation, with the number of the row that decided it."""
+
+    row: int
+
+    @classmethod
+    def of(cls, text: str, row: int) -> Ruling:
+        ruling = cls(text)
+        ruling.row = row
+        return ruling
 
 
 class Result(NamedTuple):
@@ -34,6 +47,18 @@ class Row(NamedTuple):
     applies: Callable[[Evidence], object]
     result: Result | None
     sentence: str
+
+    @property
+    def number(self) -> int:
+        """Its number in the manual."""
+        return [row for rows in TABLE.values() for row in rows].index(self) + 1
+
+    def finding(self, evidence: Evidence) -> Ruling | Doubt:
+        assert self.result is not None
+        finding = self.result.finding(evidence)
+        if isinstance(finding, Doubt):
+            return replace(finding, row=self.number)
+        return Ruling.of(finding, self.number)
 
 
 def _undecided(
@@ -98,8 +123,9 @@ _GAVE_UP = _undecided(
 # fmt: off
 _UNHANDLED_CONFLICT = Row(
     FAILED, lambda w: not w.faulted and w.has_new_failure(), _DIED,
-    "It dies of an SQL conflict that no serial run has, and no fault hit it. After a duplicate "
-    "key, it may fail exactly as it does when it finds the row.")
+    "It dies of an SQL conflict that no serial run has, and no fault hit it. This row does not "
+    'apply if it turns a duplicate key into an error that a serial run has too, such as "name '
+    'taken".')
 EVERY_WORKER = (
     Row(FAILED, lambda w: not (w.faulted or w.timed_out()) and w.has_new_status(), _SERVER_ERROR,
         "It gets a 5xx status that no serial run gives it, without a fault or a lock timeout."),
@@ -114,8 +140,8 @@ LEFT_OUT = (
     Row(ANY, lambda w: w.faulted, EXCUSED,
         "An injected fault hit it."),
     Row(REFUSED | UNCLEAR, Evidence.came_too_late, EXCUSED,
-        "It is a request that gets this response by starting late, both before and after the "
-        "others, as when its session has expired."),
+        "It is a request that was turned away by time, not by another worker. For example, its "
+        "session has expired, so it gets this response whether it runs first or last."),
     Row(UNCLEAR, lambda w: w.ended.how != RETURNED, VIOLATED,
         "It never finishes."),
     Row(FAILED, lambda w: isinstance(w.ended.error, FailedAfterResponse), VIOLATED,
@@ -174,10 +200,15 @@ TABLE = {
 }
 
 
-def judge(evidence: Evidence, rows: Iterable[Row]) -> Result | None:
-    """Return the result of the first row that fits the worker, or None if there is no objection."""
+def first_fitting(evidence: Evidence, rows: Iterable[Row]) -> Row | None:
     fitting = (row for row in rows if evidence.ending in row.endings and row.applies(evidence))
-    return next((row.result for row in fitting), EXCUSED)
+    return next(fitting, None)
+
+
+def judge(evidence: Evidence, rows: Iterable[Row]) -> Row | None:
+    """Return the first row that fits the worker, or None if there is no objection."""
+    row = first_fitting(evidence, rows)
+    return row if row and row.result is not EXCUSED else None
 
 
 def as_markdown() -> str:

@@ -103,3 +103,17 @@ def test_rows_that_a_job_deletes_and_inserts_again_are_not_locks():
     result = explore(rebuild, setup=setup, check=serializable_outcome, pauses=0)
     assert result.verdict == "violated"
     assert "failed after a duplicate key" in result.counterexample.reason
+
+
+@pytest.mark.parametrize(
+    ("on_duplicate", "check", "sentence"),
+    [
+        (TAKEN, serializable_outcome, "No serial run gives it this status"),
+        (Response(500), serializable_outcome, "It gets a 5xx status"),
+        (Response(500), serializable, "It dies of an SQL conflict"),
+    ],
+)
+def test_the_report_names_the_row_that_decided(on_duplicate, check, sentence):
+    result = sign_up(["ana", "ben"], on_duplicate, check=check)
+    (line,) = (line for line in as_markdown().splitlines() if sentence in line)
+    assert f"\nDecided by: row {line.split()[1]} of the table of excuses" in str(result)

@@ -1,0 +1,114 @@
+"""Show what the workers do when they run one at a time, so that a reader can judge a pass.
+
+A check that compares with serial runs passes if those runs are wrong too, or do nothing:
+
+    A got 200 (credited), and changed wallets.credit by +50.
+    B got 200 (credited), and changed wallets.credit by +50.
+
+The checker cannot know that this voucher is for a single use, but its author sees that at once.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from decimal import Decimal
+
+from locklab.engine.invariants.effects import add_effects
+from locklab.engine.invariants.name_guesses import is_bookkeeping, is_session
+from locklab.engine.invariants.serial.comparison.records import Kind, Record, delta
+from locklab.engine.invariants.serial.net_changes import is_probe
+from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
+from locklab.engine.model.contents import differences
+from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.redaction import describe_ending, masked, names_secret, quoted
+from locklab.engine.model.store import Key
+from locklab.engine.report import SerialPart
+from locklab.engine.search.state_space import StateSpace
+
+#: An amount or a count. A longer number may be a Unix time.
+_QUANTITY = re.compile(r"-?[0-9]{1,8}(\.[0-9]+)?")
+_STATUS_NAME = re.compile(r"status|state", re.I)
+_MAX_ORDERS = 2
+
+
+def summarize_serial_runs(space: StateSpace) -> tuple[tuple[SerialPart, ...], ...]:
+    """Describe one serial order, and a second one if something else happens in it."""
+    serial = SerialExecutions(space, may_idle=False)
+    try:
+        results = serial.results(serial.worker_names)
+    except LabkitError:  # A query does not need serial runs, so its verdict stands without them.
+        return ()
+    orders = sorted(tuple(map(_summarize, result.runs)) for result in results)
+    distinct: dict[object, tuple[SerialPart, ...]] = {}
+    for order in orders:
+        distinct.setdefault(tuple(sorted((part.ending, part.changes) for part in order)), order)
+    return tuple(distinct.values())[:_MAX_ORDERS]
+
+
+def _summarize(run: SoloRun) -> SerialPart:
+    effects = [
+        f'had the effect "{quoted(str(effect.operation))}"'
+        for effect in add_effects((), run.events)
+    ]
+    counts = Counter([*effects, *_net_changes(run)])
+    changes = (f"{text} ({count} times)" if count > 1 else text for text, count in counts.items())
+    return SerialPart(run.worker, describe_ending(run.ended), tuple(changes))
+
+
+def _net_changes(run: SoloRun) -> Iterator[str]:
+    """Describe what a worker leaves changed, with sessions and logs last.
+
+    This follows its steps, because a queue worker's jobs alternate with the other workers.
+    """
+    first: dict[str, Key | None] = {}
+    last: dict[str, Key | None] = {}
+    for step in (step for step in run.steps if not is_probe(step)):
+        before, after = differences(step.before, step.after)
+        for name in before.keys() | after.keys():
+            first.setdefault(name, before.get(name))
+            last[name] = after.get(name)
+    start, end = ({name: key for name, key in side.items() if key} for side in (first, last))
+    new, old = ({record.location: record for record in side} for side in delta(start, end))
+    for record in sorted((old | new).values(), key=_rank):
+        if record.location not in new:
+            yield f"deleted {'a row of ' if record.table else ''}{_name(record)}"
+        elif record.table and record.location not in old:
+            yield f"added a row to {_name(record)}"
+        else:
+            yield from _updates(record, old.get(record.location))
+
+
+def _rank(record: Record) -> tuple[bool, tuple[str, str]]:
+    return is_bookkeeping(record) or is_session(record), record.location
+
+
+def _name(record: Record) -> str:
+    return record.table.partition(".")[2] or masked(record.name)
+
+
+def _updates(record: Record, old: Record | None) -> Iterator[str]:
+    """Name each changed value. Only quantities and statuses are shown."""
+    if old and old.cells == record.cells:
+        yield f"changed the TTL of {_name(record)}"
+        return
+    if record.kind is Kind.LIST:
+        yield f"changed {_name(record)}"
+        return
+    previous = dict(old.cells) if old else {}
+    for column, value in record.cells:
+        if value != previous.get(column):
+            name = f"{_name(record)}.{column}" if column else _name(record)
+            yield _update(name, column or name, previous.get(column) or "", value or "NULL")
+
+
+def _update(name: str, field: str, old: str, new: str) -> str:
+    if new == "NULL":
+        return f"cleared {name}"
+    if not names_secret(field):
+        if _QUANTITY.fullmatch(old) and _QUANTITY.fullmatch(new):
+            return f"changed {name} by {Decimal(new) - Decimal(old):+}"
+        if (_STATUS_NAME.search(field) or _QUANTITY.fullmatch(new)) and quoted(new) == new:
+            return f"set {name} to {new}"
+    return f"set {name}"

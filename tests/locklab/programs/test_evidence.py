@@ -1,0 +1,95 @@
+"""A pass shows what it took for correct, without secrets."""
+
+import json
+
+import pytest
+
+from locklab import explore, serializable_outcome
+from locklab.command.report.terminal import Style
+from locklab.command.result import render_exploration
+from locklab.engine.model.commands import RETURNED, Ended
+from locklab.engine.model.redaction import describe_ending
+from locklab.engine.model.response import Response
+
+needs_php = pytest.mark.needs("php")
+
+
+def passing(worker, check=serializable_outcome):
+    def setup(lab):
+        lab.redis.mset({"credit": 100, "pin": 123, "draft": "text"})
+
+    result = render_exploration(explore(worker, setup=setup, check=check, pauses=0))
+    assert result.exit_code == 0, result.exploration
+    return result
+
+
+def evidence(result):
+    return result.text(Style()).split("\n\n")[1].splitlines()
+
+
+@needs_php
+def test_the_serial_run_follows_the_verdict(php):
+    code = "if ($redis->setnx('status', 'used')) { $redis->incrBy('credit', 50); echo 'credited'; }"
+    result = passing(php(code))
+    assert evidence(result) == [
+        "One at a time (check that this is what you intend):",
+        '  A printed "credited", changed credit by +50, and set status to used.',
+        "  B finished, and changed nothing.",
+    ]
+    assert json.loads(json.dumps(result.data))["serial_runs"][0][1] == {
+        "worker": "B",
+        "ending": "finished",
+        "changes": [],
+    }
+
+
+@needs_php
+def test_a_second_order_is_shown_if_something_else_happens_in_it(php):
+    result = passing(php("$name == 'A' ? $redis->del('draft') : $redis->append('draft', 's');"))
+    assert "In another order:" not in evidence(result)
+    result = passing(php("$name == 'A' ? $redis->del('credit') : $redis->incr('credit');"))
+    assert evidence(result)[2:5] == [
+        "  B finished, and set credit to 1.",
+        "In another order:",
+        "  B finished, and changed credit by +1.",
+    ]
+
+
+@needs_php
+def test_an_excused_error_and_ignored_data_are_listed(php):
+    code = """
+        if (!$redis->set('lock', $name, ['nx'])) { throw new RuntimeException('busy'); }
+        $redis->incrBy('credit', 5);
+        $redis->set('last', $name);
+        $redis->del('lock');"""
+    result = passing(php(code), serializable_outcome.ignoring("last"))
+    assert evidence(result)[-1].startswith(
+        "Excused: in some schedules, A or B failed (RuntimeException) instead; see row 13 "
+    )
+    assert "Not compared: the changes to last, which you chose" in result.text(Style())
+
+
+@needs_php
+def test_stored_secrets_are_not_shown(php):
+    code = "$redis->mset(['pin' => 456, 'sms' => 481516, 'word' => 'swordfish', 'id:k3v9q2' => 1]);"
+    assert evidence(passing(php(code)))[1] == (
+        "  A finished, set id:* to 1, set pin, set sms, and set word."
+    )
+
+
+@pytest.mark.parametrize(
+    ("body", "shown"),
+    [
+        (b'{"seat": 2}', '{"seat": 2}'),
+        (b'{"ok": true, "api_key": "swordfish"}', '{"ok": true, "api_key ...'),
+        (b"Sent 481516 to ana@example.org", "Sent * to *"),
+        (b"eyJhbGciOi.aGVsbG8.qWxZtRkP", "*.*.*"),
+    ],
+)
+def test_secrets_in_a_response_are_not_shown(body, shown):
+    assert describe_ending(Ended(RETURNED, Response.of(200, [], body))) == f"got 200 ({shown})"
+
+
+def test_a_redirect_is_shown_without_its_query():
+    response = Response.of(302, [(b"Location", b"/orders/7?signature=swordfish")], b"")
+    assert describe_ending(Ended(RETURNED, response)) == "got 302 to /orders/7"
