@@ -83,7 +83,8 @@ MUTANTS = [
     ),
     (
         checkout(ttl=None),
-        "Your test still passes when the lock has no TTL. Which failure makes a TTL necessary?",
+        "Your test still passes when the lock has no TTL, so a crash would leave it forever. "
+        "The invariant correct_lock, from labkit, finds that mistake.",
     ),
     (
         checkout(minimum_credit=300),

@@ -22,7 +22,7 @@ RESULTS = {
     "06": "FAILED.*sold 2 items",
     "07": "FAILED.*charged 2 times",
     "08": "FAILED.*sold 2 items",
-    "09": "PASSED",
+    "09": "FAILED.*spent 60 of 100, but 70 is left",
     "10": "FAILED.*received 0",
     "one-hour": "FAILED.*spent 60 of 100, but 70 is left",
 }
