@@ -150,7 +150,7 @@ class Program:
 
     def add_deadlines(self, times_ms: set[int], space: StateSpace) -> None:
         """Let the clock advance to these times too, in `space` and in every replay."""
-        self.added_deadlines = tuple(sorted(times_ms.difference(self.deadline)))
+        self.added_deadlines += tuple(sorted(times_ms.difference(self.deadline)))
         self.deadline = _sorted_deadlines(times_ms.union(self.deadline))
         self._discovery = Discovery(self.deadline)
         self._discovery.attach(space)
