@@ -21,6 +21,7 @@ Modules:
     mechanisms        the groups in which the catalogue lists the patterns
     draft, terminal   a checklist being filled in, and its terminal interface
     dialogue          the menus and prompts of that interface
+    printout          a pattern's conditions and complete code, without prompts
     web, panel        the browser page, and its static form for stored notebooks
 
 `Decision` and `Page` are subclasses of `Advice` and `Draft` that add the API of earlier releases.

@@ -94,11 +94,27 @@ def run_command(path: str | None, start: str, date: str) -> int:
     answers one prompt per line, and gets the same prompts on every run.
     """
     is_person = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))
-    ask: Ask = read_paste if is_person else input
+    ask: Ask = read_paste if is_person else _read_piped
     stack_file = saved_stack.stack_file() if is_person else None
     if path:
         return reopen(path, ask, stack_file=stack_file)
     return run(ask, date=date, start=start, stack_file=stack_file, interactive=is_person)
+
+
+def _read_piped(prompt: str) -> str:
+    """Like `input`, but point to the options that need no answers when the input ends."""
+    try:
+        if sys.stdin is None:  # closed, as with `<&-`
+            raise EOFError
+        return input(prompt)
+    except EOFError:
+        print(flush=True)
+        print(
+            "The input ended. To print a pattern's code without prompts, name your stack, as in:\n"
+            "  locklab decide conditional_update --framework laravel --database mysql",
+            file=sys.stderr,
+        )
+        raise
 
 
 def recheck(path: str, say: Say = print) -> int:

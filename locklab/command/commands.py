@@ -16,7 +16,9 @@ import re
 import signal
 import subprocess
 import sys
+import textwrap
 from collections.abc import Callable
+from pathlib import Path
 
 from locklab import __version__
 from locklab.command import checkup, streams
@@ -48,7 +50,12 @@ def run(arguments: list[str] | None, prog: str, description: str | None, default
 
 
 def _dispatch(arguments: list[str] | None, prog: str, description: str | None, default: Run) -> int:
-    parser = argparse.ArgumentParser(prog=prog, description=description)
+    parser = argparse.ArgumentParser(
+        prog=prog,
+        description=description and textwrap.fill(" ".join(description.split()), 78),
+        epilog=_locations(),
+        formatter_class=argparse.RawDescriptionHelpFormatter,  # never wrap a path
+    )
     parser.add_argument("--version", action="version", version=f"locklab {__version__}")
     parser.set_defaults(run=default, parser=parser)
     arguments = sys.argv[1:] if arguments is None else arguments
@@ -65,6 +72,18 @@ def _dispatch(arguments: list[str] | None, prog: str, description: str | None, d
         options.parser.error(describe_unrecognized(options.parser, unknown))
     handler: Run = options.run
     return handler(options)
+
+
+def _locations() -> str:
+    """Say where the manual and the skill are, in an installed wheel or in a clone."""
+    package = Path(__file__).resolve().parents[1]
+    installed = package.parent / "lockcourse/workbook/docs"
+    manual = installed if installed.is_dir() else package.parent / "docs"
+    return (
+        f"The manual:\n  {manual / 'README.md'}\n"
+        "The Agent Skill, which teaches a coding assistant to reproduce and fix a race:\n"
+        f"  {package / 'skills/race-conditions/SKILL.md'}"
+    )
 
 
 def describe_unrecognized(parser: argparse.ArgumentParser, unknown: list[str]) -> str:
@@ -150,6 +169,8 @@ def decide(chosen: argparse.Namespace) -> int:
     """Recommend a pattern for a concurrency problem, or review an existing lock."""
     from lockcourse.checklist import terminal
 
+    if any(getattr(chosen, name, None) is not None for name in ("framework", "database", "mode")):
+        return _print_pattern(chosen)
     if chosen.check:
         return terminal.recheck(chosen.check)
     if chosen.page:
@@ -160,6 +181,22 @@ def decide(chosen: argparse.Namespace) -> int:
     return terminal.run_command(chosen.open, start, datetime.date.today().isoformat())
 
 
+def _print_pattern(chosen: argparse.Namespace) -> int:
+    from lockcourse.checklist.printout import printout
+    from locklab.engine.model.errors import LabkitError
+
+    if chosen.check or chosen.page or chosen.open or chosen.start == "review":
+        chosen.parser.error(
+            "--framework, --database and --mode print a pattern, so they cannot be combined with "
+            "--review, --page, --open or --check."
+        )
+    try:
+        print(printout(" ".join(chosen.words), chosen.framework, chosen.database, chosen.mode))
+    except LabkitError as error:
+        chosen.parser.error(str(error))
+    return 0
+
+
 def decide_arguments(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
     add("words", nargs="*", metavar="WORD", help="describe what goes wrong, or name a pattern")
@@ -168,6 +205,14 @@ def decide_arguments(parser: argparse.ArgumentParser) -> None:
     add("--page", action="store_true", help="open the checklist in your browser")
     add("--open", metavar="FILE", help="continue from a saved record")
     add("--check", metavar="FILE", help="exit with 1 if the advice for a saved record has changed")
+    add = parser.add_argument_group(
+        "without prompts",
+        "Give both --framework and --database to print a pattern's preconditions, steps and "
+        "complete code. If you name no pattern, they list the patterns.",
+    ).add_argument
+    add("--framework", metavar="NAME", help="laravel, symfony, php, django, python or other")
+    add("--database", metavar="NAME", help="mysql, mariadb, postgresql, sqlite, other or none")
+    add("--mode", metavar="NAME", help="another form of the code, such as skip for redis_lock")
 
 
 def site(chosen: argparse.Namespace) -> int:

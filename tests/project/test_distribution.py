@@ -201,6 +201,14 @@ def test_the_light_install_explores_a_program_and_prints_a_replay_command(tool):
 
 
 @pytest.mark.slow
+def test_the_help_leads_to_the_installed_manual_and_skill(tool):
+    lines = tool.run("--help").stdout.splitlines()
+    paths = [Path(line.strip()) for line in lines if line.endswith(".md")]
+    assert [path.name for path in paths] == ["README.md", "SKILL.md"]
+    assert all(path.is_file() and "site-packages" in path.parts for path in paths)
+
+
+@pytest.mark.slow
 def test_the_light_install_checks_a_record_and_builds_the_site(tool):
     record = ROOT / "tests/lockcourse/checklist/saved/model-2.json"
     decided = tool.run("decide", "--check", str(record))

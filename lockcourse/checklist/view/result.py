@@ -114,7 +114,7 @@ def assemble(result: Recommendation, answers: Answers) -> View:
     }
     view["lead"] = lead(result, view)
     _require_safe_laravel_locks(view, result.facts)
-    return _with_php_names(view, parts) | as_pull_request(result, view)
+    return with_php_names(view, parts) | as_pull_request(result, view)
 
 
 def _case_view(result: Recommendation) -> View | None:
@@ -166,7 +166,7 @@ def _require_safe_laravel_locks(view: View, facts: Answers) -> None:
             block["copy"] += view["setup"].replace("<?php", f"\n\n// {locks['comment']}")
 
 
-def _with_php_names(view: View, parts: list[View]) -> View:
+def with_php_names(view: View, parts: list[View]) -> View:
     """Texts name a listing's function as Python does, `take_stock()`. PHP has `takeStock()`."""
     source = "".join(part["code"]["source"] for part in parts)
 
@@ -305,7 +305,7 @@ def pattern_view(
     part["key_lines"] = key_lines(part, framework)
     if fix:
         part |= _texts_of(fix, pattern, facts)
-    return _with_php_names(part, [part])
+    return with_php_names(part, [part])
 
 
 def _texts_of(fix: Fix, pattern: str, facts: Answers) -> View:

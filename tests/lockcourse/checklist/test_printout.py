@@ -1,0 +1,89 @@
+"""`locklab decide PATTERN --framework NAME --database NAME`, with standard input closed."""
+
+import re
+import sys
+
+import pytest
+
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.texts import load_text
+from lockcourse.checklist.model import catalogue
+from locklab.command.commands import main
+
+STACK = "--framework laravel --database mysql"
+
+
+@pytest.fixture
+def decide(capsys, monkeypatch):
+    monkeypatch.setattr(sys, "stdin", None)
+
+    def run(arguments):
+        assert main(["decide", *arguments.split()]) == 0
+        return capsys.readouterr().out
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("framework", "database"),
+    [
+        ("laravel", "mysql"),
+        pytest.param("django", "postgresql", marks=pytest.mark.repeat),
+        pytest.param("symfony", "mariadb", marks=pytest.mark.repeat),
+    ],
+)
+def test_every_mode_of_every_pattern_has_its_complete_code(decide, framework, database):
+    stack = f"--framework {framework} --database {database}"
+    listed = re.findall(r"(?m)^ - (\S+):", decide(stack))
+    assert set(listed) == set(catalogue().patterns_and_variants)
+    for pattern in listed:
+        text = load_text(pattern)
+        for mode in text.variants:
+            code = render(pattern, framework, database if text.databases else "", mode)
+            output = decide(f"{pattern} {stack} --mode {mode or 'default'}")
+            assert code.source.strip() in output, (pattern, mode)
+            assert (code.migration or code.schema).strip() in output, (pattern, mode)
+            if "Cache::lock" in code.source:
+                assert output.count("function protectRedisLocks") == 1, (pattern, mode)
+
+
+def test_a_step_that_depends_on_an_answer_has_its_condition(decide):
+    output = " ".join(decide(f"conditional_update {STACK}").split())
+    assert 'needs a fix of its own. (When: "Each customer has a limit of their own".)' in output
+    assert "One row holds the remaining amount" in output
+
+
+def test_a_redis_lock_states_its_precondition_and_only_the_steps_of_its_mode(decide):
+    when = {"framework": ["laravel"], "loser": ["requeue"]}
+    [step] = (one.text for one in load_text("redis_lock").steps if one.when == when)
+    waiting, requeueing = (
+        " ".join(decide(f"redis_lock {STACK} {mode}").split()) for mode in ("", "--mode requeue")
+    )
+    assert step in requeueing and step not in waiting
+    assert "A rare double run is tolerable" in waiting and "--mode requeue" in waiting
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (f"redis_lok {STACK}", "Did you mean redis_lock?"),
+        ("redis_lock --framework laravel", "add --database"),
+        ("redis_lock --framework= --database mysql", "Choose from: laravel, symfony"),
+        ("redis_lock --framework django --database postgres", "Did you mean postgresql?"),
+        (f"redis_lock {STACK} --mode fast", "Choose from: wait, requeue, skip"),
+        (f"{STACK} --mode skip", "--mode needs a pattern"),
+        ("advisory_lock --framework php --database sqlite", "does not suit"),
+        ("unique_constraint --framework php --database none", "needs a database"),
+        (f"--check record.json {STACK}", "cannot be combined"),
+    ],
+)
+def test_a_wrong_option_is_explained(decide, capsys, arguments, message):
+    with pytest.raises(SystemExit, match="2"):
+        decide(arguments)
+    output = capsys.readouterr()
+    assert message in output.err and not output.out
+
+
+def test_the_interview_points_to_the_options_when_it_cannot_ask(decide, capsys):
+    assert main(["decide", "redis_lock"]) == 1
+    assert "<?php" in decide(capsys.readouterr().err.partition("locklab decide")[2])
