@@ -71,6 +71,7 @@ class Transition:
         passed_deadlines: the keys and rows whose stored deadline passed in this step.
         store_state: the ID of the resulting store state in the state space.
         may_start_webhooks: whether requests to stubs may start workers in an undeclared order.
+        is_first: whether the acting worker had received no reply before this step.
     """
 
     move: Move
@@ -88,6 +89,7 @@ class Transition:
     passed_deadlines: tuple[str, ...] = ()
     store_state: int = -1
     may_start_webhooks: bool = False
+    is_first: bool = False
 
 
 # -- Effects on Redis keys -------------------------------------------------------------------------

@@ -148,6 +148,7 @@ class Reason(StrEnum):
     OUTCOME_DIFFERS = auto()
     OUTPUT_DIFFERS = auto()
     ORDER_UNKNOWN = auto()
+    TIMED_OUT = auto()
     UNBOUNDED_RETRY = auto()
     LEASE_OUTLASTED = auto()
     UNGUARDED_WORK = auto()
@@ -324,6 +325,12 @@ _MESSAGES = {
         "In one schedule, worker {worker} starts after worker {sender}'s request to {target}, but "
         "the result matches only a serial run in which {worker} comes first. That run is "
         "impossible if the request causes {worker}, as it causes a webhook.{advice}"
+    ),
+    Reason.TIMED_OUT: (
+        "If worker {worker} stalls, another worker times it out, and {worker} then changes nothing "
+        "more. No serial run has such a timeout, so {difference}. If the timeout is intended, "
+        'check the final state instead: add --check "SELECT ...", with a query for the rows that '
+        "must never exist, such as a job that is both finished and refunded."
     ),
     Reason.CAUSE_MISSING: (
         "Worker {worker} never started, because no schedule that was tried contains {cause}. Check "

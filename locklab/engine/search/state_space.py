@@ -735,6 +735,7 @@ class StateSpace:
             passed_deadlines=store_states.passed_timestamps(before, after),
             store_state=after,
             may_start_webhooks=self.start_order.is_unknown,
+            is_first=bool(move.worker) and self.reply_tree.nodes[changes[0][0]].parent is None,
         )
 
     def _turns(self, before: int, after: int) -> list[Turn]:
