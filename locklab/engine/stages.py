@@ -6,6 +6,8 @@ they are searched in stages, which share the recorded runs:
 1. Without pauses, for at most half of the time. Most races need none.
 2. With pauses, but with coarse clocks; see `search.coarse_time`.
 3. With pauses and exact clocks, if stage 2 does not apply or has found something to report.
+4. Stages 2 and 3 again with more deadlines, if they have passed without reaching a write that
+   depends on the time; see `soundness.timed_work`.
 
 Any of these is repeated with long pauses if ordinary ones let no lease expire. For
 `correct_lock`, the search in `lock_search` comes before them all.
@@ -35,6 +37,7 @@ from locklab.engine.search.time_use import TimeUse
 from locklab.engine.search.timed_schedule import TimedSchedule
 from locklab.engine.soundness.gaps import find_gaps
 from locklab.engine.soundness.real_clock import on_real_clock
+from locklab.engine.soundness.timed_work import TimedWork
 
 
 class Stages:
@@ -59,22 +62,17 @@ class Stages:
         self._without_pauses: WithoutPauses | None = None
         self._interrupted = False
         self._lock_searches: list[LockSearch] = []
+        self._warnings: list[str] = []
 
     def run(self) -> None:
         try:
             if not self._search_locks():
                 return
-            suspect = None
             if self._space.has_external_worker and self._bounds.pauses:
-                suspect = self._search_without_pauses()
-                exact = self._search
-                if suspect is None and not exact.was_interrupted:
-                    if self._search_with_coarse_clocks():
-                        return
-                    coarse, self._search = self._search, exact  # its findings are not reported
-                    suspect, self._interrupted = coarse.counterexample, coarse.was_interrupted
-            if not (self._interrupted or self._search.was_interrupted):
-                self._search_with_pauses(self._space, self._evidence, self._strategy, suspect)
+                self._search_programs_with_pauses(self._search_without_pauses())
+            else:
+                self._search_with_pauses(self._space, self._evidence, self._strategy, None)
+            self._reach_timed_work()
         except KeyboardInterrupt as interrupt:  # between two searches
             interrupts.absorb(interrupt)
             self._interrupted = True
@@ -84,8 +82,10 @@ class Stages:
         result = self._search.result(Stop(StopReason.INTERRUPTED) if self._interrupted else timeout)
         for search in self._lock_searches:
             result = self._with_findings(result, search)
+        warnings = (*result.blind_spots.warnings, *self._warnings)
         return replace(
             result,
+            blind_spots=replace(result.blind_spots, warnings=warnings),
             bounds=replace(result.bounds, pauses=self._bounds.pauses),
             time_passed=result.time_passed
             and bool(result.bounds.pauses or not self._bounds.pauses),
@@ -126,7 +126,7 @@ class Stages:
         self, space: StateSpace, evidence: Evidence, bounds: Bounds, strategy: Strategy
     ) -> BoundedSearch:
         space.allow_pauses(bounds.pauses, long=bounds.lasting)
-        evidence.pauses = bounds.pauses
+        evidence.pauses, self._latest_evidence = bounds.pauses, evidence
         self._search = BoundedSearch(
             self._program, space, evidence, bounds, self._reporter, strategy
         )
@@ -148,10 +148,59 @@ class Stages:
             self._reporter.announce(f"{self._without_pauses}.")
         return search.counterexample
 
+    def _search_programs_with_pauses(self, suspect: TimedSchedule | None) -> None:
+        """Run stages 2 and 3. Stage 2 is needless if a failing schedule is already known."""
+        exact = self._search
+        if suspect is None and not exact.was_interrupted:
+            if not self._allows_coarse_clocks():
+                self._add_example_deadlines()
+            elif self._search_with_coarse_clocks():
+                return
+            coarse, self._search = self._search, exact  # its findings are not reported
+            suspect, self._interrupted = coarse.counterexample, coarse.was_interrupted
+        if not (self._interrupted or self._search.was_interrupted):
+            self._search_with_pauses(self._space, self._evidence, self._strategy, suspect)
+
+    def _reach_timed_work(self) -> None:
+        """Run stage 4 if it applies, and warn of the work that no search has reached."""
+        if not (self._evidence.tracks_data and self._has_virtual_programs and self._has_passed):
+            return
+        work = TimedWork(self._space)
+        work.record(self._evidence)
+        work.record(self._latest_evidence)
+        if self._bounds.pauses and (unreached := work.unreached()):
+            self._program.add_deadlines({write.at_ms for write in unreached}, self._space)
+            self._program.forget_findings()
+            self._search_programs_with_pauses(None)
+            work.record(self._latest_evidence)
+        if self._has_passed:
+            self._warnings = work.warnings()
+
+    @property
+    def _has_passed(self) -> bool:
+        return self._search.is_complete and not (self._interrupted or self._search.doubt_reasons)
+
+    @property
+    def _has_virtual_programs(self) -> bool:
+        """Whether all workers are external programs whose clocks the checker controls."""
+        are_external = all(map(self._space.reply_tree.is_external, self._space.worker_names))
+        return are_external and not on_real_clock(self._program.functions)
+
+    def _add_example_deadlines(self) -> None:
+        """Give a check of the data the pauses that stage 2 would try if there is no deadline."""
+        has_faults = any(self._bounds.faults.values())
+        if has_faults or not (self._evidence.tracks_data and self._has_virtual_programs):
+            return
+        use = TimeUse(self._space)
+        runs = use.read_commands([self._space.reply_tree])
+        may_compare = use.stores_compare_times or self._evidence.sent_timestamp
+        if use.is_known and may_compare and not use.has_deadlines:
+            use.examine(runs)
+            if examples := CoarseTiming(self._space.store_states, use).examples_ms:
+                self._program.add_deadlines(set(examples), self._space)
+
     def _search_with_coarse_clocks(self) -> bool:
         """Run stage 2 if it applies, and return whether its result is final."""
-        if not self._allows_coarse_clocks():
-            return False
         earlier_doubts, use = self._search.doubt_reasons, TimeUse(self._space)
         runs = use.read_commands([self._space.reply_tree])
         if not (use.is_known and (use.stores_compare_times or self._may_gain())):
@@ -177,12 +226,12 @@ class Stages:
 
     def _allows_coarse_clocks(self) -> bool:
         """A user's own check may depend on any stored time."""
-        program, space = self._program, self._space
+        program = self._program
         return (
             self._strategy.reduce_reads
-            and all(map(space.reply_tree.is_external, space.worker_names))
+            and self._has_virtual_programs
             and all(map(is_built_in, [*program.checks.all, *program.checks.dangers]))
-            and not (any(self._bounds.faults.values()) or on_real_clock(program.functions))
+            and not any(self._bounds.faults.values())
         )
 
     def _may_gain(self) -> bool:

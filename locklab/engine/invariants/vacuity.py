@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from typing import Any, Protocol, TypeVar
 
 from locklab.engine.invariants.data_access import DataAccess
-from locklab.engine.invariants.ownership import COUNTER_COMMANDS, released
+from locklab.engine.invariants.ownership import COUNTER_COMMANDS, delivered_replies, released
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended
@@ -74,6 +74,8 @@ class Evidence:
         expired_in_section: those that ran out while the critical section was occupied.
         changed: whether a worker changed any data.
         data: what the workers read and changed. Recorded only if `tracks_data` is true.
+        commands: whether each (worker, command) ever took effect; see `commands_in`. Recorded
+            only together with `data`, and only for external programs.
         tables: the names of the SQL tables, in lower case and without views.
         interrupted: whether a worker crashed, or lost a request or a reply.
         time_passed: whether virtual time advanced.
@@ -89,6 +91,8 @@ class Evidence:
         self, workers: Mapping[str, Any], pauses: int, *, tracks_data: bool = False
     ) -> None:
         self.data, self.tracks_data = DataAccess(), tracks_data
+        self.commands: defaultdict[tuple[str, Command], bool] = defaultdict(bool)
+        self._tracks_commands = tracks_data and any(external_programs(list(workers.values())))
         self.tables: set[str] = set()
         self.workers, self.pauses = workers, pauses
         self.keys: defaultdict[str, set[str]] = defaultdict(set)
@@ -114,6 +118,9 @@ class Evidence:
         self.time_passed |= transition.at_ms > 0
         if self.tracks_data:
             self.data.observe(transition)
+        if self._tracks_commands:
+            for worker, command, took_effect in commands_in(transition):
+                self.commands[worker, command] |= took_effect
         self.interrupted |= transition.move.kind in _INTERRUPTS
         if transition.move.kind == moves.TIME:
             expired = {
@@ -193,6 +200,16 @@ class Evidence:
             self.returned.add((worker, entered))
         elif ended.how == RAISED:
             self.raised.setdefault((worker, entered), ended)
+
+
+def commands_in(transition: Transition) -> Iterator[tuple[str, Command, bool]]:
+    """Yield (worker, command, whether it took effect). SQL takes effect if it matches a row."""
+    for worker, command, reply in delivered_replies(transition):
+        if command.statement:
+            yield worker, command, not reply.startswith((b"-", b":0\r\n", b"*0\r\n"))
+        else:
+            before, after = differences(transition.before, transition.after)
+            yield worker, command, bool(command.effect) or before != after
 
 
 def _occupants_after(before: frozenset[str], transition: Transition) -> frozenset[str]:

@@ -146,8 +146,18 @@ def later_starts(contents: Contents) -> list[int]:
     for midnight in find_timestamps(", ".join(f"{day} 00:00" for day in days)):
         times |= {midnight.ms, midnight.ms + DAY_S * 1_000}
     starts = {start_s() + ms // 1_000 + 1 for ms in times if ms > 0}
-    usable = sorted(start for start in starts if start + YEAR_S in _SUPPORTED_S)
+    usable = sorted(filter(is_usable_start, starts))
     return usable[:2] + usable[2:][-1:]
+
+
+def is_usable_start(unix_time_s: int) -> bool:
+    """Whether a worker that starts then can still store an expiry time."""
+    return unix_time_s + YEAR_S in _SUPPORTED_S
+
+
+def has_date(text: str) -> bool:
+    """Whether a text contains a timestamp, or a date without a time of day."""
+    return bool(_PLAIN_DATE.search(text) or find_timestamps(text))
 
 
 def earlier_starts(contents: Contents) -> list[int]:

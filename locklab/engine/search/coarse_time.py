@@ -51,6 +51,13 @@ class CoarseTiming(Timing):
     def known_deadlines(self) -> StoredDeadlines:
         return self._relevant
 
+    @property
+    def examples_ms(self) -> tuple[int, ...]:
+        """The ends of the pauses to try if the program has no deadline."""
+        if self.time_is_only_stored:
+            return ()
+        return EXAMPLE_DEADLINES_MS if self._deciding else EXAMPLE_DEADLINES_MS[:1]
+
     def next_deadline(self, store_state: int) -> int | None:
         return self._next_deadline(store_state)
 
@@ -64,8 +71,7 @@ class CoarseTiming(Timing):
             return stores.deadlines[store_state]
         if self._use.has_deadlines:  # a timeout in the code may need a later one
             return stores.next_deadline(store_state, self._future) if self._deciding else None
-        examples = EXAMPLE_DEADLINES_MS if self._deciding else EXAMPLE_DEADLINES_MS[:1]
-        return next((ms for ms in examples if ms > now_ms), None)
+        return next((ms for ms in self.examples_ms if ms > now_ms), None)
 
     def is_delay_observable(self, worker: str, has_begun: bool) -> bool:
         if has_begun:

@@ -7,6 +7,7 @@ The probes are heuristics: finding no doubt proves nothing beyond the bounds of 
     failing_workers    workers that always raise an exception
     ignored_failures   rejected writes that a worker treats as successful
     later_work         work that is not due at the start time
+    timed_work         writes that need a time at which the clock never stopped
     long_pauses        violations that need a longer pause or a late reply
     real_clock         programs that use a clock that the checker does not control
     earlier_work       work that is no longer possible at the start time

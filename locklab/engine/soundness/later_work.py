@@ -57,11 +57,16 @@ def _work(serial: SerialExecutions, worker: str, delay_ms: int) -> dict[str, str
     run = serial.try_alone(worker, state)
     if run is None:
         return {}
+    return _targets(lasting_writes(serial, run, state), (event.name for event in run.events))
+
+
+def lasting_writes(serial: SerialExecutions, run: SoloRun, state: int) -> list[Write]:
+    """Return the net changes of a run that began in this store state, apart from cache refills."""
     writes = list(writes_between(serial.contents(state), serial.contents(run.store_state)))
-    if delay_ms and _has_same_outcome(run, serial.run_alone(worker, serial.start)):
+    if state != serial.start and _has_same_outcome(run, serial.run_alone(run.worker, serial.start)):
         expired = _expired_values(serial, state)
         writes = [write for write in writes if not _is_refill(write, expired)]
-    return _targets(writes, (event.name for event in run.events))
+    return writes
 
 
 def _has_same_outcome(run: SoloRun, other: SoloRun | None) -> bool:

@@ -126,12 +126,23 @@ class Probes:
         yield from self.checks.doubts
         if active and evidence.tracks_data:  # A check of ownership may expire a lease on purpose.
             yield from self._outlasted_leases()
-        if active and evidence.tracks_data and not self.explicit_start:
-            yield find_later_work(SerialExecutions(self.space), evidence.data.guesses)
+        if active and evidence.tracks_data:
+            later = find_later_work(SerialExecutions(self.space), evidence.data.guesses)
+            yield self._unless_start_is_explicit(later)
         for check, need in self._needs():
             yield from self._check_need(check, need, active=active)
         if active and not self.explicit_start and start_s() != EPOCH_S:
             yield find_earlier_work(SerialExecutions(self.space))
+
+    def _unless_start_is_explicit(self, doubt: Doubt | None) -> Doubt | None:
+        """Only warn if the user chose the start, because the work may be idle on purpose."""
+        if doubt is None or not self.explicit_start:
+            return doubt
+        self.space.warnings.add(
+            f"{doubt.describe(advice=False)} Make that work due in the initial data. A date that "
+            "is seeded from the clock, as with NOW(), moves with the start time."
+        )
+        return None
 
     def _outlasted_leases(self) -> Iterator[Doubt]:
         """Without pauses, no worker starts late enough to find such a lease expired."""

@@ -72,7 +72,9 @@ def test_work_that_is_not_due_yet_is_found_whatever_its_name(due):
     options = {"setup": lambda lab: lab.redis.set("vencimento", due), "check": serializable}
     advice = explore(worker, **options).cause.retry_with
     assert explore(worker, **options, **advice).counterexample
-    assert not explore(worker, **options, start=EPOCH_S).undecided
+    too_early = explore(worker, **options, start=EPOCH_S)
+    assert not too_early.undecided
+    assert too_early.counterexample or "not due" in too_early.blind_spots.warnings[0]
 
 
 BIDDER = r"""

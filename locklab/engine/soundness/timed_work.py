@@ -1,0 +1,200 @@
+"""Find the writes of external programs that no schedule made, because their time never came.
+
+The clock stops only at known deadlines, so a search can pass without ever running the code that
+matters. Suppose that a token expires in an hour, and is replaced during its last five minutes:
+
+    time      the worker, running alone           reached by the search
+    0 s       INSERT INTO notes                   yes
+    3599 s    UPDATE devices, INSERT INTO notes   no
+    3601 s    returns 401                         yes
+
+Each worker is therefore run alone around a few of the times in the initial data, and much later.
+If it makes a write that it made in no schedule, `stages` adds that time as a deadline and searches
+again. Whatever is still not reached becomes a warning, because correct code has idle guards too.
+"""
+
+from __future__ import annotations
+
+import bisect
+from collections.abc import Hashable, Iterator
+from typing import NamedTuple
+
+from locklab.engine.invariants.data_access import Write, writes_between
+from locklab.engine.invariants.incidental import moves_timestamp
+from locklab.engine.invariants.name_guesses import is_bookkeeping, is_cache, is_session
+from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
+from locklab.engine.invariants.vacuity import Evidence, commands_in
+from locklab.engine.model.commands import Command
+from locklab.engine.model.formatting import WORD_WITH_DIGIT
+from locklab.engine.model.start_time import format_start, has_date, is_usable_start, later_starts
+from locklab.engine.model.timestamps import DAY_S, as_text, start_s
+from locklab.engine.search.deadline_discovery import command_text, reads_server_clock
+from locklab.engine.search.state_space import StateSpace
+from locklab.engine.soundness.later_work import lasting_writes
+from locklab.sql import parse
+
+_DAY_MS = DAY_S * 1_000
+_LONGEST_AGE_DAYS = 400
+
+
+class TimedWrite(NamedTuple):
+    """A write that a worker makes if it starts at `at_ms`. `target` names the table or key."""
+
+    worker: str
+    at_ms: int
+    command: Command
+    target: str
+
+    @property
+    def warning(self) -> str:
+        time = format_start(start_s() + self.at_ms // 1_000)
+        return (
+            f"At {time}, worker {self.worker} makes a write to {self.target} that no schedule "
+            "reached. To check it, make that work due in the initial data."
+        )
+
+
+class TimedWork:
+    """What the passing searches have reached. Use it while `space` is open."""
+
+    def __init__(self, space: StateSpace) -> None:
+        self._space, self._serial = space, SerialExecutions(space)
+        self._sent: dict[Hashable, tuple[str, Command]] = {}
+        self._reached: set[Hashable] = set()
+
+    def record(self, evidence: Evidence) -> None:
+        """Add the commands of a search."""
+        for (worker, command), took_effect in evidence.commands.items():
+            shape = _shape(worker, command)
+            self._sent.setdefault(shape, (worker, command))
+            if took_effect:
+                self._reached.add(shape)
+
+    def unreached(self) -> list[TimedWrite]:
+        """Return one write for each time at which a worker does something new."""
+        found = []
+        for worker in self._space.worker_names:
+            known = set(self._reached)
+            for at_ms in self._times_to_try(worker, known):
+                writes = self._new_writes(worker, at_ms, known)
+                known.update(_shape(worker, write.command) for write in writes)
+                found += writes[:1]
+        return found
+
+    def warnings(self) -> list[str]:
+        """Describe the unreached writes or, if none is known, the conditions that never held."""
+        distinct = {each.target: each for each in reversed(self.unreached())}
+        return [write.warning for write in distinct.values()] or [
+            f"A {guard} compares times, and matched no row in any schedule. To check what happens "
+            "when it does, add a matching row to the initial data."
+            for guard in sorted(set(self._idle_guards()))
+        ]
+
+    def _idle_guards(self) -> Iterator[str]:
+        for shape, (_, command) in self._sent.items():
+            if shape not in self._reached and command.statement and _compares_times(command):
+                kind = "write to" if command.statement.access.tables_written else "query on"
+                yield f"{kind} {command.statement.access.target}"
+
+    def _times_to_try(self, worker: str, known: set[Hashable]) -> Iterator[int]:
+        serial = self._serial
+        if (run := serial.try_alone(worker, serial.start)) is None:
+            return
+        if any(step.command and step.command.name in ("TTL", "PTTL") for step in run.steps):
+            expiry_ms = self._space.store_states.next_expiry(serial.start) or 0
+            if expiry_ms > 1_001:
+                yield expiry_ms - 1_001
+        if not self._may_compare_times(run):
+            return
+        for start in later_starts(serial.contents(serial.start)):
+            after_ms = (start - start_s()) * 1_000
+            yield from (ms for ms in (after_ms - 2_000, after_ms) if ms > 0)
+
+        def has_new_work(days: int) -> bool:
+            return bool(self._new_writes(worker, days * _DAY_MS, known))
+
+        if is_usable_start(start_s() + _LONGEST_AGE_DAYS * DAY_S) and has_new_work(
+            _LONGEST_AGE_DAYS
+        ):
+            days = bisect.bisect_left(range(_LONGEST_AGE_DAYS), True, lo=1, key=has_new_work)
+            yield days * _DAY_MS
+
+    def _may_compare_times(self, run: SoloRun) -> bool:
+        """Whether a run reads a clock, and does more with times than store them."""
+        nodes = self._space.reply_tree.nodes
+        commands = [step.command for step in run.steps if step.command]
+        if not (
+            any(node.read_clock for node in nodes if node.worker == run.worker)
+            or any(map(reads_server_clock, commands))
+        ):
+            return False
+        return any(has_date(as_text(step.reply)) for step in run.steps) or any(
+            _has_time(command) and command.name not in ("INSERT", "SET") for command in commands
+        )
+
+    def _new_writes(self, worker: str, at_ms: int, known: set[Hashable]) -> list[TimedWrite]:
+        """Run a worker alone, and return its writes to business data whose shape is not known."""
+        serial = self._serial
+        state = self._space.store_states.advance_time(serial.start, at_ms).store_state
+        if (run := serial.try_alone(worker, state)) is None:
+            return []
+        changed = {_target(each) for each in lasting_writes(serial, run, state) if _is_work(each)}
+        found = []
+        for step in run.steps:
+            for _, command, took_effect in commands_in(step):
+                if command.statement:  # its changes may appear only at the commit
+                    targets = changed & command.statement.access.tables_written
+                elif command.effect:
+                    targets = {command.store}
+                else:
+                    targets = changed & set(map(_target, writes_between(step.before, step.after)))
+                if took_effect and targets and _shape(worker, command) not in known:
+                    found.append(TimedWrite(worker, at_ms, command, min(targets)))
+        return found
+
+
+def _is_work(write: Write) -> bool:
+    record = write.record
+    is_routine = is_bookkeeping(record) or is_cache(record) or is_session(record)
+    return not (is_routine or moves_timestamp(write))
+
+
+def _target(write: Write) -> str:
+    table = write.record.table.partition(".")[2].lower()
+    return table or WORD_WITH_DIGIT.sub("*", write.record.location[0])
+
+
+def _shape(worker: str, command: Command) -> Hashable:
+    """Return what stays the same if the same line of code runs at another time.
+
+    Assigned times are left out, because an ORM assigns `updated_at` only if its value changes.
+    """
+    if command.statement is None:
+        words = (as_text(word) for argv in command.argvs for word in argv[:2])
+        return worker, command.store, WORD_WITH_DIGIT.sub("0", " ".join(words))
+    access = parse(command_text(command), command.statement.dialect).access  # with its parameters
+    assigned = frozenset(
+        (column, sign, value if str(value).isalpha() else "")
+        for column, value, sign in access.assignments
+        if not has_date(str(value))
+    )
+    tested = frozenset((column, operator) for column, operator, _ in access.conditions)
+    tables = command.statement.access.tables
+    return worker, command.name, tables, assigned, tested, _compares_times(command)
+
+
+def _has_time(command: Command) -> bool:
+    return reads_server_clock(command) or has_date(command_text(command))
+
+
+def _compares_times(command: Command) -> bool:
+    """Whether an SQL statement has both a time and an inequality after its first WHERE."""
+    assert command.statement is not None
+    statement = parse(command_text(command), command.statement.dialect)
+    if "where" not in statement.words:
+        return False
+    where = statement.words.index("where")
+    has_time = max(statement.clock_calls, default=0) > where or has_date(
+        statement.text[statement.tokens[where].end :]
+    )
+    return has_time and not {"<", "<=", ">", ">=", "between"}.isdisjoint(statement.words[where:])

@@ -1,0 +1,65 @@
+"""Work that depends on the time is either reached, or named in a warning."""
+
+import pytest
+
+from locklab import explore, replay, serializable
+from locklab.command.invariants import _returns_no_rows
+from locklab.stores import mariadb
+from tests.locklab.programs.test_pauses import SAFE, SQL, START_S, UNSAFE
+
+pytestmark = [pytest.mark.slow, pytest.mark.needs("php", "virtual-time", "mariadb")]
+
+PURGE = 'run("DELETE FROM albums WHERE deleted_at < NOW() - INTERVAL AGE");'
+RENAME = 'run("UPDATE albums SET version = version + 1");'
+
+
+def albums(lab):
+    lab.shared.db = mariadb(
+        "CREATE TABLE albums (id INT PRIMARY KEY, version INT, deleted_at DATETIME);"
+        "INSERT INTO albums VALUES (1, 0, '2025-12-30 00:00:00'), (2, 0, NULL)"
+    )
+
+
+@pytest.mark.parametrize(
+    ("age", "pauses", "warning"),
+    [
+        ("30 DAY", 1, None),
+        ("30 DAY", 0, "At 2026-01-30T00:00:00Z, worker B makes a write to albums"),
+        ("7 YEAR", 1, "A write to albums compares times, and matched no row"),
+    ],
+)
+def test_a_correct_purge_holds_and_warns_unless_it_was_reached(php, age, pauses, warning):
+    code = f'if ($name == "A") {RENAME} else {PURGE.replace("AGE", age)}'
+    result = explore(php(code, SQL, database="db"), setup=albums, check=serializable, pauses=pauses)
+    assert result.verdict == "holds within bounds"
+    if warning:
+        assert warning in result.blind_spots.warnings[0]
+    else:
+        assert result.time_passed and not result.blind_spots.warnings
+
+
+@pytest.mark.parametrize(
+    "left",
+    [
+        '$redis->get("expires_at") - time()',
+        pytest.param('$redis->ttl("token")', marks=pytest.mark.repeat),
+    ],
+)
+def test_a_race_just_before_an_expiry_is_found_and_can_be_replayed(php, left):
+    def setup(lab):
+        lab.redis.set("expires_at", START_S + 3_600)
+        lab.redis.set("token", "first", ex=3_600)
+
+    worker = php(f"$left = {left}; if (0 < $left && $left < 300) {{ {UNSAFE} }} else {SAFE}")
+    options = {"setup": setup, "check": serializable}
+    found = explore(worker, first=True, **options).counterexample
+    assert found.trace.added_deadlines == (3_599_000,)
+    assert replay(worker, found.schedule, deadline=3_599_000, **options).broken == found.reason
+
+
+def test_a_query_gets_a_pause_if_the_program_compares_times(php):
+    code = """run("UPDATE albums SET deleted_at = ? WHERE id = 2", now());
+    run("UPDATE albums SET version = 1 WHERE id = 2 AND deleted_at < NOW()");"""
+    query = _returns_no_rows("SELECT id FROM albums WHERE version = 1")
+    result = explore(php(code, SQL, database="db"), workers="A", setup=albums, check=query)
+    assert 10_001 in result.counterexample.trace.added_deadlines
