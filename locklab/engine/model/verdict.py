@@ -455,7 +455,10 @@ _ADVICE = {
     Reason.OUTPUT_DIFFERS: " If the output is the result, add {}. If it is only a log, add {}.",
     Reason.ORDER_UNKNOWN: " If it does, add {}. If the workers are independent, add {}.",
     Reason.START_TOO_LATE: " Set the time at which your program should run, such as {}.",
-    Reason.WORK_NOT_DUE: " Make that work due in the initial data, or set the start time: {}.",
+    Reason.WORK_NOT_DUE: (
+        " Make that work due in the initial data. If its dates are fixed, and not computed as "
+        "with NOW(), you can set the start time instead: {}."
+    ),
     Reason.UNSIMULATED_RESOURCE: " If one of them is its database, give it a private copy with {}",
     Reason.NO_CRASH: " (add {})",
     Reason.TIME_NEVER_PASSED: " Specify a time that the clock can advance to: {} (ms).",
