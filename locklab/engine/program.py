@@ -36,6 +36,7 @@ from locklab.engine.runtime import interrupts, watchdog
 from locklab.engine.runtime.connection import plain_template
 from locklab.engine.runtime.handles import Lab
 from locklab.engine.runtime.virtual_time import virtual_environment
+from locklab.engine.search.clock_order import ClockOrder
 from locklab.engine.search.deadline_discovery import Discovery
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.search.state_space import StateSpace
@@ -95,6 +96,7 @@ class Program:
         self.explicit_start_s = None if start is None else parse_start(start)
         self.user_chose_start = not isinstance(start, ChosenStart | None)
         self._discovery = Discovery(self.deadline)
+        self._clock_order = ClockOrder()
         self.check = check
         self.checks = Checks(check)
         self._loaded_at, self._starts_when_loaded = 0.0, 0
@@ -130,6 +132,7 @@ class Program:
             **settings,
         )
         self._discovery.attach(space)
+        self._clock_order.attach(space)
         if any(check.start.locks is None for check in self.checks.about_locks):
             with contextlib.ExitStack() as on_error:
                 on_error.callback(space.close)

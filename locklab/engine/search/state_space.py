@@ -568,7 +568,10 @@ class StateSpace:
             expires_at = self.timing.next_deadline(state[STORE_STATE])
         if expires_at is not None:
             deadlines.append(expires_at)
-        return min(deadlines or polls, default=None)
+        at_ms = min(deadlines or polls, default=None)
+        if stores.takes_time and at_ms is not None:  # a write may have outlasted a short sleep
+            return max(at_ms, stores.now_ms(state[STORE_STATE]))
+        return at_ms
 
     def advance_to(self, state: State, now_ms: int) -> State:
         """Return the state at `now_ms`, which must not be later than the next deadline."""

@@ -132,6 +132,8 @@ class StoreStates:
         self.discovered: StoredDeadlines | None = None
         #: (worker, whether it has begun) -> whether delaying its clock reading can matter.
         self.is_delay_observable: Callable[[str, bool], bool] = lambda _, has_begun: not has_begun
+        #: Whether a worker's command takes 1 ms if it changes anything; see `clock_order`.
+        self.takes_time: Callable[[Command], bool] | None = None
         self._lag, self._eviction_pattern = lag, evict
         self._states: list[StoreState] = []
         self._ids: dict[Any, int] = {}
@@ -202,7 +204,10 @@ class StoreStates:
         """Execute a worker's command, or reply `DOWN` if it is for Redis and Redis is down."""
         if self._states[state_id].down and command.store == "redis":
             return Effect(state_id)
-        return self.execute(state_id, command)
+        effect = self.execute(state_id, command)
+        if self.takes_time and effect.store_state != state_id and self.takes_time(command):
+            return effect.then(self.advance_time, self.now_ms(state_id) + 1)
+        return effect
 
     def execute(self, state_id: int, command: Command) -> Effect:
         """Return the effect of a command in a state, executing it only on a cache miss."""

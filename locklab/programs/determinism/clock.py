@@ -212,7 +212,8 @@ def offset_us(name: str) -> int:
     """Return a worker's clock skew in microseconds, always less than a millisecond.
 
     The skew keeps time-based values, such as PHP's uniqid(), distinct between workers. The first
-    three workers differ even at a resolution of 0.1 ms.
+    three workers differ even at a resolution of 0.1 ms. `engine.search.clock_order` keeps the skew
+    from reversing the order of times that workers compare.
 
     >>> [offset_us(name) for name in "ABCD"]
     [0, 300, 600, 8]
@@ -239,7 +240,7 @@ class Clock:
         self._fd = os.open(file, os.O_RDWR | os.O_CREAT)
         self.now_ms = now_ms
         self._created_at, self._start_s = time.monotonic(), start_s()
-        self.jitter_us = next(_RUN_COUNTER) % 7
+        self.jitter_us = 1 + next(_RUN_COUNTER) % 7  # many formats omit a fraction of 0
         self._offset_us = offset_us(name) + self.jitter_us
         self._steps_us = 0
         self._busy_waits = busy_waits.for_process(os.getpid())
