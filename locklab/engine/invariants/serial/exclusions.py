@@ -10,8 +10,11 @@ from typing import Any
 from locklab.engine.invariants.name_guesses import explain_guess
 from locklab.engine.invariants.serial.agreement import Agreement
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
+from locklab.engine.invariants.serial.time_order import TimeOrder
+from locklab.engine.invariants.serial.timeouts import Timeouts
 from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import STORE_STATE, State, StateSpace
@@ -49,6 +52,7 @@ class CheckWithExclusions:
         self.matched: set[str] = set()
         self.agreement = Agreement()
         self._prepared = functools.cache(self._prepare)
+        self._time_order, self._timeouts = functools.cache(TimeOrder), functools.cache(Timeouts)
         self._always_idle = space.allows_pauses and not space.has_external_worker
         self._vacuity = None
         patterns = definition.ignored
@@ -58,14 +62,22 @@ class CheckWithExclusions:
     def __call__(self, memory: Any, state: State) -> str | Doubt | None:
         stores = self._space.store_states
         may_idle = self._always_idle or stores.now_ms(state[STORE_STATE]) > 0
-        if may_idle and stores.obvious_deadlines and stores.discovered is None:
+        late = memory.late if isinstance(memory, History) else None  # `lockcompat` has no history
+        late = late if late and late.are_certain(self._space) else None
+        if may_idle and not late and stores.obvious_deadlines and stores.discovered is None:
             check, _ = self._prepared(False)
             may_idle = check(memory, state) is not None
         check, serial = self._prepared(may_idle)
+        serial.late = late
         finding = _check(check, serial, memory, state)
         if finding is not None and stores.now_ms(state[STORE_STATE]) and not serial.may_stall:
             serial.may_stall = True
             finding = _check(check, serial, memory, state)
+        if stores.now_ms(state[STORE_STATE]) and isinstance(memory, History):
+            if isinstance(finding, str):
+                finding = self._timeouts(serial).doubt(memory, state, finding) or finding
+            elif finding is None:
+                finding = self._find_skipped_work(serial, state[STORE_STATE])
         if isinstance(finding, str):
             _record_closest_orders(serial, state)
         if self._space.has_external_worker:  # this would slow down a search of Python workers
@@ -80,6 +92,13 @@ class CheckWithExclusions:
         if finding is None and serial.comparison.opaque:
             return Doubt(Reason.OPAQUE_VALUE, {"data": min(serial.comparison.opaque)})
         return finding
+
+    def _find_skipped_work(self, serial: SerialExecutions, store_state: int) -> str | None:
+        if (skipped := self._time_order(serial).violation(store_state)) is None:
+            return None
+        if self._space.has_external_worker:
+            self.agreement.differing |= {skipped.earlier.container, skipped.later.container}
+        return str(skipped)
 
     def _prepare(self, may_idle: bool) -> tuple[FinalCheck, SerialExecutions]:
         serial = SerialExecutions(self._space, may_idle=may_idle)
@@ -101,7 +120,7 @@ def _record_closest_orders(serial: SerialExecutions, state: State) -> None:
         return bool(ours and theirs and ours.status_and_target == theirs.status_and_target)
 
     if responses:
-        results = serial.results(serial.worker_names, serial.now_ms(state[STORE_STATE]))
+        results = serial.possible_results(serial.worker_names, serial.now_ms(state[STORE_STATE]))
         serial.record_orders(results, has_same_status)
 
 

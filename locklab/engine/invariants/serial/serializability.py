@@ -25,6 +25,7 @@ Serial runs have no faults. Time may pass between two of their workers, but no m
 the schedule being checked. A worker may also spend that time before it writes a key with a TTL,
 which then lasts longer. Such a slow run counts only if it has the data and the result of the
 punctual one, so that it cannot excuse what a pause does to a single worker, such as losing a TTL.
+See `late_arrivals` and `time_order` for two further conditions on time.
 """
 
 from __future__ import annotations
@@ -48,6 +49,7 @@ from locklab.engine.invariants.serial.generated_ids import (
 )
 from locklab.engine.invariants.serial.job_claims import Claim, Claims, claim_jobs
 from locklab.engine.invariants.serial.job_turns import JobTurns
+from locklab.engine.invariants.serial.late_arrivals import LateArrivals
 from locklab.engine.invariants.serial.net_changes import (
     NON_COUNTER_WRITE,
     Change,
@@ -119,6 +121,7 @@ class SerialExecutions:
         ids: the positions of generated IDs in new keys and rows.
         any_job_order: whether queued jobs may run in any order, even if the queue is not ignored.
         may_stall: whether the results include slow runs, which cost further runs of a program.
+        late: the workers that started after a pause in the schedule being checked, if any.
     """
 
     def __init__(self, space: StateSpace, *, may_idle: bool = True) -> None:
@@ -139,6 +142,7 @@ class SerialExecutions:
             functools.partial(self._run_alone, self._serial_space, self.ids)
         )
         self.any_job_order = self.may_stall = False
+        self.late: LateArrivals | None = None
         # Which slow runs count depends on the ignored patterns, so those are part of the key.
         self._with_stalls = functools.cache(lambda result, patterns: self._move_idle_time(result))
         self._reordered = functools.cache(self._run_job_orders)
@@ -159,6 +163,11 @@ class SerialExecutions:
     def try_alone(self, worker: str, store_state: int) -> SoloRun | None:
         """Like `run_alone`, for a probe. Return None after an error."""
         return _probe(self.run_alone, worker, store_state)
+
+    def try_resuming(self, run: SoloRun, position: int, store_state: int) -> SoloRun | None:
+        """Repeat a run up to the step at `position`, and continue it in another store state."""
+        run_alone = functools.partial(self._run_alone, stall_at=position, resume_in=store_state)
+        return _probe(run_alone, self._serial_space, GeneratedIds(), run.worker, run.start)
 
     def final_states(self, worker_names: frozenset[str], max_idle_ms: float = math.inf) -> set[int]:
         """Return the final store states of all serial orders of these workers.
@@ -183,6 +192,26 @@ class SerialExecutions:
                 slow for result in in_order for slow in self._with_stalls(result, ignored.patterns)
             ]
         return in_order + self._reordered(workers) if any_order else in_order
+
+    def possible_results(self, workers: frozenset[str], max_idle_ms: int) -> list[SerialResult]:
+        """Return the `results` in which the `late` workers do not start too early.
+
+        There are none if more than `_MAX_EXPIRIES` deadlines have passed. All count in that case.
+        """
+        results = self.results(workers, max_idle_ms)
+        if (late := self.late) is None:
+            return results
+        return [each for each in results if self._waits_for(late, each)] or results
+
+    def _waits_for(self, late: LateArrivals, result: SerialResult) -> bool:
+        """Whether the late workers run after the others, and after the deadlines that passed."""
+        runs = [run for run in result.runs if run.steps]
+        for index, run in enumerate(runs):
+            if run.worker in late.workers and run.start is not None:
+                due_ms = self.space.timing.next_deadline(run.start)
+                are_last = all(each.worker in late.workers for each in runs[index:])
+                return are_last and (due_ms is None or due_ms > late.at_ms)
+        return True
 
     def _run_by_turns(self, workers: frozenset[str], any_job_order: bool) -> list[SerialResult]:
         results = []
@@ -341,10 +370,12 @@ class SerialExecutions:
         claim: Claim | None = None,
         stall_ms: int = 0,
         stall_at: int | None = None,
+        resume_in: int | None = None,
     ) -> SoloRun | None:
         """Run one worker alone, from its start or its claim. Return None if it does not finish.
 
-        It stalls before the step with the index `stall_at`, or else before each step.
+        It stalls before the step with the index `stall_at`, or else before each step. If others run
+        during that stall, `resume_in` is the store state that they leave.
         """
         root = space.reply_tree.begin(worker, space.store_states.now_ms(store_state))
         claim = claim or Claim((), root)
@@ -364,6 +395,8 @@ class SerialExecutions:
                 at_ms = self.now_ms(state[STORE_STATE]) + stall_ms
                 later = space.store_states.advance_time(state[STORE_STATE], at_ms)
                 state = (later.store_state, *state[1:])
+            if run and resume_in is not None and stall_at == len(steps):
+                state = (resume_in, *state[1:])
             move = run or PASS_TIME
             if (next_state := space.after(state, move)) is None:
                 local = state[WORKERS + space.worker_names.index(worker)]
@@ -495,7 +528,8 @@ def closest_difference(serial: SerialExecutions, store_state: int) -> str:
 
 def closest_differences(serial: SerialExecutions, store_state: int) -> list[Difference] | None:
     """Compare with the closest serial run of all workers. Return None if there is no such run."""
-    complete_runs = serial.final_states(serial.worker_names, serial.now_ms(store_state))
+    results = serial.possible_results(serial.worker_names, serial.now_ms(store_state))
+    complete_runs = {result.store_state for result in results}
     mismatches = [serial.comparison.differences(store_state, run) for run in complete_runs]
     return min(mismatches, key=_distance, default=None) if all(mismatches) else []
 
@@ -518,7 +552,7 @@ def matching_results(
     for omitted, counters in _omissible_workers(compared, serial):
         if not any(_values_match(serial, store_state, run, counters) for run in complete_runs):
             continue
-        results = serial.results(serial.worker_names - omitted, now_ms)
+        results = serial.possible_results(serial.worker_names - omitted, now_ms)
         for serial_state in {result.store_state for result in results}:
             if not serial.comparison.differences(store_state, serial_state, counters):
                 yield from ((omitted, each) for each in results if each.store_state == serial_state)

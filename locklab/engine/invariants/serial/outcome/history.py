@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from locklab.engine.invariants.effects import SideEffect, add_effects
 from locklab.engine.invariants.ownership import Location, delivered_replies
+from locklab.engine.invariants.serial.late_arrivals import LateArrivals
 from locklab.engine.invariants.serial.net_changes import Change, track_changes
 from locklab.engine.invariants.serial.outcome.conflicts import Request, failure_in, is_refusal
 from locklab.engine.model.causes import request_target
@@ -46,6 +47,7 @@ class History(NamedTuple):
         started: the workers that have taken a step. This is recorded only for `webhooks`, because
             it keeps the search from reducing a worker's first read.
         requests: the sender and target of each request to a stub, and `started` at that time.
+        late: the workers that started after a pause, or None if one was running during it.
     """
 
     changes: frozenset[Change] = frozenset()
@@ -53,6 +55,7 @@ class History(NamedTuple):
     conflicts: frozenset[tuple[str, Conflicts]] = frozenset()
     started: frozenset[str] = frozenset()
     requests: frozenset[tuple[str, str, frozenset[str]]] = frozenset()
+    late: LateArrivals | None = LateArrivals()
 
     def conflicts_of(self, worker: str) -> Conflicts:
         return dict(self.conflicts).get(worker, Conflicts())
@@ -90,6 +93,7 @@ def track_history(history: History, transition: Transition) -> History:
         frozenset(item for item in conflicts.items() if item[1] != Conflicts()),
         started,
         requests,
+        history.late and history.late.after(transition, history.changes),
     )
 
 
