@@ -157,7 +157,7 @@ class LockSearch:
                 space.successors(state)
             return True
         memory, runnable = self._memory(state), space.runnable(state)
-        if memory.history is None and prefix.disturbance <= _Disturbance.WAIT:
+        if memory.lost and prefix.disturbance <= _Disturbance.WAIT:
             cause = "{} can sleep or wait until {} has expired".format(*min(memory.lost))
             self._doubt(Reason.LEASE_OUTLASTED, cause=cause)
         if not runnable and space.after(state, PASS_TIME) is None:

@@ -14,7 +14,6 @@ from locklab.engine.invariants.holdings import acquired_keys, held_keys
 from locklab.engine.invariants.locks import Locks, work_in
 from locklab.engine.invariants.ownership import (
     OwnedLock,
-    may_acquire,
     mentions_key,
     owners,
     wrongly_released,
@@ -178,8 +177,7 @@ def _mistakes(
         text = f"{command} released {lock.key}, which {lock.owner} held"
         yield Mistake.of(text, lock.key, _RELEASE)
     if lock := wrongly_renewed(memory.owned, owned, step, is_lock):
-        is_acquisition = lock.key in step.overwritten_keys or may_acquire(step.command)
-        if (worker, lock.key) in memory.acquired or not is_acquisition:
+        if (worker, lock.key) in memory.acquired or "EXPIRE" in step.command.name:
             text = f"{command} renewed {lock.key}, which {lock.owner} held by then"
             yield Mistake.of(text, lock.key, _RENEW)
         else:

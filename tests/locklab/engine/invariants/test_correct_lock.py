@@ -227,6 +227,65 @@ def test_a_throttle_beside_the_lock_may_expire():
     assert explore(locked(work=work), check=correct_lock, pauses=0).verdict is Verdict.HOLDS
 
 
+def test_a_sleep_after_the_last_command_must_fit_in_the_ttl():
+    def check(seconds):
+        worker = locked(release=lambda me, token: time.sleep(seconds))
+        return explore(worker, check=correct_lock, pauses=0)
+
+    assert check(12).cause.reason is Reason.LEASE_OUTLASTED
+    assert check(8).verdict is Verdict.HOLDS
+
+
+def test_skipping_a_busy_item_is_undecided_but_working_on_it_fails():
+    def check(items, skips=True):
+        def worker(me):
+            for item in items:
+                lock = me.redis.lock(f"k:{item}", timeout=10)
+                is_held = lock.acquire(blocking=False)
+                if is_held or not skips:
+                    me.redis.set(item, int(me.redis.get(item) or 0) + 1)
+                if is_held:
+                    lock.release()
+
+        return explore(worker, check=correct_lock, pauses=0)
+
+    assert check("xy").cause.reason is Reason.ITEM_SKIPPED
+    assert check("x").verdict is Verdict.HOLDS
+    assert "worked without it" in report(check("xy", skips=False))
+
+
+def test_a_throttle_before_the_lock_is_undecided_until_the_setup_sets_it():
+    def worker(me):
+        if me.redis.set("throttle", 1, nx=True, ex=1):
+            me.redis.incr("alerts")
+        return locked(work=lambda me, token: (time.sleep(2), count(me)))(me)
+
+    def setup(lab):
+        lab.redis.set("throttle", 1)
+
+    assert explore(worker, check=correct_lock, pauses=0).cause.reason is Reason.OTHER_LEASE
+    assert explore(worker, setup=setup, check=correct_lock, pauses=0).verdict is Verdict.HOLDS
+
+
+def test_the_expiry_of_a_lock_outside_the_pattern_is_undecided():
+    def worker(me):
+        with me.redis.lock("k:outer", timeout=5, blocking=False):
+            return locked()(me)
+
+    assert explore(worker, check=correct_lock.on("k")).cause.reason is Reason.OTHER_LEASE
+    assert explore(worker, check=correct_lock.on("k*"), pauses=0).verdict is Verdict.HOLDS
+
+
+def test_a_watchdogs_plain_expire_is_called_a_renewal():
+    def watchdog(me):
+        time.sleep(1)
+        me.redis.expire("k", 10)
+
+    threads = locked(work=lambda me, token: (time.sleep(2), count(me))), watchdog
+    result = explore({"A": threads, "B": threads}, check=correct_lock)
+    assert "EXPIRE renewed k" in result.counterexample.reason
+
+
 def test_a_queues_reserved_jobs_are_not_a_lock():
     reserve = 'return redis.call("ZADD", KEYS[2], 1, redis.call("LPOP", KEYS[1]))'
 
