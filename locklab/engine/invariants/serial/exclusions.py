@@ -74,10 +74,15 @@ class CheckWithExclusions:
             serial.may_stall = True
             finding = _check(check, serial, memory, state)
         if stores.now_ms(state[STORE_STATE]) and isinstance(memory, History):
-            if isinstance(finding, str):
-                finding = self._timeouts(serial).doubt(memory, state, finding) or finding
-            elif finding is None:
-                finding = self._find_skipped_work(serial, state[STORE_STATE])
+            finding = self._review_timing(serial, memory, state, finding)
+        self._record(serial, state, finding)
+        finding = finding or self._vacuity
+        if finding is None and serial.comparison.opaque:
+            return Doubt(Reason.OPAQUE_VALUE, {"data": min(serial.comparison.opaque)})
+        return finding
+
+    def _record(self, serial: SerialExecutions, state: State, finding: str | Doubt | None) -> None:
+        """Keep what the report needs to know about a final state."""
         if isinstance(finding, str):
             _record_closest_orders(serial, state)
         if self._space.has_external_worker:  # this would slow down a search of Python workers
@@ -88,14 +93,15 @@ class CheckWithExclusions:
             if ignored.patterns and all(map(ignored.covers, serial.queue)):
                 guess = explain_guess(serial.queue, "its jobs were allowed to run in any order")
                 self.agreement.guesses.add(guess)
-        finding = finding or self._vacuity
-        if finding is None and serial.comparison.opaque:
-            return Doubt(Reason.OPAQUE_VALUE, {"data": min(serial.comparison.opaque)})
-        return finding
 
-    def _find_skipped_work(self, serial: SerialExecutions, store_state: int) -> str | None:
-        if (skipped := self._time_order(serial).violation(store_state)) is None:
-            return None
+    def _review_timing(
+        self, serial: SerialExecutions, history: History, state: State, finding: str | Doubt | None
+    ) -> str | Doubt | None:
+        """A violation may be an intended timeout, and a match may have its times out of order."""
+        if isinstance(finding, str):
+            return self._timeouts(serial).doubt(history, state, finding) or finding
+        if finding or not (skipped := self._time_order(serial).violation(state[STORE_STATE])):
+            return finding
         if self._space.has_external_worker:
             self.agreement.differing |= {skipped.earlier.container, skipped.later.container}
         return str(skipped)

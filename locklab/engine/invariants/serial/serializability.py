@@ -406,14 +406,12 @@ class SerialExecutions:
                 return SoloRun(worker, end, ended, tuple(events), tuple(steps), store_state)
             step = space.transition(state, move)
             events += (event for turn in step.turns for event in turn.events)
-            if run is None:
-                state = next_state
-                continue
-            steps.append(step)
-            before, after = changed_values(step)
-            self.freed |= before.keys() - after
-            is_ignored = functools.partial(ignores_reply, space, state, move)
-            tracker.observe(step, before, after, is_ignored)
+            if run:
+                steps.append(step)
+                before, after = changed_values(step)
+                self.freed |= before.keys() - after
+                is_ignored = functools.partial(ignores_reply, space, state, move)
+                tracker.observe(step, before, after, is_ignored)
             state = next_state
         return None
 

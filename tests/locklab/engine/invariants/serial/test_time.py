@@ -70,7 +70,7 @@ def test_the_order_of_stored_times_matters_if_the_next_run_skips_work(condition,
         me.shared.db.execute(f"UPDATE items SET listed = price WHERE {changed}")
         me.redis.set("synced_at", now)
 
-    result = search({"A": save, "B": sync}, catalogue, deadlines_ms=[10_000])
+    result = search({"A": save, "B": sync}, catalogue, deadline=10_000)
     assert result.verdict == (Verdict.VIOLATED if skips else Verdict.HOLDS)
     assert ("worker B then does not change items.listed" in str(result)) == skips
 
