@@ -33,7 +33,7 @@ from locklab.engine.runtime import interrupts, time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.coarse_time import EXAMPLE_DEADLINES_MS, CoarseTiming
 from locklab.engine.search.state_space import StateSpace
-from locklab.engine.search.time_use import TimeUse
+from locklab.engine.search.time_use import TimeSurvey
 from locklab.engine.search.timed_schedule import TimedSchedule
 from locklab.engine.soundness.gaps import find_gaps
 from locklab.engine.soundness.real_clock import on_real_clock
@@ -191,22 +191,22 @@ class Stages:
         has_faults = any(self._bounds.faults.values())
         if has_faults or not (self._evidence.tracks_data and self._has_virtual_programs):
             return
-        use = TimeUse(self._space)
-        runs = use.read_commands([self._space.reply_tree])
-        may_compare = use.stores_compare_times or self._evidence.sent_timestamp
-        if use.is_known and may_compare and not use.has_deadlines:
-            use.examine(runs)
-            if examples := CoarseTiming(self._space.store_states, use).examples_ms:
+        survey = TimeSurvey(self._space)
+        may_compare = self._evidence.sent_timestamp or survey.stores_compare_times()
+        if may_compare and not survey.has_deadlines:
+            use = survey.examine([self._space.reply_tree])
+            if use and (examples := CoarseTiming(self._space.store_states, use).examples_ms):
                 self._program.add_deadlines(set(examples), self._space)
 
     def _search_with_coarse_clocks(self) -> bool:
         """Run stage 2 if it applies, and return whether its result is final."""
-        earlier_doubts, use = self._search.doubt_reasons, TimeUse(self._space)
-        runs = use.read_commands([self._space.reply_tree])
-        if not (use.is_known and (use.stores_compare_times or self._may_gain())):
+        earlier_doubts, survey = self._search.doubt_reasons, TimeSurvey(self._space)
+        if not (self._may_gain() or survey.stores_compare_times()):
             return False
-        use.examine(runs)
-        while use.is_known:
+        use = survey.examine([self._space.reply_tree])
+        if use is None:
+            return False
+        while use is not None:
             timing = CoarseTiming(self._space.store_states, use)
             if known := self._without_pauses:
                 tables = {place.rpartition(".")[2] for place in use.timed_places - {"redis"}}
@@ -218,8 +218,8 @@ class Stages:
             if not self._search.is_complete:
                 return True  # it was interrupted, or has run out of time
             trees = (each.reply_tree for each in self._space.others if each.timing is timing)
-            use.examine(use.read_commands(trees))
-            if timing.is_current:
+            use = survey.examine(trees)
+            if use == timing.use:  # the new runs have shown nothing new
                 return True
         self._program.forget_findings()
         return False

@@ -5,6 +5,7 @@
     access       the data types that describe what a statement reads, writes and locks
     syntax       builds a syntax tree with sqlglot, including forms that sqlglot lacks
     analysis     derives an `Access` from the syntax tree
+    value_use    tells the values that a statement only copies from those that it may compare
     script       splits a file into statements
     detection    detects the server that a file was written for
 

@@ -85,6 +85,8 @@ class Access:
         inserted_columns: the column list of an INSERT, if it has one.
         inserted_rows: the number of rows in the VALUES clause of an INSERT.
         limit: the row count of the LIMIT clause.
+        is_plain_write: whether it is an INSERT or UPDATE that is known to return no stored value,
+            and to compare values for equality at most.
     """
 
     problem: str | None = None
@@ -103,6 +105,7 @@ class Access:
     inserted_columns: frozenset[str] | None = None
     inserted_rows: int = 0
     limit: Operand = None
+    is_plain_write: bool = False
 
     @property
     def tables(self) -> frozenset[str]:

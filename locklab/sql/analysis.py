@@ -35,6 +35,18 @@ _OPERATORS: dict[type, str] = {
     exp.GTE: ">=",
     exp.Is: "is",
 }
+#: All that the WHERE clause of a plain write may contain, and all that the rest of it may.
+_EQUALITY_SYNTAX = {
+    *(exp.Column, exp.Identifier, exp.Literal, exp.HexString, exp.Boolean, exp.Null, exp.Neg),
+    *(exp.EQ, exp.In, exp.Is, exp.And, exp.Or, exp.Not, exp.Paren, exp.Tuple, exp.DataType),
+}
+_STORING_SYNTAX = {
+    *_EQUALITY_SYNTAX,
+    *(exp.Insert, exp.Update, exp.Table, exp.TableAlias, exp.Schema, exp.Values, exp.Var),
+    *(exp.Where, exp.Limit, exp.OnConflict, exp.Add, exp.Sub, exp.Mul, exp.Div, exp.Round),
+    *(exp.Coalesce, exp.Interval, exp.CurrentTimestamp, exp.CurrentDate, exp.UtcTimestamp),
+    exp.Uuid,
+}
 
 
 def analyse(statement: Statement) -> Access:
@@ -73,7 +85,19 @@ def analyse(statement: Statement) -> Access:
         inserted_columns=None if columns is None else frozenset(name.name for name in columns),
         inserted_rows=len(rows),
         limit=_operand(limit.expression, statement) if limit else None,
+        is_plain_write=bool(writes) and all(_is_plain(node, statement) for node in tree.walk()),
     )
+
+
+def _is_plain(node: exp.Expr, statement: Statement) -> bool:
+    """Whether a node may appear in a plain write. Syntax that is not listed may not."""
+    if isinstance(node, exp.Cast):
+        return isinstance(node.this, exp.Literal)
+    if node.find_ancestor(exp.Where):
+        return type(node) in _EQUALITY_SYNTAX
+    if isinstance(node, exp.Anonymous):
+        return node.name.lower() in ("values", *statement.clock_calls.values())
+    return type(node) in _STORING_SYNTAX or node.arg_key == "conflict_keys"
 
 
 def _tables(node: exp.Expr) -> list[exp.Table]:

@@ -86,7 +86,7 @@ class Statement:
     @cached_property
     def parts(self) -> tuple[Statement, ...]:
         """The individual statements of a multi-statement query."""
-        return tuple(parse(self._text_of(span), self.dialect) for span in self._split(";", 0, ()))
+        return tuple(parse(self._text_of(span), self.dialect) for span in self.split(";", 0, ()))
 
     @cached_property
     def select_list(self) -> tuple[str, ...]:
@@ -94,17 +94,17 @@ class Statement:
         if not self.starts_with("select"):
             return ()
         start = 2 if self.starts_with("distinct", "sql_calc_found_rows", at=1) else 1
-        spans = self._split(",", start, ("from", "where", "order", "limit", "union"))
+        spans = self.split(",", start, ("from", "where", "order", "limit", "union"))
         return tuple(map(self._text_of, spans))
 
     def arguments(self, call: int) -> list[range]:
         """The token indexes of each argument of one of the `calls`."""
-        return list(self._split(",", call + 2, (")",)))
+        return list(self.split(",", call + 2, (")",)))
 
     def _text_of(self, span: range) -> str:
         return self.text[self.tokens[span[0]].start : self.tokens[span[-1]].end]
 
-    def _split(self, separator: str, start: int, terminators: Sequence[str]) -> Iterator[range]:
+    def split(self, separator: str, start: int, terminators: Sequence[str]) -> Iterator[range]:
         """Split the tokens from `start` onwards at the separators outside parentheses."""
         depth = 0
         for index, word in enumerate((*self.words[start:], ""), start):

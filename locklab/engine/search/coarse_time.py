@@ -10,8 +10,8 @@ advances. There are two reductions, both based on `time_use`:
   reply and no decision. If a worker's decision depends on its clock, a future date in such a table
   still serves as an end for the pause, once no other deadline is left.
 
-A search that uses them reaches new runs, so it counts only if `TimeUse.examine` then finds nothing
-new. Its stored times are inexact, so a violation must be repeated with exact clocks.
+A search that uses them reaches new runs, so it counts only if `TimeSurvey.examine` then finds
+nothing new. Its stored times are inexact, so a violation must be repeated with exact clocks.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ import functools
 
 from locklab.engine.model.timestamps import EXAMPLE_DEADLINE_MS, StoredDeadlines
 from locklab.engine.search.store_states import StoreStates
+from locklab.engine.search.time_commands import place_of
 from locklab.engine.search.time_use import LONGEST_PAUSE_MS, TimeUse
 from locklab.engine.search.timing import Timing
 
@@ -29,23 +30,18 @@ EXAMPLE_DEADLINES_MS = EXAMPLE_DEADLINE_MS, LONGEST_PAUSE_MS
 
 
 class CoarseTiming(Timing):
-    """The timing for what `use` has found so far."""
-
-    timed_steps: dict[str, set[int]]
+    """The timing for workers that use time as `use` describes."""
 
     def __init__(self, stores: StoreStates, use: TimeUse) -> None:
         super().__init__(stores)
-        self._use, self._findings = use, _findings(use)
-        self.timed_steps, places, self._deciding, self._expecting = self._findings
-        self.time_is_only_stored = not (places or self._deciding)
-        self._relevant = stores.stored_deadlines.only_in(lambda name: use.place_of(name) in places)
+        self.use = use
+        self.timed_steps = use.timed_steps
+        self.time_is_only_stored = not (use.timed_places or use.deciding)
+        self._relevant = stores.stored_deadlines.only_in(
+            lambda name: place_of(name, stores) in use.timed_places
+        )
         self._future = stores.stored_deadlines.without_ages()
         self._next_deadline = functools.cache(self._find_deadline)
-
-    @property
-    def is_current(self) -> bool:
-        """Whether nothing has been found since this timing was created."""
-        return self._use.is_known and self._findings == _findings(self._use)
 
     @property
     def known_deadlines(self) -> StoredDeadlines:
@@ -56,7 +52,7 @@ class CoarseTiming(Timing):
         """The ends of the pauses to try if the program has no deadline."""
         if self.time_is_only_stored:
             return ()
-        return EXAMPLE_DEADLINES_MS if self._deciding else EXAMPLE_DEADLINES_MS[:1]
+        return EXAMPLE_DEADLINES_MS if self.use.deciding else EXAMPLE_DEADLINES_MS[:1]
 
     def next_deadline(self, store_state: int) -> int | None:
         return self._next_deadline(store_state)
@@ -67,20 +63,16 @@ class CoarseTiming(Timing):
         if at_ms is not None or self.time_is_only_stored:
             return at_ms
         # Something compares times, so a pause may matter even if it passes no relevant deadline.
-        if self._use.has_deadlines and not now_ms:
+        if self.use.has_deadlines and not now_ms:
             return stores.deadlines[store_state]
-        if self._use.has_deadlines:  # a timeout in the code may need a later one
-            return stores.next_deadline(store_state, self._future) if self._deciding else None
+        if self.use.has_deadlines:  # a timeout in the code may need a later one
+            return stores.next_deadline(store_state, self._future) if self.use.deciding else None
         return next((ms for ms in self.examples_ms if ms > now_ms), None)
 
     def is_delay_observable(self, worker: str, has_begun: bool) -> bool:
         if has_begun:
-            return worker in self._deciding
-        uses_start_time = worker in self._deciding or 0 in self.timed_steps[worker]
-        return worker in self._expecting or (
+            return worker in self.use.deciding
+        uses_start_time = worker in self.use.deciding or 0 in self.use.timed_steps[worker]
+        return worker in self.use.expecting or (
             uses_start_time and super().is_delay_observable(worker, has_begun)
         )
-
-
-def _findings(use: TimeUse) -> tuple[dict[str, set[int]], set[str], set[str], set[str]]:
-    return use.timed_steps, use.timed_places, set(use.deciding), set(use.expecting)

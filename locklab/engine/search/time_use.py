@@ -11,456 +11,293 @@ every recorded run is repeated with the same replies, but with a long pause befo
     3     INSERT INTO orders ... '12:00'    INSERT INTO orders ... '13:00'    a stored time
     4     UPDATE sessions ... '12:00'       UPDATE sessions ... '14:00'       a stored time
 
-A *decision* may depend on every earlier reading, and on every table that was read before it. A
-stored time matters only in such a table, or in one in which SQL compares times. So the readings at
-steps 1, 2 and 4 matter, but neither the one at step 3 nor any date in `orders` does. A table that
-stores a duration, and that no worker reads, is a log of measurements. None of its numbers matter.
+A *place* is an SQL table, such as "shop.orders", or the whole of any other store. A *decision* is a
+step at which other times make the worker do something else. It may depend on every earlier reading,
+and on every place from which the worker has read a time. A stored time matters only in such a
+place, or in one in which a command compares times.
+
+Here, the result is a `TimeUse` with `sessions` as its only timed place. The readings behind steps
+1, 2 and 4 matter, but neither the one behind step 3 nor any date in `orders` does. Had step 3
+stored a duration, `orders` would be a *log*, because no worker reads it. No number in a log counts.
 
 This assumes that a comparison with a time changes its result at most once as time passes, so that
-the longest pause reveals whatever a shorter one could. `coarse_time` makes use of the findings.
+the longest pause reveals whatever a shorter one could.
+
+`time_commands` classifies single commands, and `time_experiments` repeats runs. `TimeSurvey`
+collects the facts from both and draws the conclusion, which `coarse_time` then uses.
 """
 
 from __future__ import annotations
 
-import contextlib
-import datetime
 import functools
 import itertools
 import math
-import re
-from collections import defaultdict
-from collections.abc import Generator, Iterable, Iterator, Sequence
-from typing import NamedTuple
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from types import MappingProxyType
 
-from locklab.engine.model.commands import Command, Ended, Pending, Reply, ServerReply, Waiting
+from locklab.engine.model.commands import Command, Waiting
 from locklab.engine.model.contents import overlay
-from locklab.engine.model.errors import LabkitError
-from locklab.engine.model.formatting import WORD_WITH_DIGIT
-from locklab.engine.model.response import response_in
-from locklab.engine.model.sql_errors import SqlError
-from locklab.engine.model.timestamps import (
-    DAY_S,
-    UNITS,
-    YEAR_S,
-    StoredDeadlines,
-    TimestampMatch,
-    as_text,
-    find_timestamps,
-)
-from locklab.engine.runtime.process import Process
-from locklab.engine.runtime.time_limit import OutOfTime
+from locklab.engine.model.timestamps import DAY_S, YEAR_S, StoredDeadlines, as_text, find_timestamps
+from locklab.engine.runtime import time_limit
 from locklab.engine.search.deadline_discovery import command_text, reads_server_clock
-from locklab.engine.search.footprints import Footprints, table_of
+from locklab.engine.search.footprints import Footprints
 from locklab.engine.search.reply_tree import Node, ReplyTree
 from locklab.engine.search.state_space import StateSpace
+from locklab.engine.search.store_states import StoreStates
+from locklab.engine.search.time_commands import (
+    is_plain_write,
+    may_be_a_tie,
+    may_compare,
+    only_stores_time,
+    places_of,
+    times_in,
+)
+from locklab.engine.search.time_experiments import (
+    WEEK_MS,
+    Run,
+    Stamp,
+    replies_of,
+    shape_of,
+    try_later_times,
+    try_pauses,
+)
 
-_WEEK_MS = (7 * DAY_S + 3_660) * 1_000  # also changes the hour and the minute
 LONGEST_PAUSE_MS = 400 * DAY_S * 1_000
 _NEVER_MS = 2 * YEAR_S * 1_000  # a later time is no deadline; see `timestamps.dates`
-_CENTURY_MS = 100 * YEAR_S * 1_000
-#: Two times that are this close count as the same reading, because many formats omit fractions.
-_TOLERANCE_MS = 2_000
-#: The Redis commands that store their arguments without interpreting them.
-_PLAIN_WRITES = {"SET", "SETEX", "PSETEX", "SETNX", "HSET", "HMSET", "LPUSH", "RPUSH"}
-_ABSOLUTE_EXPIRY = re.compile(r" [EP]XAT ", re.IGNORECASE)
-#: From the first of these on, an SQL statement may compare the columns and values that it names.
-_COMPARISON = re.compile(r"\b(where|on|using|order|group|having|case)\b|[<>]", re.IGNORECASE)
-_KEYWORDS = "values", "value", "in", "and", "or", "not", "where"  # which can look like a call
-_TRANSACTION_ROLLBACK = "40"  # the SQLSTATE class of deadlocks and serialization failures
-_TIME = "\0"  # replaces a timestamp
-_NUMBER = re.compile(r"\d+(?:\.\d+)?(?:[eE][-+]?\d+)?")
-#: An ORM assigns `updated_at` only if its value changes.
-_TIME_ASSIGNMENT = re.compile(rf", *[\w`\".]+ *= *'?{_TIME}'?")
 
 
-class _Stamp(NamedTuple):
-    """A worker's clock reading at this step is written to this table, or to Redis."""
-
-    place: str
-    worker: str
-    step: int
-
-
+@dataclass(frozen=True)
 class TimeUse:
-    """What is known about the workers' use of time. `examine` adds to it.
-
-    A *place* is an SQL table, such as "shop.orders", or the whole of any other store.
+    """How the workers use time, in the runs that have been examined.
 
     Attributes:
-        is_known: False once a worker has slept, lost a reply or read a log of measurements, which
-            the experiments do not cover.
+        timed_steps: the steps at which each worker's clock reading can have an effect.
+        timed_places: the places in which a stored time can have an effect.
         deciding: the workers that make a decision which depends on the time.
         expecting: the workers that read a future time. They may act on it only for a while, as
             during a sale, and a long pause would skip that.
+        has_deadlines: whether time could pass in a store state that was reached before the survey.
     """
 
+    timed_steps: Mapping[str, frozenset[int]]
+    timed_places: frozenset[str]
+    deciding: frozenset[str]
+    expecting: frozenset[str]
+    has_deadlines: bool
+
+
+@dataclass
+class _Facts:
+    """What the commands and the experiments have shown. Each set starts empty and only grows."""
+
+    #: Each (worker, step) whose clock reading a decision may depend on.
+    decisive_steps: set[tuple[str, int]] = field(default_factory=set)
+    #: The workers that have read a future time.
+    expecting: set[str] = field(default_factory=set)
+    #: The clock readings that are stored, with their places.
+    stamps: set[Stamp] = field(default_factory=set)
+    #: The places to which a command writes a time.
+    stamped: set[str] = field(default_factory=set)
+    #: The places whose times a command or a decision may compare.
+    compared: set[str] = field(default_factory=set)
+    #: The places from which a worker has read a future time, or any time after its last decision.
+    #: Nothing was seen to compare those times, but a pause must still be able to end at them.
+    possible_deadlines: set[str] = field(default_factory=set)
+    #: The pairs of places such that a time may be copied from the first to the second.
+    copies: set[tuple[str, str]] = field(default_factory=set)
+    #: The places that receive any command other than a plain write.
+    read: set[str] = field(default_factory=set)
+    #: The places that the experiments have treated as logs.
+    logs: set[str] = field(default_factory=set)
+
+
+class TimeSurvey:
+    """Collects facts over several searches, so that no experiment has to be repeated."""
+
     def __init__(self, space: StateSpace) -> None:
-        self._space, self._footprints = space, Footprints(space)
-        self.is_known = True
-        self.deciding: set[str] = set()
-        self.expecting: set[str] = set()
-        self._decisive_steps = defaultdict[str, set[int]](set)
-        self._stamps: set[_Stamp] = set()
-        self._compared: set[str] = set()  # the places whose stored times may be compared
-        self._noticed: set[str] = set()  # those in which a worker finds a time that it may use
-        self._copies: set[tuple[str, str]] = set()  # a time may get from one place to the other
-        self._conditions: set[tuple[frozenset[str], str]] = set()
-        self._examined: set[object] = set()
-        self._timestamps = StoredDeadlines(reads_clock=True)
-        self._pause_ms = _WEEK_MS  # outlasts all deadlines
-        self._with_times: set[str] = set()  # the places to which a command writes a time
-        self._measurements: set[str] = set()  # the places that are logs of measurements
-        self._read: set[str] = set()  # the places in which a command may look at any number
+        self._space = space
+        self._stores = space.store_states
         self._first_states = space.store_states.state_ids
+        self._footprints = Footprints(space)
+        self._facts = _Facts()
+        self._commands: set[Command] = set()
+        #: For each shape of run, the replies with which it has been examined.
+        self._examined: dict[object, set[tuple[str, ...]]] = {}
 
-    @property
-    def timed_steps(self) -> dict[str, set[int]]:
-        """The steps at which each worker's clock reading can have an effect."""
-        steps = {worker: set(self._decisive_steps[worker]) for worker in self._space.worker_names}
-        for place, worker, step in self._stamps:
-            if place in self._compared:
-                steps[worker].add(step)
-        return steps
-
-    @property
-    def timed_places(self) -> set[str]:
-        """The places in which a stored time can have an effect."""
-        return self._compared | self._noticed
-
-    @property
     def stores_compare_times(self) -> bool:
         """Whether the commands alone show that a time that one of them writes is compared."""
-        return not self._with_times.isdisjoint(self._compared)
+        self._read_commands(_recorded_runs(self._space.reply_tree))
+        return not self._facts.stamped.isdisjoint(self._facts.compared)
+
+    def examine(self, trees: Iterable[ReplyTree]) -> TimeUse | None:
+        """Experiment with the runs in these trees, and return all that is known so far.
+
+        Return None if a worker has slept, lost a reply or read what seemed to be a log. The
+        experiments do not cover those cases, so the search needs exact clocks.
+        """
+        runs = [run for tree in trees for run in _recorded_runs(tree)]
+        if not all(isinstance(node.reply, bytes | Waiting) for run in runs for node in run[1:]):
+            return None
+        self._read_commands(runs)
+        if self._facts.logs & self._facts.read:
+            return None
+        pause_ms = _after_all_deadlines(self._stores) if self.has_deadlines else LONGEST_PAUSE_MS
+        for run in runs:
+            time_limit.check()
+            self._experiment(run, pause_ms)
+        return self._conclusion()
 
     @functools.cached_property
     def has_deadlines(self) -> bool:
-        """Whether time could pass in any store state that was reached before the experiments."""
-        return any(self._space.store_states.deadlines[each] for each in self._first_states)
+        """Whether time could pass in a store state that was reached before the survey."""
+        return any(self._stores.deadlines[each] for each in self._first_states)
 
-    def place_of(self, name: str) -> str:
-        """Return the place of a key or a row."""
-        store = name.partition(".")[0]
-        is_row = store != "redis" and store in self._space.store_states.stores
-        return table_of(name) if is_row else "redis"
-
-    def read_commands(self, trees: Iterable[ReplyTree]) -> list[list[Node]]:
-        """Record what the commands in these trees show, and return the runs to `examine`."""
-        paths = [node.path() for tree in trees for node in _last_nodes(tree)]
-        steps = [node for path in paths for node in path[1:]]
-        self.is_known &= all(isinstance(node.reply, bytes | Waiting) for node in steps)
-        if not self.is_known:
-            return []
-        commands = {node.pending for path in paths for node in path}
-        self._footprints.written.update(
-            *(self._footprints.of[each].writes for each in commands if isinstance(each, Command))
+    def _conclusion(self) -> TimeUse:
+        facts = self._facts
+        compared = set(facts.compared)
+        # A time also matters in every place from which it can reach a comparison.
+        while sources := {old for old, new in facts.copies if new in compared} - compared:
+            compared |= sources
+        readings = facts.decisive_steps | {
+            (stamp.worker, stamp.step) for stamp in facts.stamps if stamp.place in compared
+        }
+        timed_steps = {
+            name: frozenset(step for worker, step in readings if worker == name)
+            for name in self._space.worker_names
+        }
+        return TimeUse(
+            timed_steps=MappingProxyType(timed_steps),
+            timed_places=frozenset(compared | facts.possible_deadlines),
+            deciding=frozenset(worker for worker, _ in facts.decisive_steps),
+            expecting=frozenset(facts.expecting),
+            has_deadlines=self.has_deadlines,
         )
-        self._read.update(*(self._places(each) for each in commands if not _only_writes(each)))
-        self.is_known &= self._measurements.isdisjoint(self._read)
-        for command in commands:  # INSERT ... SELECT
-            if isinstance(command, Command) and self._footprints.of[command].writes:
-                self._copies.update(itertools.permutations(self._places(command), 2))
-        for path in paths:
-            if self._record_commands(path):
-                self._record_decisions(path, [len(path) - 1])
-        time_columns = self._inspect_stores()
-        for places, words in self._conditions:  # such as ORDER BY created_at
-            if not time_columns.isdisjoint(re.findall(r"\w+", words.lower())):
-                self._compared |= places
-        return paths
 
-    def examine(self, paths: Iterable[list[Node]]) -> None:
-        """Experiment with each of these runs that has received new replies."""
-        for path in paths:
-            self._examine_run(path, self._pause_ms if self.has_deadlines else LONGEST_PAUSE_MS)
-        while (
-            sources := {old for old, new in self._copies if new in self._compared} - self._compared
-        ):
-            self._compared |= sources
+    def _read_commands(self, runs: list[Run]) -> None:
+        """Record what the commands and replies show without an experiment."""
+        actions = {node.pending for run in runs for node in run}
+        self._commands.update(action for action in actions if isinstance(action, Command))
+        time_columns = _time_columns(self._stores)
+        for command in self._commands:  # the earlier ones too, because a time column may be new
+            places = places_of(command, self._stores)
+            if writes := self._footprints.of[command].writes:
+                self._footprints.written |= writes
+                self._facts.copies.update(itertools.permutations(places, 2))  # INSERT ... SELECT
+            if not is_plain_write(command):
+                self._facts.read |= places
+            if may_compare(command, time_columns, self._stores):
+                self._facts.compared |= places
+        for run in runs:
+            time_limit.check()
+            self._read_times(run)
 
-    def _inspect_stores(self) -> set[str]:
-        """Make the pause outlast all deadlines. Return the columns of written rows with a time."""
-        stores, columns = self._space.store_states, set[str]()
-        for state_id in stores.state_ids:
-            contents = stores.contents(state_id)
-            stored = (timestamp.ms for timestamp, _ in self._timestamps.written(contents))
-            ends = [stores.now_ms(state_id), *stored, *stores.known_deadlines.explicit]
-            for key in overlay(contents).values():
-                ends += key.ends_ms
-                if row := key.table_row:
-                    cells = zip(row.columns, map(as_text, row.values), strict=True)
-                    columns.update(name.lower() for name, text in cells if find_timestamps(text))
-            self._pause_ms = max(self._pause_ms, (math.ceil(max(ends) / _WEEK_MS) + 1) * _WEEK_MS)
-        return columns
-
-    def _examine_run(self, path: list[Node], first_pause_ms: int) -> None:
-        answered = [node for node in path if not isinstance(node.pending, Waiting)]
-        shape = path[0].worker, *((_shape(node), len(_times_in(node.reply))) for node in answered)
-        replies = tuple(_without_times(as_text(node.reply)) for node in answered)
-        if (shape, replies) in self._examined:  # only its times and generated IDs differ
-            return
-        decisions, first = [], 0
-        while (index := self._try_pauses(path, first, first_pause_ms)) is not None:
-            decisions.append(index)
-            first = index + 1
-        if shape not in self._examined:
-            decisions += self._try_later_times(path)
-        if decisions:
-            self._record_decisions(path, decisions)
-        self._examined |= {shape, (shape, replies)}
-
-    def _record_commands(self, path: list[Node]) -> bool:
-        """Record where commands compare times. Return whether a reply may hold a server's time."""
+    def _read_times(self, run: Run) -> None:
+        """Record the future times that a run receives, and what becomes of those that it sends."""
+        facts = self._facts
         may_learn_time = False
-        for node, following in itertools.pairwise([*path, path[-1]]):
-            if not isinstance(command := node.pending, Command):
+        for node, following in itertools.pairwise([*run, run[-1]]):
+            command = node.pending
+            if not isinstance(command, Command):
                 continue
-            places, text = self._places(command), command_text(command)
-            if command.statement and (words := _interpreted_part(command)):
-                self._conditions.add((places, words))
-            if any(
-                0 < match.ms - following.now_ms < _NEVER_MS for match in _times_in(following.reply)
-            ):
-                self._noticed |= places
-                self.expecting.add(node.worker)
+            places = places_of(command, self._stores)
+            if _receives_future_time(following):
+                facts.possible_deadlines |= places
+                facts.expecting.add(node.worker)
             has_server_time = reads_server_clock(command)
-            if not (has_server_time or find_timestamps(text)):
+            if not (has_server_time or find_timestamps(command_text(command))):
                 continue
             if command.statement is None or command.statement.access.tables_written:
-                self._with_times |= places
-            if not _only_stores_time(command) or _may_be_a_tie(command, following):
-                self._compared |= places
+                facts.stamped |= places
+            if not only_stores_time(command) or may_be_a_tie(command, following.reply):
+                facts.compared |= places
                 may_learn_time |= has_server_time or not places
-        return may_learn_time
+        if may_learn_time:
+            # An experiment cannot move the server's clock, so the whole run may depend on it.
+            self._record_decisions(run, [len(run) - 1])
 
-    def _try_pauses(self, path: list[Node], first: int, first_pause_ms: int) -> int | None:
-        """Pause before each step from `first` on. Return the index of a decision, if any."""
-        if not any(node.read_clock for node in path[first:]):
-            return None
-        delays = [
-            max(first_pause_ms + (index - first) * _WEEK_MS - node.now_ms, 0) * (index >= first)
-            for index, node in enumerate(path)
-        ]
-        steps = [(node.reply, node.now_ms + ms) for node, ms in zip(path, delays, strict=True)]
-        with contextlib.closing(self._repeat(path, steps)) as runs:
-            for index, run in enumerate(runs):
-                if run is None:
-                    return max(index, first)
-                usual, delayed = path[index].pending, run.pending_actions[0]
-                if _has_duration(delayed, [at_ms for _, at_ms in steps[: index + 1]]):
-                    self._measurements |= self._places(delayed) - self._read
-                is_same = self._is_same(run, path[index])
-                if not (is_same and self._record_stamps(path[: index + 1], delayed, delays)):
-                    # The command may contain the time in another form, such as a date alone.
-                    self._compared |= self._places(usual) & self._places(delayed)
-                    return max(index, first)
-        return None
+    def _experiment(self, run: Run, pause_ms: int) -> None:
+        facts = self._facts
+        examined = self._examined.setdefault(shape_of(run), set())
+        replies = replies_of(run)
+        if replies in examined:
+            return
+        paused = try_pauses(self._space, run, pause_ms, facts.read, facts.logs)
+        facts.stamps |= paused.stamps
+        facts.compared |= paused.compared
+        facts.logs |= paused.logs
+        decisions = paused.decisions
+        if not examined:  # the first run of this shape
+            postponed = try_later_times(self._space, run, self._footprints, facts.logs)
+            facts.copies |= postponed.copies
+            decisions = decisions + postponed.decisions
+        if decisions:
+            self._record_decisions(run, decisions)
+        examined.add(replies)
 
-    def _try_later_times(self, path: list[Node]) -> Iterator[int]:
-        """Move the stored times in the replies apart, and yield the index of each decision.
-
-        A worker can compare two such times without reading its clock, or copy one to a place
-        where it is compared.
-        """
-        indexes = [
-            index
-            for index, (previous, node) in enumerate(itertools.pairwise(path), 1)
-            if not self._footprints.is_constant_read(previous.pending) and _times_in(node.reply)
-        ]
-        count = sum(len(_times_in(path[index].reply)) for index in indexes)
-        for order in dict.fromkeys([tuple(range(1, count + 1)), tuple(range(count, 0, -1))]):
-            steps = [(node.reply, node.now_ms) for node in path]
-            days = itertools.chain((7 * weeks for weeks in order), itertools.repeat(0))
-            for index in indexes:
-                steps[index] = _postponed(path[index].reply, days), path[index].now_ms
-                if steps[index][0] == path[index].reply:  # its format cannot be rewritten
-                    yield len(path) - 1
-            with contextlib.closing(self._repeat(path, steps if order else [])) as runs:
-                for index, run in enumerate(runs):
-                    if run is None or not self._is_same(run, path[index]):
-                        yield index
-                        break
-                    sent, usual = run.pending_actions[0], path[index].pending
-                    if command_text(sent) != command_text(usual):
-                        for read in (path[each - 1].pending for each in indexes if each <= index):
-                            self._copies.update(
-                                itertools.product(self._places(read), self._places(sent))
-                            )
-
-    def _is_same(self, run: Process, node: Node) -> bool:
-        with_numbers = not self._is_measurement(node.pending)
-        return _behaviour(run, with_numbers) == _behaviour(node, with_numbers)
-
-    def _is_measurement(self, action: Pending) -> bool:
-        places = self._places(action)
-        return bool(places) and places <= self._measurements
-
-    def _repeat(
-        self, path: list[Node], steps: Sequence[tuple[Reply, int]]
-    ) -> Generator[Process | None, None, None]:
-        """Yield a new run after each (reply, time), or None if it cannot take that step."""
-        try:
-            yield from self._space.reply_tree.run_once(path[0].worker, steps)
-        except OutOfTime:
-            raise
-        except LabkitError:  # for example, a timer has fired
-            yield None
-
-    def _record_stamps(self, path: list[Node], delayed: Pending, delays: Sequence[int]) -> bool:
-        """Find the reading behind each time that has changed in a command. False if one fails."""
-        if not isinstance(delayed, Command) or self._is_measurement(delayed):
-            return True
-        usual = {match.ms for match in find_timestamps(command_text(path[-1].pending))}
-        places = self._places(delayed)
-        for ms in {match.ms for match in find_timestamps(command_text(delayed))} - usual:
-            sources = [
-                node
-                for node, delay_ms in zip(path, delays, strict=False)
-                if any(abs(ms - delay_ms - old) < _TOLERANCE_MS for old in (*usual, node.now_ms))
-            ]
-            if not sources:
-                return False
-            self._stamps.update(_Stamp(each, path[0].worker, sources[-1].step) for each in places)
-        return True
-
-    def _record_decisions(self, path: list[Node], decisions: list[int]) -> None:
+    def _record_decisions(self, run: Run, decisions: list[int]) -> None:
         """Mark the readings and the places on which the decisions at these indexes may depend."""
-        self.deciding.add(path[0].worker)
-        steps, before = self._decisive_steps[path[0].worker], path[: max(decisions) + 1]
-        steps.update(path[index].step for index in decisions)
-        for readings in self._equivalent_readings(before):
-            steps.update(node.step for node in readings[:1] + readings[-1:])
-        for index, (node, following) in enumerate(itertools.pairwise(path)):
-            if _times_in(following.reply):
-                found = self._compared if index < max(decisions) else self._noticed
-                found |= self._places(node.pending)
-
-    def _equivalent_readings(self, path: list[Node]) -> Iterator[list[Node]]:
-        """Group the readings that only reads of data that no worker writes lie between.
-
-        Other workers cannot tell where among these reads a pause is. For the worker itself, a
-        pause before the first or the last reading, or at a decision, gives each comparison both
-        of its results.
-        """
-        readings: list[Node] = []
-        for previous, node in itertools.pairwise(path):
-            if not self._footprints.is_constant_read(previous.pending):
-                yield readings
-                readings = []
-            readings += [node] * node.read_clock
-        yield readings
-
-    def _places(self, action: Pending) -> frozenset[str]:
-        command = action.command if isinstance(action, Waiting) else action
-        if not isinstance(command, Command):
-            return frozenset()
-        if command.statement is None:
-            return frozenset({command.store})
-        tables, known = command.statement.access.tables, self._space.store_states.table_names
-        is_understood = tables <= known and not command.statement.access.problem  # not a view
-        names = tables if is_understood else known
-        return frozenset(table_of(f"{command.store}.{name}") for name in names)
+        last = max(decisions)
+        nodes = [run[index] for index in decisions]
+        for readings in _reading_groups(run[: last + 1], self._footprints):
+            nodes += [readings[0], readings[-1]]
+        self._facts.decisive_steps.update((node.worker, node.step) for node in nodes)
+        for index, (node, following) in enumerate(itertools.pairwise(run)):
+            if not times_in(following.reply):
+                continue
+            if index < last:
+                self._facts.compared |= places_of(node.pending, self._stores)
+            else:
+                self._facts.possible_deadlines |= places_of(node.pending, self._stores)
 
 
-def _last_nodes(tree: ReplyTree) -> list[Node]:
-    """Return the last node of each recorded run."""
+def _recorded_runs(tree: ReplyTree) -> list[Run]:
     nodes = dict.fromkeys(tree.nodes)
     parents = {node.parent for node in nodes}
-    return [node for node in nodes if node.parent and node not in parents]
+    return [node.path() for node in nodes if node.parent and node not in parents]
 
 
-def _behaviour(run: Node | Process, with_numbers: bool = True) -> str:
-    """Describe a worker's events and next action, apart from the times in them."""
-    pending = run.pending_actions[0]
-    text = command_text(pending) or str(pending)
-    if not with_numbers:
-        text = _NUMBER.sub("0", text)
-    if isinstance(pending, Ended):
-        response = response_in(pending)
-        text = f"{response.status_and_target} {response.content}" if response else text
-        text = "\n".join([text, *pending.printed])
-    text += "".join(f"\n{event.name} {event.details}" for event in run.events)
-    return _TIME_ASSIGNMENT.sub("", _without_times(text))
+def _receives_future_time(node: Node) -> bool:
+    return any(0 < match.ms - node.now_ms < _NEVER_MS for match in times_in(node.reply))
 
 
-def _shape(run: Node | Process) -> str:
-    return WORD_WITH_DIGIT.sub("0", _behaviour(run))
+def _reading_groups(run: Run, footprints: Footprints) -> list[list[Node]]:
+    """Split a run's clock readings at each command that can interact with another worker.
+
+    Suppose that a framework loads ten settings, which no worker writes, and reads the clock after
+    each one. These readings form one group, because other workers cannot tell where among them a
+    pause is. For the worker itself, a pause before the first or the last reading, or at a decision,
+    gives each comparison both of its results.
+    """
+    groups: list[list[Node]] = [[]]
+    for previous, node in itertools.pairwise(run):
+        if not footprints.is_constant_read(previous.pending):
+            groups.append([])
+        if node.read_clock:
+            groups[-1].append(node)
+    return [group for group in groups if group]
 
 
-def _without_times(text: str) -> str:
-    for match in reversed(find_timestamps(text)):
-        text = text[: match.start] + _TIME + text[match.end :]
-    return text
+def _time_columns(stores: StoreStates) -> set[str]:
+    """Return the names of the columns that hold a time in any row that a worker has written."""
+    cells = {
+        (column, as_text(value))
+        for state_id in stores.state_ids
+        for key in overlay(stores.contents(state_id)).values()
+        if (row := key.table_row)
+        for column, value in zip(row.columns, row.values, strict=True)
+    }
+    return {column.lower() for column, text in cells if find_timestamps(text)}
 
 
-def _has_duration(action: Pending, times_ms: Sequence[int]) -> bool:
-    """Whether a command contains the length of a pause between two of these times, in any unit."""
-    lengths_ms = {later - earlier for earlier, later in itertools.combinations(times_ms, 2)}
-    numbers = map(float, _NUMBER.findall(command_text(action)))
-    return any(
-        length_ms >= _WEEK_MS and abs(number * 1_000 / unit - length_ms) < _TOLERANCE_MS
-        for number, unit, length_ms in itertools.product(numbers, UNITS, lengths_ms)
-    )
-
-
-def _times_in(reply: Reply) -> list[TimestampMatch]:
-    """Find the times in a reply, except for dates such as 9999-12-31 that stand for "never"."""
-    found = find_timestamps(as_text(reply)) if isinstance(reply, bytes) else []
-    return [match for match in found if match.ms < _CENTURY_MS]
-
-
-def _postponed(reply: Reply, days: Iterator[int]) -> bytes:
-    """Move each time in a reply by the next number of days. Its length stays the same."""
-
-    def postpone(value: bytes) -> bytes:
-        text = as_text(value)
-        for match in _times_in(value):
-            old = text[match.start : match.start + 10]  # the date, or the whole seconds
-            if old.isdigit():
-                new = str(int(old) + next(days) * DAY_S)
-            else:
-                new = str(datetime.date.fromisoformat(old) + datetime.timedelta(next(days)))
-            text = text[: match.start] + new + text[match.start + 10 :]
-        return text.encode("latin-1")
-
-    assert isinstance(reply, bytes)
-    return reply.map_text(postpone) if isinstance(reply, ServerReply) else postpone(reply)
-
-
-def _interpreted_part(command: Command) -> str:
-    """Return the part of an SQL statement in which it may do more with a value than copy it."""
-    assert command.statement is not None
-    text, statement = command_text(command), command.statement
-    functions = statement.functions - {*statement.clock_calls.values(), *_KEYWORDS}
-    if functions or statement.access.compound:
-        return text
-    match = _COMPARISON.search(text)
-    return "" if match is None else text[match.start() :] if match[1] else text
-
-
-def _only_writes(action: Pending) -> bool:
-    """Whether this is an SQL write that compares stored values for equality at most."""
-    is_write = isinstance(action, Command) and action.name in ("INSERT", "UPDATE")
-    return is_write and not re.search("[<>]|SELECT|RETURNING", command_text(action).upper())
-
-
-def _only_stores_time(command: Command) -> bool:
-    """Whether a command with a time, or with a call of the server's clock, just writes it."""
-    if command.statement is None:
-        key = as_text(command.argvs[0][1:2])
-        is_plain = command.store == "redis" and command.name in _PLAIN_WRITES
-        return is_plain and not (find_timestamps(key) or _ABSOLUTE_EXPIRY.search(str(command)))
-    part = _interpreted_part(command)
-    clocks = set(command.statement.clock_calls.values()) & set(re.findall(r"\w+", part.lower()))
-    return command.name in ("INSERT", "UPDATE") and not (clocks or find_timestamps(part))
-
-
-def _may_be_a_tie(command: Command, following: Node) -> bool:
-    """Whether a write failed or changed nothing, possibly because that time is already stored."""
-    reply = following.reply
-    if command.statement is None or not isinstance(reply, bytes):
-        return False
-    if reply.startswith(b"-"):
-        # If a tie causes a deadlock, then it also causes a duplicate key in a serial order.
-        return not SqlError.from_reply(reply).sqlstate.startswith(_TRANSACTION_ROLLBACK)
-    matched_a_row = command.name == "INSERT" or getattr(reply, "wrote", False)
-    return reply.startswith(b":0") and matched_a_row
+def _after_all_deadlines(stores: StoreStates) -> int:
+    """Return a time at least a week after every expiry, and every time that a worker has stored."""
+    timestamps = StoredDeadlines(reads_clock=True)
+    ends_ms = [0, *stores.known_deadlines.explicit]
+    for state_id in stores.state_ids:
+        contents = stores.contents(state_id)
+        ends_ms.append(stores.now_ms(state_id))
+        ends_ms += [timestamp.ms for timestamp, _ in timestamps.written(contents)]
+        for key in overlay(contents).values():
+            ends_ms += key.ends_ms
+    return (math.ceil(max(ends_ms) / WEEK_MS) + 1) * WEEK_MS

@@ -4,7 +4,7 @@ import pytest
 
 from locklab import explore, replay, serializable_outcome
 from locklab.engine.runtime.time_limit import OutOfTime
-from locklab.engine.search.time_use import TimeUse
+from locklab.engine.search.time_use import TimeSurvey
 from locklab.stores import mariadb
 from tests.locklab.programs.conftest import PRELUDE
 
@@ -208,7 +208,7 @@ def test_a_search_that_gives_up_begins_with_what_is_known(php, monkeypatch, code
     def out_of_time(*_):
         raise OutOfTime
 
-    monkeypatch.setattr(TimeUse, "read_commands", out_of_time)
+    monkeypatch.setattr(TimeSurvey, "examine", out_of_time)
     monkeypatch.setattr("locklab.engine.progress.INITIAL_DELAY_S", 0)
     messages = []
     result = check(php(code), progress=messages.append, seconds_max=1_000)
