@@ -7,6 +7,7 @@ See `outcome.response_content`.
 
 from __future__ import annotations
 
+import base64
 import functools
 import json
 import re
@@ -31,6 +32,8 @@ FIELD, HEADER, COOKIE, KEY_ORDER = "response", "header", "cookie", "(keys)"
 _UNCOMPARED_HEADER = re.compile(
     r"date|host|connection|keep-alive|content-length|transfer-encoding|(x-)?rate-?limit.*"
 )
+#: A JSON object in URL-safe Base64, such as the payload of a JWT, and in standard Base64.
+_ENCODED_JSON = re.compile(r"eyJ[\w-]+={0,2}"), re.compile(r"eyJ[A-Za-z0-9+/]+={0,2}")
 #: Where frameworks put the explanation in a JSON error.
 _MESSAGE_FIELDS = ("message", "detail", "error", "title")
 
@@ -100,7 +103,7 @@ class Response:
         """Return what is compared besides the status, with tokens under their labels."""
         parts = self.parts or ((LOCATION, self.location), (BODY, self.body))
         return {
-            apply_display_names(name): apply_display_names(text)
+            apply_display_names(name): _decode_json(apply_display_names(text))
             for name, text in parts
             if text and self.output != "ignore"
         }
@@ -178,6 +181,26 @@ def likely_cause(status: int) -> str:
 def _tidy(text: str) -> str:
     """Collapse whitespace, and remove the server's address, whose port differs in every run."""
     return " ".join(_ORIGIN.sub("", text).split()).encode(errors="backslashreplace").decode()
+
+
+def _decode_json(text: str) -> str:
+    """Show the JSON inside a token. Otherwise one random field would make all of it look random.
+
+    >>> _decode_json("ticket=eyJzZWF0IjoyfQ.signature")
+    'ticket=base64({"seat": 2}).signature'
+    """
+
+    def decode(match: re.Match[str]) -> str:
+        try:
+            fields = json.loads(base64.urlsafe_b64decode(f"{match[0]}=="))
+        except (ValueError, RecursionError):
+            return match[0]
+        is_encrypted = fields.keys() >= {"iv", "value", "mac"}  # by Laravel, so nothing is readable
+        return match[0] if is_encrypted else f"base64({_tidy(json.dumps(fields))})"
+
+    for pattern in _ENCODED_JSON:
+        text = pattern.sub(decode, text)
+    return text
 
 
 def _header_parts(headers: Iterable[tuple[str, str]]) -> dict[str, str]:

@@ -171,25 +171,40 @@ def _refined(actual: list[Term], expected: list[Term]) -> tuple[list[Term], list
     """Replace each shape by a color that also reflects where the term's symbols are used."""
     count = 0
     while True:
-        colors: dict[Hashable, int] = {}
-        actual, expected = _recolored(actual, colors), _recolored(expected, colors)
-        if len(colors) == count:
+        palette = _Palette()
+        actual, expected = palette.recolored(actual), palette.recolored(expected)
+        if len(palette.colors) == count:
             return actual, expected
-        count = len(colors)
+        count = len(palette.colors)
 
 
-def _recolored(terms: list[Term], colors: dict[Hashable, int]) -> list[Term]:
-    uses: defaultdict[Symbol, Counter[Hashable]] = defaultdict(Counter)
-    for term in terms:
-        for index, symbol in enumerate(term.symbols):
-            uses[symbol][term.shape, index] += 1
-    roles = {symbol: frozenset(places.items()) for symbol, places in uses.items()}
-    return [
-        term._replace(
-            shape=colors.setdefault((term.shape, *map(roles.get, term.symbols)), len(colors))
-        )
-        for term in terms
-    ]
+class _Palette:
+    """One round of color refinement, for the terms of both sides.
+
+    Shapes and roles are replaced by numbers. A page is one term, and may repeat a token thousands
+    of times, so comparing its shape once for each use would take far too long.
+    """
+
+    def __init__(self) -> None:
+        self.colors: dict[Hashable, int] = {}
+        self._shapes: dict[Hashable, int] = {}
+        self._roles: dict[Hashable, int] = {}
+
+    def recolored(self, terms: list[Term]) -> list[Term]:
+        shaped = [(_number(term.shape, self._shapes), term) for term in terms]
+        uses: defaultdict[Symbol, Counter[Hashable]] = defaultdict(Counter)
+        for shape, term in shaped:
+            for index, symbol in enumerate(term.symbols):
+                uses[symbol][shape, index] += 1
+        roles = {symbol: _number(frozenset(uses[symbol].items()), self._roles) for symbol in uses}
+        return [
+            term._replace(shape=_number((shape, *map(roles.get, term.symbols)), self.colors))
+            for shape, term in shaped
+        ]
+
+
+def _number(value: Hashable, numbers: dict[Hashable, int]) -> int:
+    return numbers.setdefault(value, len(numbers))
 
 
 def _in_connected_order(terms: list[Term]) -> Iterator[Term]:

@@ -2,6 +2,12 @@
 
 The comparison is exact, except that IDs, tokens and timestamps are treated as in the data, under
 the same renaming. Only if no serial run matches does `varying_words` find out what else may differ.
+For example, a serial run gives worker A the response {"seat": 1, "csrf": "x9Tq4Lm2"}:
+
+    A's response in a schedule         exactly    after the experiments
+    {"seat": 1, "csrf": "x9Tq4Lm2"}    matches    (not needed)
+    {"seat": 1, "csrf": "Zk81pWc3"}    differs    matches, and csrf is listed as not compared
+    {"seat": 2, "csrf": "Zk81pWc3"}    differs    differs in the field seat
 
 A difference may be harmless, so it is a doubt, unless the user has asked to compare the output, or
 a client has received a token that was then overwritten.
@@ -11,7 +17,7 @@ from __future__ import annotations
 
 import functools
 import glob
-from collections.abc import Callable, Container, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from locklab.engine.invariants.name_guesses import explain_guess, is_cache
@@ -46,6 +52,15 @@ class ResponsePair(NamedTuple):
     is_certain: bool
 
 
+class _Part(NamedTuple):
+    """One part of a worker's response, such as a cookie, in the schedule and in the serial run."""
+
+    pair: ResponsePair
+    name: str
+    actual: str
+    serial: str
+
+
 def outputs_in(run: SoloRun) -> dict[str, str]:
     """Return the parts of a run's response, in which experiments look for generated IDs."""
     response = response_in(run.ended)
@@ -61,13 +76,20 @@ class ResponseContent:
         self._functions = serial.comparison.python_workers
         self._stored = functools.cache(self._stored_text)
         self._varying = VaryingWords(serial, self._stored)
-        self._has_objected = False
+        self._with_fixed_tokens = functools.lru_cache(maxsize=64)(self._fix_tokens)
 
     def decide(self, check: Callable[[bool], Finding]) -> Finding:
-        """Run `check(may_experiment)`. Experiments cost program runs, so it begins without."""
-        self._has_objected = False
+        """Run `check(may_experiment)`, which tries each serial run that has the same data.
+
+        Experiments cost program runs, so all serial runs are first tried without them.
+        """
         finding = check(False)
-        return check(True) if finding and self._has_objected else finding
+        return check(True) if finding and self._has_responses else finding
+
+    @functools.cached_property
+    def _has_responses(self) -> bool:
+        results = self._serial.results(self._serial.worker_names)
+        return any(response_in(run.ended) for result in results for run in result.runs)
 
     def objections(
         self,
@@ -77,47 +99,67 @@ class ResponseContent:
         may_experiment: bool,
     ) -> Iterator[str | Doubt]:
         """Object to the first part that differs. `states` are the actual and the serial data."""
-        actual: dict[str, str] = {}
-        expected: dict[str, str] = {}
-        parts = {}
-        stored = " ".join(map(self._stored, states)) if pairs else ""
-        elapsed_ms = max(map(self._serial.now_ms, states))
-        for pair in pairs:
-            ours, theirs = pair.actual.compared_parts(), pair.serial.compared_parts()
-            for name in ours | theirs:
-                texts = ours.get(name, ""), theirs.get(name, "")
-                if self._is_compared(name, texts):
-                    label = _label(name, pair.worker)
-                    parts[label] = pair, name
-                    if may_experiment:
-                        texts = self._varying.normalize(pair.worker, name, texts, elapsed_ms)
-                    actual[label], expected[label] = (
-                        self._with_fixed_tokens(text, stored) for text in texts
-                    )
-        if not parts or agrees(actual, expected):
+        parts = [part for pair in pairs for part in self._parts_of(pair)]
+        if not parts or agrees(*self._as_outputs(parts, states)):
             return
-        self._has_objected = True
-        for label in sorted(parts, key=lambda label: is_hidden(parts[label][1])):
-            if not agrees({label: actual[label]}, {label: expected[label]}):
-                yield self._objection(*parts[label], states)
+        if may_experiment:
+            parts, uncompared = self._normalized(parts, max(map(self._serial.now_ms, states)))
+            if agrees(*self._as_outputs(parts, states)):
+                self._serial.space.uncompared.update(uncompared)
+                return
+        for part in sorted(parts, key=lambda part: is_hidden(part.name)):
+            if not agrees(*self._as_outputs([part], states)):
+                yield self._objection(part.pair, part.name, states)
                 return
 
+    def _parts_of(self, pair: ResponsePair) -> Iterator[_Part]:
+        ours, theirs = pair.actual.compared_parts(), pair.serial.compared_parts()
+        for name in ours | theirs:
+            texts = ours.get(name, ""), theirs.get(name, "")
+            if self._is_compared(name, texts):
+                yield _Part(pair, name, *texts)
+
+    def _normalized(self, parts: list[_Part], elapsed_ms: int) -> tuple[list[_Part], set[str]]:
+        """Take out the words that may vary, and say where that has hidden a difference.
+
+        Encrypted data looks like a random value, so such a difference may still be a bug.
+        """
+        normalized, uncompared = [], set()
+        for pair, name, actual, serial in parts:
+            ours, theirs = self._varying.normalize(pair.worker, name, actual, serial, elapsed_ms)
+            normalized.append(_Part(pair, name, ours.text, theirs.text))
+            if ours.removed != theirs.removed:
+                place = "the session" if name == SESSION else _place(name)
+                uncompared.add(f"a random, encrypted or time-dependent value in {place}")
+        return normalized, uncompared
+
+    def _as_outputs(
+        self, parts: list[_Part], states: tuple[int, int]
+    ) -> tuple[dict[str, str], dict[str, str]]:
+        """Return the actual and the serial texts in the form that `Agrees` takes."""
+        stored = " ".join(map(self._stored, states))
+        actual, expected = {}, {}
+        for part in parts:
+            label = _label(part.name, part.pair.worker)
+            actual[label] = self._with_fixed_tokens(part.actual, stored)
+            expected[label] = self._with_fixed_tokens(part.serial, stored)
+        return actual, expected
+
     def _is_compared(self, name: str, texts: tuple[str, str]) -> bool:
-        """An extra key is a part of its own, which may be ignored, so it is no other order."""
+        """The order of keys counts only if they are the same, since an extra one may be ignored."""
         if name.endswith(KEY_ORDER) and set(texts[0].split()) != set(texts[1].split()):
             return False
         return not self._serial.comparison.ignored.covers_part(name)
 
-    def _with_fixed_tokens(self, text: str, stored: Container[str]) -> str:
+    def _fix_tokens(self, text: str, stored: str) -> str:
         """Quote what only looks like a token, such as a checksum, so that it is not renamed."""
         atoms, suffix = split(text)
         pieces: list[str] = []
         for atom in atoms:
-            is_linked = atom.is_label(self._functions) or atom.text in stored
-            pieces += (
-                atom.prefix,
-                f"x{atom.text}" if atom.kind == TOKEN and not is_linked else atom.text,
+            is_fixed = atom.kind == TOKEN and not (
+                atom.is_label(self._functions) or atom.text in stored
             )
+            pieces += atom.prefix, f"x{atom.text}" if is_fixed else atom.text
         return "".join([*pieces, suffix])
 
     def _stored_text(self, store_state: int, caches: bool = True) -> str:

@@ -1,26 +1,32 @@
 """Notice when printed output or a log looks like a result that no serial run gives.
 
-A controller's response is its only result, but programs also print logs, so output cannot simply
-be compared. The serial runs show which lines matter: those that a worker prints in some serial
+A script may print its result, but programs also print logs, so output cannot simply be compared.
+The serial runs show which lines matter. A line is *telling* if a worker prints it in some serial
 runs and not in others. Take a single-use code:
 
-    serial run A, B     A prints "logged in"       B prints "already used"
-    serial run B, A     A prints "already used"    B prints "logged in"
+    run               A prints                   B prints
+    serial, A and B   started, logged in         started, already used
+    serial, B and A   started, already used      started, logged in
+    a schedule        started, logged in         started, retrying, logged in
 
-If both print "logged in" in a schedule, each gives one of its serial responses, but no serial run
-has that combination. A line such as "lock busy, retrying" is in no serial run, and is ignored.
+"started" is in every serial run and "retrying" is in none, so neither is telling. By its telling
+lines, A fits only the first serial run, and B only the second. No run fits both, which is a doubt.
+A worker that fits no serial run is left out, because workers may divide a batch between them.
 
 The same rule applies to each file that the workers append to, such as the log of a development
 mailer. A log also records attempts, so it excuses a worker that logs "attempting" and is then
-refused, and the lines about a cache lookup are left out. An email is never a mere attempt.
+refused, and the lines about a cache lookup are left out. An email is never a mere attempt, so
+emails are also counted, whether they are printed or logged.
+
+HTTP responses are compared in `response_content`.
 """
 
 from __future__ import annotations
 
-import functools
 import re
 from collections import Counter
-from collections.abc import Callable, Container, Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence, Set
+from typing import NamedTuple
 
 from locklab.engine.invariants.serial.serializability import SerialResult
 from locklab.engine.model.commands import Ended
@@ -29,15 +35,73 @@ from locklab.engine.model.option_names import option
 from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
 
-#: A line's text, and which occurrence of that text it is.
-Line = tuple[str, int]
-#: The lines that distinguish one of a worker's serial runs from its others.
-Response = frozenset[Line]
 #: How each worker ended, in one schedule or serial run.
 Endings = Mapping[str, Ended]
 _QUOTED_LENGTH = 100
 _NUMBER = re.compile(r"\d+")
 _EMAIL_HEADER = "Subject: "
+
+
+class _Line(NamedTuple):
+    """A line's text, and which occurrence of that text it is."""
+
+    text: str
+    occurrence: int = 1
+
+
+class _Printed:
+    """Reads what a worker has printed."""
+
+    verb = "prints"
+
+    def lines(self, ended: Ended) -> list[_Line]:
+        return [_Line(text) for text in ended.printed]
+
+    def only_tried(self, ended: Ended, serial: Ended, telling: Set[_Line]) -> bool:
+        return False
+
+
+class _Logged(NamedTuple):
+    """Reads what a worker has appended to one file."""
+
+    file: str
+    left_out: Container[str]
+    masks_numbers: bool
+    verb: str = "logs"
+
+    def lines(self, ended: Ended) -> list[_Line]:
+        """Repeated lines count, so workers may divide a batch and log the same for each item."""
+        counts = Counter[str]()
+        lines = []
+        for line in _log(ended).lines:
+            if line.file == self.file and line.text not in self.left_out:
+                text = _NUMBER.sub("#", line.text) if self.masks_numbers else line.text
+                counts[text] += 1
+                lines.append(_Line(text, counts[text]))
+        return lines
+
+    def only_tried(self, ended: Ended, serial: Ended, telling: Set[_Line]) -> bool:
+        """Whether a worker logs the `telling` lines of a `serial` run, but only made an attempt.
+
+        It must have met a further refusal, which followed those lines or changed how it ended.
+        """
+        log = _log(ended)
+        usual = dict(_log(serial).refusals)
+        positions = [position for request, position in log.refusals if request not in usual]
+        if not positions or not telling:
+            return False
+        before_refusal = _without_numbers(line.text for line in log.lines[: max(positions)])
+        if before_refusal & _without_numbers(line.text for line in telling):
+            return True
+        ours, theirs = response_in(ended), response_in(serial)
+        return not ours.resembles(theirs) if ours and theirs else ended != serial
+
+
+class _Fit(NamedTuple):
+    """The indexes of the serial runs that have a worker's telling lines, and a quote of those."""
+
+    runs: set[int]
+    quote: str
 
 
 def find_impossible_responses(
@@ -48,103 +112,95 @@ def find_impossible_responses(
     An `excused` worker gave up, so its output matters only if it claims to have done the work.
     """
     serial = [{run.worker: run.ended for run in each.runs} for each in results]
-    if quotes := _impossible(serial, endings, excused, _printed, "prints"):
+    if quotes := _contradiction(_Printed(), serial, endings, excused):
         return Doubt(Reason.OUTPUT_DIFFERS, {"responses": quotes}, retry_with={"output": "compare"})
-    logs = [ended.log for each in serial for ended in each.values() if ended.log]
-    lines = {line for log in logs for line in log.lines}
-    caches = {target for log in logs for target in log.fills}
-    about_caches = {line.text for line in lines}
-    about_caches -= {line.text for line in lines if line.lookup not in caches}
-    for file in sorted({line.file for line in lines}):
-        for masks_numbers in (False, True):  # an ID that no serial run logs must not hide the rest
-            view = functools.partial(_logged, file, about_caches, masks_numbers)
-            if quotes := _impossible(serial, endings, excused, view, "logs", _was_refused):
-                return Doubt(Reason.OUTPUT_DIFFERS, {"responses": quotes}, hint=_advice(file))
+    for log in _logs_in(serial):
+        if quotes := _contradiction(log, serial, endings, excused):
+            return Doubt(Reason.OUTPUT_DIFFERS, {"responses": quotes}, hint=_advice(log.file))
     return _excess_emails(serial, endings)
 
 
-def _impossible(
-    serial: Sequence[Endings],
-    endings: Endings,
-    excused: Container[str],
-    lines_of: Callable[[Ended], Sequence[Line]],
-    verb: str,
-    only_tried: Callable[[Ended, Ended, Response], bool] = lambda *_: False,
+def _logs_in(serial: Sequence[Endings]) -> Iterator[_Logged]:
+    logs = [_log(ended) for run in serial for ended in run.values()]
+    lines = {line for log in logs for line in log.lines}
+    caches = {target for log in logs for target in log.fills}
+    about_work = {line.text for line in lines if line.lookup not in caches}
+    about_caches = {line.text for line in lines} - about_work
+    for file in sorted({line.file for line in lines}):
+        yield _Logged(file, about_caches, masks_numbers=False)
+        # An ID that no serial run logs must not hide the rest of its line.
+        yield _Logged(file, about_caches, masks_numbers=True)
+
+
+def _contradiction(
+    source: _Printed | _Logged, serial: Sequence[Endings], endings: Endings, excused: Container[str]
 ) -> str:
-    """Quote the workers' responses if no serial run has them all, and otherwise return ""."""
-    fitting, quotes = set(range(len(serial))), []
+    """Quote the workers' telling lines if no serial run has them all, and otherwise return ""."""
+    possible = set(range(len(serial)))
+    quotes = []
     for worker, ended in sorted(endings.items()):
-        ours, theirs = lines_of(ended), [frozenset(lines_of(each[worker])) for each in serial]
-        if not any(theirs):
-            continue
-        known = frozenset[Line]().union(*theirs)
-        telling = known - known.intersection(*theirs)
-        response = telling.intersection(ours)
-        # Without a telling line, a message that no serial run has is a response of its own.
-        is_new = not response and not known.issuperset(ours)
-        same = {index for index, lines in enumerate(theirs) if lines & telling == response}
-        claims_success = response and any(next(iter(serial[index])) == worker for index in same)
-        if not telling or is_new or (worker in excused and not claims_success):
-            continue
-        if not all(only_tried(ended, serial[index][worker], response) for index in same):
-            fitting &= same
-            quotes.append(f"worker {worker} {verb} {_quote(ours, response, telling)}")
-    return "" if fitting else " and ".join(quotes)
+        if fit := _fit(source, serial, worker, ended, worker in excused):
+            possible &= fit.runs
+            quotes.append(f"worker {worker} {source.verb} {fit.quote}")
+    return "" if possible else " and ".join(quotes)
 
 
-def _printed(ended: Ended) -> list[Line]:
-    return [(text, 1) for text in ended.printed]
-
-
-def _logged(file: str, left_out: Container[str], masks_numbers: bool, ended: Ended) -> list[Line]:
-    """Repeated lines count, so that workers may divide a batch and log the same for each item."""
-    counts, lines = Counter[str](), []
-    for line in (ended.log or Log()).lines:
-        if line.file == file and line.text not in left_out:
-            text = _NUMBER.sub("#", line.text) if masks_numbers else line.text
-            counts[text] += 1
-            lines.append((text, counts[text]))
-    return lines
-
-
-def _was_refused(ended: Ended, serial: Ended, response: Response) -> bool:
-    """Whether a worker logs the same as in a `serial` run, but only made an attempt.
-
-    It must have met a further refusal, either after those lines or with another ending as a result.
-    """
-    log, usual = ended.log or Log(), dict((serial.log or Log()).refusals)
-    positions = [position for request, position in log.refusals if request not in usual]
-    if not positions or not response:
-        return False
-    earlier = _without_numbers(line.text for line in log.lines[: max(positions)])
-    ours, theirs = response_in(ended), response_in(serial)
-    ends_alike = ours.resembles(theirs) if ours and theirs else ended == serial
-    return not ends_alike or not earlier.isdisjoint(_without_numbers(text for text, _ in response))
-
-
-def _without_numbers(texts: Iterable[str]) -> set[str]:
-    return {_NUMBER.sub("#", text) for text in texts}
+def _fit(
+    source: _Printed | _Logged,
+    serial: Sequence[Endings],
+    worker: str,
+    ended: Ended,
+    is_excused: bool,
+) -> _Fit | None:
+    """Find the serial runs that a worker's lines point to. Return None if they prove nothing."""
+    lines = source.lines(ended)
+    serial_lines = [set(source.lines(run[worker])) for run in serial]
+    known = set[_Line]().union(*serial_lines)
+    telling = known - known.intersection(*serial_lines)
+    shown = telling.intersection(lines)
+    runs = {index for index, each in enumerate(serial_lines) if each & telling == shown}
+    if not telling or not runs:
+        return None
+    if not shown and not known.issuperset(lines):  # It has a message of its own, such as "busy".
+        return None
+    first_workers = {next(iter(serial[index])) for index in runs}
+    claims_success = shown and worker in first_workers
+    if is_excused and not claims_success:
+        return None
+    if all(source.only_tried(ended, serial[index][worker], shown) for index in runs):
+        return None
+    if not shown:
+        return _Fit(runs, f"no {_quoted(min(telling).text)}")
+    return _Fit(runs, _quoted(" / ".join(line.text for line in lines if line in shown)))
 
 
 def _excess_emails(serial: Sequence[Endings], endings: Endings) -> Doubt | None:
     """Count the emails, since neither a refusal nor a retry takes one back."""
-
-    def count(run: Endings) -> Counter[str]:
-        lines = (line for ended in run.values() if ended.log for line in ended.log.lines)
-        return Counter(line.file for line in lines if line.text.startswith(_EMAIL_HEADER))
-
-    for file, actual in sorted(count(endings).items()):
-        if actual > (most := max((count(each)[file] for each in serial), default=actual)):
+    for file, actual in _count_emails(endings).items():
+        most = max((_count_emails(run)[file] for run in serial), default=actual)
+        if actual > most:
+            verb = "print" if file is None else "log"
             difference = (
-                f"the number of emails that the workers log is {actual}, but would be at most "
+                f"the number of emails that the workers {verb} is {actual}, but would be at most "
                 f"{most} if they ran one at a time"
             )
             return Doubt(Reason.OUTCOME_DIFFERS, {"difference": difference}, hint=_advice(file))
     return None
 
 
-def _advice(file: str) -> str:
-    if file == SERVER_OUTPUT:
+def _count_emails(endings: Endings) -> Counter[str | None]:
+    """Count the emails in each file. None stands for the printed output."""
+    lines: list[tuple[str | None, str]] = []
+    for ended in endings.values():
+        lines += ((line.file, line.text) for line in _log(ended).lines)
+        lines += ((None, text) for text in ended.printed)
+    return Counter(file for file, text in lines if text.startswith(_EMAIL_HEADER))
+
+
+def _advice(file: str | None) -> str:
+    if file is None:
+        place, switch = "the program's output", option("output", '"ignore"')
+    elif file == SERVER_OUTPUT:
         place, switch = "the server's output", option("output", '"ignore"')
         switch += ", which also ignores the responses except for their status"
     else:
@@ -155,7 +211,13 @@ def _advice(file: str) -> str:
     )
 
 
-def _quote(lines: Sequence[Line], response: Response, telling: Response) -> str:
-    text = " / ".join(line[0] for line in lines if line in response) or min(telling)[0]
-    shortened = text if len(text) <= _QUOTED_LENGTH else f"{text[:_QUOTED_LENGTH]}..."
-    return f'"{shortened}"' if response else f'no "{shortened}"'
+def _log(ended: Ended) -> Log:
+    return ended.log or Log()
+
+
+def _without_numbers(texts: Iterable[str]) -> set[str]:
+    return {_NUMBER.sub("#", text) for text in texts}
+
+
+def _quoted(text: str) -> str:
+    return f'"{text}"' if len(text) <= _QUOTED_LENGTH else f'"{text[:_QUOTED_LENGTH]}..."'

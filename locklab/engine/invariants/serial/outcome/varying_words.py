@@ -7,12 +7,25 @@ The serial runs are repeated three times, and each response is compared with its
     with a delay before each step       a measured duration                have any value
     with other IDs and random values    a CSRF token or an encrypted ID    be renamed, like a token
 
+The words that changed become the *holes* of a template. Base64 and URLs use the same characters, so
+a path is one word, and only its changed *segments* become a hole. For example:
+
+    the serial response       Sold at 10:42   /tickets/x9_Tq4-Lm2Ra/seat/1
+    after a delay             Sold at 10:43   /tickets/x9_Tq4-Lm2Ra/seat/1
+    with another seed         Sold at 10:42   /tickets/Zk81pWc3uY7e/seat/1
+    so the template is        Sold at <time>  /tickets/<random>/seat/1
+
+To *normalize* a text, a time hole gets its serial value, and a random hole gets a token's label:
+
+    a schedule's response     Sold at 10:43   /tickets/b5Hn0sQd6Vj2/seat/2
+    normalized                Sold at 10:42   /tickets/token-X-0/seat/2
+    the serial one likewise   Sold at 10:42   /tickets/token-X-1/seat/1
+
+Tokens may be renamed, so the only difference that remains is the seat.
+
 The delay is 1 ms more than the time that passed in the schedule, so without a pause, a time of day
 must be exact. A number may change only as far as it did in a repetition. A timestamp and a value
 that is also in the data never count, because the data's comparison has stricter rules for them.
-
-Base64 and URLs use the same characters, so a word such as "/tickets/x9_Tq4-Lm2Ra/seat/2" is aligned
-as a whole. Only the segments that changed become a hole: "/tickets/(.+?)/seat/2".
 """
 
 from __future__ import annotations
@@ -21,9 +34,10 @@ import functools
 import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
-from difflib import SequenceMatcher
 from itertools import groupby
+from typing import NamedTuple
 
+from locklab.engine.invariants.serial.outcome.alignment import replacements
 from locklab.engine.invariants.serial.serializability import (
     RunsByOrder,
     SerialExecutions,
@@ -34,13 +48,23 @@ from locklab.engine.model.timestamps import find_timestamps
 
 #: A time of day, a decimal, a run of the characters of Base64 and URLs, or a separator.
 _WORD = re.compile(r"\d+(?::\d+)+|\d+\.\d+|[\w+/=%-]+|.", re.DOTALL)
+#: Separates the segments of a word.
 _JOINER = re.compile(r"([_+/=%-])")
 _DIGITS = re.compile(r"\d+")
 _QUANTITY = re.compile(r"(\d{1,12}(?:\.\d+)?)[a-zµ]{0,2}")
 #: Anything shorter is never renamed. It could be an amount or a status that depends on an ID.
 _LONG_VALUE = re.compile(r"(?=[\w-]*\d)[\w-]{8,}|[\w+/=%-]{16,}")
+#: A value that is too long to appear in the data by chance.
+_DISTINCTIVE = re.compile(r"[\w-]{8,}")
 #: If more words are replaced by a different number of words, the response has another meaning.
 _MAX_PHRASE = 9
+
+
+class Normalized(NamedTuple):
+    """A text with its holes filled, and the values that were taken out of them."""
+
+    text: str
+    removed: tuple[str, ...] = ()
 
 
 @dataclass
@@ -51,16 +75,46 @@ class _Word:
     delayed: list[str] = field(default_factory=list)
     reseeded: list[str] = field(default_factory=list)
 
-    def changed_segments(self, replacements: Sequence[str]) -> set[str]:
-        """Return the segments that a replacement lacks."""
-        segments = set(_JOINER.split(self.text)[::2])
-        return {each for other in replacements for each in segments - set(_JOINER.split(other))}
+    def timed_segments(self, actual: str) -> set[str]:
+        """Return the segments that depend on time, unless no delay leads to the `actual` number."""
+        number, usual = _quantity(actual), _quantity(self.text)
+        if number is not None and usual is not None:
+            seen = [usual, *(each for each in map(_quantity, self.delayed) if each is not None)]
+            if not min(seen) <= number <= max(seen):
+                return set()
+        return self._segments_missing_from(self.delayed)
 
-    def is_in_range(self, text: str) -> bool:
-        """Whether time can explain a number. This is true for anything but a number."""
-        matches = [_QUANTITY.fullmatch(each) for each in (text, self.text, *self.delayed)]
-        numbers = [float(match[1]) for match in matches if match]
-        return not all(matches[:2]) or min(numbers[1:]) <= numbers[0] <= max(numbers[1:])
+    def random_segments(self) -> set[str]:
+        """Return the segments that depend on the seed. IDs are renamed with the data instead."""
+        return self._segments_missing_from(self.reseeded) - self._id_segments()
+
+    def _segments_missing_from(self, others: Sequence[str]) -> set[str]:
+        own = set(_segments(self.text))
+        return {segment for other in others for segment in own.difference(_segments(other))}
+
+    def _id_segments(self) -> set[str]:
+        """Return the segments in which only a number grew when the ID generators skipped ahead."""
+        return {
+            own
+            for replacement in self.reseeded
+            for own, other in zip(_segments(self.text), _segments(replacement), strict=False)
+            if len(other) > len(own) and _DIGITS.split(other) == _DIGITS.split(own)
+        }
+
+
+@dataclass(frozen=True, eq=False)
+class _Template:
+    """The words of one part of a serial response. `varying` has those with holes, by index."""
+
+    words: list[str]
+    varying: dict[int, _Word]
+    has_time_passed: bool
+
+    def is_timed_phrase(self, indexes: range) -> bool:
+        """Whether a delay has changed all of these words, as in "just now" and "1 hour ago"."""
+        return 1 < len(indexes) <= _MAX_PHRASE and all(
+            index in self.varying and self.varying[index].delayed for index in indexes
+        )
 
 
 class VaryingWords:
@@ -71,83 +125,107 @@ class VaryingWords:
         self._runs_after = functools.cache(serial.runs_after)
         self._reseeded_runs = functools.cache(serial.reseeded_runs)
         self._template = functools.cache(self._find_template)
+        self._normalized = functools.cache(self._apply_template)
+        self._split = functools.lru_cache(maxsize=64)(_split)
         self._labels: dict[str, str] = {}
 
     def normalize(
-        self, worker: str, name: str, texts: tuple[str, str], elapsed_ms: int
-    ) -> tuple[str, str]:
-        """Replace what may vary in the actual and the serial text of a part."""
+        self, worker: str, name: str, actual: str, serial: str, elapsed_ms: int
+    ) -> tuple[Normalized, Normalized]:
+        """Fill the holes in the actual and the serial text of a worker's part called `name`."""
+        order = self._closest_order(worker, name, serial)
+        if order is None:
+            return Normalized(actual), Normalized(serial)
+        template = self._template(order, name, elapsed_ms)
+        return self._normalized(template, actual), self._normalized(template, serial)
+
+    def _closest_order(self, worker: str, name: str, text: str) -> tuple[str, ...] | None:
+        """Return the serial order in which the worker's part is most like `text`."""
         runs = self._runs_after(0)
-        serial_words = set(_split(texts[1]))
-        closest = min(
+        words = set(self._split(text))
+        return min(
             (order for order in runs if order[-1] == worker),
-            key=lambda order: len(serial_words.symmetric_difference(_words(runs[order], name))),
+            key=lambda order: len(words.symmetric_difference(self._words(runs[order], name))),
             default=None,
         )
-        if closest is None:
-            return texts
-        words, varying = self._template(closest, name, elapsed_ms)
 
-        def replaced(text: str) -> Iterator[str]:
-            for indexes, phrase in _aligned(words, _split(text)):
-                if not (phrase and indexes and all(index in varying for index in indexes)):
-                    yield phrase
-                elif len(indexes) == 1:
-                    yield self._fill(varying[indexes[0]], phrase, bool(elapsed_ms))
-                elif len(indexes) <= _MAX_PHRASE and all(varying[i].delayed for i in indexes):
-                    yield from (words[index] for index in indexes)
-                else:
-                    yield phrase
+    def _words(self, run: SoloRun, name: str) -> list[str]:
+        response = response_in(run.ended)
+        return self._split(response.compared_parts().get(name, "")) if response else []
 
-        return "".join(replaced(texts[0])), "".join(replaced(texts[1]))
-
-    def _find_template(
-        self, order: tuple[str, ...], name: str, elapsed_ms: int
-    ) -> tuple[list[str], dict[int, _Word]]:
-        """Return the words of one part of a serial response, and those that vary by their index."""
+    def _find_template(self, order: tuple[str, ...], name: str, elapsed_ms: int) -> _Template:
+        """Compare a part of a serial response with its three repetitions."""
         run = self._runs_after(0)[order]
-        words, stored = _words(run, name), self._stored(run.store_state)
-        varying: dict[int, _Word] = {}
+        words = self._words(run, name)
 
-        def changes(repetition: RunsByOrder) -> Iterator[tuple[_Word, str]]:
+        def changes_in(repetition: RunsByOrder) -> dict[int, str]:
             other = repetition.get(order)
-            others = _words(other, name) if other and _status(other) == _status(run) else words
-            for index, phrase in _changes(words, others, stored):
-                yield varying.setdefault(index, _Word(words[index])), phrase
+            if other is None or _status(other) != _status(run):
+                return {}
+            return dict(_changes(words, self._words(other, name), self._stored(run.store_state)))
 
-        for word, other in changes(self._runs_after(elapsed_ms + 1)):
-            word.delayed.append(other)
-        for word, other in changes(self._runs_after(0, elapsed_ms + 1)):
-            if _DIGITS.search(word.text) and _DIGITS.search(other):  # keys expire during the stalls
-                word.delayed.append(other)
-        for word, other in changes(self._reseeded_runs()):
-            word.reseeded.append(other)
-        return words, varying
+        late = changes_in(self._runs_after(elapsed_ms + 1))
+        slow = changes_in(self._runs_after(0, elapsed_ms + 1))
+        reseeded = changes_in(self._reseeded_runs())
+        varying = {index: _Word(words[index]) for index in late | slow | reseeded}
+        for index, text in late.items():
+            varying[index].delayed.append(text)
+        for index, text in slow.items():
+            # Only numbers count, because keys expire in a slow run, which may change its message.
+            if _DIGITS.search(words[index]) and _DIGITS.search(text):
+                varying[index].delayed.append(text)
+        for index, text in reseeded.items():
+            varying[index].reseeded.append(text)
+        return _Template(words, varying, has_time_passed=elapsed_ms > 0)
 
-    def _fill(self, word: _Word, text: str, has_time_passed: bool) -> str:
+    def _apply_template(self, template: _Template, text: str) -> Normalized:
+        if not template.varying:
+            return Normalized(text)
+        phrases = list(replacements(template.words, self._split(text)))
+        # A hole must be filled even where the text has the same word as the template.
+        same = template.varying.keys() - {index for indexes, _ in phrases for index in indexes}
+        phrases += ((range(index, index + 1), template.words[index]) for index in same)
+        pieces: list[str] = []
+        removed: list[str] = []
+        position = 0
+        for indexes, phrase in sorted(phrases, key=lambda each: (each[0].start, each[0].stop)):
+            filled = self._fill_phrase(template, indexes, phrase)
+            pieces += *template.words[position : indexes.start], filled.text
+            removed += filled.removed
+            position = indexes.stop
+        return Normalized("".join(pieces + template.words[position:]), tuple(removed))
+
+    def _fill_phrase(self, template: _Template, indexes: range, phrase: str) -> Normalized:
+        """Normalize the phrase that a text has in place of these words of the template."""
+        if phrase and template.is_timed_phrase(indexes):
+            return Normalized("".join(template.words[index] for index in indexes), (phrase,))
+        if phrase and len(indexes) == 1 and indexes.start in template.varying:
+            word = template.varying[indexes.start]
+            return self._fill_word(word, phrase, template.has_time_passed)
+        return Normalized(phrase)
+
+    def _fill_word(self, word: _Word, text: str, has_time_passed: bool) -> Normalized:
         """Replace what `text` has in the holes of a word, and keep the rest."""
-        timed = word.changed_segments(word.delayed) if word.is_in_range(text) else set()
-        random = {each for each in word.changed_segments(word.reseeded) if not _is_id(each, word)}
+        timed = word.timed_segments(text)
+        random = word.random_segments()
         pieces = _pieces(word.text, timed | random)
         match = re.fullmatch("".join(_pattern(*piece) for piece in pieces), text)
         if match is None:
-            return text
-        filled = []
+            return Normalized(text)
+        filled, removed = [], []
         for (is_hole, usual), actual in zip(pieces, match.groups(), strict=True):
-            segments = set(_JOINER.split(usual)) if is_hole else set()
+            segments = set(_segments(usual)) if is_hole else set()
             is_token = segments & random and all(map(_LONG_VALUE.search, (usual, actual)))
+            # A signature may depend on both. Until time passes, the stricter rule applies to it.
             if segments & timed and (has_time_passed or not is_token):
                 filled.append(usual)
+                removed.append(actual)
             elif is_token:
                 filled.append(self._labels.setdefault(actual, f"token-X-{len(self._labels)}"))
+                removed.append(actual)
             else:
                 filled.append(actual)
-        return "".join(filled)
-
-
-def _words(run: SoloRun, name: str) -> list[str]:
-    response = response_in(run.ended)
-    return _split(response.compared_parts().get(name, "")) if response else []
+        return Normalized("".join(filled), tuple(removed))
 
 
 def _split(text: str) -> list[str]:
@@ -166,24 +244,26 @@ def _status(run: SoloRun) -> int | None:
     return response.status if response else None
 
 
+def _segments(word: str) -> list[str]:
+    return _JOINER.split(word)[::2]
+
+
+def _quantity(word: str) -> float | None:
+    match = _QUANTITY.fullmatch(word)
+    return float(match[1]) if match else None
+
+
 def _changes(words: list[str], others: list[str], stored: str) -> Iterator[tuple[int, str]]:
-    """Yield the index and the replacement of each word that has changed and may count."""
-    for indexes, phrase in _aligned(words, others):
-        for index in indexes if phrase and len(indexes) <= _MAX_PHRASE else ():
-            if (word := words[index]) != phrase and not find_timestamps(word):
-                values = re.findall(r"[\w-]{8,}", word)
-                if all(value in phrase or value not in stored for value in values):
-                    yield index, phrase
-
-
-def _is_id(segment: str, word: _Word) -> bool:
-    """Whether only a number in a segment has grown. IDs are renamed together with the data."""
-    segments = _JOINER.split(word.text)
-    return any(
-        own == segment and len(other) > len(own) and _DIGITS.split(other) == _DIGITS.split(own)
-        for replacement in word.reseeded
-        for own, other in zip(segments, _JOINER.split(replacement), strict=False)
-    )
+    """Yield the index and the replacement of each word that has changed and may become a hole."""
+    for indexes, phrase in replacements(words, others):
+        if not phrase or len(indexes) > _MAX_PHRASE:
+            continue
+        for index in indexes:
+            word = words[index]
+            changed = (value for value in _DISTINCTIVE.findall(word) if value not in phrase)
+            is_data = any(value in stored for value in changed)
+            if word != phrase and not is_data and not find_timestamps(word):
+                yield index, phrase
 
 
 def _pieces(word: str, changed: set[str]) -> list[tuple[bool, str]]:
@@ -204,21 +284,5 @@ def _pieces(word: str, changed: set[str]) -> list[tuple[bool, str]]:
 
 
 def _pattern(is_hole: bool, text: str) -> str:
+    """Match a piece of a word. Fixed text may have other numbers, which are compared later."""
     return "(.+?)" if is_hole else "(" + _DIGITS.sub(r"\\d+", re.escape(text)) + ")"
-
-
-def _aligned(words: Sequence[str], others: Sequence[str]) -> Iterator[tuple[range, str]]:
-    """Yield the indexes of `words`, one by one where possible, with the text in their place.
-
-    >>> list(_aligned(["paid", " ", "now"], ["paid", " ", "1", " ", "hour", " ", "ago"]))[-1]
-    (range(2, 3), '1 hour ago')
-    """
-    blocks = [(0, len(words), 0, len(others))]
-    if len(words) != len(others):
-        blocks = [block[1:] for block in SequenceMatcher(None, words, others).get_opcodes()]
-    for start, end, other_start, other_end in blocks:
-        phrase = others[other_start:other_end]
-        if end - start == len(phrase):
-            yield from ((range(index, index + 1), word) for index, word in enumerate(phrase, start))
-        else:
-            yield range(start, end), "".join(phrase)
