@@ -115,7 +115,7 @@ class Evidence:
         self, inside: frozenset[str], transition: Transition
     ) -> tuple[frozenset[str], None]:
         """Record a transition, and return the new occupants of the critical section."""
-        self.time_passed |= transition.at_ms > 0
+        self.time_passed |= transition.at_ms > 0 and transition.move.kind == moves.TIME
         if self.tracks_data:
             self.data.observe(transition)
         if self._tracks_commands:
