@@ -27,6 +27,8 @@ from locklab.engine.search.timing import Timing
 #: The ends of a pause in a program that compares times, but has no known deadline: after ten
 #: seconds and, for a timeout in its code, after more than a year.
 EXAMPLE_DEADLINES_MS = EXAMPLE_DEADLINE_MS, LONGEST_PAUSE_MS
+#: Writes alone may take this long; see `clock_order`.
+_WITHOUT_PAUSE_MS = 50
 
 
 class CoarseTiming(Timing):
@@ -63,7 +65,7 @@ class CoarseTiming(Timing):
         if at_ms is not None or self.time_is_only_stored:
             return at_ms
         # Something compares times, so a pause may matter even if it passes no relevant deadline.
-        if self.use.has_deadlines and not now_ms:
+        if self.use.has_deadlines and now_ms <= _WITHOUT_PAUSE_MS:
             return stores.deadlines[store_state]
         if self.use.has_deadlines:  # a timeout in the code may need a later one
             return stores.next_deadline(store_state, self._future) if self.use.deciding else None
