@@ -31,6 +31,7 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import READ_STEP_DONE
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.formatting import apply_display_names
+from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.trace import Trace
 
 #: How many steps of each worker to show for a violation without a recognized cause.
@@ -62,6 +63,7 @@ def diagnose(trace: Trace) -> Diagnosis:
     race, deadlock = _race(trace, accesses, divergences), _deadlock(trace)
     if closest and not (race and race.anomaly):
         race = _early_job(accesses, closest) or _duplicate_delivery(trace, closest) or race
+    race = race or _outdated_time(trace, accesses)
     diagnosis = _expired_lease(trace, accesses, race, deadlock) or deadlock or race
     if diagnosis is None or any(step.move.is_fault for step in trace.steps):
         diagnosis = _unnamed(trace, accesses)
@@ -118,6 +120,27 @@ def _early_job(accesses: list[Operation], divergence: Divergence) -> Diagnosis |
                     f"{write.worker} queued a job (step {push.step}) before it committed (step "
                     f"{write.visible_at}), so {reader} ran the job and read {_quoted(write)} "
                     f"(step {at}) without seeing {write.worker}'s write (step {write.step}).",
+                )
+    return None
+
+
+def _outdated_time(trace: Trace, accesses: list[Operation]) -> Diagnosis | None:
+    """A worker read its clock before its first step, so the schedule only looks serial."""
+    times_ms = [0, *(step.at_ms for step in trace.steps)]
+    # Only a write of a time advances the clock; see `clock_order`.
+    writes = [each for each in accesses if times_ms[each.step] > times_ms[each.step - 1]]
+    first_accesses = {each.worker: each for each in reversed(accesses)}
+    for write in writes:
+        for use in first_accesses.values():
+            is_later = use.step > write.step and use.target == write.target
+            sent = find_timestamps(str(use.exchange.command)) if is_later else []
+            if any(time.resolution_ms == 1 and time.ms == 0 for time in sent):
+                return Diagnosis(
+                    {write.step, use.step, *_last_writes(accesses)},
+                    anomaly="outdated time",
+                    explanation=f"{use.worker} read its clock before {write.worker} stored a time "
+                    f"in {_quoted(write)} (step {write.step}), and used that reading afterwards "
+                    f"(step {use.step}).",
                 )
     return None
 
