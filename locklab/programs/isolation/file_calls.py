@@ -11,6 +11,8 @@ from locklab.programs.php.php_settings import CACHE_NAME
 
 IPC_PRIVATE = 0
 IPC_OBJECTS = {"shmget": "shared memory", "semget": "semaphore", "msgget": "message queue"}
+#: The path of a POSIX semaphore begins with this; see sem_overview(7).
+SEMAPHORE_PREFIX = "/dev/shm/sem."
 _GROUP_AND_OTHERS = 0o077
 
 
@@ -69,6 +71,8 @@ def _decode(call: Notification) -> list[Change]:
 
 
 def _open(path: str, flags: int, mode: int) -> list[Change]:
+    if path.startswith(SEMAPHORE_PREFIX):  # even if it is missing, since another run may create it
+        return [Change(Operation.WRITE, path)]
     if not (os.path.isfile(path) if os.path.exists(path) else flags & os.O_CREAT):
         return []
     if flags & os.O_APPEND and not flags & os.O_TRUNC:

@@ -4,7 +4,9 @@ Reads and existence checks are too frequent to intercept. So every changed file 
 
 - a log, which is only appended to and never read (its lines count as output instead);
 - a compiled cache, which holds generated code that does not keep changing;
-- a private file, which has a generated name and is changed by only one worker.
+- a private file, which has a generated name and is changed by only one worker;
+- a POSIX semaphore that only one worker opens, and that it removes. Its name does not matter,
+  because a semaphore is always opened for writing, so all of its users are known.
 """
 
 from __future__ import annotations
@@ -20,7 +22,7 @@ from pathlib import Path
 
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.value_guesses import IN_FILE_NAME
-from locklab.programs.isolation.file_calls import Change, Operation
+from locklab.programs.isolation.file_calls import SEMAPHORE_PREFIX, Change, Operation
 from locklab.programs.isolation.log_reader import LogReader
 from locklab.programs.isolation.read_watch import ReadWatch
 from locklab.programs.php.loaded_files import LIST_NAME
@@ -185,6 +187,7 @@ class FileLedger:
         folder, name = os.path.split(path)
         return (
             history.unique_name
+            or (path.startswith(SEMAPHORE_PREFIX) and Operation.REMOVE in history.operations)
             or path in self.sessions.owners
             or apply_display_names(name) != name  # it contains one of the worker's tokens
             or (not history.persistent and bool(IN_FILE_NAME.search(name)))

@@ -73,3 +73,16 @@ def test_a_file_can_be_ignored():
 def test_the_report_says_when_files_cannot_be_observed(monkeypatch):
     monkeypatch.setattr(seccomp, "unavailable", lambda: "no seccomp")
     assert "cannot be detected here (no seccomp)" in str(search(""))
+
+
+@pytest.mark.parametrize(
+    ("name", "verdict"),
+    [("os.environ['LABKIT_WORKER']", "holds within bounds"), ("'both'", "undecided")],
+    ids=["private", "shared"],
+)
+def test_a_semaphore_is_private_if_only_one_worker_opens_it(name, verdict):
+    code = (
+        f"import ctypes; libc = ctypes.CDLL(None); name = ('/locklab-' + {name}).encode()\n"
+        "libc.sem_open(name, os.O_CREAT, 0o600, 1); libc.sem_unlink(name)"
+    )
+    assert two_workers(code).verdict == verdict
