@@ -257,8 +257,12 @@ class LockSearch:
         return state[MONITOR_STATE] != VIOLATED and self._memory(state).history is not None
 
     def _expire(self, state: State, holder: str, key: str) -> Iterator[_Edge]:
+        """Also stop at the last deadline within the lease, because a key may contain the time."""
         path: tuple[Move, ...] = ()
+        may_arrive = len(self.space.can_run(state)) > 1
         while self._holds(state, holder, key) and (later := self.space.after(state, PASS_TIME)):
+            if path and may_arrive and not self._holds(later, holder, key):
+                yield path, state
             state, path = later, (*path, PASS_TIME)
         yield path, state
 

@@ -94,4 +94,6 @@ def _verdict(review: Exploration, stall: str, needs_pause: bool) -> str:
 
 
 def _command() -> str:
-    return command_line("--check", "correct-lock", without=("--check", "--faults"))
+    """Repeat the review's own search. Pauses would add minutes for a lock that polls."""
+    replaced = "--check", "--faults", "--pauses"
+    return command_line("--check", "correct-lock", "--pauses", "0", without=replaced)

@@ -113,6 +113,16 @@ def test_a_mistake_is_reported_while_the_other_worker_sleeps(php):
     assert "DEL released k" in explore(php(code), check=correct_lock).counterexample.reason
 
 
+@pytest.mark.needs("php", "virtual-time")
+def test_a_key_that_contains_the_minute_is_found_without_pauses(php):
+    code = """
+        $redis->set($key = 'k:' . date('YmdHi'), 1, ['nx', 'ex' => 600]) or exit;
+        $work();
+        $redis->del($key);"""
+    result = explore(php(WORK + code), check=correct_lock, pauses=0)
+    assert "Build the key only from" in diagnose(result.counterexample.trace).lock
+
+
 def count(me):
     me.redis.set("n", int(me.redis.get("n") or 0) + 1)
 

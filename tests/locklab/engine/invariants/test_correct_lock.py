@@ -317,4 +317,4 @@ def test_a_failure_by_expiry_says_whether_the_lock_has_a_mistake(worker, limit, 
         check_lock=lambda: explore(worker, check=correct_lock, seconds_max=limit),
     )
     assert text.startswith("FAILED") and expected in text.partition("Expired lease")[0]
-    assert "--check correct-lock" in text
+    assert "--check correct-lock --pauses 0" in text
