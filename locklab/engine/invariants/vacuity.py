@@ -117,10 +117,7 @@ class Evidence:
         """Record a transition, and return the new occupants of the critical section."""
         self.time_passed |= transition.at_ms > 0 and transition.move.kind == moves.TIME
         if self.tracks_data:
-            self.data.observe(transition)
-        if self._tracks_commands:
-            for worker, command, took_effect in commands_in(transition):
-                self.commands[worker, command] |= took_effect
+            self._record_access(transition)
         self.interrupted |= transition.move.kind in _INTERRUPTS
         if transition.move.kind == moves.TIME:
             expired = {
@@ -149,6 +146,12 @@ class Evidence:
         if inside and any(turn.ended for turn in transition.turns):
             self.occupied_after_exit.add((transition.store_state, len(inside)))
         return inside, None
+
+    def _record_access(self, transition: Transition) -> None:
+        self.data.observe(transition)
+        if self._tracks_commands:
+            for worker, command, took_effect in commands_in(transition):
+                self.commands[worker, command] |= took_effect
 
     def _record_changes(self, transition: Transition) -> None:
         before, after = differences(transition.before, transition.after)
