@@ -164,6 +164,7 @@ def _search_or_replay(options: Options) -> Result:
                 seconds_max=options.seconds,
                 counting_s=COUNTING_S,
                 first=options.first,
+                reductions=options.reductions,
                 progress=progress,
             )
         check_lock = partial(_check_lock, program, options, started_at)
@@ -180,6 +181,7 @@ def _check_lock(program: dict[str, Any], options: Options, started_at: float) ->
         moves_max=options.moves,
         seconds_max=min(seconds, time_limit.left_s() / 2),  # The source lines need time too.
         first=True,
+        reductions=options.reductions,
         progress=lambda _: None,
     )
 

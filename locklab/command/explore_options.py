@@ -8,11 +8,12 @@ import textwrap
 from collections.abc import Sequence
 from dataclasses import Field, dataclass, field, fields, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, get_args
 
 from locklab.command.invariants import INVARIANTS
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.redis.versions import FLAG_VALUES
+from locklab.engine.reduction.policy import Mode
 from locklab.programs.printed_output import OUTPUT_MODES, WATCH
 from locklab.stores.sql_script import DIALECTS
 
@@ -32,6 +33,7 @@ FLAGS = {
     "after": "--after {}",
     "before": "--before {}",
     "output": "--output {}",
+    "reductions": "--reductions off",  # the only value that a message recommends
     "database": "--sql schema.sql.",  # ends the sentence, as "database=..." does
 }
 
@@ -310,6 +312,13 @@ class Options:
         "S",
         "time limit, including the time to start and load the database (default: %(default)s)",
         type=float,
+    )
+    reductions: Mode = _option(
+        "auto",
+        "MODE",
+        "'off' also tries the pauses and the orders of reads that seem to make no difference; use "
+        "it to double-check a pass, but expect it to be slower (default: %(default)s)",
+        choices=get_args(Mode),
     )
 
     dry_run: bool = _switch(

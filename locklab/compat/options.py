@@ -3,6 +3,8 @@
 from argparse import SUPPRESS, ArgumentParser
 from pathlib import Path
 
+from locklab.engine.redis.versions import FLAG_VALUES
+
 
 def add_released_abbreviations(parser: ArgumentParser) -> None:
     parser.add_argument(
@@ -10,3 +12,6 @@ def add_released_abbreviations(parser: ArgumentParser) -> None:
     )
     parser.add_argument("--f", dest="faults", default=SUPPRESS, help=SUPPRESS)
     parser.add_argument("--ht", dest="html", type=Path, default=SUPPRESS, help=SUPPRESS)
+    parser.add_argument(
+        "--red", dest="redis", choices=list(FLAG_VALUES), default=SUPPRESS, help=SUPPRESS
+    )

@@ -72,7 +72,7 @@ class Strategy(NamedTuple):
 
     counting_s: float
     first: bool  # stop at the first violation
-    reduce_reads: bool
+    may_reduce: bool  # skip the orders of reads and the pauses that make no difference
     reserve_s: float = 0.0  # the time to leave for later searches
     suspect: TimedSchedule | None = None  # a schedule that is likely to fail
 
@@ -211,7 +211,7 @@ class BoundedSearch:
                 self._report_progress()
             self._early, self._coverage = search.schedule, search.coverage
         self._moves_max += search.free_steps
-        can_reduce = self._strategy.reduce_reads and all(map(is_built_in, checks.monitors))
+        can_reduce = self._strategy.may_reduce and all(map(is_built_in, checks.monitors))
         self._reads = KnownReads(math.ceil(search.free_steps / len(space.worker_names)))
         if search.free_steps and can_reduce:
             self._reads = self._reads._replace(written=frozenset(search.footprints.written))

@@ -130,7 +130,7 @@ def explore(
         closing(ProgressDisplay()) as display,
         time_limit.within(seconds_max),
     ):
-        strategy = Strategy(counting_s, first, reduce_reads=reductions != "off")
+        strategy = Strategy(counting_s, first, may_reduce=reductions != "off")
         progress = progress or shared_display.get() or display
         return _search(program, bounds, progress, strategy, symmetry, reductions)
 
@@ -178,6 +178,7 @@ def _search(
         result,
         error=failure or result.error,
         program_runs=program.process_starts - earlier_starts,
+        reductions_off=reductions == "off",
         seed=used_seed(program.functions),
         unobserved=why_unobserved(program.functions),
     )

@@ -307,6 +307,7 @@ class Exploration:
         serial_runs: what external programs do in one or two serial orders, after a pass.
         excuses: each program that was excused in some schedule, with the row of the table of
             excuses and how it ended.
+        reductions_off: whether the user switched the reductions off.
     """
 
     program: str
@@ -363,6 +364,7 @@ class Exploration:
     locks: tuple[CheckedLocks, ...] = ()
     serial_runs: tuple[tuple[SerialPart, ...], ...] = ()
     excuses: tuple[tuple[str, int, str], ...] = ()
+    reductions_off: bool = False
 
     @property
     def worked(self) -> int:
@@ -712,6 +714,8 @@ class Exploration:
         if skipped and self.counterexample is None:
             switch = option("reductions", '"off"')
             yield f"Skipped: {', and '.join(skipped)} ({switch} tries them)."
+        if self.reductions_off and self.program_runs and self.counterexample is None:
+            yield "Reductions were off."
 
     def _sandbox_caveats(self) -> Iterator[str]:
         if self.unobserved:

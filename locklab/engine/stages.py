@@ -228,7 +228,7 @@ class Stages:
         """A user's own check may depend on any stored time."""
         program = self._program
         return (
-            self._strategy.reduce_reads
+            self._strategy.may_reduce
             and self._has_virtual_programs
             and all(map(is_built_in, [*program.checks.all, *program.checks.dangers]))
             and not any(self._bounds.faults.values())
