@@ -116,9 +116,10 @@ def test_a_mistake_is_reported_while_the_other_worker_sleeps(php):
 @pytest.mark.needs("php", "virtual-time")
 def test_a_key_that_contains_the_minute_is_found_without_pauses(php):
     code = """
-        $redis->set($key = 'k:' . date('YmdHi'), 1, ['nx', 'ex' => 600]) or exit;
+        $redis->set($key = 'k:' . date('YmdHi'), $name, ['nx', 'ex' => 600]) or exit;
         $work();
-        $redis->del($key);"""
+        $script = 'return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1])';
+        $redis->eval($script, [$key, $name], 1);"""
     result = explore(php(WORK + code), check=correct_lock, pauses=0)
     assert "Build the key only from" in diagnose(result.counterexample.trace).lock
 
