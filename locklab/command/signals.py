@@ -1,18 +1,34 @@
-"""Stop `locklab explore` cleanly on a termination signal or at its time limit."""
+"""Stop `locklab explore` cleanly on a termination signal or at its time limit.
+
+Most code polls the time limit. Two fallbacks cover any phase that does not:
+
+1. `strict_time_limit` interrupts it shortly after the limit, just as Ctrl-C would.
+2. Python handles signals only between bytecodes, so one long call into C is deaf to all of them.
+   `exit_if_unresponsive` lets the kernel end the process then.
+"""
 
 from __future__ import annotations
 
 import contextlib
+import faulthandler
 import os
 import signal
 import threading
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
 from types import FrameType
 
-from locklab.engine.runtime import time_limit
+from locklab.engine.runtime import interrupts, time_limit
 
 #: `setitimer` rejects very large values, and treats zero as "cancel".
 _TIMER_MIN_S, _TIMER_MAX_S = 1e-6, 1e8
+#: How long the command may take to clean up and report after its limit. The shorter period is CPU
+#: time, so that a busy machine does not cut a report short.
+_GRACE_CPU_S, _GRACE_S = 3.0, 30.0
+#: The CPU time that one call into C may use while it keeps all Python code from running.
+_UNRESPONSIVE_CPU_S = 30.0
+_POLL_INTERVAL_S = 0.25
+_STDERR = 2
 
 
 class _Alarm(KeyboardInterrupt):
@@ -39,9 +55,90 @@ def _interrupt(signum: int, frame: FrameType | None) -> None:
     except KeyboardInterrupt:
         # When a terminal closes, the shell and the kernel each send SIGHUP. The second one must
         # not abort the cleanup.
-        if signum != signal.SIGTERM:
+        if os.name == "posix" and signum == signal.SIGHUP:
             signal.signal(signum, lambda *_: None)
         raise
+
+
+@contextlib.contextmanager
+def strict_time_limit(seconds: float) -> Iterator[threading.Event]:
+    """Like `time_limit.within`, and interrupt the block after each grace period beyond the limit.
+
+    Yields:
+        An event that is set before the first such interrupt.
+
+    Raises:
+        OutOfTime: if the block does not handle that interrupt.
+    """
+    overdue = threading.Event()
+    thread_id = threading.get_ident()
+
+    def watch(finished: threading.Event) -> None:
+        finished.wait(min(seconds, _TIMER_MAX_S))
+        while not _finishes_in_grace_period(finished):
+            overdue.set()
+            signal.pthread_kill(thread_id, signal.SIGXCPU)
+
+    try:
+        with time_limit.within(seconds), contextlib.ExitStack() as stack:
+            if threading.current_thread() is threading.main_thread():  # no other receives signals
+                previous = signal.signal(signal.SIGXCPU, _interrupt)
+                stack.callback(signal.signal, signal.SIGXCPU, previous)
+                stack.enter_context(interrupts.sent_by_time_limit(overdue.is_set))
+                stack.enter_context(_in_background(watch))
+            yield overdue
+    except KeyboardInterrupt:
+        if overdue.is_set():
+            raise time_limit.OutOfTime("Allow more time, or give the program less data.") from None
+        raise
+
+
+def _finishes_in_grace_period(finished: threading.Event) -> bool:
+    cpu_deadline = time.process_time() + _GRACE_CPU_S
+    deadline = time.monotonic() + _GRACE_S
+    while not finished.wait(_POLL_INTERVAL_S):
+        if time.process_time() > cpu_deadline or time.monotonic() > deadline:
+            return False
+    return True
+
+
+@contextlib.contextmanager
+def exit_if_unresponsive() -> Iterator[None]:
+    """Print a traceback and die if no Python code can run, and so no signal can be handled.
+
+    A thread keeps resetting a timer whose signal ends the process. Workers and servers have their
+    own watchdogs, which then stop them.
+    """
+    if os.name != "posix" or signal.getsignal(signal.SIGPROF) != signal.SIG_DFL:  # as in a profiler
+        yield
+        return
+
+    def postpone(finished: threading.Event) -> None:
+        while not finished.wait(_POLL_INTERVAL_S):
+            signal.setitimer(signal.ITIMER_PROF, _UNRESPONSIVE_CPU_S)
+
+    faulthandler.register(signal.SIGPROF, _STDERR, chain=True)
+    try:
+        signal.setitimer(signal.ITIMER_PROF, _UNRESPONSIVE_CPU_S)
+        with _in_background(postpone):
+            yield
+    finally:
+        signal.setitimer(signal.ITIMER_PROF, 0)
+        faulthandler.unregister(signal.SIGPROF)
+
+
+@contextlib.contextmanager
+def _in_background(task: Callable[[threading.Event], None]) -> Iterator[None]:
+    """Run a task in a thread. It must return once its event is set, at the end of the block."""
+    finished = threading.Event()
+    thread = threading.Thread(target=task, args=(finished,), daemon=True)
+    try:
+        thread.start()
+        yield
+    finally:
+        finished.set()
+        if thread.is_alive():
+            thread.join()
 
 
 @contextlib.contextmanager

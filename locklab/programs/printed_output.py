@@ -20,6 +20,7 @@ WATCH, COMPARE, IGNORE = OUTPUT_MODES = "watch", "compare", "ignore"
 #: The dates of RFC 5322, of ctime and of access logs, as in "Tue, 01 Jan" and "01/Jan/2030".
 _DATE_IN_WORDS = r"\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun),? +\w+ +\w+|\b\d\d[/-][A-Z][a-z]{2}[/-]\d{4}"
 _DATE_IN_NAME = re.compile(r"\d[\d_-]{4,}\d")  # or a process ID
+_NAMED_PID = re.compile(r"(\b(?:pid|process|worker)\W{0,3}|\[(?=\d+\]))(\d+)\b", re.IGNORECASE)
 
 
 def comparable_lines(lines: Iterable[str]) -> tuple[str, ...]:
@@ -32,6 +33,15 @@ def comparable_lines(lines: Iterable[str]) -> tuple[str, ...]:
     """
     texts = filter(None, (line.partition(MARKER_PREFIX)[0].strip() for line in lines))
     return tuple(IN_PRINTED_LINE.sub(lambda match: match["kept"] or "#", text) for text in texts)
+
+
+def without_own_pid(line: str, pid: int) -> str:
+    """Mask the process ID where a printed line calls it that. Elsewhere, it may be an amount.
+
+    >>> without_own_pid("[57] PID 57 sent invoice 57", 57)
+    '[#] PID # sent invoice 57'
+    """
+    return _NAMED_PID.sub(lambda match: f"{match[1]}#" if match[2] == str(pid) else match[0], line)
 
 
 def log_lines(path: str, lines: Iterable[str], pids: Iterable[int]) -> Iterator[LogLine]:

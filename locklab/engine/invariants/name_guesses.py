@@ -9,6 +9,7 @@ These guesses keep to the rule:
       is_queue, is_cache,
       is_session
     is_cache                     outcome.response_content  violated -> undecided
+    is_session                   expired_sessions          violated -> undecided
     is_queue                     job_claims, job_turns     violated -> undecided
     is_cache, is_error_message,  incidental                holds -> undecided
       is_failed_status,
@@ -42,7 +43,8 @@ Two guesses are about what frameworks do in every request, so reports do not nam
         session's contents are still compared, but a request that finds it expired, and gets 401,
         419 or a login page (is_login_page), may be left out of the serial run despite resetting it.
     SESSION_FILE                 web.session_files         undecided -> any verdict
-        Such a file is not shared state. Each run gets a copy, which is part of its response.
+        Such a file is not shared state. Each run gets a copy, which is part of its response. The
+        same goes for a file that a preparatory request has named after the value of a cookie.
 
 One more exception is defined in a lower layer, which cannot import this module:
 
@@ -86,11 +88,9 @@ _ERROR_MESSAGE = re.compile(
 _FAILED_STATUS = re.compile(r"fail(ed|ure)?|error(ed)?", re.IGNORECASE)
 _LOGIN_PAGE = re.compile(r"[^?]*\b(log|sign)[-_]?in\b", re.IGNORECASE)
 #: The session files of PHP and Symfony, of Laravel, and of Django.
-SESSION_FILE = re.compile(
-    r"/(sess_[\w,-]{22,}|framework/sessions/[A-Za-z0-9]{40}|sessionid[a-z0-9]{32})$"
-)
+SESSION_FILE = re.compile(r"/(sess_[\w,-]{22,}|sessions?/[A-Za-z0-9]{40}|sessionid[a-z0-9]{32})$")
 #: PHP's own new sessions need no copy, because `php_sessions` gives each run a different ID.
-NEW_SESSION_FILE = re.compile(r"/(framework/sessions/[A-Za-z0-9]{40}|sessionid[a-z0-9]{32})$")
+NEW_SESSION_FILE = re.compile(r"/(sessions?/[A-Za-z0-9]{40}|sessionid[a-z0-9]{32})$")
 
 
 def explain_guess(records: Iterable[Record], consequence: str = "") -> str:

@@ -11,11 +11,12 @@ from __future__ import annotations
 
 import contextlib
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 
 _MESSAGE = "Interrupted before the check was complete. Run the cell again to start over."
 _propagating = ContextVar("propagating", default=False)
+_is_overdue: ContextVar[Callable[[], bool]] = ContextVar("is_overdue", default=lambda: False)
 _interrupted_request: str | None = None
 
 
@@ -40,9 +41,21 @@ def without_traceback() -> Iterator[None]:
         raise
 
 
+@contextlib.contextmanager
+def sent_by_time_limit(is_overdue: Callable[[], bool]) -> Iterator[None]:
+    """Once `is_overdue()`, an interrupt only ends the search, because the user did not send it."""
+    token = _is_overdue.set(is_overdue)
+    try:
+        yield
+    finally:
+        _is_overdue.reset(token)
+
+
 def absorb(interrupt: KeyboardInterrupt) -> None:
     """Remember an interrupt that a search has caught, or raise it again if it must propagate."""
     global _interrupted_request
+    if _is_overdue.get()():
+        return
     if _propagating.get():
         raise interrupt
     _interrupted_request = _kernel_request()

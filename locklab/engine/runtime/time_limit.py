@@ -1,7 +1,8 @@
 """A wall-clock limit that covers the search, its workers and its servers.
 
 The limit is cooperative. Code calls `check` before it starts new work, but not before a cache
-lookup, so memoized results can still be read after the limit has been reached.
+lookup, so memoized results can still be read after the limit has been reached. The command line
+also interrupts code that runs on without calling `check`; see `command.signals`.
 """
 
 from __future__ import annotations

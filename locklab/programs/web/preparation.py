@@ -72,7 +72,7 @@ class Preparation:
             yield [Server(*key, partial(self._converse, list(steps))) for key, steps in groups]
         finally:
             for session, paths in self._changed.items():
-                session.files = take_session_files(paths)
+                session.files = take_session_files(paths, session.cookie_values)
         for step in self._steps:
             if step.session.files and len(step.names) > 1:
                 raise LabkitError(_SHARED_FILE_MESSAGE.format(names=" and ".join(step.names)))

@@ -44,6 +44,10 @@ class Session:
         self._values: dict[str, Any] = {}
         self.files: dict[str, bytes] = {}
 
+    @property
+    def cookie_values(self) -> list[str]:
+        return [unquote(value) for value in self._cookies.values()]
+
     def remember(self, request: Request, response: RawResponse) -> Page:
         """Take what later requests need from a response, and return the page that it contains."""
         path = path_of(request)

@@ -15,11 +15,19 @@ from pathlib import Path
 from locklab.engine.invariants.name_guesses import NEW_SESSION_FILE, SESSION_FILE
 from locklab.programs.isolation.shared_files import FileLedger, Run
 
+_MIN_SESSION_ID_LENGTH = 20
 
-def take_session_files(changed: Iterable[str]) -> dict[str, bytes]:
-    """Return the contents of the session files among these paths, and remove the files."""
+
+def take_session_files(changed: Iterable[str], cookies: Iterable[str] = ()) -> dict[str, bytes]:
+    """Return the contents of the session files among these paths, and remove the files.
+
+    A session file has a framework's usual name, or one that ends with the value of a cookie.
+    """
+    session_ids = tuple(value for value in cookies if len(value) >= _MIN_SESSION_ID_LENGTH)
     contents = {}
-    for path in filter(SESSION_FILE.search, changed):
+    for path in changed:
+        if not (SESSION_FILE.search(path) or path.endswith(session_ids)) or os.path.isdir(path):
+            continue
         with contextlib.suppress(FileNotFoundError):
             contents[path] = Path(path).read_bytes()
             os.unlink(path)

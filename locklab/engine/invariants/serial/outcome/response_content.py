@@ -100,15 +100,15 @@ class ResponseContent:
     ) -> Iterator[str | Doubt]:
         """Object to the first part that differs. `states` are the actual and the serial data."""
         parts = [part for pair in pairs for part in self._parts_of(pair)]
-        if not parts or agrees(*self._as_outputs(parts, states)):
+        if not parts or self._match(parts, states, agrees):
             return
         if may_experiment:
             parts, uncompared = self._normalized(parts, max(map(self._serial.now_ms, states)))
-            if agrees(*self._as_outputs(parts, states)):
+            if self._match(parts, states, agrees):
                 self._serial.space.uncompared.update(uncompared)
                 return
         for part in sorted(parts, key=lambda part: is_hidden(part.name)):
-            if not agrees(*self._as_outputs([part], states)):
+            if not self._match([part], states, agrees):
                 yield self._objection(part.pair, part.name, states)
                 return
 
@@ -133,17 +133,17 @@ class ResponseContent:
                 uncompared.add(f"a random, encrypted or time-dependent value in {place}")
         return normalized, uncompared
 
-    def _as_outputs(
-        self, parts: list[_Part], states: tuple[int, int]
-    ) -> tuple[dict[str, str], dict[str, str]]:
-        """Return the actual and the serial texts in the form that `Agrees` takes."""
+    def _match(self, parts: list[_Part], states: tuple[int, int], agrees: Agrees) -> bool:
+        """Whether these parts are equal under the renaming of the data."""
         stored = " ".join(map(self._stored, states))
         actual, expected = {}, {}
         for part in parts:
             label = _label(part.name, part.pair.worker)
             actual[label] = self._with_fixed_tokens(part.actual, stored)
             expected[label] = self._with_fixed_tokens(part.serial, stored)
-        return actual, expected
+            if split(actual[label]).template != split(expected[label]).template:
+                return False  # No renaming changes the fixed text, and this is much quicker.
+        return agrees(actual, expected)
 
     def _is_compared(self, name: str, texts: tuple[str, str]) -> bool:
         """The order of keys counts only if they are the same, since an extra one may be ignored."""

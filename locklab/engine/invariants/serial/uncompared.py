@@ -1,0 +1,69 @@
+"""Tell the reader of a pass about the stored data that the comparison could not see.
+
+Nothing here changes a verdict.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+
+from locklab.engine.invariants.serial.comparison.atoms import split
+from locklab.engine.invariants.serial.comparison.ignored import pattern_for
+from locklab.engine.invariants.serial.comparison.records import Kind, Record
+from locklab.engine.invariants.serial.serializability import SerialExecutions
+from locklab.engine.model.formatting import apply_display_names
+
+#: Base64 or hexadecimal text that is longer than a usual token or digest.
+_LONG_VALUE = re.compile(r"[\w+/=-]{88,}")
+#: The label of a value that the checker has decoded shows its data, so it is not much shorter.
+_MIN_READABLE_SHARE = 1 / 3
+
+
+def record_uncompared(serial: SerialExecutions, store_state: int) -> None:
+    """Add to the report what may be hidden in a final state that has passed."""
+    comparison = serial.comparison
+    for record in comparison.delta(store_state).added:
+        if _has_unreadable_value(serial, store_state, record):
+            name = pattern_for(record)
+            place = "a key with a random name" if name == "*" else name
+            serial.space.uncompared.add(f"a random or encrypted value in {place}")
+    if comparison.ignored.patterns:
+        serial.space.warnings.update(
+            f"In some schedules, the ignored {name} has more entries of one kind than after any "
+            "serial run. If each entry stands for an action, such as an email, a race repeats it."
+            for name in _with_repeated_entries(serial, store_state)
+        )
+
+
+def _has_unreadable_value(serial: SerialExecutions, store_state: int, record: Record) -> bool:
+    """Whether a long value was compared only as a token, which any other token matches."""
+    has_token = any("token-" in (cell.text or "") for cell in record.cells)
+    if not has_token or serial.comparison.ignored.covers(record):
+        return False
+    key = serial.contents(store_state)[record.location[0]]
+    text = str(key.table_row.values if key.table_row else key.value)
+    return any(
+        len(apply_display_names(value)) < len(value) * _MIN_READABLE_SHARE
+        for value in _LONG_VALUE.findall(text)
+    )
+
+
+def _with_repeated_entries(serial: SerialExecutions, store_state: int) -> set[str]:
+    """Name the ignored tables and lists that have too many of an entry that serial runs write."""
+    most = Counter[tuple[str, str]]()
+    for state in serial.final_states(serial.worker_names, serial.now_ms(store_state)):
+        most |= Counter(_ignored_entries(serial, state))
+    extra = Counter(_ignored_entries(serial, store_state)) - most
+    return {name for name, _ in extra.keys() & most.keys()}
+
+
+def _ignored_entries(serial: SerialExecutions, store_state: int) -> Iterator[tuple[str, str]]:
+    """Yield the table or list of each entry, and its text without IDs, tokens and times."""
+    for record in serial.comparison.delta(store_state).added.elements():
+        is_new_row = record.kind is Kind.ROW and serial.value(serial.start, record.location) is None
+        if (is_new_row or record.kind is Kind.LIST) and serial.comparison.ignored.covers(record):
+            texts = [split(cell.text or "").template for cell in record.cells]
+            for entry in [" ".join(texts)] if is_new_row else texts:
+                yield pattern_for(record), entry
