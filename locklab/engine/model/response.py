@@ -214,6 +214,7 @@ def _header_parts(headers: Iterable[tuple[str, str]]) -> dict[str, str]:
     return {name: ", ".join(texts) for name, texts in values.items()}
 
 
+@functools.lru_cache(maxsize=8)  # many runs send the same page, and parsing HTML is slow
 def _read_body(body: bytes, content_type: str) -> tuple[str, str, dict[str, str]]:
     """Return the visible text of a body, what is worth quoting, and the parts to compare."""
     text = body.decode(errors="backslashreplace")
