@@ -38,7 +38,7 @@ from locklab.programs.isolation.shared_files import Run
 from locklab.programs.isolation.socket_table import CONNECTION_STATES, TCP_SYN_SENT, tcp_sockets
 from locklab.programs.markers import MARKER_PREFIX, may_be_event
 from locklab.programs.php import php_sessions
-from locklab.programs.printed_output import log_lines
+from locklab.programs.printed_output import log_lines, without_own_pid
 from locklab.programs.proxies.database_env import database_environment
 from locklab.programs.proxies.http_proxy import stub_environment
 from locklab.programs.restarts import Disturbed
@@ -372,7 +372,7 @@ class ChildProcess:
     def take_last_lines(self) -> tuple[str, ...]:
         """Return the last non-blank lines that were parsed since the previous call."""
         lines, self._unread_tail = self._unread_tail, []
-        return tuple(lines)
+        return tuple(without_own_pid(line, self.pid) for line in lines)
 
     def take_logged(self) -> tuple[LogLine, ...]:
         """End the step that `files.logs.wake` began, and return the lines that were logged."""
