@@ -10,11 +10,13 @@ from typing import Any
 from locklab.engine.invariants.name_guesses import explain_guess
 from locklab.engine.invariants.serial.agreement import Agreement
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.serial.expired_sessions import find_replaced_session
 from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.invariants.serial.time_order import TimeOrder
 from locklab.engine.invariants.serial.timeouts import Timeouts
+from locklab.engine.invariants.serial.uncompared import record_uncompared
 from locklab.engine.model.response import response_in
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import STORE_STATE, State, StateSpace
@@ -87,6 +89,8 @@ class CheckWithExclusions:
             _record_closest_orders(serial, state)
         if self._space.has_external_worker:  # this would slow down a search of Python workers
             self.agreement.record(serial, state[STORE_STATE], finding)
+            if finding is None:
+                record_uncompared(serial, state[STORE_STATE])
         if finding is None:
             self.agreement.guesses |= serial.comparison.guesses
             ignored = serial.comparison.ignored
@@ -99,7 +103,8 @@ class CheckWithExclusions:
     ) -> str | Doubt | None:
         """A violation may be an intended timeout, and a match may have its times out of order."""
         if isinstance(finding, str):
-            return self._timeouts(serial).doubt(history, state, finding) or finding
+            doubt = find_replaced_session(serial, state[STORE_STATE])
+            return doubt or self._timeouts(serial).doubt(history, state, finding) or finding
         if finding or not (skipped := self._time_order(serial).violation(state[STORE_STATE])):
             return finding
         if self._space.has_external_worker:
