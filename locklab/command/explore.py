@@ -15,6 +15,7 @@ import traceback
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
+from dataclasses import replace
 from functools import partial
 from typing import Any, NoReturn
 
@@ -32,7 +33,11 @@ from locklab.command.result import (
     render_preview,
     render_replay,
 )
-from locklab.command.signals import interrupt_on_termination
+from locklab.command.signals import (
+    exit_if_unresponsive,
+    interrupt_on_termination,
+    strict_time_limit,
+)
 from locklab.command.workers import build_workers
 from locklab.compat.options import add_released_abbreviations
 from locklab.engine.dry_run import DryRun
@@ -40,6 +45,7 @@ from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import correct_lock, serializable_outcome
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.option_names import using_flags
+from locklab.engine.model.verdict import Stop, StopReason
 from locklab.engine.program import Program, faults_in
 from locklab.engine.progress import ProgressDisplay
 from locklab.engine.replay import replay
@@ -66,7 +72,7 @@ def arguments(parser: argparse.ArgumentParser) -> None:
 def run(options: Options) -> int:
     """Search, replay or make a dry run, print the result, and return the exit code."""
     try:
-        with interrupt_on_termination(), _checking(options):
+        with interrupt_on_termination(), exit_if_unresponsive(), _checking(options):
             if options.dry_run:
                 return _dry_run(options).show(options.json, options.trace)
             result = _search_or_replay(options)
@@ -142,7 +148,7 @@ def _prepare(options: Options) -> dict[str, Any]:
 
 def _dry_run(options: Options) -> DryRunResult:
     started_at = time.perf_counter()
-    with time_limit.within(options.seconds):
+    with strict_time_limit(options.seconds):
         dry_run = DryRun(Program(**_prepare(options), workers=None), options.pauses, options.moves)
         dry_run.run()
     return DryRunResult(dry_run, time.perf_counter() - started_at, options.seconds, options.moves)
@@ -150,7 +156,7 @@ def _dry_run(options: Options) -> DryRunResult:
 
 def _search_or_replay(options: Options) -> Result:
     started_at = time.perf_counter()
-    with time_limit.within(options.seconds):
+    with strict_time_limit(options.seconds) as overdue:
         program = _prepare(options)
         if options.replay is not None:
             trace = replay(**program, schedule=options.replay, partial=True)
@@ -167,6 +173,8 @@ def _search_or_replay(options: Options) -> Result:
                 reductions=options.reductions,
                 progress=progress,
             )
+        if overdue.is_set() and exploration.stop == Stop(StopReason.INTERRUPTED):
+            exploration = replace(exploration, stop=Stop(StopReason.TIME_LIMIT, options.seconds))
         check_lock = partial(_check_lock, program, options, started_at)
         return render_exploration(exploration, program["worker"], check_lock=check_lock)
 
