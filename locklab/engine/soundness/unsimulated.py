@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Any
 
+from locklab.engine.invariants.name_guesses import SESSION_FILE
 from locklab.engine.model.external import external_programs
 from locklab.engine.model.verdict import Doubt, Reason
 
@@ -50,6 +51,17 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
     if len(paths) > _MAX_LISTED_FILES:
         listed += f" and {len(paths) - _MAX_LISTED_FILES} more"
     return Doubt(Reason.SHARED_FILE, {"files": listed}, retry_with={"ignore_files": repr(paths[0])})
+
+
+def uncompared_files(functions: Iterable[Any]) -> set[str]:
+    """Describe the private files that workers have left, by folder, since their names vary."""
+    folders = {
+        os.path.join(os.path.dirname(path), "").removeprefix(os.getcwd() + os.sep)
+        for program in external_programs(functions)
+        for path, private in program.changed_files.items()
+        if private and os.path.isfile(path) and not SESSION_FILE.search(path)
+    }
+    return {f"the files written in {folder or 'the current folder'}" for folder in folders}
 
 
 def used_seed(functions: Iterable[Any]) -> int | None:
