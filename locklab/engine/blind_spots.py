@@ -35,6 +35,7 @@ from locklab.engine.program import Program
 from locklab.engine.replay import Execution
 from locklab.engine.report import BlindSpots, RepeatedPath
 from locklab.engine.search.state_space import PASS_TIME, StateSpace
+from locklab.engine.soundness.unsimulated import uncompared_files
 
 _STRING_LITERAL = re.compile(r"'(?:[^'\\]|\\.|'')*'")
 
@@ -153,6 +154,7 @@ class _WinnersPath:
 
 def find_blind_spots(program: Program, space: StateSpace, data: DataAccess) -> BlindSpots:
     """Call this once every schedule has passed, while the state space is still open."""
+    space.uncompared.update(uncompared_files(program.functions))
     warnings, uncompared = tuple(sorted(space.warnings)), tuple(sorted(space.uncompared))
     if not space.has_external_worker:
         return BlindSpots(warnings=warnings, uncompared=uncompared)
