@@ -8,6 +8,8 @@ outcome          also compares how the workers ended, and their side effects
 late_arrivals    keeps a worker from being moved to before a deadline that it started after
 time_order       finds stored times that have swapped places, so that a later run skips work
 timeouts         recognizes a worker that another one has timed out, which may be intended
+expired_sessions recognizes a request that has replaced its expired session
+uncompared       lists the stored data that a pass could not see
 exclusions       applies ignore patterns to that comparison, and suggests further ones
 agreement        records which tables and keys agree with a serial execution, for the report
 net_changes      tracks what each worker has changed, for the serializability check
