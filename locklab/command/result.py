@@ -156,6 +156,8 @@ def render_exploration(
         *_scope(exploration),
     ]
     notes = [*(line for line in details if line not in facts), *_lock_hints(exploration)]
+    if exploration.verdict == HOLDS:
+        notes.append("Trust this pass only if the same command fails without your fix.")
     if exploration.violating:
         notes.append("Schedule counts are not probabilities.")
     data = _exploration_json(exploration) | {

@@ -151,8 +151,9 @@ LEFT_OUT = (
     Row(FAILED, lambda w: not (w.met_conflict or w.saw_temporary_value), VIOLATED,
         "It met no conflict and saw no temporary value."),
     Row(UNCLEAR, lambda w: w.is_writer and w.has_status_of_success(), _MAY_SAY_BUSY,
-        "It gets the status of a success, with another body or redirect. If that tells the client "
-        "that nothing was done, `--output compare` skips this row."),
+        "It gets the status of a success with another body or redirect, such as 200 with "
+        '"Try again". If your clients read that as a refusal, add `--output compare`, which '
+        "declares that the body counts. The rows below then decide."),
     Row(FAILED | UNCLEAR,
         lambda w: w.failure and not (w.saw_temporary_value and w.has_serial_failure()), _SWALLOWED,
         "It catches an SQL conflict and does not retry. This row does not apply if it saw a "
