@@ -61,7 +61,7 @@ def _interrupt(signum: int, frame: FrameType | None) -> None:
 
 
 @contextlib.contextmanager
-def strict_time_limit(seconds: float) -> Iterator[threading.Event]:
+def strict_time_limit(seconds: float | None) -> Iterator[threading.Event]:
     """Like `time_limit.within`, and interrupt the block after each grace period beyond the limit.
 
     Yields:
@@ -74,7 +74,7 @@ def strict_time_limit(seconds: float) -> Iterator[threading.Event]:
     thread_id = threading.get_ident()
 
     def watch(finished: threading.Event) -> None:
-        finished.wait(min(seconds, _TIMER_MAX_S))
+        finished.wait(None if seconds is None else min(seconds, _TIMER_MAX_S))
         while not _finishes_in_grace_period(finished):
             overdue.set()
             signal.pthread_kill(thread_id, signal.SIGXCPU)

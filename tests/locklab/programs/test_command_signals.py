@@ -6,12 +6,14 @@ import select
 import signal
 import subprocess
 import sys
+import threading
 
 import pytest
 
 from locklab.__main__ import main
-from locklab.command import initial_state
+from locklab.command import initial_state, signals
 from locklab.command.signals import interrupt_on_termination
+from locklab.engine.invariants.serial.comparison import states
 from locklab.engine.runtime import time_limit
 from locklab.programs.child_process import defer_sigint
 from locklab.stores import mariadb
@@ -64,6 +66,44 @@ def test_the_time_limit_interrupts_loading(while_loading, monkeypatch, capsys, o
     output = "".join(capsys.readouterr())
     assert "--seconds 0.1 was reached. The database of --sql was still being loaded" in output
     assert "never sent a statement" not in output
+
+
+def test_the_time_limit_interrupts_a_phase_that_never_polls_it(monkeypatch, capsys):
+    def compare_forever(*_):
+        stuck.set()
+        while True:
+            with contextlib.suppress(Exception):
+                sum(range(1_000))
+
+    def grace_period(finished):
+        """End the first period only once the comparison has begun, however slow the machine is."""
+        monkeypatch.setattr(signals, "_finishes_in_grace_period", threading.Event.wait)
+        return not stuck.wait(60)
+
+    stuck = threading.Event()
+    monkeypatch.setattr(time_limit, "_clock", lambda: 0.0)
+    monkeypatch.setattr(signals, "_finishes_in_grace_period", grace_period)
+    monkeypatch.setattr(states, "unmatched", compare_forever)
+    assert main(["explore", "--seconds", "0.1", "--", *WORKER]) == 2
+    assert "--seconds 0.1 was reached" in capsys.readouterr().out
+
+
+def test_an_interrupt_that_no_search_handles_becomes_a_timeout(monkeypatch):
+    monkeypatch.setattr(signals, "_GRACE_S", 0)
+    with pytest.raises(time_limit.OutOfTime), signals.strict_time_limit(0):
+        select.select([], [], [], 60)
+
+
+def test_a_call_that_blocks_all_signals_ends_the_process():
+    code = """if True:
+        from locklab.command import signals
+        signals._UNRESPONSIVE_CPU_S = 0.1
+        with signals.exit_if_unresponsive():
+            sum(range(10**12))
+    """
+    ended = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, timeout=60)
+    assert ended.returncode == -signal.SIGPROF
+    assert "line 5" in ended.stderr
 
 
 @pytest.mark.parametrize("name", ["SIGINT", "SIGTERM", "SIGHUP"])

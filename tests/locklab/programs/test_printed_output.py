@@ -9,7 +9,7 @@ from locklab.engine.model.commands import RETURNED, Ended
 from locklab.programs.printed_output import comparable_lines
 
 LOG_IN = """
-error_log(date('c') . ' request ' . bin2hex(random_bytes(8)));
+error_log(date('c') . ' PID ' . getmypid() . ' request ' . bin2hex(random_bytes(8)));
 if ($redis->get('used')) { exit('already used'); }
 $redis->set('used', 'yes');
 echo 'logged in at ', microtime(true), ' labkit: note the response has no newline';
@@ -48,6 +48,8 @@ def ending(text):
         ("start", "start/exists", ("start", "start/lost the race"), "", False),
         ("invoice 1001", "invoice 1002", ("invoice 1001", "invoice 1001"), "", True),
         ("took 3 ms", "took 4 ms", ("took 3 ms", "took 3 ms"), "", False),
+        ("Subject: Hi/run 1", "run 2", ("Subject: Hi/run 3", "Subject: Hi/run 4"), "", True),
+        ("Subject: Hi/run 1", "run 2", ("Subject: Hi/run 3", "run 4"), "", False),
         ("sent 1/sent 2", "", ("sent 1", "sent 2"), "", False),
     ],
 )

@@ -9,6 +9,7 @@ import time
 import pytest
 
 from locklab import explore, serializable_outcome
+from locklab.engine.invariants.serial.outcome.alignment import replacements
 from locklab.engine.model.response import Response
 from locklab.stores import sqlite
 
@@ -42,6 +43,12 @@ def random_text():
     return base64.urlsafe_b64encode(random.randbytes(24)).decode()
 
 
+def jwt(**claims):
+    text = json.dumps({**claims, "exp": int(time.time()) + 600, "jti": random_text()})
+    payload = base64.urlsafe_b64encode(text.encode()).decode().rstrip("=")
+    return f"eyJhbGciOiJIUzI1NiJ9.{payload}.{digest(payload)}"
+
+
 #: Where a number can hide in a response, and how a report names that place.
 HIDING_PLACES = {
     "time": (lambda n: as_json(slot=f"10:{n}5"), "the field slot"),
@@ -52,6 +59,7 @@ HIDING_PLACES = {
     "link": (lambda n: as_json(link=f"/pay/{random_text()}/seat/{n}"), "the field link"),
     "order of keys": (lambda n: as_json(**dict.fromkeys(("ab", "ba")[n - 1])), "the field (keys)"),
     "digest": (lambda n: as_json(seats=[{"code": digest(n)}]), "the field seats.code"),
+    "JWT": (lambda n: as_json(ticket=jwt(place=n)), "the field ticket"),
     "hidden field": (lambda n: as_page(f'<input type="hidden" value="{n}">'), "the body"),
     "script": (lambda n: as_page(f'<script>t="{random_text()}";n={n}</script>'), "the body"),
     "end of a long page": (lambda n: as_page("text " * 5000 + f"<p>{n}</p>"), "the body"),
@@ -130,9 +138,29 @@ def test_random_values_may_differ_after_a_retry_has_drawn_more():
         count = me.redis.incr("n")
         if int(me.redis.get("n")) != count:
             random_text()
-        return as_page(f'<input name="csrf" value="{random_text()}"> {digest(random_text())}')
+        return as_page(
+            f'<input name="csrf" value="{random_text()}"> {digest(random_text())} {jwt()}'
+        )
 
     assert search(worker).verdict == HOLDS
+
+
+def test_a_difference_that_looks_random_is_listed():
+    def worker(me, is_atomic):
+        count = me.redis.incr("n")
+        latest = int(me.redis.get("n"))
+        return with_cookie(digest((random_text(), count if is_atomic else latest)))
+
+    assert "value in the cookie cart" in str(search(lambda me: worker(me, False)))
+    assert "cookie cart" not in str(search(lambda me: worker(me, True)))
+
+
+def test_the_words_of_a_long_page_line_up_after_an_insertion():
+    def rows(token):
+        return ["<td>", "buy", " ", token, "</td>"] * 20_000
+
+    found = list(replacements(["first", *rows("old")], ["not", " ", "alone", *rows("new")]))
+    assert [text for _, text in found] == ["not alone", *["new"] * 20_000]
 
 
 def test_an_id_and_a_value_made_from_it_may_differ_after_a_gap():
