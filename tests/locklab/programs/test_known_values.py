@@ -48,15 +48,15 @@ def test_any_other_value_needs_a_second_run(value, context):
 
 
 @pytest.mark.needs("php", "virtual-time")
-def test_a_lost_update_with_timestamps_takes_one_run_per_path(php, monkeypatch):
-    monkeypatch.setattr(clock, "_RUN_COUNTER", itertools.cycle(range(1, 7)))  # never a round time
+def test_a_lost_update_with_timestamps_takes_one_run_per_path(php):
     worker = php("""
         $n = (int) $redis->get('n');
         $redis->mset(['n' => $n + 1, 'at' => (new DateTime())->format('Y-m-d H:i:s.u')]);
     """)
     result = explore(worker, check=serializable, first=True)
     # Each worker runs first, runs second, is checked for determinism and confirms the race.
-    assert (result.verdict, result.program_runs) == ("violated", 8)
+    # The other runs show that a millisecond between the workers changes nothing.
+    assert (result.verdict, result.program_runs) == ("violated", 10)
 
 
 @pytest.mark.needs("php", "virtual-time")
