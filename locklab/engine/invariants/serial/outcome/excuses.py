@@ -128,7 +128,8 @@ _UNHANDLED_CONFLICT = Row(
     'taken".')
 EVERY_WORKER = (
     Row(FAILED, lambda w: not (w.faulted or w.timed_out()) and w.has_new_status(), _SERVER_ERROR,
-        "It gets a 5xx status that no serial run gives it, without a fault or a lock timeout."),
+        "It gets a 5xx status that no serial run gives it, and neither an injected fault nor a "
+        "lock timeout explains that."),
     _UNHANDLED_CONFLICT,
 )
 LEFT_OUT = (
@@ -136,7 +137,7 @@ LEFT_OUT = (
         "It reports success, but its work is missing."),
     Row(UNCLEAR, Evidence.ignored_refusal, _WORK_MISSING,
         "It reads the data behind a lock that it did not get, or ends as usual although its last "
-        "write was refused. This row does not apply to requests."),
+        "guarded write changed no row. This row does not apply to requests."),
     Row(ANY, lambda w: w.faulted, EXCUSED,
         "An injected fault hit it."),
     Row(REFUSED | UNCLEAR, Evidence.came_too_late, EXCUSED,
@@ -147,21 +148,23 @@ LEFT_OUT = (
     Row(FAILED, lambda w: isinstance(w.ended.error, FailedAfterResponse), VIOLATED,
         "It dies after sending its response, so the client does not know."),
     Row(ANY, lambda w: not (w.met_conflict or w.is_writer), VIOLATED,
-        "It met no conflict and never writes, so it has read inconsistent data."),
+        "It only reads, and met no conflict, yet its result matches no serial run. It must have "
+        "read another worker's half-finished changes."),
     Row(FAILED, lambda w: not (w.met_conflict or w.saw_temporary_value), VIOLATED,
-        "It met no conflict and saw no temporary value."),
+        "Nothing explains its failure: it met no conflict and saw no temporary value."),
     Row(UNCLEAR, lambda w: w.is_writer and w.has_status_of_success(), _MAY_SAY_BUSY,
         "It gets the status of a success with another body or redirect, such as 200 with "
-        '"Try again". If your clients read that as a refusal, add `--output compare`, which '
-        "declares that the body counts. The rows below then decide."),
+        '"Try again". If your clients read that as a refusal, add `--output compare`. This row is '
+        "then skipped, so a busy lock, for example, can excuse the request."),
     Row(FAILED | UNCLEAR,
         lambda w: w.failure and not (w.saw_temporary_value and w.has_serial_failure()), _SWALLOWED,
-        "It catches an SQL conflict and does not retry. This row does not apply if it saw a "
-        "temporary value, and has the same error in a serial run."),
+        "It catches an SQL conflict and does not retry. This row does not apply if a serial run "
+        "has the same conflict and the worker saw a temporary value, as when it hits a duplicate "
+        "idempotency key and finds the first request still in progress."),
     Row(ANY, lambda w: w.met_conflict, EXCUSED,
-        "It met a conflict."),
+        "It gave up after a conflict, such as a busy lock."),
     Row(REFUSED | UNCLEAR, lambda w: w.saw_temporary_value, EXCUSED,
-        "It saw a temporary value."),
+        'It gave up after it saw a temporary value, such as the status "processing".'),
     Row(ANY, lambda w: True, _UNEXPLAINED,
         "It stops for any other reason."),
 )
@@ -174,10 +177,10 @@ ENDS_OTHERWISE = (
         EXCUSED,
         "It gets 5xx after a lock timeout, and its work is not needed."),
     Row(SUCCEEDED, lambda w: w.faulted, _DIFFERS,
-        "An injected fault hit it."),
+        "It reports success after an injected fault, but has another result in the serial run."),
     Row(ANY, Evidence.may_have_shared_work, _DIFFERS,
-        "It returns or responds in both runs, and some worker was refused a lock or a guarded "
-        "write, as when workers divide a batch."),
+        "It finishes with another result than in the serial run, and some worker was refused a "
+        "lock or a guarded write. The workers may simply have divided a batch between them."),
     Row(FAILED, Evidence.lost_needless_work, _GAVE_UP,
         "It was refused a lock or a guarded write, and its work is not needed."),
     Row(ANY, lambda w: True, VIOLATED,
