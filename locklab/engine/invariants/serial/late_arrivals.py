@@ -8,15 +8,14 @@ A rate limit's window ends, and then two requests both restart its count at 1:
 Both end with a count of 1, but that serial run is no excuse, because A came after the window.
 
 This applies only if no worker was running while the time passed. One that is paused acts on both
-sides of the deadline, and may renew it, so the others can belong on either side.
+sides of the deadline, and may renew it, so the others can belong on either side. Nor may a worker
+have changed anything before, because following those schedules would add states to every search.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import NamedTuple
 
-from locklab.engine.invariants.serial.net_changes import Change
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.transitions import Transition
 from locklab.engine.search.state_space import StateSpace
@@ -34,16 +33,14 @@ class LateArrivals(NamedTuple):
     workers: frozenset[str] = frozenset()
     unmoved: frozenset[str] = frozenset()
 
-    def after(self, step: Transition, changes: Iterable[Change]) -> LateArrivals | None:
-        """Return None if the step is a fault, or shows that an earlier worker is still running."""
+    def after(self, step: Transition, has_changes: bool) -> LateArrivals | None:
+        """Return None after a fault, or if an earlier worker has written or is still running."""
         arrivals, worker = self, step.move.worker
         if step.move.is_fault:
             return None
         if not step.at_ms:
-            return self
+            return None if has_changes else self
         if step.is_first and worker and worker not in self.workers:
-            if any(change.worker == worker for change in changes):
-                return None  # State merging has taken a later round of a loop for its first.
             unmoved = self.unmoved | ({worker} if step.move.kind == moves.RUN else set())
             arrivals = LateArrivals(self.at_ms or step.at_ms, self.workers | {worker}, unmoved)
         return arrivals if all(turn.worker in arrivals.workers for turn in step.turns) else None

@@ -47,7 +47,7 @@ class History(NamedTuple):
         started: the workers that have taken a step. This is recorded only for `webhooks`, because
             it keeps the search from reducing a worker's first read.
         requests: the sender and target of each request to a stub, and `started` at that time.
-        late: the workers that started after a pause, or None if one was running during it.
+        late: the workers that started after a pause, or None if that restricts no serial run.
     """
 
     changes: frozenset[Change] = frozenset()
@@ -93,7 +93,7 @@ def track_history(history: History, transition: Transition) -> History:
         frozenset(item for item in conflicts.items() if item[1] != Conflicts()),
         started,
         requests,
-        history.late and history.late.after(transition, history.changes),
+        history.late and history.late.after(transition, bool(changes)),
     )
 
 
