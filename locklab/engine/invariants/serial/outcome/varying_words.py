@@ -162,7 +162,9 @@ class VaryingWords:
             other = repetition.get(order)
             if other is None or _status(other) != _status(run):
                 return {}
-            return dict(_changes(words, self._words(other, name), self._stored(run.store_state)))
+            changes = _changes(words, self._words(other, name), self._stored(run.store_state))
+            stored = self._stored(other.store_state)
+            return {at: new for at, new in changes if not _gains_data(words[at], new, stored)}
 
         late = changes_in(self._runs_after(elapsed_ms + 1))
         slow = changes_in(self._runs_after(0, elapsed_ms + 1))
@@ -264,6 +266,12 @@ def _changes(words: list[str], others: list[str], stored: str) -> Iterator[tuple
             is_data = any(value in stored for value in changed)
             if word != phrase and not is_data and not find_timestamps(word):
                 yield index, phrase
+
+
+def _gains_data(word: str, phrase: str, stored: str) -> bool:
+    """Whether a repetition has stored the word's replacement, as when it renews a token."""
+    added = (value for value in _DISTINCTIVE.findall(phrase) if value not in word)
+    return any(value in stored and any(map(str.isalpha, value)) for value in added)
 
 
 def _pieces(word: str, changed: set[str]) -> list[tuple[bool, str]]:
