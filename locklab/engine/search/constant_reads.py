@@ -59,12 +59,20 @@ class ConstantReads:
 
     def successors(self, state: State) -> list[tuple[Move, State]]:
         if step := self.only_step[state]:
-            return [step]
+            return [step, *self._pause_before_start(state)]
         edges = self._space.successors(state)
         for move, after in edges:
             self._time_passes |= move == PASS_TIME
             self._footprints.record(state, after)
         return edges
+
+    def _pause_before_start(self, state: State) -> list[tuple[Move, State]]:
+        """Keep a pause before all workers start if a monitor notices, as `late_arrivals` does."""
+        space = self._space
+        if not self._time_passes or state[WORKERS:] != space.start[WORKERS:]:
+            return []
+        later = space.after(state, PASS_TIME)
+        return [(PASS_TIME, later)] if later and self.only_step[later] is None else []
 
     def _find_only_step(self, state: State) -> tuple[Move, State] | None:
         space, nodes = self._space, self._space.reply_tree.nodes

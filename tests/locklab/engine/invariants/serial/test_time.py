@@ -17,8 +17,10 @@ def open_window(lab):
     lab.redis.set("sent", 3, ex=60)
 
 
-def count_message(is_atomic):
+def count_message(is_atomic, settings):
     def send(me):
+        for number in range(settings):
+            me.redis.get(f"setting:{number}")
         add = "return redis.call('exists', KEYS[1]) == 1 and redis.call('incr', KEYS[1])"
         while not (me.redis.eval(add, 1, "sent") or me.redis.set("sent", 1, ex=60, nx=is_atomic)):
             pass
@@ -27,10 +29,12 @@ def count_message(is_atomic):
     return send
 
 
-def test_two_requests_that_come_after_a_window_must_both_be_counted():
-    result = search(count_message(is_atomic=False), open_window)
+@pytest.mark.parametrize("settings", [0, 10], ids=["exact", "constant reads"])
+def test_two_requests_that_come_after_a_window_must_both_be_counted(settings):
+    result = search(count_message(is_atomic=False, settings=settings), open_window)
     assert "sent is 1 at the end, but would be 2" in str(result)
-    assert search(count_message(is_atomic=True), open_window).verdict == Verdict.HOLDS
+    fixed = search(count_message(is_atomic=True, settings=settings), open_window)
+    assert (fixed.verdict, fixed.reads_reduced) == (Verdict.HOLDS, bool(settings))
 
 
 def test_a_worker_may_overtake_one_that_started_before_the_deadline():
