@@ -48,7 +48,11 @@ class Agreement:
         self, serial: SerialExecutions, store_state: int, finding: str | Doubt | None
     ) -> None:
         """Add a final state, given what the check found in it."""
-        if isinstance(finding, Doubt) and finding.reason is Reason.BOOKKEEPING_DIFFERS:
+        if (
+            isinstance(finding, Doubt)
+            and finding.reason is Reason.BOOKKEEPING_DIFFERS
+            and finding.retry_with
+        ):
             patterns = finding.retry_with["ignore"]  # without these, the check passed
             assert isinstance(patterns, tuple)
             self.differing.update(patterns)
