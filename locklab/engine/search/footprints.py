@@ -23,7 +23,7 @@ _SINGLE_KEY_READS = {
 }  # fmt: skip
 _MULTI_KEY_READS = {"MGET", "EXISTS"}
 #: SQL functions that depend only on their arguments, and keywords that can look like a call.
-_PURE_FUNCTIONS = {
+PURE_FUNCTIONS = {
     "count", "sum", "min", "max", "avg", "coalesce", "ifnull", "lower", "upper", "concat", "cast",
     "length", "exists", "in", "and", "or", "not", "on", "where", "from", "join", "select",
 }  # fmt: skip
@@ -97,7 +97,7 @@ class Footprints:
             frozenset(table_of(f"{store}.{table}") for table in written),
             is_complete=bool(access.operation and access.tables)
             and access.tables <= self._tables  # excludes views
-            and statement.functions <= _PURE_FUNCTIONS
+            and statement.functions <= PURE_FUNCTIONS
             and not (statement.clock_calls or statement.variables),
         )
 

@@ -88,7 +88,9 @@ class Catalog:
         self._scope = _write_scope(self.layouts, foreign_keys, views)
         self._innodb = {each.name.lower() for each in self.layouts if each.engine == "InnoDB"}
         self._linked: defaultdict[str, set[str]] = defaultdict(set)
+        self._parents: defaultdict[str, set[str]] = defaultdict(set)
         for parent, child, *_ in foreign_keys:
+            self._parents[child.lower()].add(parent.lower())
             self._linked[parent.lower()].add(child.lower())
             self._linked[child.lower()].add(parent.lower())
         self._writes: dict[str, Writes] = {}
@@ -102,11 +104,21 @@ class Catalog:
         return self._writes[statement.text]
 
     def related_tables(self, statement: Statement) -> frozenset[str] | None:
-        """Return the tables that it may read or lock, or None unless all are InnoDB tables."""
+        """Return the tables that it may read or lock, apart from its `checked_parents`.
+
+        Return None unless it names only InnoDB tables.
+        """
         access = statement.access
         if access.problem or not access.tables <= self._innodb:
             return None
+        if statement.verb == "SELECT" or only_inserts(statement) or self.writes(statement).in_place:
+            return access.tables
         return frozenset(reachable(access.tables, self._linked))
+
+    def checked_parents(self, statement: Statement) -> frozenset[str]:
+        """Return the tables in which a plain INSERT takes shared locks to check foreign keys."""
+        target = statement.access.target
+        return frozenset(self._parents[target] if target and only_inserts(statement) else ())
 
     def _updates_in_place(self, statement: Statement) -> bool:
         if statement.verb != "UPDATE" or statement.names & self._scope.opaque:
@@ -121,6 +133,11 @@ class Catalog:
             or layout.columns[position].lower() in access.assigned_columns
             for position in layout.in_any_index
         )
+
+
+def only_inserts(statement: Statement) -> bool:
+    """Whether it is an INSERT that cannot change or replace an existing row."""
+    return statement.verb == "INSERT" and not statement.contains("update")
 
 
 def _grouped(rows: Iterable[Sequence[Any]]) -> defaultdict[str, list[Any]]:

@@ -12,7 +12,7 @@ from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.store import Contents
 from locklab.sql import Statement
 from locklab.stores.mysql.backend import Backend
-from locklab.stores.mysql.catalog import Catalog, Layout
+from locklab.stores.mysql.catalog import Catalog, Layout, only_inserts
 from locklab.stores.mysql.dialect import quoted
 from locklab.stores.mysql.sequences import Sequences
 from locklab.stores.mysql.table_reader import TableReader
@@ -75,6 +75,7 @@ class DataTracker:
         self.catalog = Catalog(session)
         layouts = self.catalog.layouts
         self._sequences = Sequences(session)
+        self._counted: set[str] = set()  # the tables for which the server has shown a counter
         self._reader = TableReader(session, layouts)
         self._baseline = Baseline(self._reader.read(layouts))
         counters = tuple(sorted(self._read_counters(layouts).items()))
@@ -85,6 +86,8 @@ class DataTracker:
         self._unread: defaultdict[Backend, set[str]] = defaultdict(set)
         #: The tables that must be rebuilt even if their rows turn out to be unchanged.
         self._needs_rebuild: set[str] = set()
+        #: The tables that may have been written since the last restore.
+        self._written: set[str] = set()
 
     def reject_unrestorable(self, statement: Statement) -> None:
         """Raise `NotModelled` if the statement may change a system-versioned table."""
@@ -100,12 +103,16 @@ class DataTracker:
         for backend in self._backends:
             if backend.changes_tables:
                 self._known, backend.changes_tables = None, backend.running
-            for tables, in_place in map(self.catalog.writes, backend.sent.values()):
+            for statement in backend.sent.values():
+                tables, in_place = self.catalog.writes(statement)
+                # Rolling back an INSERT removes its index entries at once, without a purge.
+                keeps_entries = in_place or only_inserts(statement)
+                self._written |= tables
                 self._unread[backend] |= tables
                 self._needs_rebuild.update(
                     layout.name
                     for layout in self.catalog.layouts
-                    if layout.name in tables and _leaves_traces(layout, in_place)
+                    if layout.name in tables and _leaves_traces(layout, keeps_entries)
                 )
             backend.sent = {}
 
@@ -129,7 +136,10 @@ class DataTracker:
         names = [each.name for each in layouts if each.has_auto_increment and not each.is_versioned]
         sql = _AUTO_INCREMENTS.format(", ".join(map(self._session.literal, names)))
         rows = self._session.run_sql(sql)[0] if names else ()
-        return {name: int(value) for name, value in (*rows, *self._sequences.read())}
+        self._counted.update(name for name, _ in rows)
+        # After TRUNCATE, MySQL shows no counter until the first INSERT.
+        unused = [(name, 1) for name in names if name in self._counted]
+        return {name: int(value) for name, value in (*unused, *rows, *self._sequences.read())}
 
     def restore(self, wanted: Committed, current: Committed | None) -> list[Layout]:
         """Restore the data, and return the tables that had to be created.
@@ -145,30 +155,41 @@ class DataTracker:
         for layout in present.keys() - wanted.layouts:
             self._session.run_sql(f"DROP TABLE {quoted(layout.name)}")
         counters, old_counters = dict(wanted.counters), dict(current.counters)
+        # An INSERT advances the counter even if it is rolled back, which `current` may not show.
+        old_counters |= self._read_counters([old for old in present if old.name in self._written])
         self._sequences.restore(counters)
+        unknown_counters = []
         for layout, table in zip(wanted.layouts, wanted.tables, strict=True):
             name, writer = layout.name, TableWriter(self._session, layout)
             if resets_counter := layout not in present:
                 writer.create(table.rows)
             else:
-                rebuild = name in self._needs_rebuild
+                has_used_ids = old_counters.get(name, 0) > counters.get(name, 0)
+                rebuild = name in self._needs_rebuild or (has_used_ids and name in self._written)
                 resets_counter = writer.restore(present[layout].rows, table.rows, rebuild=rebuild)
             if name in counters and (resets_counter or counters[name] != old_counters[name]):
-                self._session.run_sql(
-                    f"ALTER TABLE {quoted(name)} AUTO_INCREMENT = {counters[name]}"
-                )
+                unknown_counters.append(layout)
+        self._restore_counters(unknown_counters, counters)
         if wanted.layouts != self.catalog.layouts:
             self.catalog = Catalog(self._session, wanted.layouts)
         self._unread.clear()
         self._needs_rebuild.clear()
+        self._written.clear()
         self._known = wanted
         return [layout for layout in wanted.layouts if layout not in present]
 
+    def _restore_counters(self, layouts: Sequence[Layout], wanted: dict[str, int]) -> None:
+        """Set the counters that are wrong. ALTER TABLE is slow, and most follow from the rows."""
+        actual = self._read_counters(layouts)
+        for name in (layout.name for layout in layouts):
+            if actual.get(name) != wanted[name]:
+                self._session.run_sql(f"ALTER TABLE {quoted(name)} AUTO_INCREMENT = {wanted[name]}")
 
-def _leaves_traces(layout: Layout, in_place: bool) -> bool:
+
+def _leaves_traces(layout: Layout, keeps_entries: bool) -> bool:
     """Whether a write may have effects that the committed rows do not show.
 
-    These are deleted index entries, used IDs, and rows that an engine cannot roll back.
+    These are deleted index entries, and rows that an engine cannot roll back.
     """
-    moves_entries = not in_place and bool(layout.indexed or layout.has_auto_increment)
+    moves_entries = not keeps_entries and bool(layout.indexed or layout.has_auto_increment)
     return moves_entries or layout.engine != "InnoDB"

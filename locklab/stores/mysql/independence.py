@@ -3,9 +3,13 @@
 A queue worker runs several transactions in a row. While those of two workers overlap, the database
 is never idle, so every interleaving would otherwise have its own history and be a separate state.
 
-Statements of different sessions commute unless they use the same table, or tables that foreign
-keys connect, or one may create a read view and the other commits. The end of a transaction counts
-as using all of its tables. A history with any statement of unknown effect is left unchanged.
+Statements of different sessions commute unless they use the same table, or one may create a read
+view and the other commits. The end of a transaction counts as using all of its tables. A history
+with any statement of unknown effect is left unchanged.
+
+A write that deletes a row or changes a key uses every table that foreign keys connect to its own.
+An INSERT only takes shared locks in its parent tables, so inserts into `payments` and `shipments`
+can commute although both refer to `orders`.
 """
 
 from __future__ import annotations
@@ -30,14 +34,19 @@ class _Footprint(NamedTuple):
 
     entry: HistoryEntry
     tables: frozenset[str]
+    parents: frozenset[str]
     counters: frozenset[str]
     creates_view: bool
     ends_transaction: bool
 
     def commutes_with(self, other: _Footprint) -> bool:
+        # The order of two shared locks could affect which deadlock InnoDB finds first.
+        both_keep_locks = not (self.ends_transaction or other.ends_transaction)
         return not (
             self.entry.session == other.entry.session
-            or self.tables & other.tables
+            or self.tables & (other.tables | other.parents)
+            or self.parents & other.tables
+            or (both_keep_locks and self.parents & other.parents)
             or (self.creates_view and other.ends_transaction)
             or (other.creates_view and self.ends_transaction)
         )
@@ -119,16 +128,18 @@ def _footprints(history: Sequence[HistoryEntry], catalog: Catalog) -> list[_Foot
         statement, is_open = statement_of(entry.argv), in_transaction_after(entry.argv)
         if (tables := catalog.related_tables(statement)) is None or statement.contains("chain"):
             return []
+        parents = catalog.checked_parents(statement)
         if is_open is False:
             tables = used.pop(entry.session, tables)
         elif is_open or entry.session in used:
-            used[entry.session] = used.get(entry.session, tables) | tables
+            used[entry.session] = used.get(entry.session, tables) | tables | parents
         access, writes = statement.access, catalog.writes(statement)
         keeps_counters = writes.in_place or statement.verb == "DELETE"
         footprints.append(
             _Footprint(
                 entry,
                 tables,
+                parents,
                 counters=frozenset() if keeps_counters else writes.tables,
                 creates_view=access.compound
                 or (bool(access.tables_read) and (statement.verb != "SELECT" or not access.locks)),

@@ -6,7 +6,7 @@ Snapshot and restore are inherited from `ServerDatabase`, which also documents t
 from __future__ import annotations
 
 import weakref
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from locklab.engine.model.commands import (
@@ -35,6 +35,7 @@ from locklab.stores.mysql.independence import History, drop_finished, sort_indep
 from locklab.stores.mysql.lock_waits import LockWait
 from locklab.stores.mysql.metadata import MetadataConnection
 from locklab.stores.mysql.read_views import canonical_history
+from locklab.stores.mysql.repeated_reads import read_key
 from locklab.stores.mysql.schema_pool import SchemaCopy, SchemaPool, is_safe_to_pool
 from locklab.stores.mysql.server import MariaServer
 from locklab.stores.mysql.statement_races import RaceDetector
@@ -92,6 +93,7 @@ class Database(ServerDatabase):
         self._lock_wait_timeout_ms = lock_wait_timeout_ms
         self._failed_reads: set[Argv] = set()  # these may not have created a read view
         self._levels: dict[str, str] = {}  # the latest isolation level of each program session
+        self._read_replies: dict[Hashable, bytes] = {}  # by `read_key`
         self._uuid_tables = {name for (name,) in workspace.run_sql(TABLES_WITH_UUID_DEFAULT)[0]}
         super().__init__(workspace)
         if workspace.initial.baseline.seed:  # loading copies would cost more than it saves
@@ -125,6 +127,19 @@ class Database(ServerDatabase):
         return super().execute(replace(command, argvs=(argv,)), now_ms)
 
     def _apply(self, entry: HistoryEntry, now_ms: int) -> dict[str, bytes]:
+        """Answer a repeated read from memory, and send anything else to the server."""
+        key = None
+        if self._merges_by_table(self._current.history):
+            catalog = self._workspace.data.catalog
+            key = read_key(entry, self._current, catalog, self._level.isolation)
+        if known := self._read_replies.get(key):
+            return {entry.session: known}
+        replies = self._apply_on_server(entry, now_ms)
+        if key and self._can_omit(entry, replies):
+            self._read_replies[key] = replies[entry.session]
+        return replies
+
+    def _apply_on_server(self, entry: HistoryEntry, now_ms: int) -> dict[str, bytes]:
         """Also record the rollbacks that the server performs itself, as it does in a deadlock."""
         replies = super()._apply(entry, now_ms)
         for session in [session for session, reply in replies.items() if reply[:1] == b"-"]:

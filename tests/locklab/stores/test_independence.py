@@ -12,6 +12,7 @@ SCHEMA = (
     "CREATE TABLE item (id INT PRIMARY KEY, n INT)",
     "CREATE TABLE line (id INT PRIMARY KEY, item INT, FOREIGN KEY (item) REFERENCES item (id))",
     "CREATE TABLE note (id INT AUTO_INCREMENT PRIMARY KEY, n INT)",
+    "CREATE TABLE tag (id INT PRIMARY KEY, item INT, FOREIGN KEY (item) REFERENCES item (id))",
     "INSERT INTO item VALUES (1, 0), (2, 0)",
 )
 UPDATE, NOTE = "UPDATE item SET n = n + 1 WHERE id = 1", "INSERT INTO note (n) VALUES (1)"
@@ -24,6 +25,10 @@ CASES = {
     "foreign key": (
         ["INSERT IGNORE INTO line VALUES (1, 3)", "SELECT * FROM line"],
         ["INSERT INTO item VALUES (3, 0)"],
+    ),
+    "common parent": (
+        ["INSERT INTO line VALUES (1, 1)", UPDATE],
+        ["INSERT INTO tag VALUES (1, 1)", CLAIM],
     ),
     "skip locked": ([CLAIM], ["BEGIN", UPDATE, "COMMIT", CLAIM]),
     "other row": ([UPDATE, ITEMS], ["DELETE FROM item WHERE id = 2", UPDATE]),
