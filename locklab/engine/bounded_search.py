@@ -275,6 +275,12 @@ class BoundedSearch:
         return True
 
     @property
+    def _loops_have_ended(self) -> bool:
+        """Whether every schedule with one preemption has ended, and no fault could prolong it."""
+        has_faults = any(self._bounds.faults.values())
+        return bool(self._coverage and self._coverage.context_switches) and not has_faults
+
+    @property
     def _reads_reduced(self) -> bool:
         return self._reduction is not None and self._reduction.applied
 
@@ -311,8 +317,8 @@ class BoundedSearch:
         counterexample = retry_loop = None
         if (schedule := self._failing_schedule) is not None:
             counterexample = self._confirm(schedule)
-        elif stop and (self._truncated or not self._reduction):
-            # Otherwise, a long series of constant reads could be mistaken for a retry loop.
+        elif stop and (self._truncated or not (self._reduction or self._loops_have_ended)):
+            # Otherwise, constant reads or a bounded loop could be mistaken for a retry loop.
             retry_loop = find_retry_loop(space, self._truncated or self._layers.layer)
         probe_doubt = self._assessment.doubt or self._probes().passive_doubt()
         other_doubts = self._probes().passive_doubts() if probe_doubt and not counterexample else ()

@@ -678,8 +678,7 @@ class Exploration:
         if self.program_runs or stop.reason is StopReason.TIME_LIMIT:
             counts = []
             if self.program_runs:
-                each = f" of {effort.seconds_per_run:.2f} s each" if effort.seconds_per_run else ""
-                counts.append(_count(self.program_runs, "program run", "program runs") + each)
+                counts.append(_count(self.program_runs, "program run", "program runs"))
             if effort.final_states:
                 checked = _count(effort.final_states, "final state", "different final states")
                 counts.append(f"{checked} checked")

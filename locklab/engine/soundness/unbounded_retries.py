@@ -18,7 +18,7 @@ from locklab.engine.search.state_space import WORKERS, State, StateSpace
 #: A worker is looping if its last _WINDOW commands include at most _MAX_DISTINCT different ones.
 _WINDOW, _MAX_DISTINCT = 12, 3
 _MAX_STATES = 200
-_DIGITS = re.compile(r"[0-9]+")
+_NUMBER = re.compile(r"\b[0-9]+")  # not the end of a name, such as the table part2
 _QUEUE_HINT = (
     "A queue worker counts as finished only if it takes a job and then finds its queue empty, so "
     "make the setup or another worker dispatch a job."
@@ -31,8 +31,9 @@ def find_retry_loop(space: StateSpace, states: Iterable[State]) -> Doubt | None:
         for node_id in state[WORKERS:]:
             node = space.reply_tree.nodes[node_id]
             commands = _last_commands(node)
-            distinct = {_DIGITS.sub("0", command) for command in commands}
-            repeats = len({IN_RETRY.sub("0", command) for command in commands}) < _WINDOW
+            without_tokens = {IN_RETRY.sub("0", command) for command in commands}
+            distinct = {_NUMBER.sub("0", command) for command in without_tokens}
+            repeats = len(without_tokens) < _WINDOW
             if len(commands) == _WINDOW and len(distinct) <= _MAX_DISTINCT and repeats:
                 details = {"worker": node.worker, "command": commands[0]}
                 hint = _QUEUE_HINT if space.reply_tree.is_external(node.worker) else None

@@ -60,6 +60,6 @@ def test_a_search_that_runs_out_of_time_says_how_far_it_got(php, monkeypatch):
     result = render_exploration(explore(php(RACY), check=lambda lab: None, seconds_max=30))
     text, data = result.text(Style()), result.data
     assert (data["verdict"], data["phase"]) == ("gave up", "few_switches")
-    assert f"{data['program_runs']} program runs of {data['seconds_per_run']:.2f} s each" in text
+    assert f"{data['program_runs']} program runs" in text and data["seconds_per_run"] > 0
     assert "To get further: allow more time, such as seconds_max=150; or use pauses=0" in text
     assert "0 schedules" not in text and "among 0" not in text

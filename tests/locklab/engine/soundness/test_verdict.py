@@ -368,6 +368,17 @@ def test_an_unbounded_retry_is_reported_when_the_search_gives_up():
     assert 'may repeat "SET lock ' in found.endless and found.endless in str(found)
 
 
+def test_a_loop_that_was_seen_to_end_is_not_a_retry_loop(monkeypatch):
+    monkeypatch.setattr("locklab.engine.soundness.unbounded_retries._WINDOW", 4)
+
+    def worker(me):
+        for _ in range(6):
+            me.redis.incr("count")
+
+    found = explore(worker, check=lambda lab: None, first=True, states_max=300, reductions="off")
+    assert (found.verdict, found.retry_loop) == ("gave up", None)
+
+
 def test_a_loop_over_different_items_is_not_a_retry_loop():
     def worker(me):
         for item in range(20):
