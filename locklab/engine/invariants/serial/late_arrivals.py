@@ -14,9 +14,12 @@ have changed anything before, because following those schedules would add states
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import NamedTuple
 
+from locklab.engine.invariants.serial.net_changes import changed_locations
 from locklab.engine.model import schedule as moves
+from locklab.engine.model.formatting import WORD_WITH_DIGIT
 from locklab.engine.model.transitions import Transition
 from locklab.engine.search.state_space import StateSpace
 
@@ -53,3 +56,16 @@ class LateArrivals(NamedTuple):
             and space.timing.is_delay_observable(worker, False)
             for worker in sorted(self.unmoved)
         )
+
+
+def code_path(steps: Iterable[Transition]) -> list[tuple[str | None, str, int]]:
+    """Return each step's worker, its command without numbers, and how much it changed."""
+    return [
+        (
+            step.move.worker,
+            WORD_WITH_DIGIT.sub("0", repr(step.command.argvs)),
+            len(changed_locations(step)),
+        )
+        for step in steps
+        if step.command
+    ]

@@ -49,7 +49,7 @@ from locklab.engine.invariants.serial.generated_ids import (
 )
 from locklab.engine.invariants.serial.job_claims import Claim, Claims, claim_jobs
 from locklab.engine.invariants.serial.job_turns import JobTurns
-from locklab.engine.invariants.serial.late_arrivals import LateArrivals
+from locklab.engine.invariants.serial.late_arrivals import LateArrivals, code_path
 from locklab.engine.invariants.serial.net_changes import (
     NON_COUNTER_WRITE,
     Change,
@@ -106,6 +106,10 @@ class SerialResult(NamedTuple):
     store_state: int
     idle_ms: int
     runs: tuple[SoloRun, ...] = ()
+
+    @property
+    def steps(self) -> Iterator[Transition]:
+        return (step for run in self.runs for step in run.steps)
 
 
 class SerialExecutions:
@@ -197,11 +201,19 @@ class SerialExecutions:
         """Return the `results` in which the `late` workers do not start too early.
 
         There are none if more than `_MAX_EXPIRIES` deadlines have passed. All count in that case.
+
+        A run without idle time also counts if starting late makes no worker take another path.
+        Repeating it later would only add differences, such as a measured use of memory.
         """
         results = self.results(workers, max_idle_ms)
         if (late := self.late) is None:
             return results
-        return [each for each in results if self._waits_for(late, each)] or results
+        waiting = [each for each in results if self._waits_for(late, each)]
+        if not (waiting and self.space.has_external_worker):
+            return waiting or results
+        paths = [code_path(each.steps) for each in waiting]
+        early = (each for each in results if not each.idle_ms and each not in waiting)
+        return waiting + [each for each in early if code_path(each.steps) in paths]
 
     def _waits_for(self, late: LateArrivals, result: SerialResult) -> bool:
         """Whether the late workers run after the others, and after the deadlines that passed."""
