@@ -3,6 +3,7 @@
 import pytest
 
 from locklab import explore, replay, serializable_outcome
+from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.time_use import TimeSurvey
 from locklab.stores import mariadb
@@ -219,3 +220,19 @@ def test_a_search_that_gives_up_begins_with_what_is_known(php, monkeypatch, code
     )
     assert advice.startswith(f"Fair check: pauses=0 {fairness}")
     assert messages[-1].startswith("Without pauses, the invariant holds.\n")
+
+
+@pytest.mark.parametrize(("key", "may_be_early"), [("unrelated", True), ("window", False)])
+def test_late_workers_match_an_early_run_only_on_the_same_path(php, monkeypatch, key, may_be_early):
+    idle_times, possible_results = set(), SerialExecutions.possible_results
+
+    def record(serial, workers, now_ms):
+        results = possible_results(serial, workers, now_ms)
+        if serial.late and serial.late.workers == workers == {"A", "B"}:
+            idle_times.update(result.idle_ms for result in results)
+        return results
+
+    monkeypatch.setattr(SerialExecutions, "possible_results", record)
+    worker = php('$redis->incr($redis->get("window") ? "inside" : "outside");')
+    check(worker, lambda lab: lab.redis.set(key, 1, ex=5))
+    assert idle_times and (0 in idle_times) == may_be_early
