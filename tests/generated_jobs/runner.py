@@ -54,7 +54,7 @@ def check(job: Job, output: Path) -> Result:
     folder.mkdir(parents=True, exist_ok=True)
     for name, text in job.files.items():
         (folder / name).write_text(text)
-    arguments = ["explore", f"{_php()} job.php", *job.arguments]
+    arguments = ["explore", f"{php_command()} job.php", *job.arguments]
     verdicts = []
     transcript = f"{job.name} {job.features}\n{PATTERNS[job.pattern]['why']}\n"
     for _ in range(1 + MAX_RETRIES):
@@ -72,7 +72,7 @@ def check(job: Job, output: Path) -> Result:
 
 
 @functools.cache
-def _php() -> str:
+def php_command() -> str:
     """Return a PHP command that starts quickly by loading only the extensions that jobs need."""
     extensions = ("mysqlnd", "pdo", "pdo_mysql", "igbinary", "redis")
     command = ["php", "-n", *(f"-dextension={name}" for name in extensions)]

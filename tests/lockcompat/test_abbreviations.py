@@ -24,3 +24,9 @@ def test_released_abbreviations(option):
     for prefix in (option[:length] for length in range(3, len(option))):
         if not any(other.startswith(prefix) for other in others):
             assert parser.parse_args([prefix, *value]) == expected
+
+
+def test_red_still_means_redis():
+    parser = argparse.ArgumentParser()
+    explore.arguments(parser)
+    assert parser.parse_args(["--red", "valkey-9"]) == parser.parse_args(["--redis", "valkey-9"])
