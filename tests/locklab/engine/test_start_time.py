@@ -70,11 +70,12 @@ def test_work_that_is_not_due_yet_is_found_whatever_its_name(due):
             me.redis.set("paid", int(me.redis.get("paid") or 0) + 1)
 
     options = {"setup": lambda lab: lab.redis.set("vencimento", due), "check": serializable}
+    options["pauses"] = 0  # a pause reaches the nearest of these dates
     advice = explore(worker, **options).cause.retry_with
     assert explore(worker, **options, **advice).counterexample
     too_early = explore(worker, **options, start=EPOCH_S)
     assert not too_early.undecided
-    assert too_early.counterexample or "not due" in too_early.blind_spots.warnings[0]
+    assert "not due" in too_early.blind_spots.warnings[0]
 
 
 BIDDER = r"""
