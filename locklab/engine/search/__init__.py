@@ -8,6 +8,7 @@ idle_workers        decides when a queue worker that never exits has finished
 polling             runs one worker ahead, to see whether it only repeats a loop
 symmetry            symmetry reduction for workers that run the same function
 breadth_first       breadth-first search, schedule counting and shortest counterexamples
+prefetching         runs a new process ahead, so that it need not be started again
 footprints          the tables and keys that commands read and write
 context_bounding    tries the schedules with few context switches first
 constant_reads      partial-order reduction for reads of data that no worker writes

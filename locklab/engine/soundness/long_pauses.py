@@ -18,6 +18,7 @@ from locklab.engine.runtime import time_limit
 from locklab.engine.search.breadth_first import Layers, best_schedule
 from locklab.engine.search.constant_reads import ConstantReads
 from locklab.engine.search.footprints import Footprints
+from locklab.engine.search.prefetching import Prefetcher
 from locklab.engine.search.reply_tree import Node
 from locklab.engine.search.state_space import MONITOR_STATE, VIOLATED, WORKERS, State, StateSpace
 
@@ -148,6 +149,7 @@ def _visit_layers(
         return is_violation(current.state, not successors(current))
 
     layers, states = Layers(_PausedState(space.start, frozenset(), pauses)), 0
+    prefetcher = Prefetcher(space)
     for layer in layers:
         time_limit.check("Longer pauses or an extra worker were still being tried")
         for current, path_count in layer.items():
@@ -156,6 +158,8 @@ def _visit_layers(
                 schedule = best_schedule(layers.start, layers.depth, successors, violates)
                 return ProbeResult(schedule, _count_pauses(space, schedule))
             layers.expand(path_count, enabled)
+            reached = (after.state for _, after in enabled)
+            prefetcher.after_expanding(current.state, reached, steps_max - layers.depth)
             states += 1
             at_limit = states > states_max or (enabled and layers.depth == steps_max)
             if at_limit or (reduction and reduction.refuted):
