@@ -91,6 +91,12 @@ def _stop(circumstance: str) -> Callable[[Evidence], dict[str, str]]:
     return lambda w: {"circumstance": circumstance, "ending": phrase(w.ended)}
 
 
+def _suggest_lost_update(w: Evidence) -> str | None:
+    if w.met_conflict or w.faulted:
+        return None
+    return "Here, nothing was refused, so look for a lost update."
+
+
 def _suggest_comparing(w: Evidence) -> str:
     switch = option("output", '"compare"')
     return f"It {phrase(w.ended)}. If that tells the client so, add {switch}."
@@ -103,7 +109,7 @@ EXCUSED = None
 VIOLATED = Result("Violated", _difference)
 _SERVER_ERROR = Result("Violated", lambda w: _crash(w, f"got {w.ended.value.status}"))
 _DIED = Result("Violated", lambda w: _crash(w, "failed"))
-_WORK_MISSING = _undecided(Reason.WORK_MISSING)
+_WORK_MISSING = _undecided(Reason.WORK_MISSING, hint=_suggest_lost_update)
 _MAY_SAY_BUSY = _undecided(Reason.WORK_MISSING, hint=_suggest_comparing)
 _SWALLOWED = _undecided(Reason.SWALLOWED_FAILURE, _failure)
 _UNEXPLAINED = _undecided(
