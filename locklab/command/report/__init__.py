@@ -2,6 +2,7 @@
 
 divergence  finds the first read whose reply differs from a serial run
 races       finds the reads in a trace that missed another worker's write
+snapshots   finds a row lock that came too late for MySQL's snapshot
 pauses      measures how long a worker stalls
 locks       finds an expired lease, or work outside a lock
 lock_review searches for a mistake in the lock that an expiry hides

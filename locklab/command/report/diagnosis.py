@@ -17,6 +17,7 @@ from locklab.command.report.divergence import Divergence, find_divergences, step
 from locklab.command.report.locks import Misuse, locks_in, misuses, outlasted, takeovers, uses_of
 from locklab.command.report.pauses import Pause, longest_pause
 from locklab.command.report.races import Operation, Race, find_races, operations
+from locklab.command.report.snapshots import stale_snapshots
 from locklab.engine.invariants.builtin import only_the_owner_releases
 from locklab.engine.invariants.holdings import Holding
 from locklab.engine.invariants.lock_rules import OUTLAST_FIX, Mistake
@@ -63,7 +64,7 @@ def diagnose(trace: Trace) -> Diagnosis:
     race, deadlock = _race(trace, accesses, divergences), _deadlock(trace)
     if closest and not (race and race.anomaly):
         race = _early_job(accesses, closest) or _duplicate_delivery(trace, closest) or race
-    race = race or _outdated_time(trace, accesses)
+    race = _stale_snapshot(trace, accesses) or race or _outdated_time(trace, accesses)
     diagnosis = _expired_lease(trace, accesses, race, deadlock) or deadlock or race
     if diagnosis is None or any(step.move.is_fault for step in trace.steps):
         diagnosis = _unnamed(trace, accesses)
@@ -121,6 +122,14 @@ def _early_job(accesses: list[Operation], divergence: Divergence) -> Diagnosis |
                     f"{write.visible_at}), so {reader} ran the job and read {_quoted(write)} "
                     f"(step {at}) without seeing {write.worker}'s write (step {write.step}).",
                 )
+    return None
+
+
+def _stale_snapshot(trace: Trace, accesses: list[Operation]) -> Diagnosis | None:
+    for snapshot in stale_snapshots(trace, accesses):
+        if damage := _damage_after(trace, accesses, snapshot.read):
+            steps = {each.step for each in (*snapshot, damage[0])}
+            return Diagnosis(steps, anomaly="stale snapshot", explanation=str(snapshot))
     return None
 
 

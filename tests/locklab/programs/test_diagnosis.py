@@ -419,6 +419,31 @@ def test_an_expired_lease_is_named_before_the_deadlock_that_it_causes():
     assert "aborted A's statement (step 9)" in found.explanation
 
 
+@pytest.mark.needs("mariadb")
+@pytest.mark.parametrize("is_locked", [True, False])
+def test_a_row_lock_that_comes_after_the_snapshot_is_named(is_locked):
+    def pay(me):
+        db = me.shared.db
+        db.execute("BEGIN")
+        db.execute(f"SELECT * FROM payment WHERE payer = '{me.name}'")
+        db.execute("SELECT id FROM invoice WHERE id = 1" + " FOR UPDATE" * is_locked)
+        db.execute(f"INSERT INTO payment VALUES ('{me.name}')")
+        paid = db.execute("SELECT COUNT(*) FROM payment").rows[0][0]
+        db.execute(f"UPDATE invoice SET paid = {paid} WHERE id = 1")
+        db.execute("COMMIT")
+
+    def setup(lab):
+        lab.shared.db = mariadb(
+            "CREATE TABLE invoice (id INT PRIMARY KEY, paid INT)",
+            "CREATE TABLE payment (payer CHAR(1) PRIMARY KEY)",
+            "INSERT INTO invoice VALUES (1, 0)",
+        )
+
+    found = diagnose(replay(pay, "A A B B B B B B B A A A A A", check=serializable, setup=setup))
+    assert (found.anomaly == "stale snapshot") == is_locked
+    assert ("(step 2), before it had the row lock (step 10)" in found.explanation) == is_locked
+
+
 def test_a_sleep_is_not_a_pause():
     def slow(me):
         me.redis.set("lock", me.name, nx=True, px=100)
