@@ -13,6 +13,7 @@ injected faults. Workers must be deterministic and communicate only through the 
     lock_search     try the timeouts, waits and expiries that test a lock
     confirmation    replay a counterexample to confirm it
     blind_spots     find what a passing search could not see
+    serial_summary  show what the workers do when they run one at a time
     report          the result of a search, and its text
     result_html     display a result in a notebook
     progress        display the progress of a long search

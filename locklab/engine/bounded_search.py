@@ -27,7 +27,7 @@ from locklab.engine.invariants.vacuity import CONTENDED, Evidence
 from locklab.engine.model.commands import RAISED, RETURNED, Ended
 from locklab.engine.model.errors import LabkitBug, NondeterminismError, NotModelled
 from locklab.engine.model.schedule import Move, Schedule
-from locklab.engine.model.verdict import Coverage, Effort, Phase, Reason, Stop, StopReason
+from locklab.engine.model.verdict import Coverage, Doubt, Effort, Phase, Reason, Stop, StopReason
 from locklab.engine.program import Program
 from locklab.engine.progress import Reporter
 from locklab.engine.replay import Execution
@@ -302,6 +302,11 @@ class BoundedSearch:
         shortest = self._shortest is not None and not self._reads_reduced
         return replace(counterexample, shortest=shortest)
 
+    def _find_retry_loop(self) -> Doubt | None:
+        if not self._truncated and (self._reduction or self._loops_have_ended):
+            return None  # Constant reads or a bounded loop could be mistaken for one.
+        return find_retry_loop(self._space, self._truncated or self._layers.layer)
+
     def result(self, timeout: Stop | None) -> Exploration:
         """Confirm any counterexample and build the result, even if `run` raised an exception.
 
@@ -314,12 +319,9 @@ class BoundedSearch:
             stop = Stop(StopReason.STEP_LIMIT, self._bounds.moves_max)
         runs = space.reply_tree.runs  # excluding the confirmation
         effort = Effort(self._phase, program.checks.final_states, program.seconds_per_run)
-        counterexample = retry_loop = None
-        if (schedule := self._failing_schedule) is not None:
-            counterexample = self._confirm(schedule)
-        elif stop and (self._truncated or not (self._reduction or self._loops_have_ended)):
-            # Otherwise, constant reads or a bounded loop could be mistaken for a retry loop.
-            retry_loop = find_retry_loop(space, self._truncated or self._layers.layer)
+        schedule = self._failing_schedule
+        counterexample = None if schedule is None else self._confirm(schedule)
+        retry_loop = self._find_retry_loop() if stop and schedule is None else None
         probe_doubt = self._assessment.doubt or self._probes().passive_doubt()
         other_doubts = self._probes().passive_doubts() if probe_doubt and not counterexample else ()
         return Exploration(

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 from locklab.engine.model.commands import RAISED, RETURNED, Ended
-from locklab.engine.model.formatting import apply_display_names, shortened, strip_terminal_codes
+from locklab.engine.model.formatting import apply_display_names, strip_terminal_codes
 from locklab.engine.model.response import response_in
 
 _MAX_QUOTE = 60
@@ -52,7 +52,8 @@ def quoted(text: str) -> str:
         if names_secret(word[0]) and word.end() < len(text):
             text = f"{text[: word.end()]} ..."
             break
-    return shortened(masked(text), _MAX_QUOTE)
+    text = masked(text)
+    return text if len(text) <= _MAX_QUOTE else f"{text[:_MAX_QUOTE].rsplit(' ', 1)[0]} ..."
 
 
 def describe_ending(ended: Ended) -> str:

@@ -82,6 +82,7 @@ def test_stored_secrets_are_not_shown(php):
     [
         (b'{"seat": 2}', '{"seat": 2}'),
         (b'{"ok": true, "api_key": "swordfish"}', '{"ok": true, "api_key ...'),
+        (b"Booked. " + b"Thanks! " * 20, "Booked. " + "Thanks! " * 6 + "..."),
         (b"Sent 481516 to ana@example.org", "Sent * to *"),
         (b"eyJhbGciOi.aGVsbG8.qWxZtRkP", "*.*.*"),
     ],
