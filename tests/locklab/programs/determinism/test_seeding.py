@@ -39,7 +39,7 @@ def test_a_token_is_recognized_after_random_choices():
 
 @needs_seccomp
 def test_the_report_suggests_another_seed():
-    assert "also try seed=8." in str(search("os.urandom(1)", seed=7))
+    assert "other random values (seed=8)." in str(search("os.urandom(1)", seed=7))
 
 
 @pytest.mark.parametrize(
