@@ -2,7 +2,7 @@
 
 import pytest
 
-from locklab import explore, replay, serializable
+from locklab import explore, replay, request, serializable, serializable_outcome
 from locklab.command.invariants import _returns_no_rows
 from locklab.stores import mariadb
 from tests.locklab.programs.test_pauses import SAFE, SQL, START_S, UNSAFE
@@ -63,3 +63,21 @@ def test_a_query_gets_a_pause_if_the_program_compares_times(php):
     query = _returns_no_rows("SELECT id FROM albums WHERE version = 1")
     result = explore(php(code, SQL, database="db"), workers="A", setup=albums, check=query)
     assert 10_001 in result.counterexample.trace.added_deadlines
+
+
+def test_a_token_that_only_a_late_request_replaces_is_compared(tmp_path):
+    (app := tmp_path / "index.php").write_text("""<?php
+        $redis = new Redis();
+        $redis->connect(getenv("REDIS_HOST"), (int) getenv("REDIS_PORT"));
+        [$token, $isFresh] = $redis->mget(["token", "fresh"]);
+        if (!$isFresh) $redis->mset(["token" => $token = bin2hex(random_bytes(16)), "fresh" => 1]);
+        $redis->incr("notes");
+        echo json_encode(["token" => $token]);""")
+
+    def setup(lab):
+        lab.redis.set("token", "first")
+        lab.redis.set("fresh", 1, ex=60)
+
+    worker = request(str(app), "POST /")
+    result = explore(worker, setup=setup, check=serializable_outcome, first=True)
+    assert "in the field token" in result.counterexample.reason
