@@ -10,19 +10,22 @@ from pytest import ExitCode
 from tests import changes
 from tests.requirements import ROOT
 
-#: More processes than cores, because many tests wait for a real server or a browser.
-PROCESSES = min((os.cpu_count() or 1) + 1, 8)
+CORES = os.cpu_count() or 1
 #: `loadfile` keeps the cells of a notebook, and the tests that share a server, in one process.
 #: By default, it runs the files with the fewest tests last, and those are the slowest ones.
-PARALLEL = ["-q", f"--numprocesses={PROCESSES}", "--dist=loadfile", "--no-loadscope-reorder"]
-EVERYTHING = [*PARALLEL, "--nbval", "notebooks", "tests"]
-FULL = [*EVERYTHING, "--tier=default", "--tier=full"]
+PARALLEL = ["-q", "--dist=loadfile", "--no-loadscope-reorder", "--maxprocesses=8"]
+QUICK = [*PARALLEL, f"--numprocesses={CORES}", "--tier=default"]
+#: More processes than cores, because many of these tests wait for a real server or a browser.
+SLOW = [*PARALLEL, f"--numprocesses={CORES + 1}", "--tier=full"]
+EVERYTHING = ["--nbval", "notebooks", "tests"]
+FULL = [*SLOW, "--tier=default", *EVERYTHING]
 SUITES = {
-    "--fast": [*PARALLEL, "--tier=default", "-m", "not server"],
-    "--default": [*EVERYTHING, "--tier=default"],
+    "--fast": [*QUICK, "-m", "not server"],
+    "--default": [*QUICK, *EVERYTHING],
     "--full": FULL,
+    "--repeats": [*FULL, "--tier=repeats"],
     "--all": [*FULL, "--tier=repeats", "--tier=all"],
-    "--full-only": [*PARALLEL, "--tier=full"],
+    "--full-only": SLOW,
 }
 
 

@@ -1,8 +1,12 @@
 """A pytest plugin that divides the tests into groups, and runs those that `--group` names.
 
+`--shard` divides a group that is too long for one of GitHub's jobs.
 After a run, it prints each group's time, so that growth is seen early.
 """
 
+import argparse
+import re
+import zlib
 from collections import Counter, defaultdict
 from itertools import chain
 from pathlib import Path
@@ -70,6 +74,34 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         choices=list(GROUPS),
         help="run only the tests of this group; repeatable",
     )
+    parser.addoption(
+        "--shard",
+        type=parse_shard,
+        default="1/1",
+        metavar="K/N",
+        help="divide the tests into N parts, and run only part K",
+    )
+
+
+def parse_shard(text: str) -> tuple[int, int]:
+    match = re.fullmatch(r"(\d+)/(\d+)", text)
+    if not match or not 1 <= int(match[1]) <= int(match[2]):
+        raise argparse.ArgumentTypeError(
+            f"{text!r} is not a shard. Write 2/4 for the second of four parts."
+        )
+    return int(match[1]), int(match[2])
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    number, count = config.getoption("shard")
+
+    def is_selected(item: pytest.Item) -> bool:
+        # A notebook's cells depend on each other, so they stay together.
+        name = item.path.name if item.path.suffix == ".ipynb" else item.nodeid
+        return zlib.crc32(name.encode()) % count == number - 1
+
+    config.hook.pytest_deselected(items=[item for item in items if not is_selected(item)])
+    items[:] = filter(is_selected, items)
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:

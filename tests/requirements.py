@@ -37,8 +37,8 @@ class Tier(IntEnum):
     """The smallest test run that includes a test."""
 
     DEFAULT = 0  # `lab.py test`
-    FULL = 1  # `--full`, which is what CI runs
-    REPEATS = 2  # `--changed`: tests that CI runs on another stack
+    FULL = 1  # `--full`, which is what .ci/run runs
+    REPEATS = 2  # `--repeats` and `--changed`: sweeps, long searches and other stacks
     ALL = 3  # `--all`: tests that detect changes outside the project
 
 

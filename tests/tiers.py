@@ -1,13 +1,14 @@
 """A pytest plugin that selects tests by tier and reports everything that did not run.
 
 A test belongs to the highest tier among its requirements (`requirements.py`) and its markers.
-A missing program skips the test, except with `--tier=full`, `--tier=all` or in CI on Linux,
+A missing program skips the test, except when `--tier` names a later tier or in CI on Linux,
 where it fails the test.
 """
 
 import os
 import sys
 from collections import Counter
+from collections.abc import Generator
 from typing import Any
 
 import pytest
@@ -41,6 +42,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         choices=[tier.name.lower() for tier in Tier],
         help="run only the tests of this tier; repeatable "
         "(default: every tier if you name paths, -k or -m, otherwise the default tier)",
+    )
+    parser.addoption(
+        "--portable",
+        action="store_true",
+        help="ignore the `slow` and `repeat` markers that have portable=True",
     )
 
 
@@ -77,15 +83,29 @@ def classify(item: pytest.Item) -> tuple[Tier, str]:
         if name in needs
     ]
     reasons += [
-        (tier, f"marked {name}")
-        for name, tier in MARKER_TIERS.items()
-        if item.get_closest_marker(name)
+        (MARKER_TIERS[marker.name], f"marked {marker.name}")
+        for marker in item.iter_markers()
+        if marker.name in MARKER_TIERS
+        and not (marker.kwargs.get("portable") and item.config.getoption("portable"))
     ]
     return max(reasons, key=lambda reason: reason[0])
 
 
-def _flag(tier: Tier) -> str:
-    return "full" if tier <= Tier.FULL else "all"
+@pytest.hookimpl(wrapper=True)
+def pytest_pycollect_makeitem() -> Generator[None, Any, Any]:
+    """Apply the `sample` marker here, so that `-k` and the tests' order cannot change a sample."""
+    items = yield  # for a test function, a list with each combination of its parameters
+    if isinstance(items, list) and items and (marker := items[0].get_closest_marker("sample")):
+        candidates = [item for item in items if classify(item)[0] == Tier.FULL]
+        for item in {*candidates} - {*evenly_spaced(candidates, *marker.args)}:
+            item.add_marker(pytest.mark.repeat)
+    return items
+
+
+def evenly_spaced(items: list[pytest.Item], count: int) -> list[pytest.Item]:
+    """For example, 3 of 9 items are the first, the fourth and the seventh."""
+    count = min(count, len(items))
+    return [items[index * len(items) // count] for index in range(count)]
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
@@ -105,7 +125,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             continue
         deselected.append(item)
         if tier > max(tiers):
-            reasons[f"run by `lab.py test --{_flag(tier)}`: {reason}"] += 1
+            reasons[f"run by `lab.py test --{tier.name.lower()}`: {reason}"] += 1
     items[:] = selected
     config.hook.pytest_deselected(items=deselected)
     config.stash[DESELECTED] = dict(reasons)
@@ -128,8 +148,8 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     message = "not installed: " + ", ".join(requirement.description for requirement in missing)
     linux_ci = os.environ.get("CI") == "true" and sys.platform == "linux"
     if linux_ci or requested_tiers(item.config) - {Tier.DEFAULT}:
-        tier = max(requirement.tier for requirement in missing)
-        pytest.fail(f"{message}. On Debian, run `.ci/install {_flag(tier)}`.", pytrace=False)
+        tier = max(Tier.FULL, *(requirement.tier for requirement in missing))
+        pytest.fail(f"{message}. On Debian, run `.ci/install {tier.name.lower()}`.", pytrace=False)
     pytest.skip(message)
 
 

@@ -30,7 +30,7 @@ jobs:
       - uses: actions/checkout@v6
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/install website
-      - run: python3 lab.py test --full --group website
+      - run: python3 lab.py test --repeats --group website
 
   build:
     runs-on: ubuntu-24.04

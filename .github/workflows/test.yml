@@ -9,7 +9,7 @@ on:
     inputs:
       tier:
         type: string
-        default: full
+        default: repeats
   workflow_dispatch:
 
 permissions:
@@ -24,7 +24,7 @@ defaults:
     shell: bash
 
 jobs:
-  # The README's test command, with nothing installed but git and Python.
+  # The README's test command and the longer portable tests, with only git and Python installed.
   default:
     strategy:
       fail-fast: false
@@ -38,7 +38,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: ${{ matrix.python }}
-      - run: python lab.py test
+      - run: python lab.py test --default --portable
       - run: python lab.py check
 
   # Windows supports the workbook and the checklist. Many other tests need POSIX processes.
@@ -52,10 +52,10 @@ jobs:
           python-version: "3.12"
       - run: python lab.py check
       - run: >
-          python lab.py test --tier=default --nbval notebooks tests/lockcourse/exercises
+          python lab.py test --tier=default --portable --nbval notebooks tests/lockcourse/exercises
           tests/project/test_windows.py tests/project/test_layout.py
 
-  # `--full` for every change, and `--all` from weekly.yml.
+  # `--repeats` for every change, and `--all` from weekly.yml.
   with-programs:
     strategy:
       fail-fast: false
@@ -65,7 +65,6 @@ jobs:
           - workbook
           - graders
           - checklist
-          - patterns
           - course
           - website
           - widgets
@@ -75,6 +74,13 @@ jobs:
           - releases
           - packaging
           - project
+        shard: [1/1]
+        include:
+          - { group: patterns, shard: 1/5 }
+          - { group: patterns, shard: 2/5 }
+          - { group: patterns, shard: 3/5 }
+          - { group: patterns, shard: 4/5 }
+          - { group: patterns, shard: 5/5 }
     runs-on: ubuntu-24.04
     container:
       # .ci/install needs Debian 12.
@@ -83,8 +89,10 @@ jobs:
       options: --init --privileged
     timeout-minutes: 60
     env:
-      TIER: ${{ inputs.tier || 'full' }}
+      TIER: ${{ inputs.tier || 'repeats' }}
+      PROGRAMS: ${{ inputs.tier == 'all' && 'all' || 'full' }}
       GROUP: ${{ matrix.group }}
+      SHARD: ${{ matrix.shard }}
     steps:
       - uses: actions/checkout@v6
       - run: git config --global --add safe.directory "$PWD"
@@ -93,5 +101,5 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/install "$TIER"
-      - run: python3 lab.py test "--$TIER" --group "$GROUP"
+      - run: .ci/install "$PROGRAMS"
+      - run: python3 lab.py test "--$TIER" --group "$GROUP" --shard "$SHARD"

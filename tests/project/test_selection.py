@@ -8,7 +8,7 @@ import pytest
 
 from tests import __main__ as runner
 from tests.changes import COVERED_BY, PATTERNS, changed_paths, select
-from tests.groups import GROUPS
+from tests.groups import GROUPS, group_of
 from tests.project.source import ROOT
 
 CHAPTER = "notebooks/05-let-the-database-decide.ipynb"
@@ -49,6 +49,25 @@ def test_a_pattern_selects_its_variants_and_the_scenarios_that_use_it():
     assert "idempotent_consumer" in patterns and "redis_lock" not in patterns
 
 
+@pytest.mark.parametrize(
+    ("path", "sweeps"),
+    [
+        (PATTERN, "tests/lockcourse/checklist/patterns/test_scenarios.py"),
+        (
+            "lockcourse/checklist/pull_requests/last-item",
+            "tests/lockcourse/checklist/pull_requests/",
+        ),
+        ("lockcourse/exercises/ch07.py", "tests/lockcourse/exercises/test_php_answers.py"),
+        (CHAPTER, "tests/browser/test_book_exercises.py"),
+    ],
+)
+def test_a_change_runs_the_repeats_of_its_subject(path, sweeps, monkeypatch):
+    runs = []
+    monkeypatch.setattr(runner, "run_pytest", lambda arguments, **_: runs.append(arguments) or 0)
+    runner.run_selection(select([path]), [])
+    assert {"--tier=full", "--tier=repeats", f"--group={group_of(sweeps)}"} <= {*runs[-1]}
+
+
 def test_shared_checklist_code_selects_every_pattern():
     selection = select([PATTERN, "lockcourse/checklist/code/rendering.py"])
     assert "patterns" in selection.groups and selection.patterns == []
@@ -60,6 +79,7 @@ def test_a_chapter_leaves_out_the_others_unless_their_code_changed_too():
     assert select([CHAPTER, "labkit/__init__.py"]).other_chapters == []
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("downloads")
 def test_a_changed_chapter_runs_in_a_learners_installation():
     options = ["--collect-only", "-q", *select([CHAPTER]).arguments()]
@@ -102,6 +122,7 @@ def test_an_unknown_commit_is_an_error_that_says_what_to_do(capsys):
     assert "'no-such-commit'. Give --changed a commit" in capsys.readouterr().err
 
 
+@pytest.mark.repeat(portable=True)
 def test_a_run_reports_the_time_of_each_group():
     tests = [
         "tests/lockcompat/test_glossary.py",
@@ -113,6 +134,7 @@ def test_a_run_reports_the_time_of_each_group():
     assert counts.keys() == {"releases", "project"} and counts["project"] == "1"
 
 
+@pytest.mark.repeat(portable=True)
 def test_a_group_collects_only_its_own_tests():
     paths = ["notebooks", "tests/labkit", "tests/lockcourse/ttl"]
     options = ["--collect-only", "-q", "--nbval", "--group=workbook"]

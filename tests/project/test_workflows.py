@@ -20,7 +20,7 @@ class Plugin:
         from tests.tiers import needs_of
         print(*set().union(*map(needs_of, session.items)))
 
-options = ["--collect-only", "--group=website", "--tier=default", "--tier=full"]
+options = ["--collect-only", "--group=website", "--tier=default", "--tier=full", "--tier=repeats"]
 raise SystemExit(pytest.main([*options, "-p", "no:terminal"], [Plugin()]))
 """
 
@@ -45,8 +45,22 @@ def test_a_job_with_write_access_waits_for_the_tests_and_runs_no_project_code(pa
 
 def test_every_group_has_a_job_that_runs_for_every_change():
     workflow = load("test.yml")
-    assert workflow["jobs"]["with-programs"]["strategy"]["matrix"]["group"] == list(GROUPS)
+    matrix = workflow["jobs"]["with-programs"]["strategy"]["matrix"]
+    shards = {group: [*matrix["shard"]] for group in matrix["group"]}
+    for job in matrix["include"]:
+        shards.setdefault(job["group"], []).append(job["shard"])
+    assert shards.keys() == GROUPS.keys()
+    for parts in shards.values():
+        assert parts == [f"{index + 1}/{len(parts)}" for index in range(len(parts))]
     assert {"push", "pull_request"} <= workflow[TRIGGERS].keys()
+
+
+def test_every_change_runs_the_repeats_and_each_system_runs_the_portable_tests():
+    workflow = load("test.yml")
+    assert workflow["jobs"]["with-programs"]["env"]["TIER"] == "${{ inputs.tier || 'repeats' }}"
+    assert workflow[TRIGGERS]["workflow_call"]["inputs"]["tier"]["default"] == "repeats"
+    for name in "default", "windows":
+        assert any("--portable" in step.get("run", "") for step in workflow["jobs"][name]["steps"])
 
 
 @pytest.mark.parametrize("path", WORKFLOWS, ids=lambda path: path.name)
@@ -55,18 +69,18 @@ def test_a_scheduled_workflow_checks_no_change_because_github_may_disable_it(pat
     assert "schedule" not in triggers or triggers <= {"schedule", "workflow_dispatch"}
 
 
-def test_the_image_waits_for_every_group_and_the_repeats_run_weekly():
+def test_the_image_waits_for_every_group_and_every_test_runs_weekly():
     every_group = {"uses": "./.github/workflows/test.yml"}
     assert load("images.yml")["jobs"]["test"] == every_group
     assert load("weekly.yml")["jobs"]["test"] == every_group | {"with": {"tier": "all"}}
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_the_website_waits_only_for_its_own_tests_which_need_no_php():
     jobs = load("pages.yml")["jobs"]
     assert not any("uses" in job for job in jobs.values())
     commands = [step["run"] for step in jobs["test"]["steps"][-2:]]
-    assert commands == [".ci/install website", "python3 lab.py test --full --group website"]
+    assert commands == [".ci/install website", "python3 lab.py test --repeats --group website"]
     command = [sys.executable, "-c", PRINT_THE_WEBSITES_NEEDS]
     needs = set(subprocess.check_output(command, cwd=ROOT, text=True).split())
     assert {"chromium"} <= needs <= {"chromium", "node", "mariadb", "postgresql", "redis"}
