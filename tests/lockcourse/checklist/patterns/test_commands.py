@@ -42,6 +42,7 @@ def untested(commands, source):
             yield statement
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("pattern", selected_patterns())
 def test_commands_are_those_of_the_tested_code(pattern):
     text = load_text(pattern)

@@ -10,7 +10,7 @@ from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
-from tests.lockcourse.checklist.patterns.harness.catalogue import is_usual, marks, scenario, stacks
+from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, scenario, stacks
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 from tests.tiers import repeat_unless
@@ -44,12 +44,15 @@ PARENT_ROWS = {"pessimistic_locking": "teams VALUES (1, 1)", "no_overlap": "room
 each_stack = pytest.mark.parametrize(
     "language, database",
     [
-        pytest.param(*stack, marks=marks(*stack) + repeat_unless(is_usual(*stack)))
+        pytest.param(
+            *stack, marks=requirements(*stack) + repeat_unless(stack == ("laravel", "mysql"))
+        )
         for stack in stacks("idempotent_consumer")
     ],
 )
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_companions_define_different_names(language):
     model = catalogue()

@@ -11,14 +11,13 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.checklist.code.folders import languages
 from lockcourse.checklist.code.laravel_migration import own_tables
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.calls import SerialLab
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     databases,
-    is_first_of_its_kind,
+    main_stack,
     requirements,
     scenario,
     selected_patterns,
@@ -43,14 +42,8 @@ ORDINARY_COLUMNS = {
 rendered = functools.cache(render)
 
 
-def in_ci(pattern, case, language):
-    """Each of the pattern's files, and one case in which Laravel runs the plain PHP."""
-    is_sample = language == "laravel" and is_first_of_its_kind(pattern, case)
-    return is_sample or language in languages(pattern)
-
-
 def each_case(applies=lambda code, language: True):
-    """Every case in every language, on MySQL if it uses a database."""
+    """Every case in every language, on MySQL if it uses a database. CI runs the main language."""
     runs = [
         pytest.param(
             pattern,
@@ -58,10 +51,11 @@ def each_case(applies=lambda code, language: True):
             language,
             database,
             id=f"{pattern}-{case.name}-{language}",
-            marks=requirements(language, database) + repeat_unless(in_ci(pattern, case, language)),
+            marks=requirements(language, database) + repeat_unless(language == main_language),
         )
         for pattern in selected_patterns()
         for case in scenario(pattern)["CASES"]
+        for main_language, _ in [main_stack(pattern, case)]
         for language, database in stacks(pattern, case)
         if database in ("mysql", "")
         and applies(rendered(pattern, language, database, case.variant), language)

@@ -1,6 +1,5 @@
 """Every pattern's folder is complete, and its code is valid both as stored and as rendered."""
 
-import functools
 import itertools
 import re
 import subprocess
@@ -8,13 +7,11 @@ import sys
 
 import pytest
 
-from lockcourse.checklist.code.folders import PATTERNS, base_language, code_ids, languages
+from lockcourse.checklist.code.folders import PATTERNS, base_language, languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    ci_stacks,
-    raced_stacks,
     scenario,
     selected_patterns,
     stacks,
@@ -32,6 +29,7 @@ def renderings(pattern):
         yield (*stack, variant), render(pattern, *stack, variant)
 
 
+@pytest.mark.slow(portable=True)
 @each_pattern
 def test_folder_is_complete(pattern):
     assert {"python", "php"} <= set(languages(pattern))
@@ -69,23 +67,7 @@ def test_conditions_use_known_facts_and_values(pattern):
             assert set(values) <= known[fact], f"Unknown value of {fact}: {entry.text}"
 
 
-def test_ci_runs_every_line_that_any_stack_gets():
-    """`ci_stacks` reads only a pattern's own files, so this also covers those that it includes."""
-
-    def lines(choose):
-        return {
-            line
-            for pattern in code_ids()
-            for case in scenario(pattern)["CASES"]
-            for stack in choose(pattern, case)
-            for code in [rendered(pattern, *stack, case.variant)]
-            for line in (code.source + code.schema).splitlines()
-        }
-
-    rendered = functools.cache(render)
-    assert lines(stacks) - lines(ci_stacks) - lines(raced_stacks) == set()
-
-
+@pytest.mark.slow(portable=True)
 def test_rendered_python_has_no_undefined_or_unused_names(tmp_path):
     for pattern in selected_patterns():
         for key, code in renderings(pattern):
@@ -103,6 +85,7 @@ def test_stored_php_is_valid(pattern):
         subprocess.run(["php", "-n", "-l", file], check=True)
 
 
+@pytest.mark.sample(8)
 @each_pattern
 @pytest.mark.needs("php")
 def test_php_qualifies_global_classes(pattern):

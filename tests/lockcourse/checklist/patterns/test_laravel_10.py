@@ -15,6 +15,7 @@ pytestmark = pytest.mark.needs("laravel-10", "mysql", "redis")
 FOLDER = "tests/lockcourse/checklist/patterns"
 
 
+@pytest.mark.sample(8)
 @pytest.mark.parametrize("pattern", selected_patterns())
 def test_a_serial_run_is_correct(pattern):
     """This is enough to find a call to a method that Laravel added later."""
@@ -25,6 +26,7 @@ def test_a_serial_run_is_correct(pattern):
                 lab.run()
 
 
+@pytest.mark.repeat
 def test_locks_require_predis_which_protects_them():
     tests = "-k=predis_protects or without_the_event"
     rerun(f"{FOLDER}/test_framework_locks.py", "--php=trixie", tests)

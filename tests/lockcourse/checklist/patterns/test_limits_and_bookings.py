@@ -114,6 +114,7 @@ def test_laravel_does_not_subtract_cents_from_a_decimal_balance():
         lab.run()
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("language", ["python", "django"])
 def test_a_claim_without_a_user_is_not_a_success(language):
     def claim(worker):
@@ -157,6 +158,7 @@ def test_unix_time_is_not_stored_in_a_datetime_column(
         lab.run()
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.needs("postgresql")
 def test_booking_fails_if_the_exclusion_constraint_is_missing():
     case = scenario("no_overlap")["CASES"][0]

@@ -20,9 +20,12 @@ from tests.lockcourse.checklist.patterns.harness.network_faults import (
     RedisTimeoutLab,
 )
 from tests.lockcourse.checklist.patterns.harness.php_runtime import Misuse
+from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.needs("current-php", "redis", "mysql"), pytest.mark.slow]
 USES_REDIS = re.compile(r"\bredis\.\w+\(|Redis \$redis|Cache::|onOneServer")
+#: The patterns whose safeguards the last tests remove.
+IN_CI = {"redis_lock", "redis_script", "redis_time_slot", "conditional_update", "rate_limiter"}
 
 
 def first_cases():
@@ -38,7 +41,8 @@ def first_cases():
                 ):
                     seen.add((case.variant, language))
                     name = f"{pattern}-{case.name}-{language}"
-                    yield pytest.param(pattern, case, language, database, id=name)
+                    marks = repeat_unless(pattern in IN_CI)
+                    yield pytest.param(pattern, case, language, database, id=name, marks=marks)
 
 
 def uses_redis(pattern, case, language, database):

@@ -2,6 +2,7 @@
 
 import pytest
 
+from lockcourse.checklist.code.folders import base_language
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import CodeError
 from lockcourse.checklist.code.texts import load_text
@@ -12,10 +13,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     ci_stacks,
     databases,
     is_adapted,
-    is_first_of_its_kind,
-    main_stack,
     marks,
-    raced_stacks,
     requirements,
     scenario,
     selected_patterns,
@@ -28,48 +26,42 @@ from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 from tests.tiers import repeat_unless
 
 
-def runs(in_ci=stacks):
-    """Every case on every stack. Only the first case of a pattern is in the default tier."""
-    return [
+def each_run(marks_for, applies=lambda pattern, case, language, database: True):
+    """Parametrize a test with every case on every stack."""
+    runs = [
         pytest.param(
             pattern,
             case,
             *stack,
             id="-".join(filter(None, [pattern, case.name, *stack])),
-            marks=requirements(*stack)
-            + ([pytest.mark.slow] if index else [])
-            + repeat_unless(stack in chosen),
+            marks=requirements(*stack) + marks_for(pattern, case, stack),
         )
         for pattern in selected_patterns()
-        for index, case in enumerate(scenario(pattern)["CASES"])
-        for chosen in [in_ci(pattern, case)]
+        for case in scenario(pattern)["CASES"]
         for stack in stacks(pattern, case)
+        if applies(pattern, case, *stack)
     ]
+    return pytest.mark.parametrize("pattern, case, language, database", runs)
 
 
-def interrupted_twice(pattern, case):
-    """CI interrupts a variant's other cases once, which is enough to fail every mutant."""
-    return {main_stack(pattern, case)} if is_first_of_its_kind(pattern, case) else set()
+def sweep_marks(pattern, case, stack):
+    is_first_case = case is scenario(pattern)["CASES"][0]
+    return [pytest.mark.repeat(portable=is_first_case and base_language(stack[0]) == "python")]
 
 
-def interrupted_once(pattern, case):
-    """A sweep with two interruptions includes the schedules that have only one."""
-    swept = {*ci_stacks(pattern, case), main_stack(pattern, case)}
-    return swept - interrupted_twice(pattern, case)
+def mutants():
+    """CI runs the first mutant of each listing."""
+    for pattern in selected_patterns():
+        seen = set()
+        for index, mutant in enumerate(scenario(pattern)["MUTANTS"]):
+            database = mutant.database or databases(pattern)[-1]
+            marks = [*requirements(mutant.language, database), pytest.mark.slow]
+            marks += repeat_unless(mutant.language not in seen)
+            seen.add(mutant.language)
+            name = f"{pattern}-{mutant.language}-{index}"
+            yield pytest.param(pattern, mutant, database, id=name, marks=marks)
 
 
-MUTANTS = [
-    pytest.param(
-        pattern,
-        mutant,
-        database,
-        id=f"{pattern}-{mutant.language}-{index}",
-        marks=[*requirements(mutant.language, database), pytest.mark.slow],
-    )
-    for pattern in selected_patterns()
-    for index, mutant in enumerate(scenario(pattern)["MUTANTS"])
-    for database in [mutant.database or databases(pattern)[-1]]
-]
 TIMELINES = [
     pytest.param(pattern, database, marks=marks("python", database) + repeat_unless(index == 0))
     for pattern in selected_patterns()
@@ -81,15 +73,13 @@ def suits_model_checker(pattern, case, language, database):
     return case.model_check and language == "python" and database in STORES
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "pattern, case, language, database",
-    [run for run in runs(raced_stacks) if pytest.mark.repeat not in run.marks],
-)
-def test_one_race(pattern, case, language, database):
-    """CI sweeps this case on other stacks, and the sweep on this one is a repeat."""
+@each_run(lambda *_: [], lambda pattern, case, *stack: stack in ci_stacks(pattern, case))
+def test_three_schedules(pattern, case, language, database):
+    """The workers run serially, then one is overtaken after two steps, and then they take turns."""
     with Lab(pattern, case, language, database) as lab:
+        lab.run()
         lab.run(schedule=Schedule(case.workers, 2))
+        lab.run(schedule=Schedule(case.workers, 1, "alternate"))
 
 
 def check(pattern, case, language, database, thorough):
@@ -103,29 +93,26 @@ def check(pattern, case, language, database, thorough):
             assert not lab.effects
 
 
-@pytest.mark.parametrize("pattern, case, language, database", runs(interrupted_once))
+@each_run(sweep_marks)
 def test_no_work_is_lost_or_duplicated(pattern, case, language, database):
     check(pattern, case, language, database, thorough=False)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "pattern, case, language, database",
-    [run for run in runs(interrupted_twice) if not is_adapted(run.values[0], run.values[2])],
+@each_run(
+    lambda *_: [pytest.mark.repeat],
+    lambda pattern, case, language, database: not is_adapted(pattern, language),
 )
 def test_with_two_interruptions(pattern, case, language, database):
     check(pattern, case, language, database, thorough=True)
 
 
-@pytest.mark.parametrize(
-    "pattern, case, language, database", [run for run in runs() if suits_model_checker(*run.values)]
-)
+@each_run(sweep_marks, suits_model_checker)
 def test_every_schedule(pattern, case, language, database):
     result = model_check(pattern, case, database)
     assert result.verdict == HOLDS, str(result)
 
 
-@pytest.mark.parametrize("pattern, mutant, database", MUTANTS)
+@pytest.mark.parametrize("pattern, mutant, database", list(mutants()))
 def test_mutant_fails(pattern, mutant, database):
     cases = []
     for case in scenario(pattern)["CASES"]:

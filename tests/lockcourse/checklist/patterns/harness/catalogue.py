@@ -8,18 +8,12 @@ import runpy
 import pytest
 
 from lockcourse.checklist.code.folders import (
-    DATABASES,
-    FRAMEWORKS,
     LANGUAGES,
     PATTERNS,
     base_language,
-    code_file,
     code_ids,
     languages,
-    read,
-    schema_file,
 )
-from lockcourse.checklist.code.rendering import _CONDITION, select_blocks
 from lockcourse.checklist.code.texts import load_text
 from tests.tiers import repeat_unless
 
@@ -82,40 +76,6 @@ def is_usual(language, database):
     return database in ("", USUAL_DATABASE[base_language(language)])
 
 
-@functools.cache
-def selected_lines(pattern, file, language, database, variant):
-    """The positions of the lines that a stack gets. Their text could also be in another branch."""
-    text = load_text(pattern)
-    numbered = "".join(
-        line if _CONDITION.fullmatch(line) else f"{file}:{number}\n"
-        for number, line in enumerate(read(pattern, file).splitlines(keepends=True))
-    )
-    active = language, database, variant or text.losers[-1].variant
-    return {
-        *select_blocks(numbered, active, [*DATABASES, *text.variants, *FRAMEWORKS], file).split()
-    }
-
-
-def distinct_stacks(pattern, case):
-    """Each language on its usual database, and then every stack that has a branch of its own.
-
-    For example, `// if postgresql` in code.php adds PHP on PostgreSQL. Python on SQLite always
-    has its own code, because its placeholders are rewritten. Django and Symfony need a branch.
-    """
-    chosen, covered = [], set()
-    order = sorted(stacks(pattern, case), key=lambda one: (one[0] in ADAPTED, not is_usual(*one)))
-    for language, database in order:
-        files = [code_file(pattern, language)]
-        files += [schema_file(pattern, language)] if database else []
-        parts = {(language, database) if (language, database) == ("python", "sqlite") else language}
-        for file in files:
-            parts |= selected_lines(pattern, file, language, database, case.variant)
-        if parts - covered - set(ADAPTED):
-            chosen.append((language, database))
-            covered |= parts
-    return chosen
-
-
 def is_first_of_its_kind(pattern, case):
     """Whether no earlier case runs the same variant on the same stacks."""
     kind = operator.attrgetter("variant", "databases", "languages")
@@ -123,20 +83,13 @@ def is_first_of_its_kind(pattern, case):
 
 
 def ci_stacks(pattern, case):
-    """The stacks that CI sweeps: every branch in a variant's first case, and each file in all."""
+    """Every case runs on its main stack. A variant's first case also runs each other listing."""
+    chosen = {main_stack(pattern, case)}
     if is_first_of_its_kind(pattern, case):
-        return distinct_stacks(pattern, case)
-    own = languages(pattern)
-    return [one for one in distinct_stacks(pattern, case) if one[0] in own and is_usual(*one)]
-
-
-def raced_stacks(pattern, case):
-    """The stacks on which CI runs a single race: the other branches, Django and Symfony."""
-    wanted = {("django", "postgresql"), *distinct_stacks(pattern, case)}
-    if is_first_of_its_kind(pattern, case):
-        wanted |= {("django", "mysql"), ("django", "sqlite"), ("symfony", "mysql")}
-    wanted -= {*ci_stacks(pattern, case)}
-    return [stack for stack in stacks(pattern, case) if stack in wanted]
+        offered = sorted(stacks(pattern, case), key=lambda stack: not is_usual(*stack))
+        for language in languages(pattern):
+            chosen.update([stack for stack in offered if stack[0] == language][:1])
+    return chosen
 
 
 def stack_parameters(pattern):
