@@ -142,6 +142,7 @@ def test_a_chapter_is_written_for_the_web_and_links_to_its_notebook(book, addres
     assert len(steppers) == (ROOT / notebook).read_text("utf-8").count("be_the_scheduler(")
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("address", CHAPTERS)
 def test_a_chapter_is_a_small_download_and_fits_a_phone(site_page, book, book_url, address):
     page, loaded = site_page, set()
@@ -212,6 +213,7 @@ def test_a_search_that_finds_only_situations_does_not_blame_the_spelling(visit):
     expect(status).to_contain_text("No chapter or page of the manual")
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("address", ["index.html", "search.html", "faults.html", "docs/ci.html"])
 def test_every_search_field_leads_to_the_situation(visit, address):
     for query, symptom in {"webhook twice": "webhook", "magic link": "link"}.items():
@@ -224,6 +226,7 @@ def test_every_search_field_leads_to_the_situation(visit, address):
         expect(page.get_by_role("button", name="Start over")).to_be_visible()
 
 
+@pytest.mark.repeat
 def test_a_search_result_has_a_clean_excerpt_and_opens_without_an_error(visit):
     page = visit("search.html?q=credit")
     page.get_by_text("Search finished").wait_for()
@@ -249,16 +252,14 @@ def test_a_pattern_links_to_its_code_which_links_to_its_chapter(visit):
 
 
 def screens():
-    """The pages share their templates and styles, so CI checks a few with different widgets."""
-    on_both = ["notebooks/03-outlive-your-lease.html", "search.html", "docs/install.html"]
-    on_a_phone = (*on_both, "notebooks/06-", "notebooks/10-", "notebooks/11-")
-    for address in sorted({*CHAPTERS, *on_both}):
-        yield pytest.param(
-            address, "dark", 360, marks=repeat_unless(address.startswith(on_a_phone))
-        )
-        yield pytest.param(address, "light", 1400, marks=repeat_unless(address in on_both))
+    """The pages share their templates and styles, so CI checks one chapter."""
+    for address in sorted({*CHAPTERS, "search.html", "docs/install.html"}):
+        marks = repeat_unless(address.startswith("notebooks/03-"))
+        yield pytest.param(address, "dark", 360, marks=marks)
+        yield pytest.param(address, "light", 1400, marks=marks)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(("address", "scheme", "width"), [*screens()])
 def test_pages_are_accessible_and_fit_the_screen(site_page, visit, address, scheme, width):
     site_page.emulate_media(color_scheme=scheme)
@@ -269,6 +270,7 @@ def test_pages_are_accessible_and_fit_the_screen(site_page, visit, address, sche
     assert page.evaluate("document.documentElement.scrollWidth") == width
 
 
+@pytest.mark.repeat
 def test_without_node_the_chapters_are_built_without_python(browser, tmp_path, monkeypatch, capsys):
     """This site has one chapter and an empty manual, because a second full build is slow."""
     checkout, site, chapter = tmp_path / "checkout", tmp_path / "site", "00-start-here"

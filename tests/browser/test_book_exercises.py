@@ -16,6 +16,7 @@ from lockcourse.workbook import progress
 from tests.browser.helpers import complaints
 from tests.notebooks.contents import NOTEBOOKS, sources
 from tests.notebooks.test_execution import run_cell
+from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
@@ -45,17 +46,6 @@ CHECK = """async ([id, answer]) => {
             .find((state) => localStorage.getItem(`locklab:progress:${id}.${state}`)) ?? null,
     };
 }"""
-#: Starting Python costs more than grading, so a chapter in a frame uses its parent's session.
-OPEN_IN_FRAME = """async (url) => {
-    document.querySelector("iframe")?.remove();
-    const frame = Object.assign(document.createElement("iframe"), {src: url});
-    document.body.prepend(frame);
-    await new Promise((loaded) => frame.addEventListener("load", loaded));
-    Object.assign(frame.contentWindow.eval("cellRunner"), {
-        run: cellRunner.run.bind(cellRunner),
-        warmUp: cellRunner.warmUp.bind(cellRunner),
-    });
-}"""
 
 
 class Exercise(NamedTuple):
@@ -76,11 +66,11 @@ def exercises_of(notebook):
 WITH_EXERCISES = [notebook for notebook in NOTEBOOKS if exercises_of(notebook)]
 
 
-def wrong_grades(notebook, check, solve=True):
+def wrong_grades(notebook, check):
     """Check each starter, then its solutions. `check(id, answer)` evaluates `CHECK` in the page."""
     for exercise in exercises_of(notebook):
         cases = [(None, "✗ Not solved yet", None)]
-        cases += [(solution, "✓ Solved", "solved") for solution in exercise.solutions if solve]
+        cases += [(solution, "✓ Solved", "solved") for solution in exercise.solutions]
         for answer, mark, state in cases:
             result = check(exercise.id, answer)
             if not result["text"].startswith(mark) or result["progress"] != state:
@@ -138,22 +128,16 @@ def test_every_item_that_is_not_a_challenge_is_among_the_graded_exercises():
 
 
 @pytest.mark.parametrize(
-    "solved",
+    "notebook",
     [
-        pytest.param(("02-", "04-", "05-", "09-"), id="some"),
-        pytest.param("", id="all", marks=pytest.mark.repeat),
+        pytest.param(path, id=path.stem, marks=repeat_unless(path.name.startswith("05-")))
+        for path in WITH_EXERCISES
     ],
 )
-def test_every_starter_fails_and_the_solutions_pass(visit, book_url, solved):
+def test_every_starter_fails_and_the_solutions_pass(visit, notebook):
     """A solution takes a complete search. test_execution.py grades them all without a browser."""
-
-    def check(*answer):
-        return page.query_selector("iframe").content_frame().evaluate(CHECK, list(answer))
-
-    page, problems = visit(LOCK_CHAPTER), []
-    for notebook in WITH_EXERCISES:
-        page.evaluate(OPEN_IN_FRAME, f"{book_url}notebooks/{notebook.stem}.html")
-        problems += wrong_grades(notebook, check, solve=notebook.name.startswith(solved))
+    page = visit(f"notebooks/{notebook.stem}.html")
+    problems = list(wrong_grades(notebook, lambda *answer: page.evaluate(CHECK, list(answer))))
     assert not problems, "\n".join(problems)
 
 
@@ -172,6 +156,7 @@ def test_firefox_grades_alike(tab, book_url, notebook):
     assert [url for url in tab.requests if not url.startswith((book_url, "data:", "blob:"))] == []
 
 
+@pytest.mark.repeat
 def test_running_stopping_and_reading_the_results(visit):
     """One test, because each start of Python costs seconds."""
     page = visit(LOCK_CHAPTER)
@@ -209,6 +194,7 @@ def test_running_stopping_and_reading_the_results(visit):
     expect(cell.root.get_by_role("link", name="run it in the workbook")).to_be_visible()
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("width", [360, 1280])
 def test_the_editor_loads_on_demand_in_place_and_lets_the_keyboard_leave(visit, width):
     page = visit("index.html")
@@ -323,6 +309,7 @@ def test_a_site_without_the_runtime_gets_a_notice(visit, book):
     assert_one_notice(visit(LOCK_CHAPTER), "built without Python")
 
 
+@pytest.mark.repeat
 def test_a_failed_download_keeps_the_saved_output_and_can_be_retried(visit):
     page = visit(LOCK_CHAPTER)
     page.evaluate("document.querySelectorAll('details').forEach(fold => fold.open = true)")

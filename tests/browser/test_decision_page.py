@@ -73,6 +73,7 @@ def test_the_general_interview_leads_from_a_repeated_webhook_to_the_idempotent_c
     assert copied == page.locator(".overview pre").first.text_content()
 
 
+@pytest.mark.repeat
 def test_a_general_problem_first_lists_its_situations(visit):
     page = visit("family=limit")
     press(page, "More is used")
@@ -198,6 +199,7 @@ def test_the_stack_is_asked_once_and_a_link_does_not_overwrite_it(visit):
     expect(page.get_by_label("Database", exact=True)).to_have_value("mariadb")
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("by_link", [False, True])
 def test_a_situation_that_names_its_database_overrides_the_remembered_one(visit, by_link):
     page, recipe = visit("ask=stack_database"), RECIPES["sqlite_database_locked"]
@@ -241,6 +243,7 @@ def test_the_catalogue_leads_to_a_variant_and_on_to_its_recipes(visit):
     expect(page.locator(".situation")).to_be_visible()
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("problem", ["oversell", "overlap", "out_of_order"])
 def test_a_provisional_result_shows_its_verdict_without_scrolling(visit, problem):
     page = visit(f"problem={problem}&writes=database_and_external&view=result")
@@ -410,6 +413,7 @@ def test_review_lists_gaps_and_keeps_the_form(visit):
     expect(page.get_by_label("no unique token")).to_be_checked()
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(("width", "scheme"), [(1440, "light"), (390, "dark")])
 def test_every_screen_is_accessible_and_fits_the_width(visit, width, scheme):
     views = [f"view={view}" for view in ("catalogue", "redis_lock", "review", "gaps")]

@@ -92,6 +92,7 @@ def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapt
     expect(page.locator(".jp-OutputArea").get_by_text("'top'")).to_be_in_viewport()
 
 
+@pytest.mark.repeat
 def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapter):
     cells = [
         new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
@@ -111,6 +112,7 @@ def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapte
     assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
 
 
+@pytest.mark.repeat
 def test_a_widget_gives_way_to_its_fallback_only_when_its_kernel_is_gone(page, open_chapter):
     note, button = page.get_by_text(NOTE), page.get_by_role("button", name="A: GET")
     open_chapter(saved_widget(), new_code_cell(STEPPER))
@@ -131,6 +133,7 @@ def test_a_widget_gives_way_to_its_fallback_only_when_its_kernel_is_gone(page, o
     assert page.evaluate(f"{PANEL}.model.cells.get(1).trusted")
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize("program", ["lab_server"])  # Jupyter Notebook links to the raw file
 def test_links_lead_to_the_heading_and_back_to_the_readers_copy(page, clone, open_chapter):
     section = "## Laravel's `Cache` locks\n\n[chapter 01](../notebooks/01.ipynb)"
@@ -141,13 +144,14 @@ def test_links_lead_to_the_heading_and_back_to_the_readers_copy(page, clone, ope
     assert "/my-notebooks/01.ipynb" in page.get_by_text("chapter 01").get_attribute("href")
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize(
     "statement",
     [
         "await context.ready;",
-        pytest.param("const plugin =", marks=pytest.mark.repeat),
-        pytest.param("improveShiftEnter(app);", marks=pytest.mark.repeat),
-        pytest.param("const { dirty }", marks=pytest.mark.repeat),
+        "const plugin =",
+        "improveShiftEnter(app);",
+        "const { dirty }",
     ],
 )
 def test_a_notebook_opens_and_runs_if_the_extension_fails(page, open_chapter, statement):

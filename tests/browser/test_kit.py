@@ -11,7 +11,6 @@ from lockcourse.kit.chapter import Chapter
 from lockcourse.workbook import progress
 from tests.browser.helpers import complaints
 from tests.notebooks.contents import NOTEBOOKS
-from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.browser, pytest.mark.needs("postgresql")]
 
@@ -89,16 +88,14 @@ def test_the_short_workshop_can_be_presented_and_printed(offline_page, kit):
     check_language_switch(page)
 
 
-@pytest.mark.parametrize(
-    "agenda",
-    [pytest.param(one.id, marks=repeat_unless(one.id != "half-day")) for one in agendas.load()],
-)
+@pytest.mark.repeat
+@pytest.mark.parametrize("agenda", [one.id for one in agendas.load()])
 def test_every_slide_of_a_workshop_fits(offline_page, kit, agenda):
-    """The full day has every activity of the half day."""
     open_deck(offline_page, kit, agenda)
     assert not offline_page.evaluate(SLIDE_PROBLEMS)
 
 
+@pytest.mark.repeat
 def test_every_slide_fits_and_no_question_or_exercise_is_missing(offline_page, kit):
     page, problems = offline_page, []
     for chapter in map(Chapter, NUMBERED):

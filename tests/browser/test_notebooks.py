@@ -9,8 +9,8 @@ from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.browser
 NAMES = sorted(path.name for path in (ROOT / "notebooks").glob("*.ipynb"))
-#: nbval runs every chapter's code, and each kind of widget has its own test in JupyterLab.
-IN_CI = ("00-", "03-")
+#: nbval runs every chapter's code, so one journey through JupyterLab is enough for CI.
+IN_CI = "03-"
 NO_WIDGET = ("Error displaying widget", "Loading widget", "Error creating widget")
 
 
@@ -54,6 +54,7 @@ display(HTML("$control$"))
 """
 
 
+@pytest.mark.repeat
 def test_dollar_signs_are_not_typeset_as_formulas(open_notebook, tmp_path):
     opened = open_notebook(notebook(tmp_path, DOLLARS))
     opened.show_all()

@@ -107,6 +107,7 @@ print(reply.partition(b" stack traceback:")[0].rstrip())  # lupa adds one, but R
 """
 
 
+@pytest.mark.sample(4)
 @pytest.mark.parametrize("script", LUA_SCRIPTS)
 def test_a_lua_script_gets_the_same_reply(page, script):
     assert_same_as_native(page, f"SCRIPT = {script!r}{EVAL}")
@@ -238,6 +239,7 @@ def test_what_the_browser_lacks_cannot_be_checked(page, source, reason):
     assert reason in output["data"]
 
 
+@pytest.mark.repeat
 def test_a_session_recovers_from_a_failed_download_and_from_stop(browser, site, site_url):
     with browser.new_context() as context:
         context.set_default_timeout(300_000)
@@ -294,6 +296,7 @@ def saved_outputs(outputs):
     return converted
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("chapter", sorted(CHAPTERS.keys() - {"11"}))  # 11 has no examples
 def test_every_runnable_cell_gives_its_saved_output(page, chapter):
     runnable = [cell for cell in code_cells(chapter) if not obstacle(*cell[:2])]

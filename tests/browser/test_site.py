@@ -193,6 +193,7 @@ def assert_same(stepper, seen):
             assert (str(ours.move), ours.text, ours.enabled) == (move, text, enabled)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("name", COMPARED)
 def test_the_page_matches_the_python_stepper_after_every_step(name, scripts):
     case, page = faults.named(name), scripts
@@ -382,6 +383,7 @@ def test_the_quiz_explains_the_bug_and_links_to_a_similar_example(visit):
     assert "deleted a lock held by B" in status_of(page).inner_text()
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "address", ["cases/F04.html#AAtBA", "quiz.html", "index.html", "faults.html", "404.html"]
 )

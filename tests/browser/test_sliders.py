@@ -4,7 +4,7 @@ import pytest
 
 from tests.browser.helpers import notebook
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.repeat]
 
 SLIDERS = """
 from labkit import lease_sliders

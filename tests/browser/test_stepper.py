@@ -97,6 +97,7 @@ def test_click_undo_paste_hint(scheduler):
     assert opened.page_errors == [] and opened.requests_elsewhere() == []
 
 
+@pytest.mark.repeat
 def test_with_the_keyboard_only(scheduler):
     opened = scheduler(WORKER.format(settings=""))
     page = opened.page
@@ -121,6 +122,7 @@ def test_with_the_keyboard_only(scheduler):
     assert opened.cells()[0]["errors"] == [] and len(opened.cells()) == 1
 
 
+@pytest.mark.repeat
 def test_presenter_mode_plays_one_step_per_keystroke(scheduler):
     opened = scheduler(SCHEDULER.format(settings=", present=True"))
     field(opened, "Keys").click()
@@ -138,6 +140,7 @@ def test_presenter_mode_plays_one_step_per_keystroke(scheduler):
     assert size == "18px"
 
 
+@pytest.mark.repeat
 def test_the_server_is_revealed_on_demand(scheduler):
     opened = scheduler(SCHEDULER.format(settings=', schedule="A A~", hide="server"'))
     expect_text(opened, "server. Click Reveal")
@@ -181,6 +184,7 @@ LAYOUTS = {
 }
 
 
+@pytest.mark.repeat
 def test_controls_source_and_timeline_fit_a_laptop_screen(scheduler):
     calls = [
         f"display(be_the_scheduler(buy, {arguments}, check=mutual_exclusion, hint='Pause A.'))"

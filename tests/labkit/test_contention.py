@@ -54,12 +54,14 @@ def test_the_picture_is_labelled_described_and_within_its_viewbox(workers):
     assert all(0 <= float(node.get("y", 0)) <= bottom for node in root.iter())
 
 
+@pytest.mark.slow(portable=True)
 def test_a_shorter_hold_time_loses_fewer_requests():
     _, fail_fast, retry, _ = repr(lost_requests_chart([20, 110], ttl_ms=10_000)).splitlines()
     assert fail_fast.split()[-2:] == ["14%", "47%"]
     assert retry.split()[-2:] == ["0%", "29%"]
 
 
+@pytest.mark.slow(portable=True)
 def test_the_chart_has_a_text_table_that_marks_unbounded_waits():
     chart = contention_chart([50, 150, 300], arrivals_per_s=4)
     header, short, _, long = repr(chart).splitlines()

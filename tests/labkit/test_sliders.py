@@ -86,6 +86,7 @@ def test_time_is_to_scale():
     assert (b - 80) / (a - 80) == pytest.approx(501 / 800, abs=0.001)
 
 
+@pytest.mark.slow(portable=True)
 def test_the_chart_has_a_text_equivalent():
     choice = choose_ttl(example_durations(), runs_per_day=20_000, recover_ms=5_000)
     chart = durations_chart(choice)

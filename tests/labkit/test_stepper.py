@@ -286,6 +286,8 @@ def test_invalid_settings_are_rejected(settings, error):
 # -- cases ----------------------------------------------------------------------------------------
 
 
+@pytest.mark.sample(2)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("case", sampled(BOUNDS), ids=lambda case: case.name)
 def test_case_counts_and_counterexamples_match_the_catalogue(case):
     model = search(of_case(case))
@@ -298,6 +300,7 @@ def test_case_counts_and_counterexamples_match_the_catalogue(case):
     assert page.hint(right).startswith("The invariant holds in every schedule (")
 
 
+@pytest.mark.sample(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("case", sampled(VARIED), ids=lambda case: case.name)
 def test_random_steps_never_raise_undo_is_exact_and_hints_are_correct(case):

@@ -19,7 +19,8 @@ from tests.labkit.traces import (
     nasty,
     sampled,
 )
-from tests.lockcourse.bugs.marks import REPRESENTATIVES
+
+pytestmark = pytest.mark.slow(portable=True)
 
 VIEW = "application/vnd.jupyter.widget-view+json"
 
@@ -187,9 +188,8 @@ def test_a_case_supplies_its_worker_invariant_and_bounds():
     assert any("A!" in text for text in s.lines[0])
 
 
-@pytest.mark.parametrize(
-    "case", sampled(every(), lambda case: case.name in REPRESENTATIVES), ids=lambda case: case.name
-)
+@pytest.mark.sample(20)
+@pytest.mark.parametrize("case", sampled(every()), ids=lambda case: case.name)
 def test_every_case_can_be_shown(case):
     s = Screen(be_the_scheduler(case))
     s.named["Schedule"].value = case.counterexample

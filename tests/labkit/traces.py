@@ -11,7 +11,6 @@ from locklab.engine.invariants.builtin import (
     only_the_owner_releases,
 )
 from locklab.engine.replay import replay, simulate
-from tests.tiers import repeat_unless
 
 RELEASE = """-- compare and delete
 if redis.call("GET", KEYS[1]) == ARGV[1] then return redis.call("DEL", KEYS[1]) end
@@ -29,14 +28,10 @@ SAMPLE = (
 )
 
 
-def sampled(cases, in_ci=lambda case: True):
-    """Test parameters: SAMPLE in the default tier, and other `cases` in CI or as repeats."""
+def sampled(cases):
+    """Test parameters: SAMPLE, which needs no program, and then the other `cases`."""
     needs = pytest.mark.needs("mariadb")
-    rest = [
-        pytest.param(case, marks=[needs, *repeat_unless(in_ci(case))])
-        for case in cases
-        if case.name not in SAMPLE
-    ]
+    rest = [pytest.param(case, marks=needs) for case in cases if case.name not in SAMPLE]
     return [*map(named, SAMPLE), *rest]
 
 

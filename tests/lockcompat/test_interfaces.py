@@ -52,6 +52,7 @@ def test_the_version_is_the_packages_and_greater_than_every_released_one():
     assert Version(version) > max(released), "Raise the version after each release."
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(("command", "flags"), entries("flags"))
 def test_a_command_keeps_its_flags(command, flags):
     assert set(flags) <= set(interfaces.flags(command))
@@ -84,6 +85,7 @@ def test_the_source_still_names_each_environment_variable():
     assert {name for name in names("environment") if f'"{name}"' not in source} == set()
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.skipif(sys.platform == "win32", reason="external workers need Linux or macOS")
 def test_a_worker_receives_its_environment(tmp_path):
     assert names("worker environment") <= set(interfaces.worker_environment(tmp_path))

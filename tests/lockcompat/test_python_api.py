@@ -12,6 +12,8 @@ from locklab import Invariant, explore
 from tests.lockcompat.python_api import incompatibilities, rejected_call
 from tests.lockcompat.recordings import recorded
 
+pytestmark = pytest.mark.slow(portable=True)
+
 API = recorded("python")
 MODULES = recorded("modules")
 #: Prefixes of internal modules that were deleted, not moved. Most formed the old rule engine.

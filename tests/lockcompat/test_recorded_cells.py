@@ -41,6 +41,7 @@ def recorded_calls(cells, namespace):
                 yield code, eval(code, namespace)
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("edition", EDITIONS)
 def test_a_released_notebook_finds_its_recordings(edition, monkeypatch):
     monkeypatch.delenv(MODE_VARIABLE, raising=False)

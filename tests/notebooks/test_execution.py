@@ -108,6 +108,7 @@ def verdict_on_mysql(chapter, worker, tables, check, faults="", **settings):
     return explore(worker, setup=setup, check=check, pauses=0, faults=faults).verdict
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("postgresql", "mysql")
 def test_chapter_05_has_the_same_verdicts_on_mysql(chapter_on_mysql):
     chapter, code = chapter_on_mysql("05")

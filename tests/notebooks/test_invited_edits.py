@@ -28,6 +28,7 @@ RESULTS = {
 }
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.needs("postgresql")
 @pytest.mark.parametrize("path", CHAPTERS, ids=lambda path: path.stem)
 def test_the_invited_edit_has_the_promised_result(path, capsys):

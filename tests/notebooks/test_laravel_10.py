@@ -7,10 +7,6 @@ from tests.reruns import TIMEOUT_S, rerun
 pytestmark = [pytest.mark.needs("laravel-10"), pytest.mark.timeout(TIMEOUT_S)]
 
 
-def test_the_listings_for_locks_pass():
-    rerun("tests/notebooks/test_php_ch02.py", "--php=trixie")
-
-
 @pytest.mark.repeat
 def test_the_listings_and_facts_pass():
     rerun("tests/notebooks", "tests/facts", "--php=trixie")

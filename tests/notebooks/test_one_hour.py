@@ -20,6 +20,7 @@ __all__ = ["chapter_on_mysql"]
 PRINTED = ["True", "False", "False", "True"]
 
 
+@pytest.mark.slow(portable=True)
 def test_the_lock_runs_when_pasted_into_a_script():
     result = subprocess.run([sys.executable, "-c", LOCK], capture_output=True, text=True)
     assert re.findall("True|False", result.stdout) == PRINTED, result.stderr

@@ -203,6 +203,7 @@ def test_the_checkers_scripts_end_with_their_first_redis_exception():
         assert "new \\Redis()" in script and "catch" not in script, script
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(("as_printed", "credit"), [(True, -30), (False, -60)])
 def test_redis_py_resends_a_command_unless_configured_as_in_the_library_notes(
     redis_server, proxy, as_printed, credit

@@ -58,6 +58,7 @@ def path_with_stubs(folder, python_status):
     return f"{stubs}:{os.environ['PATH']}"
 
 
+@pytest.mark.slow(portable=True)
 @on_linux
 def test_a_usage_error_appears_in_the_summary(tmp_path):
     ran = run_action(tmp_path, OPTIONS="--no-such-option", PATH=path_with_stubs(tmp_path, 0))
@@ -72,6 +73,7 @@ def test_an_old_python_is_reported_with_the_step_to_add(tmp_path):
     assert "actions/setup-python" in ran.stdout
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("php", "downloads")
 @on_linux
 def test_a_counterexample_produces_a_summary_and_a_regression_test(tmp_path):

@@ -29,6 +29,7 @@ HARD = (
 )
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=MARKS.get(name, ())) for name in MODULES]
 )

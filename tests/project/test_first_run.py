@@ -8,16 +8,10 @@ from pathlib import Path
 import pytest
 
 from tests.project.source import ROOT, project_files
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.needs("downloads")
 
-#: These chapters use Valkey, PostgreSQL, matplotlib, NumPy and both kinds of widget.
-IN_CI = ("03", "09", "10")
-CHAPTERS = [
-    pytest.param(path.stem, marks=repeat_unless(path.stem.startswith(IN_CI)))
-    for path in sorted(ROOT.glob("notebooks/*.ipynb"))
-]
+CHAPTERS = [path.stem for path in sorted(ROOT.glob("notebooks/*.ipynb"))]
 
 
 def run(project: Path, *command: str | Path) -> str:
@@ -39,6 +33,7 @@ def project(tmp_path_factory):
     return folder
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize("chapter", CHAPTERS)
 def test_a_chapter_runs_in_an_installation_of_under_500_mb(project, chapter):
     run(project, ".venv/bin/pytest", "-q", "--nbval", f"notebooks/{chapter}.ipynb")

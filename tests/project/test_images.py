@@ -39,6 +39,7 @@ def uv(*arguments: str, **settings) -> subprocess.CompletedProcess:
 # --- Binder -------------------------------------------------------------------------------------
 
 
+@pytest.mark.repeat
 @on_linux
 @pytest.mark.needs("downloads")
 def test_repo2docker_uses_our_python_environment_and_post_build_script():
@@ -106,6 +107,7 @@ def part_of_the_lock(*names: str) -> str:
     return "".join(entry for entry in entries if entry.split("==")[0] in names)
 
 
+@pytest.mark.repeat
 @on_linux
 @pytest.mark.needs("downloads")
 def test_the_collected_wheels_suffice_for_an_offline_install(tmp_path):

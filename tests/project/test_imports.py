@@ -88,6 +88,7 @@ def subpackage_of(path):
     return path.parts[1].removesuffix(".py")
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("package", PACKAGES)
 def test_a_package_imports_only_the_packages_below_it(package):
     wrong = []
@@ -131,6 +132,7 @@ def test_the_notebooks_import_only_labkit():
     assert imported & set(PACKAGES) == {"labkit"}
 
 
+@pytest.mark.slow(portable=True)
 def test_no_current_module_imports_a_released_path():
     aliased = [
         f"{path} imports {'.'.join(name)}"
@@ -199,11 +201,13 @@ for name in {names}:
     return subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
 
 
+@pytest.mark.slow(portable=True)
 def test_the_checker_imports_without_the_course():
     result = import_without({*OF_NOTEBOOKS, "labkit", "lockcourse", "lockcompat"}, ["locklab"])
     assert result.returncode == 0, result.stderr[-2000:]
 
 
+@pytest.mark.slow(portable=True)
 def test_the_course_modules_behind_commands_import_without_the_notebook_packages():
     folders = [f"lockcourse/{name}" for name in ("bugs", "checklist", "site", "ttl")]
     result = import_without(OF_NOTEBOOKS, folders)

@@ -1,5 +1,7 @@
 """The repository's layout, the length of functions, and forbidden file contents."""
 
+import pytest
+
 from tests.project.source import (
     PACKAGES,
     ROOT,
@@ -36,6 +38,7 @@ def test_no_file_has_windows_line_endings():
     assert not crlf
 
 
+@pytest.mark.slow(portable=True)
 def test_functions_are_short():
     long = [
         f"{module.relative_to(ROOT)}: {function}"

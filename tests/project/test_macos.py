@@ -4,10 +4,12 @@ import subprocess
 import sys
 import tomllib
 
+import pytest
+
 from tests.project.source import ROOT
 from tests.requirements import linux_only
 
-PYTEST = ["-m", "pytest", "-q", "--tier=default", "-p", "no:cacheprovider"]
+PYTEST = ["-m", "pytest", "-q", "--tier=default", "--portable", "-p", "no:cacheprovider"]
 TESTS = [
     "tests/project/test_docstrings.py::test_doctests_pass",
     "tests/locklab/programs/web/test_command.py",
@@ -17,6 +19,7 @@ TESTS = [
 KEYWORDS = "programs or is_private or urls_of_php"
 
 
+@pytest.mark.repeat(portable=True)
 @linux_only("the simulation of macOS")
 def test_tests_that_need_linux_are_skipped_with_a_reason() -> None:
     command = [sys.executable, "-m", "tests.project.as_on_macos", *PYTEST, "-k", KEYWORDS, *TESTS]

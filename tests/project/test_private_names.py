@@ -5,6 +5,8 @@ import importlib
 import inspect
 import re
 
+import pytest
+
 from tests.project.source import LOCKLAB, PACKAGES, ROOT, modules
 
 PRIVATE_APIS = LOCKLAB / "engine" / "redis" / "private_apis.py"
@@ -48,6 +50,7 @@ def defined(tree: ast.AST) -> set[str]:
     return names
 
 
+@pytest.mark.slow(portable=True)
 def test_no_other_file_uses_private_names_of_other_packages():
     trees = {path: ast.parse(path.read_text("utf-8")) for path in modules()}
     wrappers = trees.pop(PRIVATE_APIS)

@@ -7,6 +7,8 @@ import pytest
 
 from tests.project.source import PACKAGES, ROOT, modules
 
+pytestmark = pytest.mark.slow(portable=True)
+
 #: Code to paste, which is shown but never imported, and a hook that runs inside Python workers.
 NOT_IMPORTED = (
     "lockcourse/checklist/patterns/",
@@ -33,6 +35,7 @@ def test_the_simulation_hides_what_windows_lacks(code, error):
     assert error in run_as_on_windows(f"__name__ = 'locklab'; {code}").stderr
 
 
+@pytest.mark.repeat(portable=True)
 def test_every_module_can_be_imported():
     paths = [path.relative_to(ROOT).as_posix() for path in modules()]
     names = [

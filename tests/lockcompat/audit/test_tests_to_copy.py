@@ -5,6 +5,8 @@ import pytest
 from lockcompat.audit import tests_to_copy as copied
 from locklab.locks import CompareAndDelete, ConstantValue, FencedLease, LookThenTake, TakeThenExpire
 
+pytestmark = pytest.mark.slow(portable=True)
+
 TESTS = {name: test for name, test in vars(copied).items() if name.startswith("test_")}
 
 

@@ -110,6 +110,7 @@ def test_an_unknown_database_lists_the_choices():
         nine_ways(engine="Oracle")
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_on_mariadb_every_technique_is_exercised_under_contention():
     gap, *others = nine_ways(engine="MariaDB").lines
@@ -118,6 +119,7 @@ def test_on_mariadb_every_technique_is_exercised_under_contention():
     assert all(any(line.event_counts.values()) for line in others)
 
 
+@pytest.mark.repeat
 def test_side_by_side_shows_the_other_databases_when_mariadb_is_missing(monkeypatch):
     monkeypatch.setattr("locklab.stores.mysql.installation.choose", lambda product: None)
     comparison = SideBySide()
@@ -126,6 +128,7 @@ def test_side_by_side_shows_the_other_databases_when_mariadb_is_missing(monkeypa
     assert comparison.counts["a transaction"]["PostgreSQL"].violating
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_three_databases_side_by_side():
     counts = SideBySide().counts

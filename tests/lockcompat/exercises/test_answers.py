@@ -1,6 +1,6 @@
 """A range of correct and incorrect answers to the exercises in the released notebooks.
 
-Only the grade is checked here. Each notebook's own test module checks the feedback, in `--all`.
+Only the grade is checked here. Each notebook's own test module checks the feedback.
 """
 
 import contextlib
@@ -615,6 +615,7 @@ def renews_before_it_writes(me):
     return "done" if accepted else "too late"
 
 
+@pytest.mark.sample(12)
 @pytest.mark.slow
 @pytest.mark.parametrize(("mark", "worker", "solved"), ANSWERS)
 def test_answers_are_graded_by_behavior(mark, worker, solved):

@@ -5,7 +5,7 @@ import pytest
 from labkit.exercises import nb01
 from locklab import explore, mutual_exclusion
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 
 # -- one statement --------------------------------------------------------------------------------
 

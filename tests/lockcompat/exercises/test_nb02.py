@@ -15,7 +15,7 @@ from locklab.locks import (
     Unknown,
 )
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 
 # -- exercise 1 -----------------------------------------------------------------------------------
 

@@ -7,7 +7,7 @@ from locklab import explore
 from locklab.faults.cases.renewal_threads import RenewalThread
 from locklab.locks import Acquired, FencedLease, Held, LeaseLost, OwnerCheckedRenewal
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 
 # -- exercise 1 -----------------------------------------------------------------------------------
 

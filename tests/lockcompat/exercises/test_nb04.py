@@ -8,7 +8,7 @@ from locklab import explore
 from locklab.faults.cases.fencing import ACQUIRE_IF_COUNTER_EXISTS
 from locklab.locks import COMPARE_AND_DELETE, TAKE_AND_COUNT, Acquired, FencedLease
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 
 # -- the reader's own fix -------------------------------------------------------------------------
 

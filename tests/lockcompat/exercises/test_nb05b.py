@@ -6,7 +6,7 @@ from labkit.exercises import nb05b
 from locklab import explore
 from locklab.faults.cases import transactions
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 
 TAKE, READ, BEGIN, WRITE, COMMIT, RELEASE = (
     "take the lock",

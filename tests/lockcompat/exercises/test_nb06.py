@@ -6,7 +6,7 @@ from labkit.exercises import nb06
 from locklab import explore
 from locklab.locks import COMPARE_AND_DELETE
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 
 # -- exercise 1 -----------------------------------------------------------------------------------
 

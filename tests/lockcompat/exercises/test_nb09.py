@@ -10,7 +10,7 @@ from labkit.exercises import nb09
 from locklab import assert_holds, freed_after_crash, mutual_exclusion, only_the_owner_releases
 from locklab.locks import COMPARE_AND_DELETE
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 
 
 def test_the_correct_diagnosis_passes():

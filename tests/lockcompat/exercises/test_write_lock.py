@@ -13,6 +13,8 @@ from lockcourse.exercises import ch02
 from tests.lockcourse.exercises.test_ch02 import assert_graded, edited
 from tests.notebooks.contents import block
 
+pytestmark = pytest.mark.slow(portable=True)
+
 #: The files that readers of those copies have.
 PHP = Path(__file__).with_name("php")
 RELEASE = "return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('DEL', KEYS[1]) or 0"
@@ -98,6 +100,7 @@ def test_wrong_release_is_explained(answer, feedback):
     assert feedback in mark.sentence
 
 
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.needs("php")
 @pytest.mark.parametrize("functions", [["acquireLock"], ["acquireLock", "callRedis"]])
@@ -106,6 +109,7 @@ def test_the_chapters_php_lock_passes(functions):
     assert mark.solved, mark
 
 
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(
@@ -195,6 +199,7 @@ LOCKS = {
 }  # fmt: skip
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("name", LOCKS)
 @pytest.mark.needs("php")
 def test_a_variation_of_the_php_solution_is_graded(name):

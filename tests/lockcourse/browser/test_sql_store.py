@@ -178,6 +178,7 @@ def walk(topic, seed, events):
     return counts
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize("topic", TOPICS)
 @pytest.mark.parametrize(
     ("seed", "events"),

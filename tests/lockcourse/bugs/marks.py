@@ -2,7 +2,6 @@
 
 import pytest
 
-from lockcourse.bugs import every
 from lockcourse.bugs.case import Case
 from lockcourse.bugs.cases import mariadb, postgres
 
@@ -12,10 +11,6 @@ SERVERS = {case.name: "mariadb" for case in mariadb.CASES} | {
 }
 #: A search of up to this many schedules usually takes less than 0.1 s.
 QUICK_SCHEDULES = 10
-#: The first case of each bug class on each server. CI searches every case, but displays only these.
-REPRESENTATIVES = set(
-    {(case.fault, SERVERS.get(case.name)): case.name for case in reversed([*every()])}.values()
-)
 
 
 def marks_for(case: Case) -> list[pytest.MarkDecorator]:

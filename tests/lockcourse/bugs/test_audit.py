@@ -15,7 +15,7 @@ def without_versions(text):
     return re.sub(r"(\*\*) \d[\w.]*", r"\1", text)
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_the_audit_page_is_up_to_date():
     """Library versions are ignored, because they can differ between Python versions."""
     assert {library.package for library in installed()} == {one.package for one in LIBRARIES}

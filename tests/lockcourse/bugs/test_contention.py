@@ -13,7 +13,7 @@ from locklab import LabkitError, simulate
 from locklab.locks import Acquired, CompareAndDelete
 from locklab.locks.retries import tries
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 
 # -- the simulator ---------------------------------------------------------------------------------
 

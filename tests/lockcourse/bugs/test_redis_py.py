@@ -5,6 +5,8 @@ import pytest
 from lockcourse.bugs.redis_py import TRAPS, traps
 from locklab import explore
 
+pytestmark = pytest.mark.slow(portable=True)
+
 BY_CALL = {trap.call: trap for trap in TRAPS}
 #: Traps whose schedule is not the shortest complete one, with the reason.
 STOPS_EARLIER = {

@@ -11,7 +11,7 @@ import pytest
 from lockcourse.bugs import named
 from locklab import explore
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 
 FENCING_CASES = (
     "number-ignored",
@@ -28,8 +28,8 @@ RENEWAL_CASES = (
     "blind-renewal",
     "renewal-revives",
     "renewal-takes-over",
-    pytest.param("new-grant-old-reading", marks=pytest.mark.repeat),
-    pytest.param("cut-off-from-the-lock", marks=pytest.mark.repeat),
+    "new-grant-old-reading",
+    "cut-off-from-the-lock",
     "loss-is-only-logged",
     "displaced-holder-rolls-back",
 )
@@ -63,6 +63,7 @@ def test_renewal_holds_with_two_pauses(name):
     assert result.worked
 
 
+@pytest.mark.repeat
 def test_fencing_holds_with_three_workers_two_pauses_and_combined_faults():
     result = explore_case(
         "number-ignored",

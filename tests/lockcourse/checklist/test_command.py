@@ -5,6 +5,8 @@ import pty
 import subprocess
 import sys
 
+import pytest
+
 from lockcourse.checklist.dialogue.prompts import read_paste
 from tests.project.source import ROOT
 
@@ -20,6 +22,7 @@ def labkit(*arguments, typed=""):
     )
 
 
+@pytest.mark.slow(portable=True)
 def test_end_of_input_exits_without_a_traceback():
     done = labkit("decide")
     assert done.returncode == 1
@@ -34,6 +37,7 @@ def test_a_missing_record_gives_a_clear_error(tmp_path):
     assert "Traceback" not in done.stderr
 
 
+@pytest.mark.slow(portable=True)
 def test_piped_input_answers_one_prompt_per_line_and_remembers_nothing(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     done = labkit("decide", "deadlock", typed="1\n1\n1\n1\n1\n")

@@ -72,6 +72,7 @@ def test_only_a_question_about_a_lock_offers_the_review():
     assert not asks_about_a_lock("Is it safe to retry after a deadlock?")
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("start", [["Is our lock enough?"], [*DEADLOCK, *LARAVEL]])
 def test_the_terminal_leads_from_a_search_and_from_a_result_to_the_review(start):
     _, text = converse(*start, "=Is our lock enough", *"111111")

@@ -111,11 +111,13 @@ def test_questions_results_denials_and_records():
     assert_same_advice(inputs)
 
 
+@pytest.mark.repeat
 def test_every_path_through_every_recipe():
     recipes = product(catalogue().recipes, STACKS)
     assert_same_advice([answers for recipe, stack in recipes for answers in paths(recipe, stack)])
 
 
+@pytest.mark.repeat
 def test_random_walks_through_the_recipes():
     inputs = [recipe_answers(seed) for seed in range(400)]
     assert any(case_of(answers).redirected_from for answers in inputs)
@@ -123,6 +125,7 @@ def test_random_walks_through_the_recipes():
     assert_same_advice(inputs)
 
 
+@pytest.mark.repeat
 def test_rules_that_replace_each_other():
     every_path = [path for recipe in catalogue().recipes for path in paths(recipe)]
     pairs = [

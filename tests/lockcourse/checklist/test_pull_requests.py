@@ -8,6 +8,8 @@ from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.text import complete_code_text
 from tests.lockcourse.checklist.recipes.paths import paths
 
+pytestmark = pytest.mark.slow(portable=True)
+
 MAX_EXCERPT_LINES = 20
 each = pytest.mark.parametrize("change", pull_requests().values(), ids=lambda one: one.id)
 

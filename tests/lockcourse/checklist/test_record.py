@@ -65,6 +65,7 @@ def test_a_record_keeps_the_teams_own_words():
     assert "**Next step:** Lock the slot by 3 March\n\n**Owner:** Delivery team" in saved.markdown
 
 
+@pytest.mark.sample(10)
 @pytest.mark.slow
 @pytest.mark.parametrize("pattern", catalogue().patterns)
 def test_every_route_has_a_result_and_a_record(pattern):
@@ -89,6 +90,7 @@ def test_evidence_shows_the_bug_and_the_fix():
     assert all(one.as_expected for one in evidence)
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("source", OLD, ids=range(len(OLD)))
 def test_an_old_record_is_saved_again_with_nothing_lost(source):
     old, written = json.loads(source), resave(source)
@@ -114,6 +116,7 @@ def test_an_edited_answer_is_named_when_it_changes_the_pattern():
     assert code == 1 and "repeat_effect was change and is now row." in lines
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("key", ["model", "answers", "result", "history", "unused", "chosen", "x"])
 @pytest.mark.parametrize("value", ["kept", ["kept"], {"design": ["kept"]}, [{"result": "kept"}]])
 def test_a_damaged_field_is_rejected_or_kept(key, value):

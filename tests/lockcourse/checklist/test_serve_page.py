@@ -4,10 +4,13 @@ import contextlib
 import io
 from http.server import ThreadingHTTPServer
 
+import pytest
+
 from lockcourse.checklist.web import serve_page
 from locklab.command import commands
 
 
+@pytest.mark.slow(portable=True)
 def test_the_url_is_flushed_when_stdout_is_redirected(monkeypatch):
     file = io.BytesIO()
     stdout = io.TextIOWrapper(file, encoding="utf-8")

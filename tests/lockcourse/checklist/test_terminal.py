@@ -12,6 +12,8 @@ from lockcourse.checklist.view.result import result_view
 from locklab.command.report.advice import Advice
 from tests.lockcourse.checklist.recipes.paths import paths
 
+pytestmark = pytest.mark.slow(portable=True)
+
 #: From the first menu to the result of a recipe with code, and the answers to the stack questions.
 DEADLOCK = ("1213", "=Under load", "=only use the database")
 LARAVEL = ("=Laravel", "=MySQL", "=Redis is available")

@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import UNKNOWN, catalogue, next_questions
 from lockcourse.checklist.model.schema import Fix
@@ -51,6 +53,7 @@ def test_a_fix_renames_the_code_the_migration_and_the_command_alike():
     assert "FROM customers" in part["command"]
 
 
+@pytest.mark.slow(portable=True)
 def test_every_result_that_uses_laravels_locks_names_their_prerequisite():
     uses_locks = re.compile(r"Cache::lock\(|WithoutOverlapping|onOneServer\(")
     texts = [result_text(result_view(path)) for one in catalogue().recipes for path in paths(one)]

@@ -39,6 +39,7 @@ def subtract_then_refund(me, customer_id, price):
     return False
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("answer", [update(), transaction("FOR UPDATE")])
 def test_safe_answer_passes(answer):
     mark = spend_credit(answer)

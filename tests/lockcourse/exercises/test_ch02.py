@@ -41,6 +41,7 @@ def test_the_starters_bug_is_described_without_its_fix():
     assert grade_python(cell("def request_export")).sentence.endswith("exports forever.")
 
 
+@pytest.mark.slow(portable=True)
 def test_the_feedback_names_the_starters_mistakes_one_by_one():
     source = cell("def request_export")
     for feedback, *fix in [
@@ -97,6 +98,8 @@ IN_PYTHON = {
 }  # fmt: skip
 
 
+@pytest.mark.sample(6)
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("name", IN_PYTHON)
 def test_a_python_answer_is_graded(name):
     feedback, *replacements = IN_PYTHON[name]
@@ -123,7 +126,7 @@ IN_PHP = {
 }  # fmt: skip
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.needs("php")
 @pytest.mark.parametrize("name", IN_PHP)
 def test_a_php_answer_is_graded(name):
@@ -132,6 +135,7 @@ def test_a_php_answer_is_graded(name):
     assert_graded(ch02.export_lock(edited(solution, replacements)), feedback)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(("folder", "feedback"), [(".", "no TTL"), ("solutions", "")])

@@ -12,6 +12,7 @@ def test_predictions_agree_with_the_text():
     assert [question.answer() for question in QUESTIONS.values()] == ["waits", 70, "100"]
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("constraint", "solved"),
     [
@@ -28,6 +29,7 @@ def test_once_per_customer(constraint, solved):
     assert ch05.once_per_customer(sql).solved is solved
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("condition", "solved"),
     [
@@ -74,6 +76,7 @@ STEPS = {
 }
 
 
+@pytest.mark.sample(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "feedback"),

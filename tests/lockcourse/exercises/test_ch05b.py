@@ -5,7 +5,7 @@ import pytest
 from lockcourse.exercises import ch05b
 from lockcourse.questions.ch05b import QUESTIONS
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(1)]
 
 COUNT = "SELECT COUNT(*) FROM cards WHERE customer_id = {}"
 LOCK = "SELECT credit FROM customers WHERE id = {} FOR UPDATE"

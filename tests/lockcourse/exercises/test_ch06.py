@@ -8,7 +8,7 @@ from redis import RedisError
 from lockcourse.exercises import ch06
 from locklab.locks import COMPARE_AND_DELETE
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(2)]
 
 
 def answer(key="lock:stock:{product}", busy="requeue", down="requeue", ttl=10, release="owner"):

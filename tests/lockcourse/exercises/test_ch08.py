@@ -48,6 +48,7 @@ WRONG = {
 }
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("name", WRONG)
 def test_rejects(name):
     worker, feedback = WRONG[name]
@@ -56,6 +57,7 @@ def test_rejects(name):
     assert feedback in mark.sentence
 
 
+@pytest.mark.repeat
 def test_a_shipped_order_must_not_be_reported_as_canceled():
     def worker(me):
         db = me.shared.db

@@ -32,6 +32,7 @@ def test_accepts_one_search_per_safeguard():
     assert grade(SEARCHES.values()).solved
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("omitted", SEARCHES)
 def test_names_the_surviving_mutant(omitted):
     mark = grade([search for name, search in SEARCHES.items() if name != omitted])

@@ -44,6 +44,7 @@ ONLY_RIGHT_ON_MYSQL = pytest.mark.parametrize(
 )
 
 
+@pytest.mark.sample(1)
 @ONLY_RIGHT_ON_MYSQL
 @pytest.mark.needs("mysql")
 def test_correct_mysql_passes_on_mysql(grader, answer, feedback):
@@ -51,6 +52,7 @@ def test_correct_mysql_passes_on_mysql(grader, answer, feedback):
     assert mark.solved, mark
 
 
+@pytest.mark.slow(portable=True)
 @ONLY_RIGHT_ON_MYSQL
 def test_postgresql_names_the_difference_and_the_setting(grader, answer, feedback):
     mark = grader(answer)

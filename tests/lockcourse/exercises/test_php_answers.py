@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 
 from lockcourse.exercises import ch02, ch06, ch07
-from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.needs("php")
 
@@ -86,18 +85,15 @@ RESTOCKS = {
 }  # fmt: skip
 
 
-#: Correct designs that CI grades in Python, in test_ch06.py and test_ch07.py.
-REPEATS = {"lets Redis errors escape", "lookup instead of state"}
-
-
 def on_databases(variations):
     """Every variation on MySQL, and those that change the answer's SQL on PostgreSQL too."""
     for name, (_, *replacements) in variations.items():
-        yield pytest.param(name, "mysql", marks=[*MYSQL.marks, *repeat_unless(name not in REPEATS)])
+        yield pytest.param(name, "mysql", marks=MYSQL.marks)
         if any(re.search(r"\$db|Exception", new) for _, new in replacements):
-            yield pytest.param(name, "postgresql", marks=pytest.mark.repeat)
+            yield name, "postgresql"
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize(("name", "database"), [*on_databases(RESTOCKS)])
 def test_a_restock_is_graded(name, database):
     feedback, *replacements = RESTOCKS[name]
@@ -137,6 +133,7 @@ REFUNDS = {
 }  # fmt: skip
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize(("name", "database"), [*on_databases(REFUNDS)])
 def test_a_refund_is_graded(name, database):
     feedback, *replacements = REFUNDS[name]

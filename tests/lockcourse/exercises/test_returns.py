@@ -14,19 +14,8 @@ from tests.lockcourse.exercises.return_designs import (
     pull_request,
 )
 from tests.project.source import ROOT
-from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("postgresql")]
-#: CI grades the designs on PostgreSQL, and these on MySQL.
-ON_MYSQL_IN_CI = {"counter", "snapshot before lock", "only a unique key"}
-#: Correct designs that are repeats on PostgreSQL, because CI accepts the same safeguards elsewhere.
-REPEATS = {
-    "row lock",  # inside "caches in Redis"
-    "all three fixed",  # "waits for the lock", with a single attempt
-    "locks both rows",  # as in "locks the product"
-    "inserts first",  # inside "raises on a duplicate"
-    "counter",  # on MySQL
-}
 MYSQL = pytest.mark.needs("mysql")
 STARTER = (ROOT / "notebooks/php/10-returns.php").read_text("utf-8")
 PHP_SOLUTION = (ROOT / "notebooks/php/solutions/10-returns.php").read_text("utf-8")
@@ -96,17 +85,12 @@ def test_the_php_starter_fails_and_the_solution_passes():
 
 
 def each_design(designs):
-    cases = [
-        pytest.param(name, "postgresql", marks=repeat_unless(name not in REPEATS))
-        for name in designs
-    ]
-    cases += [
-        pytest.param(name, "mysql", marks=[MYSQL, *repeat_unless(name in ON_MYSQL_IN_CI)])
-        for name in designs
-    ]
+    cases = [(name, "postgresql") for name in designs]
+    cases += [pytest.param(name, "mysql", marks=MYSQL) for name in designs]
     return pytest.mark.parametrize(("name", "database"), cases)
 
 
+@pytest.mark.repeat
 @each_design(CORRECT)
 def test_correct_designs_pass(name, database):
     handler, migration = CORRECT[name]
@@ -114,6 +98,7 @@ def test_correct_designs_pass(name, database):
     assert mark.solved, mark
 
 
+@pytest.mark.repeat
 @each_design(WRONG)
 def test_wrong_designs_fail(name, database):
     handler, migration, feedback = WRONG[name]
@@ -121,12 +106,10 @@ def test_wrong_designs_fail(name, database):
     assert not mark.solved and re.search(feedback, mark.sentence), mark
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("php")
-@pytest.mark.parametrize(
-    "database",
-    [pytest.param("mysql", marks=MYSQL), pytest.param("postgresql", marks=pytest.mark.repeat)],
-)
-@pytest.mark.parametrize("bug", [*DAMAGE, pytest.param(None, marks=pytest.mark.repeat)])
+@pytest.mark.parametrize("database", [pytest.param("mysql", marks=MYSQL), "postgresql"])
+@pytest.mark.parametrize("bug", [*DAMAGE, None])
 def test_the_php_starter_needs_all_three_fixes(bug, database):
     answer = edited(STARTER, *(edit for name, edit in PHP_FIXES.items() if name != bug))
     mark = returns_webhook(answer, database=database)

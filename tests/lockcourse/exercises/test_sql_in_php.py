@@ -18,16 +18,9 @@ EXERCISES = {
     "08-cancel.php": (ch08.cancel_once, "failover breaks"),
 }
 NEEDS = {"mysql": ["mysql"], "postgresql": [], "mariadb": ["mariadb", "mysql"]}
-#: Each database reports a deadlock in its own way, so CI grades this exercise on all of them.
-ON_EVERY_DATABASE = "05b-transfer.php"
 RUNS = [
     pytest.param(
-        name,
-        database,
-        marks=[
-            pytest.mark.needs(*needs),
-            *repeat_unless(database == "mysql" or name == ON_EVERY_DATABASE),
-        ],
+        name, database, marks=[pytest.mark.needs(*needs), *repeat_unless(database == "mysql")]
     )
     for name in EXERCISES
     for database, needs in NEEDS.items()

@@ -15,8 +15,6 @@ from lockcourse.site.graph import export_case
 from lockcourse.site.listing import Listing, highlight
 from lockcourse.site.specialize import specialize
 from locklab.engine.replay import replay
-from tests.lockcourse.bugs.marks import REPRESENTATIVES
-from tests.tiers import repeat_unless
 
 
 def specialized(body, **captured):
@@ -98,15 +96,16 @@ def with_servers(case):
     kinds = {"postgres": "postgresql", "mariadb": "mariadb"}
     server = kinds.get(getattr(case.setup, "__module__", "").rpartition(".")[2])
     marks = [pytest.mark.needs(server)] if server else []
-    marks += repeat_unless(case.name in REPRESENTATIVES)
     return pytest.param(case, id=case.name, marks=marks)
 
 
+@pytest.mark.slow(portable=True)
 def test_every_fix_differs_visibly_from_its_bug():
     for case in bugs.every():
         assert {"+", "−"} & {sign for sign, _ in changes(case)}, case.name
 
 
+@pytest.mark.sample(12)
 @pytest.mark.slow
 @pytest.mark.parametrize("version", ["buggy", "fixed"])
 @pytest.mark.parametrize("case", [with_servers(case) for case in bugs.every()])

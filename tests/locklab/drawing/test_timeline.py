@@ -12,6 +12,8 @@ from locklab.drawing.svg import COLOURS, HATCHES, THEMES, wrap
 from locklab.drawing.timeline import timeline
 from tests.labkit.traces import TRACES
 
+pytestmark = pytest.mark.slow(portable=True)
+
 SVG = "{http://www.w3.org/2000/svg}"
 MONO = {"code", "number"}
 

@@ -56,6 +56,7 @@ def refused(kind, pattern, worker=one, **arguments):
 # -- Workers that never terminate ------------------------------------------------------------------
 
 
+@pytest.mark.slow(portable=True)
 def test_a_busy_loop_is_stopped_and_reported(impatient):
     def spins(me):
         while True:
@@ -340,6 +341,7 @@ def test_explorations_can_be_nested_in_a_check():
 many = counting(40)
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     "bound, named",
     [
@@ -363,12 +365,12 @@ def test_states_max_is_an_exact_limit():
     assert explore(one, check=anything, states_max=needed + 1).exact
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_a_just_sufficient_step_limit_gives_an_exact_result():
     assert explore(many, check=anything, moves_max=80).exact
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_a_long_exploration_shows_progress(monkeypatch):
     monkeypatch.setattr("locklab.engine.progress.INITIAL_DELAY_S", 0)
     monkeypatch.setattr("locklab.engine.progress._REPORT_EVERY_S", 0)
@@ -608,7 +610,7 @@ def test_infinite_recursion_is_reported_as_an_exception():
     assert "RecursionError" in str(found)
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_a_long_worker_does_not_exhaust_the_stack():
     def long(me):
         for _ in range(1_500):

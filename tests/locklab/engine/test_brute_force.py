@@ -23,7 +23,7 @@ from tests.locklab.engine.brute import (
     enumerate_all,
 )
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.sample(6)]
 
 keys = st.sampled_from(KEYS)
 ttls = st.sampled_from([50, 100])
@@ -245,6 +245,7 @@ def agrees_on_late_and_lost(case):
     agrees_with_brute_force.hypothesis.inner_test(case)
 
 
+@pytest.mark.repeat
 def test_delays_and_server_faults_agree_with_brute_force():
     seen.clear()
     agrees_on_late_and_lost()
@@ -346,7 +347,7 @@ def blocking_under_faults_agrees(case):
     agrees_with_brute_force.hypothesis.inner_test(case)
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_blocking_commands_under_server_faults_agree_with_brute_force():
     """A blocked client gets an error as soon as its connection breaks, and no later reply."""
     seen.clear()
@@ -403,7 +404,7 @@ def threads_agree(case):
     agrees(dict(zip(names, case["programs"], strict=False)), case)
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_threads_agree_with_brute_force():
     """Threads wait for events, locks and timeouts, and a crash ends all of them."""
     seen.clear()
@@ -449,7 +450,7 @@ def tasks_agree(case):
     agrees(dict(zip(names, case["programs"], strict=False)), case, as_tasks)
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_tasks_of_an_event_loop_agree_with_brute_force():
     """Tasks interleave like threads, and wait for events and timeouts."""
     seen.clear()
@@ -544,6 +545,7 @@ def waits_as_brute_force_does(case):
     agrees_with_brute_force.hypothesis.inner_test(case)
 
 
+@pytest.mark.repeat
 def test_blocking_commands_agree_with_brute_force():
     """Blocked clients are served in order of arrival by any kind of push, or time out."""
     seen.clear()

@@ -10,6 +10,8 @@ from locklab import explore, replay, serializable_outcome
 from locklab.engine.model.timestamps import EPOCH_S
 from locklab.engine.model.verdict import Reason
 
+pytestmark = pytest.mark.slow(portable=True)
+
 HOLDS = "holds within bounds"
 
 
@@ -93,6 +95,7 @@ def due_in(seconds):
     return lambda lab: lab.redis.zadd("delayed", {10: EPOCH_S + seconds})
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "pop", [sleeping_pop, *slow(blocking_pop(1), blocking_pop(0), pop_with_heartbeat)]
 )

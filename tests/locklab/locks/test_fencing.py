@@ -333,6 +333,7 @@ RENEWAL_RULES = [
 ]
 
 
+@pytest.mark.repeat
 def test_work_continues_only_while_the_lease_is_held():
     found = explore(working(2), check=[*RENEWAL_RULES, loss_detected], pauses=2, faults="?~!")
     assert (found.verdict, found.exact) == (HOLDS, True)
@@ -369,6 +370,7 @@ def test_a_safety_margin_stops_the_work_earlier():
     assert replay(working(4, margin_ms=30), moves, workers="A").pending["A"].value == "lost"
 
 
+@pytest.mark.repeat
 def test_an_extra_deadline_lets_the_search_reach_the_safety_margin():
     """The search advances time only to deadlines, so C's sleep adds one at 70 ms."""
 

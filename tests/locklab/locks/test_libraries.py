@@ -83,6 +83,7 @@ COUNTS = [
 ]
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("worker", "workers", "pauses", "faults", "schedules", "violating", "worked"), COUNTS
 )
@@ -336,6 +337,7 @@ def renewing(me):
     return "done"
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("workers", "pauses", "faults", "schedules", "violating", "worked"),
     [

@@ -106,6 +106,7 @@ RULES = [
 ]
 
 
+@pytest.mark.repeat
 def test_release_and_renewal_satisfy_the_lease_invariants():
     worker = holder(("lua", "lua"))
     found = explore(worker, check=RULES, pauses=2, faults="?~!")
@@ -115,6 +116,7 @@ def test_release_and_renewal_satisfy_the_lease_invariants():
         assert met(worker, None, danger, pauses=2) > 0, danger
 
 
+@pytest.mark.repeat
 def test_all_command_variants_have_the_same_schedule_counts():
     """This suggests that an invariant checked for one variant holds for the others."""
     counts = {
@@ -173,6 +175,7 @@ def mutant(method, mutation):
     return holder(("lua", "lua"), lambda me, way: lock_of(me, way, kind=kind))
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("method", "mutation", "rule", "bounds", "caught_by"),
     [

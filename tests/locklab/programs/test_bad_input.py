@@ -114,6 +114,7 @@ def test_the_time_limit_interrupts_a_busy_program(php, monkeypatch):
     )
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("code", "reason"),
     [

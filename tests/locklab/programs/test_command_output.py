@@ -14,6 +14,8 @@ from locklab.__main__ import main
 from locklab.command import explore as exploring
 from locklab.command.replay_line import command_line
 
+pytestmark = pytest.mark.slow(portable=True)
+
 HOLDS, VIOLATED = "--check=final:n=2", "--check=final:n=0"
 SUFFIXES = [".md", ".html", ".svg", ".sh"]
 #: Written by commits 0fae771 (first-release.*) and 9b9e72e (command.*). Do not regenerate them.

@@ -134,6 +134,7 @@ def test_sighup_interrupts_once_and_never_under_nohup(inherited, expected):
     assert interruptions == expected
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("arguments", "code"),
     [(["--version"], 0), (["explore", "--workers=A", "--check=final:n=0", "--", *WORKER], 1)],

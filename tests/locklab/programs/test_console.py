@@ -134,6 +134,7 @@ def test_deadline_advances_time_to_an_expiry_known_only_to_the_code(explored, ph
     assert "A and B are both in the critical section" in output.out and code == 1
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("code", [OLD_LOCK, SINCE], ids=["end", "beginning"])
 def test_time_advances_past_a_lease_expiry_stored_in_a_value(explored, php, code):
     php(code)
@@ -299,6 +300,7 @@ def test_a_worker_can_start_after_another_workers_lease_expires(explored, php):
     assert "starts late" in output.out
 
 
+@pytest.mark.repeat
 def test_an_unused_clock_reading_adds_no_schedules(explored, php):
     """If a program only logs the time, a pause and a late start are equivalent."""
     counts = []

@@ -26,6 +26,8 @@ from locklab.programs.call_stacks import Frame
 from locklab.stores import mariadb, sqlite
 from tests.project.source import ROOT
 
+pytestmark = pytest.mark.slow(portable=True)
+
 
 def shop(lab):
     lab.shared.db = sqlite(

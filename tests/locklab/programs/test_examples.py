@@ -51,6 +51,7 @@ def program(script, folder, **environment):
     return process([compiled])
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "script",
     [pytest.param(script, marks=needing(script.split("/")[0])) for script in RUN],
@@ -107,6 +108,7 @@ JOBS = {
 (JOB_LINES,) = (text for _, text in blocks_of("examples/README.md") if "RefundHandler" in text)
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb", "virtual-time")
 @pytest.mark.parametrize("folder", [pytest.param(name, marks=needing(name)) for name in JOBS])
 def test_a_job_fails_and_its_fixed_version_passes(folder, typed, monkeypatch):  # noqa: F811

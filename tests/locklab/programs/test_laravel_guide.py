@@ -78,6 +78,7 @@ def run_phpunit(shop, locklab_folder):
     )
 
 
+@pytest.mark.sample(1)
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 @pytest.mark.parametrize("name", SEARCHES)
 def test_a_search_prints_the_report_that_follows_it(name, tmp_path, current_php_on_path):
@@ -91,6 +92,7 @@ def test_the_first_search_works_with_the_systems_laravel(tmp_path):
     assert_prints_its_report("race", tmp_path)
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("current-php", "mariadb", "virtual-time")
 @pytest.mark.parametrize(
     ("job", "driver", "anomaly"),
@@ -146,6 +148,7 @@ def test_the_phpunit_test_reports_each_exit_code(exit_code, message, shop, tmp_p
     assert {f"{name}={value}" for name, value in settings}.isdisjoint(inherited)
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("phpunit", "current-php", "mariadb", "virtual-time")
 def test_the_phpunit_test_finds_the_race(shop, current_php_on_path):
     """Other tests show that it runs the guide's search, and that this passes after the fix."""

@@ -56,6 +56,7 @@ def test_the_libraries_locks_hold(current_php_on_path, php, code):
     assert result.verdict is Verdict.HOLDS, result
 
 
+@pytest.mark.repeat
 @needs_libraries
 @pytest.mark.parametrize(
     "schedule",
@@ -77,7 +78,7 @@ def test_a_swallowed_timeout_is_named(current_php_on_path, php):
 
 
 @pytest.mark.needs("virtual-time")
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_redis_pys_random_backoff_is_not_nondeterminism():
     code = """import os, redis
 client = redis.Redis(os.environ["REDIS_HOST"], int(os.environ["REDIS_PORT"]))

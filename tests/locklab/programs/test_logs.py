@@ -44,6 +44,7 @@ def test_a_repeated_line_is_doubted_until_its_file_is_ignored(php, tmp_path):
     assert not doubt_of(php(LOG + REMIND, output="ignore"))
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     ("code", "doubt"),
     [

@@ -53,6 +53,7 @@ def typed(monkeypatch, capsys, tmp_path):
     return run
 
 
+@pytest.mark.repeat
 def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, php):
     lock, worker, repaired = blocks("php")
     find, check_data, dry_run = commands()
@@ -82,6 +83,7 @@ def test_the_readme_example_prints_the_documented_failure(typed, monkeypatch, ph
     assert (starts_as_shown(broken.out, shown), code) == (True, 1)
 
 
+@pytest.mark.repeat
 def test_the_commands_of_the_ci_example_pass(typed, tmp_path, php):
     workflow = dict(blocks_of("docs/ci.md"))["yaml"]
     steps = yaml.safe_load(workflow)["jobs"]["every-schedule"]["steps"]

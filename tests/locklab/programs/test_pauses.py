@@ -63,6 +63,7 @@ TIMED = {
 }
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("program", TIMED)
 def test_coarse_clocks_find_what_exact_clocks_find(php, program):
     worker = php(TIMED[program].replace("WORK", UNSAFE))
@@ -71,6 +72,7 @@ def test_coarse_clocks_find_what_exact_clocks_find(php, program):
     assert coarse.without_pauses.holds and coarse.counterexample.confirmed
 
 
+@pytest.mark.repeat
 def test_coarse_clocks_reach_the_same_outcomes_with_fewer_runs(php, monkeypatch):
     """The search with exact clocks tries every place for the pause."""
     outcomes = set()
@@ -95,6 +97,7 @@ def test_a_stored_time_that_nothing_reads_needs_no_pause(php):
     assert result.verdict == "holds within bounds" and not result.time_passed
 
 
+@pytest.mark.sample(1)
 @pytest.mark.needs("mariadb")
 @pytest.mark.parametrize(
     "code",
@@ -136,6 +139,7 @@ def test_times_that_are_compared_get_a_pause(php, code):
     assert again.broken == found.reason
 
 
+@pytest.mark.repeat
 def test_a_deadlock_does_not_make_a_stored_time_matter(php):
     def setup(lab):
         lab.shared.db = mariadb(
@@ -169,6 +173,7 @@ MEASURING = """
     $db->exec("INSERT INTO runs VALUES (" . round((microtime(true) - $start) * UNIT, 1) . ")");"""
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("unit", ["1", "1000"])
 def test_a_stored_duration_that_nothing_reads_is_no_damage(php, unit):
     result = check(php(MEASURING.replace("UNIT", unit), SQL, database="db"), setup_with_a_log)
@@ -194,6 +199,7 @@ def test_an_early_deadline_does_not_use_up_the_pause(php):
     assert "t t" in str(result.counterexample.schedule)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("code", "fairness"),
     [

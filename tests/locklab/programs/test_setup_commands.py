@@ -15,7 +15,7 @@ from locklab.programs.isolation import seccomp
 from locklab.programs.setup_commands import SetupCommands
 from locklab.stores import mariadb, postgres
 
-pytestmark = [pytest.mark.needs("php"), pytest.mark.slow]
+pytestmark = [pytest.mark.needs("php"), pytest.mark.slow, pytest.mark.sample(1)]
 needs_seccomp = pytest.mark.skipif(bool(seccomp.unavailable()), reason="needs seccomp")
 
 REDIS = "<?php $r = new Redis(); $r->connect(getenv('REDIS_HOST'), getenv('REDIS_PORT'));"

@@ -144,6 +144,7 @@ def test_the_decide_command_prints_code(capsys):
     assert "<?php" in capsys.readouterr().out
 
 
+@pytest.mark.repeat
 @needs_laravel
 @pytest.mark.needs("phpunit")
 def test_the_laravel_test_fails_before_the_fix(shop):

@@ -95,6 +95,7 @@ def test_blocked_and_failing_statements_have_lines(failure):
     assert lines({"steps": steps}) == [(5, False), (5, False), (6, False), (6, False)]
 
 
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "code", [SYNC + "main(client)", SYNC + IN_THREAD, ASYNC], ids=["plain", "thread", "asyncio"]

@@ -41,6 +41,7 @@ def traces_of(name):
     return [*named, *enumerated_traces(case), *random_traces(case, each, seed=7)]
 
 
+@pytest.mark.sample(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_a_real_server_matches_the_simulation(server, name):
@@ -51,7 +52,7 @@ def test_a_real_server_matches_the_simulation(server, name):
         assert (real, str(real)) == (simulated, str(simulated))
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_the_schedules_cover_every_step_kind_and_both_verdicts():
     traces = [trace for name in CASES for trace in traces_of(name)]
     assert {step.move.kind for trace in traces for step in trace.steps} == set(KINDS)

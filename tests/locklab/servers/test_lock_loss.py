@@ -15,6 +15,7 @@ B at the new primary:  SET lock B NX PX 60000  ->  OK
 The lock is held by A on the old primary and B on the new one."""
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("acknowledged", "wait", "answer"), [(False, "WAIT 1 100", 0), (True, "WAIT 1 10000", 1)]
 )
@@ -32,6 +33,7 @@ def test_a_restart_recovers_only_persisted_locks(kind):
     ]
 
 
+@pytest.mark.slow(portable=True)
 def test_only_noeviction_keeps_the_lock_when_memory_is_full(kind):
     assert lose_by_eviction(kind).splitlines()[1:] == [
         "noeviction        kept      writes fail",

@@ -19,6 +19,7 @@ def server():
         yield server
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.server
 @pytest.mark.parametrize(
     ("checked", "answer", "value"), [(False, "accepted", "A"), (True, "rejected", "B")]

@@ -15,6 +15,8 @@ from locklab.servers.real_run import process, runner
 from locklab.servers.real_run.runner import run_processes
 from locklab.stores import sqlite
 
+pytestmark = pytest.mark.sample(1)
+
 RELEASE = """-- release
 if redis.call("GET", KEYS[1]) == ARGV[1] then return redis.call("DEL", KEYS[1]) end
 return 0

@@ -21,6 +21,8 @@ from locklab.stores import mariadb, postgres, sqlite
 from tests.locklab.stores.plain import Plain
 from tests.locklab.stores.plain_mariadb import DEADLOCK, PlainMariaDB
 
+pytestmark = pytest.mark.sample(4)
+
 ROUNDS = 40
 SEATS = (
     "CREATE TABLE seat (nr INTEGER PRIMARY KEY, who TEXT)",
@@ -346,6 +348,7 @@ def _rewritten(pair, words):
     return pair._replace(tables=tuple(map(rewritten, pair.tables)), programs=programs)
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("name", PAIRS)
 def test_the_checker_agrees_with_sqlite(name, tmp_path):
     """SQLite allows one writer at a time, so every statement is atomic."""

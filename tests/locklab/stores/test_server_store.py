@@ -4,6 +4,8 @@ import random
 from collections import Counter
 from contextlib import closing
 
+import pytest
+
 from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command, Waiting
 from locklab.engine.model.errors import NotModelled
 from locklab.sql import POSTGRESQL
@@ -108,6 +110,7 @@ def count(output, served, after, seen):
         seen[code] += f" {code} " in repr((output, served))
 
 
+@pytest.mark.slow(portable=True)
 def test_a_restored_server_behaves_like_the_original():
     seen, rng = Counter(), random.Random(3)
     for _ in range(25):

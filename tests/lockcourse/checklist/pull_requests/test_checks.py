@@ -27,8 +27,6 @@ RACES = {
 }
 #: Their traces fit other fixes too, so their reports name none.
 WITHOUT_ADVICE = {"cache-stampede", "double-submit", "oauth-refresh", "two-editors"}
-#: CI runs every check on MySQL, and this one too. The Laravel guide's searches use MariaDB.
-ALSO_IN_CI = {("webhook-twice", "postgresql")}
 
 
 def check(application, name, database):
@@ -41,7 +39,7 @@ def own_dialect(change):
     return dict(itertools.pairwise(change.check)).get("--dialect")
 
 
-def runs(count=None, repeats=()):
+def runs(count=None):
     """Each pull request on its first `count` databases, or once if it needs none."""
     return [
         pytest.param(
@@ -49,8 +47,7 @@ def runs(count=None, repeats=()):
             database,
             marks=[
                 needs(database or own_dialect(change)),
-                *repeat_unless(database in ("mysql", None) or (name, database) in ALSO_IN_CI),
-                *repeat_unless(name not in repeats),
+                *repeat_unless(database in ("mysql", None)),
             ],
         )
         for name, change in pull_requests().items()
@@ -67,9 +64,8 @@ def test_the_check_finds_the_race_and_suggests_this_change(name, database, tmp_p
     assert suggested == (set() if name in WITHOUT_ADVICE else fixes), search.report
 
 
-@pytest.mark.parametrize(("name", "database"), runs(repeats=["two-editors"]))
+@pytest.mark.parametrize(("name", "database"), runs())
 def test_the_check_holds_after_the_change(name, database, tmp_path):
-    """test_two_editors.py runs its check with a lost reply, which includes these schedules."""
     check(Application(tmp_path, name), name, database).expect("holds")
 
 

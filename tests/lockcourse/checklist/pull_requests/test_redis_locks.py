@@ -147,6 +147,7 @@ def search_dashboard(application, *options):
     return application.explore(*pull_requests()["cache-stampede"].check, *options, database=None)
 
 
+@pytest.mark.repeat
 def test_one_request_rebuilds_a_stale_report(tmp_path):
     application = Application(tmp_path, "cache-stampede")
     (application.folder / "stale.php").write_text(STALE_REPORT, "utf-8")
@@ -154,6 +155,7 @@ def test_one_request_rebuilds_a_stale_report(tmp_path):
     search_dashboard(application, *options).expect("holds")
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize("setup", [[], ["--setup", "php stale.php"]], ids=["empty", "stale"])
 def test_a_crashed_rebuild_leaves_no_permanent_lock(setup, tmp_path):
     application = Application(tmp_path, "cache-stampede")
@@ -165,6 +167,7 @@ def test_a_crashed_rebuild_leaves_no_permanent_lock(setup, tmp_path):
         search_dashboard(application, *options).expect("violated")
 
 
+@pytest.mark.repeat
 def test_a_stall_beyond_the_ttl_allows_a_second_rebuild(tmp_path):
     search = search_dashboard(Application(tmp_path, "cache-stampede"), "--pauses", "1")
     search.expect("violated", "happened twice", "Expired lease")

@@ -51,6 +51,7 @@ def search(application, name, *options):
     return application.explore(*pull_requests()[name].check, *options)
 
 
+@pytest.mark.repeat
 @needs("mysql")
 @pytest.mark.parametrize(
     "name", ["find-or-create", "last-item", "overlapping-bookings", "invoice-numbers"]
@@ -130,6 +131,7 @@ def test_last_item(database, tmp_path):
     run(tmp_path, "last-item", database, code)
 
 
+@pytest.mark.repeat
 @needs("mysql")
 def test_an_order_line_inserted_before_the_update_deadlocks(tmp_path):
     application = Application(tmp_path, "last-item")
@@ -177,6 +179,7 @@ def test_overlapping_bookings(database, tmp_path):
     run(tmp_path, "overlapping-bookings", database, code)
 
 
+@pytest.mark.repeat
 @needs("mysql")
 def test_without_its_guard_a_booking_inside_a_transaction_would_overlap(tmp_path):
     application = Application(tmp_path, "overlapping-bookings")
@@ -185,6 +188,7 @@ def test_without_its_guard_a_booking_inside_a_transaction_would_overlap(tmp_path
     search(application, "overlapping-bookings").expect("violated", "both got 201")
 
 
+@pytest.mark.repeat
 @needs("mysql")
 def test_bookings_of_different_rooms_do_not_deadlock(tmp_path):
     first, second, *options = pull_requests()["overlapping-bookings"].check
@@ -262,6 +266,7 @@ def test_invoice_numbers_are_deployed_over_old_duplicates(database, tmp_path):
     run(tmp_path, "invoice-numbers", database, code)
 
 
+@pytest.mark.repeat
 @needs("mysql")
 def test_invoice_numbers_are_unique_even_without_their_index(tmp_path):
     application = Application(tmp_path, "invoice-numbers")
@@ -317,6 +322,7 @@ def test_job_before_commit(database, tmp_path):
     run(tmp_path, "job-before-commit", database, code)
 
 
+@pytest.mark.repeat
 @needs("mysql")
 def test_a_crash_after_the_commit_loses_the_job(tmp_path):
     application = Application(tmp_path, "job-before-commit")

@@ -49,6 +49,7 @@ def test_only_a_committed_credit_uses_up_an_id(tmp_path, database):
     Application(tmp_path, "webhook-twice").run(CASES, database)
 
 
+@pytest.mark.repeat
 @needs("mysql")
 @pytest.mark.parametrize("faults", [["A!"], ["A?", "--cut"]], ids=["crash", "lost reply"])
 def test_the_other_delivery_credits_the_wallet_once(tmp_path, faults):

@@ -10,6 +10,8 @@ from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.model.selection import uses_of
 from tests.lockcourse.checklist.recipes.paths import STACKS, paths
 
+pytestmark = pytest.mark.slow(portable=True)
+
 MODEL = catalogue()
 MAX_QUESTIONS = 4
 each_recipe = pytest.mark.parametrize("recipe", MODEL.recipes.values(), ids=lambda one: one.id)

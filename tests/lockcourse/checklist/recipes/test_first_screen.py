@@ -10,6 +10,7 @@ from tests.lockcourse.checklist.recipes.lengths import faults, first_screens
 from tests.lockcourse.checklist.recipes.paths import STACK_FACTS, paths
 
 
+@pytest.mark.sample(16)
 @pytest.mark.slow
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_it_has_a_cause_and_few_steps(recipe):
@@ -19,6 +20,7 @@ def test_it_has_a_cause_and_few_steps(recipe):
         assert list(faults(view)) == [], answers
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_the_stack_is_asked_wherever_it_changes_the_advice(recipe):
     for path in paths(recipe):
@@ -66,6 +68,7 @@ def test_of_two_fixes_that_replace_each_other_the_same_one_stays_in_every_order(
         assert replacement(first, views) == "" and "Fix a" in replacement(second, views)
 
 
+@pytest.mark.slow(portable=True)
 def test_a_rule_that_a_fix_replaces_is_not_offered():
     cases = [result_view(path)["case"] for recipe in catalogue().recipes for path in paths(recipe)]
     assert any(case["replaces"] for case in cases)

@@ -12,6 +12,8 @@ from tests.lockcourse.checklist.pull_requests.application import Application, ne
 from tests.lockcourse.checklist.recipes.paths import paths
 from tests.lockcourse.checklist.recipes.snippets import snippet_replacing
 
+pytestmark = pytest.mark.sample(1)
+
 REPLACED = ("partial_update/json_key", "partial_update/changed_columns")
 CASES = f"require '{Path(__file__).with_name('laravel_advice.php')}';"
 

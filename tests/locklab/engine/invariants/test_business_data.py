@@ -44,6 +44,7 @@ def run(check, commands):
     return explore(worker, setup=setup, check=check, pauses=0)
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("check", "commands", "cause"),
     [

@@ -12,6 +12,8 @@ from locklab.command.result import render_exploration
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import sqlite
 
+pytestmark = pytest.mark.slow(portable=True)
+
 IF_OWNER = 'if redis.call("GET", KEYS[1]) == ARGV[1] then return redis.call({}) end return 0'
 
 
@@ -121,6 +123,7 @@ def report(result, **options):
     return " ".join(render_exploration(result, **options).text(Style()).split())
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_lock_holds_and_says_what_remains(name):
     text = report(explore(CORRECT[name], check=correct_lock))

@@ -5,6 +5,8 @@ import pytest
 from locklab import explore, serializable_outcome
 from locklab.engine.model.verdict import Verdict
 
+pytestmark = pytest.mark.slow(portable=True)
+
 READ = "return redis.call('ttl', KEYS[1])"
 EXTEND = "return redis.call('expire', KEYS[1], redis.call('ttl', KEYS[1]) + 3600)"
 

@@ -11,6 +11,8 @@ from locklab.engine.model.verdict import Verdict
 from locklab.sql import MYSQL, parse
 from locklab.stores import sqlite
 
+pytestmark = pytest.mark.slow(portable=True)
+
 
 def database(*statements):
     def setup(lab):

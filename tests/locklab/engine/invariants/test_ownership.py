@@ -10,6 +10,8 @@ from locklab import only_the_owner_renews as renews
 from locklab.stores import sqlite
 from tests.locklab.engine.programs import COMPARE_AND_DELETE
 
+pytestmark = pytest.mark.slow(portable=True)
+
 LOCK, JOBS = "unique:report", "jobs"
 
 

@@ -32,6 +32,7 @@ def polling_worker(me):
     me.redis.delete("lock")
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(("pauses", "faults"), [(0, ""), (1, ""), (0, "!"), (1, "?")])
 def test_an_unknown_python_gives_the_same_result(monkeypatch, pauses, faults):
     def outcome():

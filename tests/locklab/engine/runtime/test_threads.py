@@ -12,6 +12,8 @@ from locklab import LabkitError, NotModelled, ScheduleError, explore, mutual_exc
 from locklab.engine.model.schedule import Schedule
 from tests.locklab.engine.programs import anything, counting
 
+pytestmark = pytest.mark.slow(portable=True)
+
 
 def in_a_thread(me, work, daemon=None):
     thread = threading.Thread(target=work, daemon=daemon)

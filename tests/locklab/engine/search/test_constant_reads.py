@@ -46,6 +46,7 @@ def test_final_states_match_the_brute_force_oracle(always_reduce, monkeypatch):
     assert reduced > 10
 
 
+@pytest.mark.slow(portable=True)
 def test_constant_reads_neither_multiply_states_nor_use_up_steps():
     def worker(me):
         for number in range(20):

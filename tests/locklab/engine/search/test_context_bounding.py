@@ -46,6 +46,7 @@ def test_more_than_two_preemptions_are_left_to_the_exhaustive_search(order, is_e
     assert result.counterexample.shortest != is_early
 
 
+@pytest.mark.slow(portable=True)
 def test_a_search_that_gives_up_reports_only_complete_rounds():
     def worker(me):
         for _ in range(6):
@@ -57,7 +58,7 @@ def test_a_search_that_gives_up_reports_only_complete_rounds():
     assert explore(worker, check=lambda lab: None, first=True, moves_max=5).coverage is None
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.needs("php")
 def test_a_long_program_needs_few_runs_and_all_are_counted(tmp_path):
     (tmp_path / "job.php").write_text(r"""<?php

@@ -8,6 +8,8 @@ import redis
 from locklab import ScheduleError, explore, locks, mutual_exclusion, replay, unique_fencing_tokens
 from tests.locklab.engine.programs import anything, counting, lease
 
+pytestmark = pytest.mark.slow(portable=True)
+
 
 def take(me):
     """SET NX PX, one command in the section; the key stays."""

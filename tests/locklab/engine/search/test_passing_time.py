@@ -13,6 +13,8 @@ from locklab.engine.model.errors import LabkitError
 from locklab.stores import sqlite
 from tests.locklab.engine.programs import anything
 
+pytestmark = pytest.mark.slow(portable=True)
+
 
 def polls_once(me):
     """One atomic step, whose condition no store and no value shows."""
@@ -61,6 +63,7 @@ FORMS = {
 }
 
 
+@pytest.mark.sample(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("kept_in", ["value", "field", "JSON"])
 @pytest.mark.parametrize("form", FORMS)

@@ -30,6 +30,7 @@ def in_multi(*argv):
     return lambda me: me.redis.pipeline().execute_command(*argv).execute()
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("action", "quoted"),
     [

@@ -187,6 +187,7 @@ def looks_again(me):
     me.redis.lpop("queue")
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("worker", "schedule"),
     [
@@ -334,6 +335,7 @@ def compares_and_drops_the_reply(me):
     )
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("returns", [False, True])
 @pytest.mark.parametrize("looks", [False, True])
 @pytest.mark.parametrize("write", [updates, watches, compares, compares_and_drops_the_reply])
@@ -368,6 +370,7 @@ def test_an_unbounded_retry_is_reported_when_the_search_gives_up():
     assert 'may repeat "SET lock ' in found.endless and found.endless in str(found)
 
 
+@pytest.mark.slow(portable=True)
 def test_a_loop_that_was_seen_to_end_is_not_a_retry_loop(monkeypatch):
     monkeypatch.setattr("locklab.engine.soundness.unbounded_retries._WINDOW", 4)
 
@@ -379,6 +382,7 @@ def test_a_loop_that_was_seen_to_end_is_not_a_retry_loop(monkeypatch):
     assert (found.verdict, found.retry_loop) == ("gave up", None)
 
 
+@pytest.mark.slow(portable=True)
 def test_a_loop_over_different_items_is_not_a_retry_loop():
     def worker(me):
         for item in range(20):

@@ -24,6 +24,7 @@ if ($redis->get("lock") === $token) $redis->del("lock");
 """
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "token",
     [
@@ -44,6 +45,7 @@ def test_a_random_token_is_renamed_in_the_trace_but_not_for_the_program(php, tok
     assert trace.steps[-1].command == "DEL lock"
 
 
+@pytest.mark.repeat
 def test_the_same_token_has_the_same_name_in_every_run(php):
     worker = php(LOCK % "bin2hex(random_bytes(16))")
     first, second = (explore(worker, check=only_the_owner_releases, pauses=2) for _ in range(2))
@@ -89,6 +91,7 @@ if job:
 """
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("virtual-time")
 def test_what_one_program_writes_another_reads_unchanged():
     """Timestamps, checksums, JSON and pickles still pass the reader's validation."""
@@ -123,6 +126,7 @@ def test_other_nondeterminism_is_reported_with_the_first_difference(php, tmp_pat
     assert 'The first difference: "1" and "2".' in str(caught.value)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("token", ['sprintf("%.6F", microtime(true))', "(string) microtime(true)"])
 def test_a_clock_based_token_differs_between_workers(php, token):
     worker = php(f"""

@@ -36,6 +36,7 @@ replay(process(sys.argv[1:], real_time=True), "A", workers="A")
 """
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("name", ["SIGKILL", "SIGHUP"])
 def test_a_killed_checker_leaves_no_processes_or_files(name):
     with socket.create_server(("127.0.0.1", 0)) as server:

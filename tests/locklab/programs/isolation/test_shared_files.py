@@ -6,7 +6,10 @@ from locklab import explore, process
 from locklab.programs.isolation import seccomp
 from tests.locklab.programs.python_program import command, search
 
-pytestmark = pytest.mark.skipif(bool(seccomp.unavailable()), reason="needs seccomp")
+pytestmark = [
+    pytest.mark.skipif(bool(seccomp.unavailable()), reason="needs seccomp"),
+    pytest.mark.slow(portable=True),
+]
 
 COUNTER = """
 n = int(open({0!r}).read()) if os.path.exists({0!r}) else 0

@@ -36,6 +36,7 @@ def explore(folder, worker, *options, setup=SAVE):
     return result.returncode, " ".join((result.stdout + result.stderr).split())
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("seed", ["0", "none"])
 def test_new_sessions_pass_and_are_removed(tmp_path, seed):
     code, report = explore(tmp_path, "session_start(); session_regenerate_id();", "--seed", seed)
@@ -43,6 +44,7 @@ def test_new_sessions_pass_and_are_removed(tmp_path, seed):
     assert not list(tmp_path.glob("sessions/*"))
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("setup", "worker", "remaining"),
     [

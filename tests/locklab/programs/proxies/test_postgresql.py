@@ -60,6 +60,7 @@ def test_unicode_is_accepted_as_a_name_of_utf8(explored):
     assert code == 0, output
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("binary", [False, True])
 def test_values_round_trip_in_binary_and_text_format(binary):
     code = f"""
@@ -174,6 +175,7 @@ except psycopg.errors.DivisionByZero:
     assert replies(code, "A " * 11) == ["kept", 100, True]
 
 
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "setting", "steps"),

@@ -50,7 +50,7 @@ def explored(typed, php, tmp_path):  # noqa: F811
     return run
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php):  # noqa: F811
     (_, tables), (_, worker), (_, line), (_, broken), (_, repaired), (_, holds) = PAGE[:6]
     (tmp_path / "schema.sql").write_text(tables)
@@ -66,6 +66,7 @@ def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php): 
     assert code == 0, output
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_read_modify_write_loses_an_update_without_a_lock(explored, prelude):
     output, code = explored(READ_THEN_WRITE % "", prelude=prelude)
@@ -228,6 +229,7 @@ $db->query("SELECT RELEASE_LOCK('stock')");
 """
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_a_named_lock_wait_times_out(explored, prelude):
     output, code = explored(NAMED, prelude=prelude)
@@ -247,6 +249,7 @@ if ($mine && $redis->get("lock") === $token) $redis->del("lock");
 """
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_one_schedule_combines_redis_sql_and_time(explored, tmp_path, prelude):
     """The token differs in each run, both in Redis and in the rows that the worker reads back."""
@@ -408,6 +411,7 @@ MISSING = (
 )
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 @pytest.mark.parametrize(
     ("statements", "level"),

@@ -99,6 +99,7 @@ def test_comment_does_not_hide_a_deadlock():
     assert check(mariadb, book, returns("SELECT stock FROM item", 5)).violating
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("database", "sql"),
     [
@@ -127,6 +128,7 @@ def test_nowait_on_a_quoted_table_is_undecided():
     assert "55P03" in check(postgres, worker, returns("SELECT stock FROM item", 3)).doubt
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("plain", "respelled"),
     [

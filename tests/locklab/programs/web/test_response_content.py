@@ -13,6 +13,8 @@ from locklab.engine.invariants.serial.outcome.alignment import replacements
 from locklab.engine.model.response import Response
 from locklab.stores import sqlite
 
+pytestmark = pytest.mark.slow(portable=True)
+
 HOLDS = "holds within bounds"
 
 

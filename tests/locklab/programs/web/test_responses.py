@@ -11,6 +11,8 @@ from locklab.engine.invariants.serial.outcome.response_summary import compare_re
 from locklab.engine.model.response import Response
 from locklab.stores import sqlite
 
+pytestmark = pytest.mark.slow(portable=True)
+
 OK, USED = Response(200, body="welcome"), Response(403, body="used")
 
 

@@ -290,6 +290,7 @@ def server(name, source, command, *marks):
 INSTALLED = pytest.mark.needs("python-servers")
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("source", "command"),
     [

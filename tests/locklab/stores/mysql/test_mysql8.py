@@ -141,6 +141,7 @@ def test_a_users_server_is_detected_copied_and_reports_shared_locks(monkeypatch)
     server.process.kill()
 
 
+@pytest.mark.repeat
 @pytest.mark.timeout(reruns.TIMEOUT_S)
 def test_the_store_tests_pass_on_mysql():
     reruns.rerun("--on-mysql", "tests/locklab/stores")

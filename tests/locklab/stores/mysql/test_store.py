@@ -174,6 +174,7 @@ REPEATABLE, NEWEST = {}, {"isolation": "READ COMMITTED"}
 REFUSES = {"innodb_snapshot_isolation": True}
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize(
     ("worker", "level", "counts"),
     [

@@ -4,6 +4,8 @@ import random
 from collections import Counter
 from functools import partial
 
+import pytest
+
 from locklab import explore
 from locklab.stores import postgres, sqlite
 from tests.locklab.stores.rowlocks import SQL, START, count, is_wrong
@@ -52,6 +54,7 @@ def program(rng, *, transaction):
     return [("begin",), *some, rng.choice([("commit",), ("rollback",)])] if transaction else some
 
 
+@pytest.mark.slow(portable=True)
 def test_counts_with_row_locks_match_the_reference_model():
     rng, seen = random.Random(3), Counter()
     deadlock = [

@@ -23,6 +23,7 @@ pytestmark = [
     pytest.mark.server,
     pytest.mark.needs("postgresql"),
     pytest.mark.skipif(sys.platform == "win32", reason="it simulates Windows with Unix scripts"),
+    pytest.mark.slow(portable=True),
 ]
 PRELUDE = """
 import os, pathlib
@@ -62,6 +63,7 @@ def run(code: str, programs: Path) -> AbstractContextManager[subprocess.Popen[st
     return python_running(PRELUDE + code, **variables)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("ending", "is_killed"),
     [

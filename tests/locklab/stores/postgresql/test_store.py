@@ -104,6 +104,7 @@ def test_rows_are_named_by_primary_key_and_sequences_survive_a_rollback():
 # -- lock waits ------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("statement", "until"),
     [

@@ -31,6 +31,7 @@ pytestmark = [
     pytest.mark.server,
     pytest.mark.needs("postgresql"),
     pytest.mark.skipif(sys.platform == "win32", reason="uses Unix sockets and signals"),
+    pytest.mark.slow(portable=True),
 ]
 
 APPLICATION = "ALTER TABLE sales.item OWNER TO me"
@@ -95,6 +96,7 @@ def log_in(server, admin, monkeypatch):
     assert snapshot(admin) == before
 
 
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @each_role
 def test_searches_give_the_same_results_as_on_a_private_server(log_in, role):
@@ -105,6 +107,7 @@ def test_searches_give_the_same_results_as_on_a_private_server(log_in, role):
         assert (report.violating, report.schedules) == case.violation_counts
 
 
+@pytest.mark.sample(1)
 @each_role
 def test_ordinary_schema_statements_load(log_in, role):
     log_in(ROLES[role])
@@ -225,6 +228,7 @@ def test_a_missing_privilege_is_reported(log_in):
         postgres(*TABLES).store()
 
 
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("role", ["createrole", "minimal"])
 def test_the_next_run_removes_what_a_killed_one_left_but_nothing_in_use(log_in, admin, role):

@@ -21,6 +21,8 @@ from locklab.engine.model.option_names import using_flags
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import mariadb, sqlite
 
+pytestmark = pytest.mark.slow(portable=True)
+
 
 def shop(lab):
     lab.redis.set("price", 10)

@@ -136,6 +136,7 @@ def counts_visits(me):
         me.redis.set("crowded", "yes")
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("worker", "bounds", "reason"),
     [
@@ -240,6 +241,7 @@ def gives_work(me):
     me.redis.rpush("jobs", "one")
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("worker", "bounds"),
     [

@@ -8,6 +8,8 @@ from locklab import explore, serializable_outcome
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import sqlite
 
+pytestmark = pytest.mark.slow(portable=True)
+
 
 def search(worker, setup=None, check=serializable_outcome, **bounds):
     return explore(worker, setup=setup, check=check, first=True, **bounds)
