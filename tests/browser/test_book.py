@@ -169,6 +169,7 @@ def test_winning_a_challenge_opens_its_answer_and_no_other(visit):
     expect(opened).to_have_count(1)
 
 
+@pytest.mark.repeat
 def test_a_link_into_a_fold_opens_it(visit):
     page = visit("notebooks/03-outlive-your-lease.html")
     timeline = page.locator("details.answer .wide > svg").first
@@ -177,6 +178,7 @@ def test_a_link_into_a_fold_opens_it(visit):
     expect(timeline).to_be_in_viewport()
 
 
+@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("address", "section"),
     [("notebooks/04-fence-the-late-write.html", "Course"), ("docs/install.html", "Manual")],
@@ -185,6 +187,7 @@ def test_the_navigation_bar_marks_the_section_of_a_page(visit, address, section)
     expect(visit(address).locator("nav.site [aria-current]")).to_have_text(section)
 
 
+@pytest.mark.repeat
 def test_outputs_are_legible_on_a_phone(visit):
     page = visit("notebooks/03-outlive-your-lease.html")
     page.set_viewport_size({"width": 360, "height": 700})
@@ -213,7 +216,7 @@ def test_a_search_that_finds_only_situations_does_not_blame_the_spelling(visit):
     expect(status).to_contain_text("No chapter or page of the manual")
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("address", ["index.html", "search.html", "faults.html", "docs/ci.html"])
 def test_every_search_field_leads_to_the_situation(visit, address):
     for query, symptom in {"webhook twice": "webhook", "magic link": "link"}.items():
@@ -243,6 +246,7 @@ def test_an_updated_chapter_cannot_run_a_cached_script(book):
         assert assets and all(re.search(r"\?(v|digest)=\w+$", url) for url in assets), assets
 
 
+@pytest.mark.repeat
 def test_a_pattern_links_to_its_code_which_links_to_its_chapter(visit):
     page = visit("patterns.html")
     page.locator("#optimistic-locking").get_by_role("link", name="Code").click()
@@ -254,12 +258,11 @@ def test_a_pattern_links_to_its_code_which_links_to_its_chapter(visit):
 def screens():
     """The pages share their templates and styles, so CI checks one chapter."""
     for address in sorted({*CHAPTERS, "search.html", "docs/install.html"}):
-        marks = repeat_unless(address.startswith("notebooks/03-"))
-        yield pytest.param(address, "dark", 360, marks=marks)
-        yield pytest.param(address, "light", 1400, marks=marks)
+        in_ci = address.startswith("notebooks/03-")
+        yield pytest.param(address, "dark", 360, marks=repeat_unless(in_ci))
+        yield pytest.param(address, "light", 1400, marks=pytest.mark.repeat)
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize(("address", "scheme", "width"), [*screens()])
 def test_pages_are_accessible_and_fit_the_screen(site_page, visit, address, scheme, width):
     site_page.emulate_media(color_scheme=scheme)

@@ -194,7 +194,7 @@ def test_running_stopping_and_reading_the_results(visit):
     expect(cell.root.get_by_role("link", name="run it in the workbook")).to_be_visible()
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("width", [360, 1280])
 def test_the_editor_loads_on_demand_in_place_and_lets_the_keyboard_leave(visit, width):
     page = visit("index.html")

@@ -146,6 +146,7 @@ def test_everything_that_an_earlier_release_saved_is_understood_and_kept(visit):
     assert stored(page) == SAVED | {"locklab:progress:flash-sale.tried": "1"}
 
 
+@pytest.mark.repeat
 def test_the_sliders_show_what_the_workbook_calculates(visit):
     page = visit(LEASES)
     lease = started_sliders(page, 0)

@@ -199,7 +199,7 @@ def test_the_stack_is_asked_once_and_a_link_does_not_overwrite_it(visit):
     expect(page.get_by_label("Database", exact=True)).to_have_value("mariadb")
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("by_link", [False, True])
 def test_a_situation_that_names_its_database_overrides_the_remembered_one(visit, by_link):
     page, recipe = visit("ask=stack_database"), RECIPES["sqlite_database_locked"]
@@ -216,6 +216,7 @@ def test_a_situation_that_names_its_database_overrides_the_remembered_one(visit,
     expect(page.get_by_label("Database", exact=True)).to_have_value("mysql")
 
 
+@pytest.mark.repeat
 def test_a_remembered_stack_does_not_end_the_general_interview_early(visit):
     page = visit("ask=stack_framework")
     press(page, "Continue")
@@ -225,6 +226,7 @@ def test_a_remembered_stack_does_not_end_the_general_interview_early(visit):
     expect(page.locator(".choices")).to_be_visible()
 
 
+@pytest.mark.repeat
 def test_the_stack_lasts_for_the_visit_when_storage_is_blocked(visit):
     page = visit("view=redis_lock")
     page.evaluate("void Object.defineProperty(window, 'localStorage', {get() { throw Error(); }})")
@@ -243,7 +245,7 @@ def test_the_catalogue_leads_to_a_variant_and_on_to_its_recipes(visit):
     expect(page.locator(".situation")).to_be_visible()
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("problem", ["oversell", "overlap", "out_of_order"])
 def test_a_provisional_result_shows_its_verdict_without_scrolling(visit, problem):
     page = visit(f"problem={problem}&writes=database_and_external&view=result")
@@ -371,6 +373,7 @@ def test_an_edited_record_opens_in_any_common_encoding(visit, encoding):
     expect(page.locator(".toolbar b").first).to_have_text("Größe, ]")
 
 
+@pytest.mark.repeat
 def test_a_record_past_a_limit_is_refused(visit):
     page, original = visit(), json.loads(OLD_RECORD.read_text("utf-8"))
     for message, fields in {
@@ -413,7 +416,7 @@ def test_review_lists_gaps_and_keeps_the_form(visit):
     expect(page.get_by_label("no unique token")).to_be_checked()
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize(("width", "scheme"), [(1440, "light"), (390, "dark")])
 def test_every_screen_is_accessible_and_fits_the_width(visit, width, scheme):
     views = [f"view={view}" for view in ("catalogue", "redis_lock", "review", "gaps")]

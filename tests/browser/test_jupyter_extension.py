@@ -70,6 +70,7 @@ def saved_widget():
     return new_code_cell("import labkit", outputs=[new_output("display_data", data)])
 
 
+@pytest.mark.repeat
 def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapter):
     verdict = "display('top'); print('line\\n' * 80)"
     prose = [new_markdown_cell(PROSE) for _ in range(2)]

@@ -296,7 +296,7 @@ def saved_outputs(outputs):
     return converted
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("chapter", sorted(CHAPTERS.keys() - {"11"}))  # 11 has no examples
 def test_every_runnable_cell_gives_its_saved_output(page, chapter):
     runnable = [cell for cell in code_cells(chapter) if not obstacle(*cell[:2])]

@@ -383,7 +383,7 @@ def test_the_quiz_explains_the_bug_and_links_to_a_similar_example(visit):
     assert "deleted a lock held by B" in status_of(page).inner_text()
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize(
     "address", ["cases/F04.html#AAtBA", "quiz.html", "index.html", "faults.html", "404.html"]
 )

@@ -12,7 +12,7 @@ def lost_outcomes(question, folder):
     return search(job, folder, "off").outcomes - search(job, folder, "auto").outcomes
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("question", ["distinct", "upsert", "duration"])
 def test_the_reduced_search_reaches_every_outcome(question, tmp_path):
     assert not lost_outcomes(question, tmp_path)

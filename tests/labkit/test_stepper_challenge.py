@@ -9,6 +9,8 @@ from labkit import be_the_scheduler, postgres, shop
 from locklab.engine.model.errors import LabkitError
 from tests.labkit.test_stepper_view import Screen
 
+pytestmark = pytest.mark.slow(portable=True)
+
 GOAL = "Get two items for the price of <one>."
 ATTACK = "A A t B B B A"
 

@@ -129,6 +129,7 @@ def test_chapter_05_has_the_same_verdicts_on_mysql(chapter_on_mysql):
             assert result.verdict == expected, (worker.__name__, server.__name__)
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("postgresql", "mysql")
 def test_mysql_gives_the_results_of_chapter_05b(chapter_on_mysql, monkeypatch):
     chapter, code = chapter_on_mysql("05b")

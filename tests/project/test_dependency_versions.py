@@ -36,6 +36,7 @@ def test_the_default_tier_passes_with_the_newest_packages(tmp_path):
     )
 
 
+@pytest.mark.repeat
 def test_the_private_apis_that_we_use_exist_in_the_oldest_packages(tmp_path):
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
     bounded = [str(package) for package in requirements(project) if "<" in str(package.specifier)]

@@ -24,7 +24,7 @@ def test_reports_no_problem(command):
     run(*command.split())
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.parametrize("package", [locklab, labkit])
 def test_no_public_name_is_any_to_mypy(package, tmp_path):
     """This reuses mypy's cache. It is in this file so that two runs never write to it at once."""

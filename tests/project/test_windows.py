@@ -58,6 +58,7 @@ def test_explore_recommends_wsl():
     assert "real clock" not in result.stderr
 
 
+@pytest.mark.repeat(portable=True)
 def test_the_final_exercise_recommends_python_instead_of_php():
     result = run_as_on_windows(
         "from lockcourse.exercises import ch10\nprint(ch10.flash_sale('<?php'))"

@@ -40,7 +40,7 @@ def broken(card):
     return {question for question, line in pairs if not line.holds} - ALWAYS
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("functions", "breaks"),
     [

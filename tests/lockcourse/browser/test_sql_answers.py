@@ -292,7 +292,7 @@ ANSWERS = {
 }
 
 
-@pytest.mark.sample(4)
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("name", ANSWERS)
 def test_an_answer_gets_the_feedback_of_the_real_server(name):
     grade, expected = ANSWERS[name]

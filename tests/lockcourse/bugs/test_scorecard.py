@@ -142,6 +142,7 @@ def test_compare_shows_one_row_per_lock():
     ]
 
 
+@pytest.mark.repeat
 def test_a_mutant_scores_worse_than_the_correct_worker():
     """The default cases detect each omitted safeguard."""
     for part in {"nx": False}, {"ttl_ms": None}, {"script": "return redis.call('DEL', KEYS[1])"}:

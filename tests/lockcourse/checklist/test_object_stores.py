@@ -12,7 +12,10 @@ from tests.lockcourse.checklist.brokers import aws_headers, azurite
 from tests.lockcourse.checklist.patterns.harness.catalogue import stack_parameters
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 
-pytestmark = pytest.mark.parametrize("language, database", stack_parameters("conditional_write"))
+pytestmark = [
+    pytest.mark.parametrize("language, database", stack_parameters("conditional_write")),
+    pytest.mark.repeat(portable=True),
+]
 
 
 class HttpStore:

@@ -65,7 +65,6 @@ def test_a_record_keeps_the_teams_own_words():
     assert "**Next step:** Lock the slot by 3 March\n\n**Owner:** Delivery team" in saved.markdown
 
 
-@pytest.mark.sample(10)
 @pytest.mark.slow
 @pytest.mark.parametrize("pattern", catalogue().patterns)
 def test_every_route_has_a_result_and_a_record(pattern):

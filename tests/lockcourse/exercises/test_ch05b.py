@@ -58,7 +58,7 @@ def remove_card_after(opening):
     return remove_card
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.parametrize(
     ("rows_to_lock", "solved"),
     [

@@ -50,6 +50,7 @@ def edited(source, *edits):
     return source
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("bug", DAMAGE)
 def test_each_bug_alone_fails_and_the_feedback_names_no_fix(bug):
     mark = returns_webhook(pull_request(**{name: name != bug for name in DAMAGE}))

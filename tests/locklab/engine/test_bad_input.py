@@ -29,6 +29,8 @@ from locklab.engine.runtime import process
 from tests.locklab.engine.programs import anything, counting, lease, look_then_take
 from tests.project.source import ROOT
 
+pytestmark = pytest.mark.slow(portable=True)
+
 
 def one(me):
     me.redis.incr("n")
@@ -56,7 +58,6 @@ def refused(kind, pattern, worker=one, **arguments):
 # -- Workers that never terminate ------------------------------------------------------------------
 
 
-@pytest.mark.slow(portable=True)
 def test_a_busy_loop_is_stopped_and_reported(impatient):
     def spins(me):
         while True:
@@ -341,7 +342,6 @@ def test_explorations_can_be_nested_in_a_check():
 many = counting(40)
 
 
-@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     "bound, named",
     [

@@ -317,6 +317,7 @@ def test_renewal_keeps_the_lease_alive_past_its_ttl():
     assert trace.steps[-1].at_ms == 200
 
 
+@pytest.mark.repeat
 def test_no_lock_remains_after_the_work_ends():
     found = explore(
         working(), check=lambda lab: None if lab.redis.get("lock") is None else "left", pauses=1

@@ -18,7 +18,10 @@ from locklab.engine.runtime import time_limit
 from locklab.programs.child_process import defer_sigint
 from locklab.stores import mariadb
 
-pytestmark = pytest.mark.skipif(os.name != "posix", reason="POSIX signals (not on Windows)")
+pytestmark = [
+    pytest.mark.skipif(os.name != "posix", reason="POSIX signals (not on Windows)"),
+    pytest.mark.slow(portable=True),
+]
 
 INCREMENT = r"""
 import os, socket
@@ -134,7 +137,6 @@ def test_sighup_interrupts_once_and_never_under_nohup(inherited, expected):
     assert interruptions == expected
 
 
-@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("arguments", "code"),
     [(["--version"], 0), (["explore", "--workers=A", "--check=final:n=0", "--", *WORKER], 1)],

@@ -142,6 +142,7 @@ const { createClient } = require('@redis/client');
 """
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("node")
 def test_a_node_worker_has_the_same_schedules_as_its_python_version(tmp_path):
     (tmp_path / "worker.js").write_text(LOOK_THEN_TAKE)

@@ -118,6 +118,7 @@ client.incr("n"); time.sleep(0.25); client.incr("n")
         assert replay(worker, "A t A", workers="A").steps[1].at_ms == 250
 
 
+@pytest.mark.repeat
 @virtual_time
 def test_a_retry_loop_with_jitter_has_finitely_many_schedules(php):
     worker = php("""

@@ -173,7 +173,7 @@ MEASURING = """
     $db->exec("INSERT INTO runs VALUES (" . round((microtime(true) - $start) * UNIT, 1) . ")");"""
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("unit", ["1", "1000"])
 def test_a_stored_duration_that_nothing_reads_is_no_damage(php, unit):
     result = check(php(MEASURING.replace("UNIT", unit), SQL, database="db"), setup_with_a_log)

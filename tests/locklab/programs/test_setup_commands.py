@@ -107,12 +107,14 @@ def test_work_that_the_setup_schedules_for_later_is_reported(tmp_path):
     assert "not due" in result["warning"], result
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_malformed_batch_is_reported_as_an_error_of_the_setup(tmp_path):
     result = explore(tmp_path, DATABASE + "$db->exec('DO 1; DO `a');", "", "--dialect", "mariadb")
     assert "php setup.php, cannot continue. Its SQL is malformed at line 1" in result["error"]
 
 
+@pytest.mark.repeat
 @needs_seccomp
 @pytest.mark.parametrize("allowed", [False, True])
 def test_setup_reaches_a_local_server_only_if_allowed(tmp_path, allowed):
@@ -137,6 +139,7 @@ def test_setup_changes_only_its_own_sqlite_databases(tmp_path):
         assert file.read_bytes() == before
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("mariadb")
 def test_collation_that_workers_would_not_get_is_rejected(tmp_path):
     sql = "ALTER DATABASE COLLATE utf8mb4_bin; CREATE DATABASE shop COLLATE utf8mb4_bin"
@@ -144,6 +147,7 @@ def test_collation_that_workers_would_not_get_is_rejected(tmp_path):
     assert 'shop COLLATE utf8mb4_bin" would not set' in result["error"]
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("postgresql")
 def test_missing_extension_is_skipped_but_a_default_isolation_level_is_rejected(tmp_path):
     setup = """$db->exec('BEGIN; CREATE EXTENSION "uuid-ossp";

@@ -20,6 +20,7 @@ def albums(lab):
     )
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("age", "pauses", "warning"),
     [

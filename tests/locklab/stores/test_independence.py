@@ -64,6 +64,7 @@ def search(monkeypatch, case, isolation, merge):
     return result.schedules, seen
 
 
+@pytest.mark.sample(4)
 @pytest.mark.parametrize("isolation", ["REPEATABLE READ", "READ COMMITTED"])
 @pytest.mark.parametrize("name", CASES)
 def test_merging_changes_no_result(monkeypatch, name, isolation):

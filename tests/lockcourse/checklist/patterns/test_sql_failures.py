@@ -50,7 +50,7 @@ def test_failed_transfer_is_rolled_back(language, database):
         lab.run(transfer)
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 @each_stack("pessimistic_locking", sqlite=False)
 def test_lock_wait_times_out(language, database):
     def join(worker):

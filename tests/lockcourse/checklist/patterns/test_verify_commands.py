@@ -64,7 +64,7 @@ def test_command_parses_and_selects_the_readers_database(pattern):
         assert [parse_invariant(check) for check in options.check]
 
 
-@pytest.mark.sample(3)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("pattern, database, worker, exit_code", list(runs()))
 def test_command_gives_the_right_verdict(
     pattern, database, worker, exit_code, tmp_path, monkeypatch

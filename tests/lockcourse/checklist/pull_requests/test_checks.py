@@ -69,6 +69,7 @@ def test_the_check_holds_after_the_change(name, database, tmp_path):
     check(Application(tmp_path, name), name, database).expect("holds")
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "name", [name for name, change in pull_requests().items() if "/migrations/" in change.diff]
 )

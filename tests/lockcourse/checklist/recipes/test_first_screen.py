@@ -10,7 +10,7 @@ from tests.lockcourse.checklist.recipes.lengths import faults, first_screens
 from tests.lockcourse.checklist.recipes.paths import STACK_FACTS, paths
 
 
-@pytest.mark.sample(16)
+@pytest.mark.sample(8)
 @pytest.mark.slow
 @pytest.mark.parametrize("recipe", catalogue().recipes)
 def test_it_has_a_cause_and_few_steps(recipe):
@@ -68,7 +68,7 @@ def test_of_two_fixes_that_replace_each_other_the_same_one_stays_in_every_order(
         assert replacement(first, views) == "" and "Fix a" in replacement(second, views)
 
 
-@pytest.mark.slow(portable=True)
+@pytest.mark.repeat(portable=True)
 def test_a_rule_that_a_fix_replaces_is_not_offered():
     cases = [result_view(path)["case"] for recipe in catalogue().recipes for path in paths(recipe)]
     assert any(case["replaces"] for case in cases)

@@ -44,6 +44,7 @@ def test_each_form_does_what_its_recipes_promise(database, tmp_path):
             assert any(form in text for text in advice(recipe, database)), f"{recipe} lacks {form}"
 
 
+@pytest.mark.repeat
 @pytest.mark.upstream_bug
 @on_each(also_in_ci=["mariadb", "postgresql"])
 def test_a_json_path_mishandles_floats_and_arrays_on_some_databases(database, tmp_path):

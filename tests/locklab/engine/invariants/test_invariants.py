@@ -259,6 +259,7 @@ def test_every_builtin_invariant_has_a_case():
     assert all(getattr(labkit, name) == CASES[name].rule for name in known)
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_the_buggy_worker_gives_the_shortest_counterexample(case):
     found = explore(case.breaker, check=case.rule, **case.bounds)
@@ -268,6 +269,7 @@ def test_the_buggy_worker_gives_the_shortest_counterexample(case):
     assert 0 < found.violating < found.schedules
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_the_correct_worker_passes_and_does_its_work(case):
     found = explore(case.keeper, check=case.rule, **case.bounds)
@@ -277,6 +279,7 @@ def test_the_correct_worker_passes_and_does_its_work(case):
         assert found.worked == found.schedules
 
 
+@pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_an_invariant_has_a_description_and_an_identifier(case):
     assert re.fullmatch(r"[A-Z][^.]+", str(case.rule))

@@ -48,7 +48,7 @@ def printed(seed):
     return done.stdout
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_output_does_not_depend_on_the_hash_seed():
     first, second = printed("1"), printed("2")
     assert first.splitlines() == second.splitlines()

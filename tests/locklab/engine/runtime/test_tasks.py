@@ -13,6 +13,8 @@ from locklab.engine.model.errors import WorkerStuckInPython
 from locklab.engine.redis import private_apis
 from tests.locklab.engine.programs import anything, counting
 
+pytestmark = pytest.mark.slow(portable=True)
+
 
 def ends(worker, schedule, workers="A"):
     """What worker A returned."""

@@ -27,7 +27,7 @@ def always_reduce(monkeypatch):
     monkeypatch.setattr("locklab.engine.bounded_search.BoundedSearch._assess", lambda self: None)
 
 
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_final_states_match_the_brute_force_oracle(always_reduce, monkeypatch):
     finals, reduced = set(), 0
     monkeypatch.setattr(brute, "_is_wrong", lambda *final: bool(finals.add(repr(final))))

@@ -128,6 +128,7 @@ def test_allowed_hosts_and_local_interfaces_are_reachable(tmp_path, host, allowe
     assert "blocked" not in result["reason"]
 
 
+@pytest.mark.repeat
 @needs_seccomp
 @pytest.mark.needs("netns")
 def test_name_lookups_are_not_blocked(tmp_path):
@@ -202,7 +203,7 @@ def test_sql_is_suggested_only_to_a_program_without_a_database(has_database):
 
 
 @needs_seccomp
-@pytest.mark.slow
+@pytest.mark.repeat
 def test_the_verdict_does_not_suggest_sql_when_it_was_given(address, tmp_path):
     (tmp_path / "tables.sql").write_text("CREATE TABLE item (id int PRIMARY KEY);")
     options = ["--sql", tmp_path / "tables.sql", "--dialect", "postgresql", "--real-time"]

@@ -68,6 +68,7 @@ def test_programs_with_the_same_seed_get_different_ids(tmp_path):
         assert "A returned" in str(replay(worker, "A B"))
 
 
+@pytest.mark.repeat
 def test_leftover_files_are_kept_and_the_error_names_the_option(tmp_path):
     leave = "for ($i = 0; $i < 4; $i++) touch(session_save_path() . '/' . session_create_id());"
     explore(tmp_path, "", setup=leave + "exit(1);")

@@ -249,7 +249,7 @@ if ($mine && $redis->get("lock") === $token) $redis->del("lock");
 """
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_one_schedule_combines_redis_sql_and_time(explored, tmp_path, prelude):
     """The token differs in each run, both in Redis and in the rows that the worker reads back."""

@@ -209,6 +209,7 @@ def test_a_pause_reaches_the_clock_unless_a_hidden_timeout_would_fire(
     assert (worker.unchecked is not None) == (seconds_seen == 0)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     ("start", "work", "verdict"),
     [

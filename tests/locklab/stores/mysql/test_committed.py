@@ -60,6 +60,7 @@ def run(workspace, sql):
     assert not backend.reply().startswith(b"-")
 
 
+@pytest.mark.sample(4)
 @pytest.mark.parametrize(
     "sql",
     [

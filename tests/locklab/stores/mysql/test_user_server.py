@@ -228,7 +228,7 @@ def test_with_a_binary_log_only_the_minimal_account_needs_a_setting(log_in, admi
     assert outcome(mariadb(*TABLES), NEEDS_TRIGGER) == "holds within bounds"
 
 
-@pytest.mark.sample(1)
+@pytest.mark.repeat
 @each_account
 def test_the_next_run_removes_what_a_killed_one_left_but_nothing_in_use(log_in, admin, grants):
     log_in(*grants)

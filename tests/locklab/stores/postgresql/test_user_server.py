@@ -228,8 +228,7 @@ def test_a_missing_privilege_is_reported(log_in):
         postgres(*TABLES).store()
 
 
-@pytest.mark.sample(1)
-@pytest.mark.slow
+@pytest.mark.repeat
 @pytest.mark.parametrize("role", ["createrole", "minimal"])
 def test_the_next_run_removes_what_a_killed_one_left_but_nothing_in_use(log_in, admin, role):
     log_in(ROLES[role])
