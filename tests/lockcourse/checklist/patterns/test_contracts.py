@@ -42,8 +42,11 @@ ORDINARY_COLUMNS = {
 rendered = functools.cache(render)
 
 
-def each_case(applies=lambda code, language: True):
-    """Every case in every language, on MySQL if it uses a database. CI runs the main language."""
+def each_case(applies=lambda code, language: True, ci_language=None):
+    """Every case in every language, on MySQL if it uses a database.
+
+    CI runs one language, by default that of the case's main stack.
+    """
     runs = [
         pytest.param(
             pattern,
@@ -51,11 +54,11 @@ def each_case(applies=lambda code, language: True):
             language,
             database,
             id=f"{pattern}-{case.name}-{language}",
-            marks=requirements(language, database) + repeat_unless(language == main_language),
+            marks=requirements(language, database) + repeat_unless(language == in_ci),
         )
         for pattern in selected_patterns()
         for case in scenario(pattern)["CASES"]
-        for main_language, _ in [main_stack(pattern, case)]
+        for in_ci in [ci_language or main_stack(pattern, case)[0]]
         for language, database in stacks(pattern, case)
         if database in ("mysql", "")
         and applies(rendered(pattern, language, database, case.variant), language)
@@ -264,7 +267,7 @@ def test_on_ordinary_tables(pattern, case, language, database):
             assert all(after == before for before, after in refusals), refusals
 
 
-@each_case(lambda code, language: code.schema and language == "laravel")
+@each_case(lambda code, language: code.schema and language == "laravel", ci_language="laravel")
 def test_after_an_idle_disconnect(pattern, case, language, database):
     """MySQL closes the connection of a queue worker that has been idle for `wait_timeout`."""
 
