@@ -1,6 +1,12 @@
 """The types with which a pattern's scenario.py describes its tests.
 
-A scenario defines `CASES` and `MUTANTS`. The same case drives the code in every language.
+A scenario defines `CASES` and `MUTANTS`, and `RETRIES` if the code retries failed work. The same
+case drives the code in every language.
+
+Where code.py takes a callback, a framework's listing often makes a real call instead, such as
+`Http::post()`. The scenario passes its callback all the same, and that then plays the other
+service: False is an HTTP 500 or a refused email, and a string or dict is the response's body.
+The scenario's `CALLBACK_ARGUMENTS` turns each `Request` into the callback's arguments.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -16,6 +22,17 @@ class CodeError(Exception):
         super().__init__(f"{name}: {message}")
         self.name = name
         self.message = message
+
+
+@dataclass(frozen=True)
+class Request:
+    """An HTTP request or an email that a framework's listing sends."""
+
+    #: The URL, or the recipient's address.
+    to: str
+    #: The `Idempotency-Key` header.
+    key: str
+    body: str
 
 
 class Lab(Protocol):
@@ -113,6 +130,34 @@ class Case:
     #: Restrict the case to these databases or languages.
     databases: Sequence[str] = ()
     languages: Sequence[str] = ()
+
+
+#: The work to pass to the code. It takes any arguments, and returns False while it fails.
+Work = Callable[..., Any]
+
+
+@dataclass(frozen=True)
+class Retry:
+    """How the code retries failed work. Its test lets that work fail for days."""
+
+    #: Records the work, and may make the first attempt.
+    start: Callable[[Worker, Work], Any]
+    #: What the reader is told to schedule, or to run in a loop.
+    resume: Callable[[Worker, Work], Any]
+    #: Whether the work is where the reader is told to look for it.
+    is_kept: Callable[[Worker], bool]
+    #: What a person does to have it run again. None if the code must refuse that for good.
+    run_again: Callable[[Worker], Any] | None = None
+    #: The attempts must go on for at least this long.
+    outlasts_hours: float = 0
+    setup: Callable[[Lab], object] | None = None
+    #: Moves stored deadlines back by some seconds, if the code uses the database's clock.
+    elapse: Callable[[Lab, int], object] | None = None
+    #: What the work returns when it succeeds.
+    success: object = True
+    variant: str = ""
+    languages: Sequence[str] = ()
+    databases: Sequence[str] = ()
 
 
 @dataclass(frozen=True)

@@ -14,6 +14,7 @@ import pytest
 from redis.lock import Lock
 
 from lockcourse.checklist.code.scenario import CodeError
+from tests.lockcourse.checklist.patterns.harness import django_services
 from tests.lockcourse.checklist.patterns.harness.databases import PostgreSQL, SQLite, query
 from tests.lockcourse.checklist.patterns.harness.python_runtime import Cursor, Proxy, PythonRuntime
 from tests.lockcourse.checklist.patterns.harness.worker import Crash
@@ -24,7 +25,11 @@ def django_db():
     """Set Django up, and return `django.db`. PyMySQL replaces mysqlclient, which has no wheels."""
     from django import conf, db, setup
 
-    conf.settings.configure(LOGGING_CONFIG=None, DEFAULT_AUTO_FIELD="django.db.models.BigAutoField")
+    conf.settings.configure(
+        LOGGING_CONFIG=None,
+        DEFAULT_AUTO_FIELD="django.db.models.BigAutoField",
+        PROVIDER_URL=django_services.PROVIDER_URL,
+    )
     setup()
     with pytest.MonkeyPatch.context() as patch:
         patch.setitem(sys.modules, "MySQLdb", pymysql)
@@ -109,6 +114,10 @@ class DjangoRuntime(PythonRuntime):
             return SimpleNamespace(**dict(classes))
         if name == "django.core.cache":
             return SimpleNamespace(cache=self._cache())
+        if name == "django.core.mail":
+            return django_services.mail_module(lambda *request: self.worker.receive(*request))
+        if name == "requests":
+            return django_services.requests_module(lambda *request: self.worker.receive(*request))
         if name == "django.utils":
             utils = __import__(name, *arguments)
             return Proxy(utils, timezone=Proxy(utils.timezone, now=self._now))
@@ -151,8 +160,12 @@ class DjangoRuntime(PythonRuntime):
 
     def call(self, function, *arguments):
         self.use_in_this_thread()
-        if "db" not in inspect.signature(self.namespace[function]).parameters:  # It uses the ORM.
+        parameters = inspect.signature(self.namespace[function]).parameters
+        if "db" not in parameters:  # It uses the ORM.
             arguments = [one for one in arguments if one is not self.db]
+        is_variadic = any(one.kind is one.VAR_POSITIONAL for one in parameters.values())
+        if not is_variadic and any(map(callable, arguments[len(parameters) :])):
+            arguments = self.worker.take_service(arguments, len(parameters))
         return super().call(function, *arguments)
 
     def sql(self, statement):

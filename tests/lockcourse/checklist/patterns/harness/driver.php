@@ -140,6 +140,17 @@ final class Driver
         return ("App\\$function")(...decode($arguments));
     }
 
+    public static function countParameters(string $function): int
+    {
+        $reflection = new \ReflectionFunction("App\\$function");
+        return $reflection->isVariadic() ? 99 : $reflection->getNumberOfParameters();
+    }
+
+    public static function connectServices(): void
+    {
+        require_once __DIR__ . '/laravel_services.php';
+    }
+
     public static function sql(string $sql): array
     {
         if (self::$laravel && self::$db->inTransaction()) { // A reader's callback would use DB::.

@@ -17,6 +17,7 @@ from lockcourse.checklist.code.renaming import rename
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from locklab.servers import running
+from tests.lockcourse.checklist.patterns.harness.catalogue import scenario
 from tests.lockcourse.checklist.patterns.harness.databases import open_database
 from tests.lockcourse.checklist.patterns.harness.django_runtime import DjangoRuntime
 from tests.lockcourse.checklist.patterns.harness.framework_schema import (
@@ -56,6 +57,7 @@ class Lab(ExitStack):
         super().__init__()
         self.case = case
         self.language = language
+        self.scenarios = [scenario(one) for one in (pattern, *case.companions)]
         self.database = database
         self.contract = load_text(pattern).transaction if case.wrap_in_transaction else "none"
         self.edited = lambda source: rename(source.replace(*edit), names)
@@ -102,6 +104,10 @@ class Lab(ExitStack):
         """How a PHP worker connects to Redis."""
         settings = self.redis.connection_pool.connection_kwargs
         return {key: settings.get(key) for key in ("path", "host", "port", "password", "db")}
+
+    def callback_arguments(self, request):
+        translations = (one.get("CALLBACK_ARGUMENTS") for one in self.scenarios)
+        return next(filter(None, translations), lambda _: ())(request)
 
     def redis_client(self):
         """A Python worker's client."""

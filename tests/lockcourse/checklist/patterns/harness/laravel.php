@@ -37,10 +37,20 @@ Carbon::setTestNow(fn () => $epoch->copy()->setTimestamp((int) Driver::$now));
 // Tests recognize random values, such as a lock's owner, by their hexadecimal digits.
 Str::createRandomStringsUsing(fn (int $length) => substr(bin2hex(random_bytes($length)), $length));
 
+final class Application extends Container
+{
+    public bool $isTesting = false;
+
+    public function runningUnitTests(): bool
+    {
+        return $this->isTesting;
+    }
+}
+
 /** All connections reconnect by Laravel's own rules. Older versions use Predis, as we advise. */
 function bootLaravel(?array $pdoArguments, array $settings, \Closure $connectRedis): void
 {
-    $app = Container::getInstance();
+    $app = Container::setInstance(new Application());
     $client = class_exists(CommandFailed::class) ? 'phpredis' : 'predis';
     $app->instance('config', new Config\Repository([
         'database' => ['redis' => ['client' => $client]],

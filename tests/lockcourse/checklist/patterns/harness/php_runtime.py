@@ -117,6 +117,11 @@ class PhpRuntime:
         takes_connection = rf"function {name}\(\s*\\(PDO|Redis) "
         if not re.search(takes_connection, "".join(self.lab.sources)):  # it uses Laravel's facades
             arguments = [item for item in arguments if item not in (self.db, self.redis)]
+        if self.lab.language == "laravel" and any(map(callable, arguments)):
+            accepted = self._request("countParameters", name)
+            if any(map(callable, arguments[accepted:])):
+                arguments = self.worker.take_service(arguments, accepted)
+                self._request("connectServices")
         return self._request("call", name, arguments)
 
     def exception(self, name, message):

@@ -1,8 +1,9 @@
 """One attempt of a worker: a thread that stops before each step until the scheduler resumes it."""
 
+import json
 import threading
 
-from lockcourse.checklist.code.scenario import CodeError
+from lockcourse.checklist.code.scenario import CodeError, Request
 
 
 class Crash(BaseException):
@@ -24,6 +25,8 @@ class Worker:
         self.permit = threading.Semaphore(0)
         self.done = self.crashed = False
         self.error = None
+        #: The callback that answers a framework's real HTTP requests and emails.
+        self.service = None
         #: The step that is next or in progress: [worker, kind, text, reply].
         self.current = None
         #: The number of completed steps when the worker found a SQLite or file lock busy.
@@ -78,6 +81,18 @@ class Worker:
             raise
         self.reply(result)
         return result
+
+    def take_service(self, arguments, accepted):
+        """Keep the `accepted` first arguments. The first surplus callback becomes the service."""
+        self.service = next(filter(callable, arguments[accepted:]), self.service)
+        return arguments[:accepted]
+
+    def receive(self, to, key, body):
+        """Return the status and body of the service's response."""
+        result = self.service(*self.lab.callback_arguments(Request(to, key, body)))
+        if isinstance(result, str | dict):
+            return 200, result if isinstance(result, str) else json.dumps(result)
+        return (200 if result is True or result is None else 500), "{}"
 
     def effect(self, text):
         self.step(text, lambda: self.lab.effects.append(text))
