@@ -16,6 +16,7 @@ from redis.lock import Lock
 from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness import django_services
 from tests.lockcourse.checklist.patterns.harness.databases import PostgreSQL, SQLite, query
+from tests.lockcourse.checklist.patterns.harness.locked_tasks import LockedTasks
 from tests.lockcourse.checklist.patterns.harness.python_runtime import Cursor, Proxy, PythonRuntime
 from tests.lockcourse.checklist.patterns.harness.worker import Crash
 
@@ -94,6 +95,8 @@ class DjangoRuntime(PythonRuntime):
     def __init__(self, lab):
         self.django = django_db()
         self.wrapper = None
+        is_task = any("@shared_task" in one and "redis.lock(" in one for one in lab.sources)
+        self.locked_tasks = LockedTasks(lambda: self.redis) if is_task else None
         super().__init__(lab)
         self.db = self.django.connection
         if "redis.lock(" in "".join(lab.sources):
@@ -109,6 +112,8 @@ class DjangoRuntime(PythonRuntime):
             self.lab.redis.script_load(script)
 
     def _import(self, name, *arguments):
+        if self.locked_tasks and (module := self.locked_tasks.module(name)):
+            return module
         if name == "models":
             classes = [item for one in self.lab.models for item in load_models(one).items()]
             return SimpleNamespace(**dict(classes))
