@@ -47,6 +47,19 @@ Http::fake(function (Request $request) {
     return Http::response($body, $status);
 });
 
+// As on a disk of a new application, a failed deletion returns false instead of throwing.
+$app->bind('filesystem', function () {
+    $adapter = new class (sys_get_temp_dir()) extends \League\Flysystem\Local\LocalFilesystemAdapter {
+        public function delete(string $path): void
+        {
+            if (request('receive', $path, '', '')[0] !== 200) {
+                throw \League\Flysystem\UnableToDeleteFile::atLocation($path);
+            }
+        }
+    };
+    return new Filesystem\FilesystemAdapter(new \League\Flysystem\Filesystem($adapter), $adapter);
+});
+
 // Every mailable that a listing names is the reader's own.
 spl_autoload_register(function (string $class): void {
     if (str_starts_with($class, 'App\\Mail\\')) {
