@@ -49,7 +49,11 @@ Http::fake(function (Request $request) {
 
 // As on a disk of a new application, a failed deletion returns false instead of throwing.
 $app->bind('filesystem', function () {
-    $adapter = new class (sys_get_temp_dir()) extends \League\Flysystem\Local\LocalFilesystemAdapter {
+    $adapter = new class extends \League\Flysystem\Local\LocalFilesystemAdapter {
+        public function __construct()
+        {
+        }
+
         public function delete(string $path): void
         {
             if (request('receive', $path, '', '')[0] !== 200) {
