@@ -1,5 +1,7 @@
 """The cost of a rare overlap, and where the work runs, decide which lock a job gets."""
 
+import re
+
 import pytest
 
 from lockcourse.checklist.model import recommend
@@ -82,3 +84,28 @@ def test_a_debounced_job_needs_a_counter_only_if_no_run_may_be_lost():
     assert result_of("job_queued_many_times", {"job": "best_effort"}).fix.title.startswith("Drop")
     for choice in ("latest_state", UNKNOWN):
         assert result_of("job_queued_many_times", {"job": choice}).code == "advisory_lock/debounce"
+
+
+@pytest.mark.parametrize(
+    ("recipe", "choices"),
+    [
+        ("same_job_twice_at_once", {}),
+        ("requests_must_take_turns", {"work": "any_order"}),
+        ("parallel_calls_rejected", {"rule": "one_at_a_time", "callers": "many_jobs"}),
+    ],
+)
+def test_queued_jobs_that_must_take_turns_are_requeued(recipe, choices):
+    """Three job classes share one session per client, and an interrupted job can run again."""
+    jobs = {"harm": "job_fails", "length": "bounded", "second_run": "requeue"}
+    answers = {f"same_job_twice_at_once.{question}": choice for question, choice in jobs.items()}
+    result = result_of(recipe, choices, stack_framework="laravel", **answers)
+    source = result.fix.snippet_for(result.facts).source
+    assert all(call in source for call in ("WithoutOverlapping(", "->shared()", "->releaseAfter("))
+    timeout, expiry = re.findall(r"(?:\$timeout = |expireAfter\()(\d+)", source)
+    assert int(expiry) > int(timeout)
+
+
+def test_a_web_request_that_must_take_its_turn_waits():
+    answers = {"requests_must_take_turns.overlap": "minor"}
+    result = result_of("same_job_twice_at_once", {"harm": "minor"}, **answers)
+    assert result.code == "redis_lock/take_turns"
