@@ -19,6 +19,8 @@ class IndexArticles implements ShouldQueue
 
     public $maxExceptions = 3;
 
+    public $backoff = 60;
+
     public function __construct()
     {
         $this->onConnection('redis-long');
@@ -26,7 +28,7 @@ class IndexArticles implements ShouldQueue
 
     public function retryUntil(): DateTimeInterface
     {
-        return now()->addDay();
+        return now()->addHours(3);
     }
 
     public function handle(): void

@@ -1,23 +1,51 @@
 from contextlib import suppress
 
+# if requeue
+from celery import shared_task
+from celery.exceptions import Ignore
+from django.conf import settings
+from redis import Redis
+
+# endif
 from redis.exceptions import LockNotOwnedError
+
+# if requeue
+from .models import Report
+
+# endif
 
 TTL_SECONDS = 60  # Longer than the slowest build.
 # if wait
 WAIT_SECONDS = 10  # Longer than the usual work, and below the timeout of the caller.
 # elif requeue
 RETRY_SECONDS = 15
+
+redis = Redis.from_url(settings.REDIS_URL, socket_timeout=5)
+
+
+@shared_task(bind=True)  # Keep your own options, such as max_retries and autoretry_for.
+def build_report(self, report_id):
+    lock = redis.lock(f"lock:report:{report_id}", timeout=TTL_SECONDS)
+    has_no_queue = self.request.is_eager or self.request.called_directly  # As in your tests.
+    if not lock.acquire(blocking=has_no_queue):
+        # Requeue with the same ID, queue and chain. Unlike retry(), this uses up no retry.
+        self.signature_from_request().apply_async(countdown=RETRY_SECONDS)
+        raise Ignore  # Keep this above your `try`, or `except Exception` queues a second copy.
+    try:
+        # Your task's whole body goes here, with its own try/except.
+        report = Report.objects.get(pk=report_id)
+        if report.is_stale():  # The previous holder may have done the work.
+            report.build()
+    finally:
+        with suppress(LockNotOwnedError):  # It has already expired.
+            lock.release()
+
+
 # endif
 
 
-def build_report(
-    redis,
-    reports,
-    report_id,
-    # if requeue
-    job,  # In Celery, pass `self`.
-    # endif
-):
+# if wait skip
+def build_report(redis, reports, report_id):
     """Return True once the report is up to date."""
     lock = redis.lock(f"lock:report:{report_id}", timeout=TTL_SECONDS)
     # if wait
@@ -25,12 +53,7 @@ def build_report(
         raise TimeoutError("The report is still locked.")
     # else
     if not lock.acquire(blocking=False):
-        # if requeue
-        job.retry(countdown=RETRY_SECONDS)  # Keep the message, because the holder may crash.
-        return False
-        # else
         return False  # Skip this run. The next one catches up.
-        # endif
     # endif
     try:
         # Your work. Check first, because the previous holder may have done it.
@@ -40,3 +63,6 @@ def build_report(
         with suppress(LockNotOwnedError):  # It has already expired.
             lock.release()
     return True
+
+
+# endif

@@ -12,10 +12,10 @@ class Reports:
         self.worker = worker
         self.lab = worker.lab
 
-    def is_stale(self, report_id):
+    def is_stale(self, report_id=None):
         return self.worker.step("Is the report stale?", lambda: not self.lab.effects)
 
-    def build(self, report_id):
+    def build(self, report_id=None):
         token, started = self.lab.redis.dump(KEY), self.lab.now
         self.worker.effect("Build the report")
         if self.lab.now - started < 60 and self.lab.redis.dump(KEY) != token:
@@ -33,9 +33,6 @@ class Job:
         self.worker.step("Requeue the message", lambda: setattr(self, "delay", seconds))
 
     release = requeue
-
-    def retry(self, countdown):  # Celery's name
-        self.requeue(countdown)
 
     def acknowledge(self):
         self.worker.step("Acknowledge the message", lambda: finished(self.worker))
@@ -79,7 +76,13 @@ def consume(worker):
 
 def fail_to_build(worker):
     reports = Reports(worker)
-    reports.build = lambda report_id: False
+
+    def fail(*_):
+        if worker.lab.language == "django":  # The task makes the real call, which raises.
+            raise RuntimeError("The build failed.")
+        return False
+
+    reports.build = fail
     try:
         worker.call("build_report", worker.redis, reports, 7, Job(worker))
     except CodeError as error:
@@ -116,7 +119,7 @@ CASES = [
     case("requeue", consume, variant="requeue"),
     Case("failed build", fail_to_build, check_failure, workers="A", variant="requeue"),
 ]
-FALSE_IS_VALID = ["is_stale", "retry"]
+FALSE_IS_VALID = ["is_stale"]
 MUTANTS = [
     Mutant("python", ", ex=TTL_SECONDS", ""),
     Mutant("python", "reports.is_stale(report_id)", "True"),
@@ -126,6 +129,6 @@ MUTANTS = [
     Mutant("python", "is False", "is ..."),
     Mutant("php", "$work() === false", "$work() === 0"),
     Mutant("laravel", ") === false", ") === 0"),
-    Mutant("django", "job.retry(countdown=RETRY_SECONDS)", ""),
+    Mutant("django", "self.signature_from_request().apply_async(countdown=RETRY_SECONDS)", ""),
     Mutant("symfony", "throw new Recoverable", "return false; new Recoverable"),
 ]

@@ -1,15 +1,53 @@
 from contextlib import suppress
 
+# if requeue
+from celery import shared_task
+from celery.exceptions import Ignore
+from django.conf import settings
+from redis import Redis
+
+# endif
 from redis.exceptions import LockNotOwnedError
+
+# if requeue
+from .models import Job
+
+# endif
 
 TTL_SECONDS = 60  # Several times the slowest step.
 # if wait
 WAIT_SECONDS = 10  # Longer than the usual work, and below the timeout of the caller.
 # elif requeue
 RETRY_SECONDS = 60
+
+redis = Redis.from_url(settings.REDIS_URL, socket_timeout=5)
+
+
+@shared_task(bind=True)  # Keep your own options, such as max_retries and autoretry_for.
+def handle_job(self, name, job_id):
+    lock = redis.lock(f"lock:{name}", timeout=TTL_SECONDS)
+    has_no_queue = self.request.is_eager or self.request.called_directly  # As in your tests.
+    if not lock.acquire(blocking=has_no_queue):
+        # Requeue with the same ID, queue and chain. Unlike retry(), this uses up no retry.
+        self.signature_from_request().apply_async(countdown=RETRY_SECONDS)
+        raise Ignore  # Keep this above your `try`, or `except Exception` queues a second copy.
+    try:
+        # Your task's whole body goes here, with its own try/except.
+        for step in Job.objects.get(pk=job_id).unfinished_steps():  # Pages, files or batches.
+            lock.reacquire()  # Restarts the TTL, or raises LockNotOwnedError.
+            step.run()  # Saves its progress, so that a later run continues from here.
+    except LockNotOwnedError as error:
+        # After max_retries, the job's row stays unfinished until you queue it again.
+        raise self.retry(exc=error, countdown=RETRY_SECONDS) from error
+    finally:
+        with suppress(LockNotOwnedError):  # It has already expired.
+            lock.release()
+
+
 # endif
 
 
+# if wait skip
 def run_task(redis, name, task):
     """Return True once the task is finished. `task` stores its progress for all workers to see."""
     lock = redis.lock(f"lock:{name}", timeout=TTL_SECONDS)
@@ -25,21 +63,10 @@ def run_task(redis, name, task):
             lock.reacquire()  # Restarts the TTL, or raises LockNotOwnedError.
             if task.run_next_step() is False:
                 raise RuntimeError("The step failed.")
-    # if requeue
-    except LockNotOwnedError:
-        return False
-    # endif
     finally:
         with suppress(LockNotOwnedError):  # It has already expired.
             lock.release()
     return True
-
-
-# if requeue
-def handle_job(redis, name, task, job):
-    """In Celery, pass `self` as `job`."""
-    if not run_task(redis, name, task):
-        job.retry(countdown=RETRY_SECONDS)  # Keep the message, because the holder may crash.
 
 
 # endif

@@ -1,6 +1,7 @@
 """Two workers process one video, which takes longer than the lock's TTL."""
 
 from functools import partial
+from types import SimpleNamespace
 
 from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
 
@@ -24,6 +25,10 @@ class Task:
             self.worker.effect(f"Encode part {part} (6 minutes)")
             self.lab.advance(360)
 
+    def unfinished_steps(self):
+        """What the Celery task iterates over."""
+        return [SimpleNamespace(run=self.run_next_step)] * (PARTS - len(set(self.lab.effects)))
+
 
 class Job:
     def __init__(self, worker):
@@ -32,9 +37,6 @@ class Job:
 
     def requeue(self, seconds):
         self.worker.step("Requeue the message", lambda: setattr(self, "delay", seconds))
-
-    def retry(self, countdown):  # Celery's name
-        self.requeue(countdown)
 
     def acknowledge(self):
         self.worker.step("Acknowledge the message", lambda: None)
@@ -65,9 +67,9 @@ def consume(worker):
         try:
             worker.call(function, worker.redis, "video", Task(worker), job)
         except CodeError as error:
-            if error.name != "RecoverableMessageHandlingException":
+            if error.name not in ("RecoverableMessageHandlingException", "LockConflictedException"):
                 raise
-            job.requeue(60)
+            job.requeue(60)  # Messenger retries the message.
         if job.delay is None:
             return outcome(worker)
         worker.sleep(job.delay)
@@ -123,7 +125,7 @@ CASES = [
         constants={"TTL_SECONDS": TTL},
     ),
 ]
-FALSE_IS_VALID = ["is_finished", "retry"]
+FALSE_IS_VALID = ["is_finished", "unfinished_steps"]
 MUTANTS = [
     Mutant("python", "job.requeue(RETRY_SECONDS)", "job.acknowledge()"),
     Mutant("php", "redis.call('EXPIRE', KEYS[1], ARGV[2])", "1"),

@@ -2,7 +2,6 @@
 
 use Symfony\Component\Lock\LockFactory;
 // if requeue
-use Symfony\Component\Lock\Exception\LockConflictedException;
 use Symfony\Component\Messenger\Exception\RecoverableMessageHandlingException;
 // endif
 
@@ -40,10 +39,6 @@ function runTask(LockFactory $locks, string $name, object $task): bool
                 throw new \RuntimeException('The step failed.');
             }
         }
-    // if requeue
-    } catch (LockConflictedException $lost) {
-        throw new RecoverableMessageHandlingException('The lock was lost.', previous: $lost);
-    // endif
     } finally {
         $lock->release();
     }
