@@ -71,15 +71,19 @@ function purgeAssets(\PDO $db, callable $deleteFile): void
     }
     // Retirement is final, so an unused asset stays unused.
     $query = $db->query(
-        "SELECT id FROM assets WHERE status = 'retired' AND delete_after <= " . ASSET_NOW
+        "SELECT id, status FROM assets WHERE status IN ('retired', 'retrying')"
+        . ' AND delete_after <= ' . ASSET_NOW
         . " AND NOT EXISTS (SELECT 1 FROM asset_uses WHERE asset_id = assets.id)"
     );
     $failure = null;
-    foreach ($query->fetchAll(\PDO::FETCH_COLUMN) as $assetId) {
+    foreach ($query->fetchAll(\PDO::FETCH_NUM) as [$assetId, $status]) {
         try {
             callOrThrow($deleteFile, $assetId); // Your code.
         } catch (\Throwable $error) {
-            $failure = $error; // It stays retired, and must not block the others.
+            $failure = $error; // It is retried once, a day later, and must not block the others.
+            $db->prepare('UPDATE assets SET status = ?, delete_after = ' . ASSET_NOW . ' + 86400'
+                . ' WHERE id = ? AND status = ?')
+                ->execute([$status === 'retired' ? 'retrying' : 'failed', $assetId, $status]);
             continue;
         }
         $db->prepare("UPDATE assets SET status = 'deleted' WHERE id = ?")->execute([$assetId]);

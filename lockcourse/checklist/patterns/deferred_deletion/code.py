@@ -78,15 +78,21 @@ def purge_assets(db, delete_file):
     with closing(db.cursor()) as cursor:
         # Retirement is final, so an unused asset stays unused.
         cursor.execute(
-            f"SELECT id FROM assets WHERE status = 'retired' AND delete_after <= {ASSET_NOW}"
+            "SELECT id, status FROM assets WHERE status IN ('retired', 'retrying')"
+            f" AND delete_after <= {ASSET_NOW}"
             " AND NOT EXISTS (SELECT 1 FROM asset_uses WHERE asset_id = assets.id)"
         )
         failure = None
-        for (asset_id,) in cursor.fetchall():
+        for asset_id, status in cursor.fetchall():
             try:
                 call_or_raise(delete_file, asset_id)  # Your code.
             except Exception as error:
-                failure = error  # It stays retired, and must not block the others.
+                failure = error  # It is retried once, a day later, and must not block the others.
+                cursor.execute(
+                    f"UPDATE assets SET status = %s, delete_after = {ASSET_NOW} + 86400"
+                    " WHERE id = %s AND status = %s",
+                    ("retrying" if status == "retired" else "failed", asset_id, status),
+                )
                 continue
             cursor.execute("UPDATE assets SET status = 'deleted' WHERE id = %s", (asset_id,))
     if failure is not None:

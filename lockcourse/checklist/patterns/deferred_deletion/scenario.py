@@ -2,7 +2,14 @@
 
 from functools import partial
 
-from lockcourse.checklist.code.scenario import Case, Mutant
+from lockcourse.checklist.code.scenario import Case, Mutant, Retry
+
+
+def asset_id_of(request):
+    return [int(request.to.removeprefix("assets/"))]
+
+
+CALLBACK_ARGUMENTS = asset_id_of
 
 
 def setup(lab):
@@ -90,3 +97,22 @@ CASES = [
     ),
 ]
 MUTANTS = [Mutant(language, " FOR UPDATE", "", "postgresql") for language in ("python", "php")]
+MUTANTS.append(Mutant("laravel", "->lockForUpdate()", "", "postgresql"))
+
+
+def elapse(lab, seconds):
+    if lab.language != "laravel":  # The others use the database's clock.
+        lab.sql(f"UPDATE assets SET delete_after = delete_after - {seconds}")
+
+
+RETRIES = [
+    Retry(
+        setup=setup,
+        start=lambda worker, work: worker.call("retire_asset", worker.db, 1),
+        resume=lambda worker, work: worker.call("purge_assets", worker.db, work),
+        is_kept=lambda worker: bool(worker.sql("SELECT 1 FROM assets WHERE status = 'failed'")),
+        run_again=lambda worker: worker.sql("UPDATE assets SET status = 'retired'"),
+        outlasts_hours=23,
+        elapse=elapse,
+    )
+]

@@ -4,7 +4,7 @@ CREATE TABLE assets (
 );
 
 -- begin excerpt
--- The status is active, retired or deleted.
+-- The status is active, retired or deleted. A failed deletion makes it retrying, then failed.
 ALTER TABLE assets ADD status VARCHAR(10) NOT NULL DEFAULT 'active';
 ALTER TABLE assets ADD delete_after BIGINT;
 CREATE INDEX assets_to_purge ON assets (status, delete_after);

@@ -65,10 +65,11 @@ function completeClaim(\PDO $db, string $key, string $ownerToken, callable $save
 
 // supporting code
 
-/** Returns the keys whose jobs a scheduled task should queue again. */
+/** Returns the keys whose jobs a scheduled task should queue again. Each retry waits longer. */
 function abandonedClaims(\PDO $db): array
 {
-    return expiredClaims($db, 'attempts < ' . MAX_CLAIM_ATTEMPTS);
+    $isDue = 'expires_at + (attempts - 1) * 600 <= ' . CLAIM_NOW;
+    return expiredClaims($db, "$isDue AND attempts < " . MAX_CLAIM_ATTEMPTS);
 }
 
 /** Returns the keys of jobs that keep failing, for a person to review. */

@@ -66,8 +66,9 @@ def complete_claim(db, key, owner_token, save):
 
 
 def abandoned_claims(db):
-    """Return the keys whose jobs a scheduled task should queue again."""
-    return expired_claims(db, f"attempts < {MAX_CLAIM_ATTEMPTS}")
+    """Return the keys whose jobs a scheduled task should queue again. Each retry waits longer."""
+    is_due = f"expires_at + (attempts - 1) * 600 <= {CLAIM_NOW}"
+    return expired_claims(db, f"{is_due} AND attempts < {MAX_CLAIM_ATTEMPTS}")
 
 
 def failed_claims(db):

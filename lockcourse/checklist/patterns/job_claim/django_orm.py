@@ -42,8 +42,9 @@ MAX_CLAIM_ATTEMPTS = 5
 
 
 def abandoned_claims():
-    """Return the keys whose jobs a scheduled task should queue again."""
-    return expired_claims(attempts__lt=MAX_CLAIM_ATTEMPTS)
+    """Return the keys whose jobs a scheduled task should queue again. Each retry waits longer."""
+    due = CLAIM_NOW - (F("attempts") - 1) * 600
+    return expired_claims(attempts__lt=MAX_CLAIM_ATTEMPTS, expires_at__lte=due)
 
 
 def failed_claims():
@@ -52,5 +53,5 @@ def failed_claims():
 
 
 def expired_claims(**condition):
-    claims = JobClaim.objects.filter(done=0, expires_at__lte=CLAIM_NOW, **condition)
+    claims = JobClaim.objects.filter(done=0, expires_at__lte=CLAIM_NOW).filter(**condition)
     return list(claims.values_list("pk", flat=True))

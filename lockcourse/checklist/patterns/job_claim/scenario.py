@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 
-from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
+from lockcourse.checklist.code.scenario import Case, CodeError, Mutant, Retry
 
 
 def setup(lab):
@@ -77,4 +77,30 @@ MUTANTS = [
     Mutant("php", "? 'done' : 'busy'", "? 'done' : 'done'"),
     Mutant("python", "if result is False:", "if False:"),
     Mutant("php", "$save() === false", "$save() === 0"),
+]
+
+
+def run_job(worker, work):
+    worker.lab.state["work"] = work
+    worker.call("run_claimed", worker.db, "video:7", work, lambda result: True)
+
+
+def run_abandoned(worker, work):
+    if worker.call("abandoned_claims", worker.db):
+        run_job(worker, work)
+
+
+def elapse(lab, seconds):
+    lab.sql(f"UPDATE job_claims SET expires_at = expires_at - {seconds}")
+
+
+RETRIES = [
+    Retry(
+        start=run_job,
+        resume=run_abandoned,
+        is_kept=lambda worker: bool(worker.call("failed_claims", worker.db)),
+        run_again=lambda worker: run_job(worker, worker.lab.state["work"]),
+        outlasts_hours=1,
+        elapse=elapse,
+    )
 ]

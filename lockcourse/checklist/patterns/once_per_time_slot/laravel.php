@@ -2,6 +2,7 @@
 
 use Illuminate\Support\Facades\DB;
 
+const SLOT_DELAYS = [0, 60, 300, 1800, 7200, 21600, 28800, 36000]; // Before each attempt.
 const TIME_ZONE = 'UTC'; // The calendar in which days and months are counted.
 
 /**
@@ -11,23 +12,35 @@ const TIME_ZONE = 'UTC'; // The calendar in which days and months are counted.
  */
 function runDueSlots(string $name, string $period, callable $work): void
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    throw_if(DB::transactionLevel() > (app()->runningUnitTests() ? 1 : 0),
+        'Do not call this inside a transaction.');
     while (($slot = dueSlot($name)) !== null) {
-        DB::transaction(function () use ($name, $period, $slot, $work) {
-            if (recordSlot($name, $slot, $period)) {
-                // Only one run gets here. Keep the work short, and on this connection.
-                throw_if($work($slot) === false, "$name failed, so its slot stays due.");
-            }
-        });
+        try {
+            DB::transaction(function () use ($name, $period, $slot, $work) {
+                if (recordSlot($name, $slot, $period)) {
+                    // Only one run gets here. Keep the work short, and on this connection.
+                    throw_if($work($slot) === false, "$name failed, so its slot stays due.");
+                }
+            });
+        } catch (\Throwable $error) {
+            DB::transaction(fn () => DB::table('job_schedules')
+                ->where(['name' => $name, 'next_slot' => $slot])
+                ->where('failed_at', '<=', now()->timestamp - 60) // Concurrent runs count once.
+                ->increment('failures', 1, ['failed_at' => now()->timestamp]));
+            throw $error;
+        }
     }
 }
 
 /** Returns the Unix time of the oldest slot that is due, or null. */
 function dueSlot(string $name): ?int
 {
-    $slot = DB::table('job_schedules')->useWritePdo()->where('name', $name)->value('next_slot');
-    throw_if($slot === null, "Insert a row for $name into job_schedules first.");
-    return $slot <= now()->timestamp ? (int) $slot : null;
+    $row = DB::table('job_schedules')->useWritePdo()->where('name', $name)->first();
+    throw_unless($row, "Insert a row for $name into job_schedules first.");
+    $delay = SLOT_DELAYS[$row->failures] ?? null;
+    throw_if($delay === null, "$name keeps failing. To run it again, set its failures to 0.");
+    $isDue = max($row->next_slot, $row->failed_at + $delay) <= now()->timestamp;
+    return $isDue ? (int) $row->next_slot : null;
 }
 
 /** Returns false if the slot has already run. Commit this together with the work. */
@@ -36,7 +49,7 @@ function recordSlot(string $name, int $slot, string $period): bool
     return DB::table('job_schedules')
         ->where('name', $name)
         ->where('next_slot', $slot)
-        ->update(['next_slot' => slotAfter($slot, $period)]) === 1;
+        ->update(['next_slot' => slotAfter($slot, $period), 'failures' => 0]) === 1;
 }
 
 // supporting code

@@ -1,12 +1,12 @@
 """Two servers start the same hourly job."""
 
-from lockcourse.checklist.code.scenario import Case, Mutant
+from lockcourse.checklist.code.scenario import Case, Mutant, Retry
 
 
 def setup(lab):
     lab.sql("CREATE TABLE IF NOT EXISTS billing_runs (slot BIGINT)")
     lab.sql("DELETE FROM billing_runs")
-    lab.sql(f"INSERT INTO job_schedules VALUES ('billing', {int(lab.now)})")
+    lab.sql(f"INSERT INTO job_schedules (name, next_slot) VALUES ('billing', {int(lab.now)})")
 
 
 def bill(worker, slot):
@@ -37,4 +37,20 @@ MUTANTS = [
     Mutant("php", "AND next_slot = ?", "AND next_slot >= ?"),
     Mutant("laravel", "->where('next_slot', $slot)", ""),
     Mutant("django", ", next_slot=slot)", ")"),
+]
+
+
+def run_monthly(worker, work):
+    worker.call("run_due_slots", worker.db, "billing", "1 month", work)
+
+
+RETRIES = [
+    Retry(
+        setup=setup,
+        start=run_monthly,
+        resume=run_monthly,
+        is_kept=lambda worker: bool(worker.sql("SELECT 1 FROM job_schedules WHERE failures = 8")),
+        run_again=lambda worker: worker.sql("UPDATE job_schedules SET failures = 0"),
+        outlasts_hours=24,
+    )
 ]

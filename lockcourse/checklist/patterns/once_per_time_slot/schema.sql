@@ -5,6 +5,8 @@ CREATE TABLE job_schedules (
     -- else
     name TEXT NOT NULL PRIMARY KEY,
     -- endif
-    next_slot BIGINT NOT NULL -- The Unix time of the next run.
+    next_slot BIGINT NOT NULL, -- The Unix time of the next run.
+    failures INT NOT NULL DEFAULT 0,
+    failed_at BIGINT NOT NULL DEFAULT 0
 );
 -- end excerpt

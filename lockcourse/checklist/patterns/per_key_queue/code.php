@@ -3,6 +3,8 @@
 require_once __DIR__ . '/../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
+const MAX_JOB_FAILURES = 7; // The attempts span an hour.
+
 /** Safe to repeat, and to call in your transaction. $sequence counts from 1 for each key. */
 function enqueueJob(
     \PDO $db,
@@ -24,7 +26,7 @@ function enqueueJob(
     // endif
 }
 
-/** Run this on a schedule. If $process fails, its key waits for the next run. */
+/** Run this on a schedule. A job that fails holds up only its own key. */
 function runPendingJobs(\PDO $db, callable $process): void
 {
     $query = $db->query('SELECT DISTINCT queue_key FROM queued_jobs WHERE done = 0');
@@ -50,43 +52,43 @@ function runNextJob(\PDO $db, string $key, callable $process): bool
         throw new \RuntimeException('Do not call this inside a transaction.');
     }
     createQueue($db, $key);
-    return transaction($db, function () use ($db, $key, $process) {
-        // if sqlite
-        $query = $db->prepare( // Lock the key's row.
-            'UPDATE job_queues SET last_sequence = last_sequence WHERE queue_key = ?'
-            . ' RETURNING last_sequence'
-        );
-        $query->execute([$key]);
-        // else
-        $query = $db->prepare( // Lock the key's row.
-            'SELECT last_sequence FROM job_queues WHERE queue_key = ? FOR UPDATE SKIP LOCKED'
-        );
-        $query->execute([$key]);
-        // endif
-        if (!$queue = $query->fetch(\PDO::FETCH_NUM)) {
-            return false; // Another worker has this key. The jobs stay queued.
-        }
-        $query = $db->prepare( // Take its first unfinished job.
-            'SELECT id, sequence_number, operation_id, payload FROM queued_jobs'
-            . ' WHERE done = 0 AND queue_key = ? ORDER BY sequence_number, id LIMIT 1'
-        );
-        $query->execute([$key]);
-        $job = $query->fetch(\PDO::FETCH_NUM);
-        if (!$job) {
-            return false;
-        }
-        [$jobId, $sequence, $operationId, $payload] = $job;
-        if ($sequence > $queue[0] + 1) {
-            return false; // An earlier job has not arrived yet.
-        }
-        callOrThrow($process, $payload, $operationId); // Your job.
-        $db->prepare('UPDATE queued_jobs SET done = 1 WHERE id = ?')->execute([$jobId]);
-        if ($sequence > $queue[0]) {
+    try {
+        return transaction($db, function () use ($db, $key, $process, &$job) {
+            $query = $db->prepare( // Lock the key's row.
+                // if sqlite
+                'UPDATE job_queues SET last_sequence = last_sequence WHERE queue_key = ?'
+                . ' RETURNING last_sequence'
+                // else
+                'SELECT last_sequence FROM job_queues WHERE queue_key = ? FOR UPDATE SKIP LOCKED'
+                // endif
+            );
+            $query->execute([$key]);
+            if (($last = $query->fetchColumn()) === false) {
+                return false; // Another worker has this key. The jobs stay queued.
+            }
+            $query = $db->prepare( // Take its first unfinished job.
+                'SELECT * FROM queued_jobs WHERE done = 0 AND queue_key = ?'
+                . ' ORDER BY sequence_number, id LIMIT 1'
+            );
+            $query->execute([$key]);
+            $job = $query->fetch(\PDO::FETCH_OBJ);
+            if (!$job || $job->sequence_number > $last + 1 // An earlier job has not arrived yet.
+                || $job->retry_at > time() || $job->failures >= MAX_JOB_FAILURES) {
+                return false;
+            }
+            callOrThrow($process, $job->payload, $job->operation_id); // Your job.
+            $db->prepare('UPDATE queued_jobs SET done = 1 WHERE id = ?')->execute([$job->id]);
             $db->prepare('UPDATE job_queues SET last_sequence = ? WHERE queue_key = ?')
-                ->execute([$sequence, $key]);
+                ->execute([max($last, $job->sequence_number), $key]);
+            return true;
+        });
+    } catch (\Throwable $error) {
+        if ($job) {
+            $db->prepare('UPDATE queued_jobs SET failures = ?, retry_at = ? WHERE id = ?')
+                ->execute([$job->failures + 1, time() + 60 * 2 ** $job->failures, $job->id]);
         }
-        return true;
-    });
+        throw $error;
+    }
 }
 
 // supporting code

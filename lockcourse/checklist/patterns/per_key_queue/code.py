@@ -1,7 +1,10 @@
+import time
 from contextlib import closing
 
 from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
+
+MAX_JOB_FAILURES = 7  # The attempts span an hour.
 
 
 def enqueue_job(db, key, operation_id, payload, sequence=0):
@@ -23,7 +26,7 @@ def enqueue_job(db, key, operation_id, payload, sequence=0):
 
 
 def run_pending_jobs(db, process):
-    """Run this on a schedule. If `process` fails, its key waits for the next run."""
+    """Run this on a schedule. A job that fails holds up only its own key."""
     with closing(db.cursor()) as cursor:
         cursor.execute("SELECT DISTINCT queue_key FROM queued_jobs WHERE done = 0")
         # if mysql mariadb
@@ -48,44 +51,52 @@ def run_next_job(db, key, process):
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     create_queue(db, key)
-    with transaction(db) as cursor:
-        # if sqlite
-        cursor.execute(  # Lock the key's row.
-            "UPDATE job_queues SET last_sequence = last_sequence WHERE queue_key = %s"
-            " RETURNING last_sequence",
-            (key,),
-        )
-        # else
-        cursor.execute(  # Lock the key's row.
-            "SELECT last_sequence FROM job_queues WHERE queue_key = %s FOR UPDATE SKIP LOCKED",
-            (key,),
-        )
-        # endif
-        queue = cursor.fetchone()
-        if not queue:
-            return False  # Another worker has this key. The jobs stay queued.
-        cursor.execute(  # Take its first unfinished job.
-            "SELECT id, sequence_number, operation_id, payload FROM queued_jobs"
-            " WHERE done = 0 AND queue_key = %s ORDER BY sequence_number, id LIMIT 1",
-            (key,),
-        )
-        job = cursor.fetchone()
-        if not job:
-            return False
-        job_id, sequence, operation_id, payload = job
-        # if mysql mariadb
-        operation_id = operation_id.decode()
-        # endif
-        if sequence > queue[0] + 1:
-            return False  # An earlier job has not arrived yet.
-        call_or_raise(process, payload, operation_id)  # Your job.
-        cursor.execute("UPDATE queued_jobs SET done = 1 WHERE id = %s", (job_id,))
-        if sequence > queue[0]:
-            cursor.execute(
-                "UPDATE job_queues SET last_sequence = %s WHERE queue_key = %s",
-                (sequence, key),
+    job = None
+    try:
+        with transaction(db) as cursor:
+            # if sqlite
+            cursor.execute(  # Lock the key's row.
+                "UPDATE job_queues SET last_sequence = last_sequence WHERE queue_key = %s"
+                " RETURNING last_sequence",
+                (key,),
             )
-        return True
+            # else
+            cursor.execute(  # Lock the key's row.
+                "SELECT last_sequence FROM job_queues WHERE queue_key = %s FOR UPDATE SKIP LOCKED",
+                (key,),
+            )
+            # endif
+            if not (queue := cursor.fetchone()):
+                return False  # Another worker has this key. The jobs stay queued.
+            cursor.execute(  # Take its first unfinished job.
+                "SELECT id, sequence_number, operation_id, payload, failures, retry_at"
+                " FROM queued_jobs WHERE done = 0 AND queue_key = %s"
+                " ORDER BY sequence_number, id LIMIT 1",
+                (key,),
+            )
+            if not (job := cursor.fetchone()):
+                return False
+            job_id, sequence, operation_id, payload, failures, retry_at = job
+            # if mysql mariadb
+            operation_id = operation_id.decode()
+            # endif
+            if sequence > queue[0] + 1 or retry_at > time.time() or failures >= MAX_JOB_FAILURES:
+                return False  # An earlier job has not arrived yet, or this one has failed.
+            call_or_raise(process, payload, operation_id)  # Your job.
+            cursor.execute("UPDATE queued_jobs SET done = 1 WHERE id = %s", (job_id,))
+            if sequence > queue[0]:
+                cursor.execute(
+                    "UPDATE job_queues SET last_sequence = %s WHERE queue_key = %s", (sequence, key)
+                )
+            return True
+    except Exception:
+        if job:
+            with closing(db.cursor()) as cursor:
+                cursor.execute(
+                    "UPDATE queued_jobs SET failures = %s, retry_at = %s WHERE id = %s",
+                    (failures + 1, int(time.time()) + 60 * 2**failures, job_id),
+                )
+        raise
 
 
 # supporting code

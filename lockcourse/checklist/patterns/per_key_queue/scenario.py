@@ -1,13 +1,23 @@
 """Two workers process the events of one order."""
 
+import json
 from functools import partial
 
-from lockcourse.checklist.code.scenario import Case, Mutant
+from lockcourse.checklist.code.scenario import Case, Mutant, Retry
+
+
+def payload_and_key(request):
+    return json.loads(request.body)["payload"], request.key
+
+
+CALLBACK_ARGUMENTS = payload_and_key
 
 
 def setup(lab):
-    lab.sql("INSERT INTO queued_jobs VALUES (1, 'e1', 'order:7', 1, 'Create', 0)")
-    lab.sql("INSERT INTO queued_jobs VALUES (2, 'e2', 'order:7', 2, 'Ship', 0)")
+    lab.sql(
+        "INSERT INTO queued_jobs (id, operation_id, queue_key, sequence_number, payload)"
+        " VALUES (1, 'e1', 'order:7', 1, 'Create'), (2, 'e2', 'order:7', 2, 'Ship')"
+    )
 
 
 def process(worker, payload, operation_id):
@@ -54,4 +64,14 @@ CASES = [
 ]
 MUTANTS = [
     Mutant(language, "FOR UPDATE SKIP LOCKED", "", "postgresql") for language in ("python", "php")
+]
+MUTANTS.append(Mutant("laravel", "->lock('FOR UPDATE SKIP LOCKED')", "", "postgresql"))
+RETRIES = [
+    Retry(
+        start=lambda worker, work: worker.call("enqueue_job", worker.db, "order:7", "e1", "Ship"),
+        resume=lambda worker, work: worker.call("run_pending_jobs", worker.db, work),
+        is_kept=lambda worker: bool(worker.sql("SELECT 1 FROM queued_jobs WHERE failures = 7")),
+        run_again=lambda worker: worker.sql("UPDATE queued_jobs SET failures = 0, retry_at = 0"),
+        outlasts_hours=1,
+    )
 ]

@@ -28,7 +28,9 @@ CREATE TABLE queued_jobs (
     -- endif
     sequence_number BIGINT NOT NULL, -- 0 if the jobs of this key run in order of arrival.
     payload TEXT NOT NULL,
-    done SMALLINT NOT NULL DEFAULT 0
+    done SMALLINT NOT NULL DEFAULT 0,
+    failures INT NOT NULL DEFAULT 0,
+    retry_at BIGINT NOT NULL DEFAULT 0 -- Unix time
 );
 
 CREATE INDEX queued_jobs_pending ON queued_jobs (done, queue_key, sequence_number, id);

@@ -5,6 +5,8 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 
 // Must exceed a worker's maximum run time plus the provider's processing and search delay.
 const SETTLE_SECONDS = 3600;
+const MAX_SENDS = 6; // The wait doubles after each, so they span 31 hours.
+const RESEND_SECONDS = 172800; // The provider's lookup must find a request for much longer.
 
 /** Call this in the same transaction as your change. A retry keeps the first payload. */
 function recordRequest(\PDO $db, string $reference, string $payload): void
@@ -39,6 +41,10 @@ function sendOrReconcile(\PDO $db, string $reference, object $provider, callable
     $settled = time() >= $request->retry_at; // Read the clock before the lookup.
     $outcome = $request->attempts > 0 ? $provider->lookUp($reference) : 'missing';
     if ($outcome === 'missing') {
+        $isLate = $request->attempts > 0 && time() > $request->retry_at + RESEND_SECONDS;
+        if ($isLate || $request->attempts >= MAX_SENDS) {
+            throw new \RuntimeException("$reference is not sent again. Ask the provider.");
+        }
         if (!$settled || !claimAttempt($db, $reference, $request->attempts)) {
             return 'requeue'; // Another attempt may still arrive.
         }
@@ -68,7 +74,7 @@ function claimAttempt(\PDO $db, string $reference, int $attempts): bool
         "UPDATE external_requests SET attempts = attempts + 1, retry_at = ?
          WHERE reference = ? AND attempts = ? AND status = 'pending'"
     );
-    $claim->execute([time() + SETTLE_SECONDS, $reference, $attempts]);
+    $claim->execute([time() + SETTLE_SECONDS * 2 ** $attempts, $reference, $attempts]);
     return $claim->rowCount() === 1;
 }
 

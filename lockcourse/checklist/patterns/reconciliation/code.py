@@ -7,6 +7,8 @@ from lockcourse.checklist.code.includes.transaction import in_transaction, trans
 
 # Must exceed a worker's maximum run time plus the provider's processing and search delay.
 SETTLE_SECONDS = 3600
+MAX_SENDS = 6  # The wait doubles after each, so they span 31 hours.
+RESEND_SECONDS = 172800  # The provider's lookup must find a request for much longer than this.
 
 
 def record_request(db, reference, payload):
@@ -41,6 +43,8 @@ def send_or_reconcile(db, reference, provider, on_result):
     settled = time.time() >= retry_at  # Read the clock before the lookup.
     outcome = provider.look_up(reference) if attempts else "missing"
     if outcome == "missing":
+        if attempts >= MAX_SENDS or (attempts and time.time() > retry_at + RESEND_SECONDS):
+            raise RuntimeError(f"{reference} is not sent again. Ask the provider.")
         if not settled or not claim_attempt(db, reference, attempts):
             return "requeue"  # Another attempt may still arrive.
         outcome = provider.send(reference, payload)
@@ -63,7 +67,7 @@ def claim_attempt(db, reference, attempts):
         cursor.execute(
             "UPDATE external_requests SET attempts = attempts + 1, retry_at = %s"
             " WHERE reference = %s AND attempts = %s AND status = 'pending'",
-            (int(time.time()) + SETTLE_SECONDS, reference, attempts),
+            (int(time.time()) + SETTLE_SECONDS * 2**attempts, reference, attempts),
         )
         if in_transaction(db):
             raise RuntimeError("Use a connection in autocommit mode.")

@@ -2,12 +2,14 @@ import itertools
 import logging
 import time
 
-from django.db import connection, transaction
+from django.db import transaction
 
 from .models import ExternalRequest
 
 # Must exceed a worker's maximum run time plus the provider's processing and search delay.
 SETTLE_SECONDS = 3600
+MAX_SENDS = 6  # The wait doubles after each, so they span 31 hours.
+RESEND_SECONDS = 172800  # The provider's lookup must find a request for much longer than this.
 
 
 def record_request(reference, payload):
@@ -19,10 +21,10 @@ def record_request(reference, payload):
 
 def send_or_reconcile(reference, provider, on_result):
     """Return "done", "rejected" or "requeue". Requeue after an exception too."""
-    if not connection.get_autocommit():  # With ATOMIC_REQUESTS, use non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
     row = ExternalRequest.objects.using("default").filter(pk=reference)  # Never a replica.
-    if (request := row.first()) is None:
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use non_atomic_requests.
+        request = row.first()
+    if request is None:
         raise LookupError(f"Record request {reference} before sending it.")
     if request.status != "pending":
         return request.status
@@ -30,8 +32,11 @@ def send_or_reconcile(reference, provider, on_result):
     # Your two calls return "done", "rejected" or "pending". "missing" is a definite "not found".
     outcome = provider.look_up(reference) if request.attempts else "missing"
     if outcome == "missing":
+        is_late = request.attempts and time.time() > request.retry_at + RESEND_SECONDS
+        if is_late or request.attempts >= MAX_SENDS:
+            raise RuntimeError(f"{reference} is not sent again. Ask the provider.")
         unclaimed = row.filter(status="pending", attempts=request.attempts)
-        retry_at = int(time.time()) + SETTLE_SECONDS
+        retry_at = int(time.time()) + SETTLE_SECONDS * 2**request.attempts
         if not settled or not unclaimed.update(attempts=request.attempts + 1, retry_at=retry_at):
             return "requeue"  # Another attempt may still arrive.
         outcome = provider.send(reference, request.payload)

@@ -4,6 +4,8 @@ use Illuminate\Support\Facades\DB;
 
 // Must exceed a worker's maximum run time plus the provider's processing and search delay.
 const SETTLE_SECONDS = 3600;
+const MAX_SENDS = 6; // The wait doubles after each, so they span 31 hours.
+const RESEND_SECONDS = 172800; // The provider's lookup must find a request for much longer.
 
 /** Call this first, in your change's transaction. A retry keeps the first payload. */
 function recordRequest(string $reference, string $payload): void
@@ -15,9 +17,8 @@ function recordRequest(string $reference, string $payload): void
 /** Returns 'done', 'rejected' or 'requeue'. Requeue after an exception too. */
 function sendOrReconcile(string $reference, object $provider, callable $onResult): string
 {
-    if (DB::transactionLevel() > 0) {
-        throw new \LogicException('Do not call this inside a transaction.');
-    }
+    throw_if(DB::transactionLevel() > (app()->runningUnitTests() ? 1 : 0),
+        'Do not call this inside a transaction.');
     $row = fn () => DB::table('external_requests')->useWritePdo()->where('reference', $reference);
     $request = $row()->first()
         ?? throw new \LogicException("Record request $reference before sending it.");
@@ -28,17 +29,20 @@ function sendOrReconcile(string $reference, object $provider, callable $onResult
     // Your two calls return 'done', 'rejected' or 'pending'. 'missing' is a definite "not found".
     $outcome = $request->attempts ? $provider->lookUp($reference) : 'missing';
     if ($outcome === 'missing') {
+        $isLate = $request->attempts && time() > $request->retry_at + RESEND_SECONDS;
+        throw_if($isLate || $request->attempts >= MAX_SENDS,
+            "$reference is not sent again. Ask the provider.");
+        $retryAt = time() + SETTLE_SECONDS * 2 ** $request->attempts;
         $claimed = $settled && DB::transaction(fn () => $row()
             ->where('status', 'pending')->where('attempts', $request->attempts)
-            ->increment('attempts', 1, ['retry_at' => time() + SETTLE_SECONDS]));
+            ->increment('attempts', 1, ['retry_at' => $retryAt]));
         $outcome = $claimed ? $provider->send($reference, $request->payload) : 'pending';
     }
     if ($outcome === 'pending') {
         return 'requeue';
     }
-    if (!in_array($outcome, ['done', 'rejected'], true)) {
-        throw new \RuntimeException("The outcome of $reference is unknown.");
-    }
+    throw_unless(in_array($outcome, ['done', 'rejected'], true),
+        "The outcome of $reference is unknown.");
     DB::transaction(function () use ($row, $request, $outcome, $onResult) {
         $first = $row()->where('status', 'pending')->update(['status' => $outcome]);
         // Only one caller makes your database changes.

@@ -1,8 +1,9 @@
 """A payout times out at a bank that has no idempotency keys."""
 
 from contextlib import suppress
+from types import SimpleNamespace
 
-from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
+from lockcourse.checklist.code.scenario import Case, CodeError, Mutant, Retry
 
 
 class Bank:
@@ -73,7 +74,7 @@ def retry_blindly(worker):
 
 def resume(worker):
     worker.lab.state.pop("lost", None)
-    worker.lab.advance(3600)
+    worker.lab.advance(86400)
     worker.call("resume_requests", worker.db, "payout-", Bank(worker), book(worker))
 
 
@@ -95,7 +96,8 @@ def lose_reply(lab):
 def lose_second_request(lab):
     lose(lab, "request")
     for reference in ("payout-42", "charge-7"):
-        lab.sql(f"INSERT INTO external_requests VALUES ('{reference}', 'pay 50', 'pending', 1, 0)")
+        row = reference, "pay 50", "pending", 1, int(lab.now)
+        lab.sql(f"INSERT INTO external_requests VALUES {row}")
 
 
 def lose_rejection(lab):
@@ -175,4 +177,26 @@ MUTANTS = [
         "$provider->send($reference, $request->payload)",
         "$provider->send($reference, $request->payload) ? 'done' : 'rejected'",
     ),
+]
+
+
+def resend(worker, work):
+    bank = SimpleNamespace(send=work, look_up=lambda reference: "missing")
+    worker.call("resume_requests", worker.db, "payout-", bank, lambda *result: True)
+
+
+def allow_resending(worker):
+    in_an_hour = int(worker.lab.now) + 3600
+    worker.sql(f"UPDATE external_requests SET attempts = 1, retry_at = {in_an_hour}")
+
+
+RETRIES = [
+    Retry(
+        start=lambda worker, work: worker.call("record_request", worker.db, "payout-42", "pay 50"),
+        resume=resend,
+        is_kept=lambda worker: bool(worker.call("pending_requests", worker.db)),
+        run_again=allow_resending,
+        outlasts_hours=24,
+        success="done",
+    )
 ]

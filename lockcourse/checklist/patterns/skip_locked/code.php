@@ -14,23 +14,26 @@ function processNextTask(\PDO $db, callable $process): bool
     // endif
     $taskId = null;
     try {
-        return transaction($db, function () use ($db, $process, &$taskId) {
+        return transaction($db, function () use ($db, $process, &$taskId, &$failures) {
             // if sqlite
-            $query = $db->query(
+            $query = $db->prepare(
                 'UPDATE tasks SET done = 1 WHERE id = (SELECT id FROM tasks WHERE done = 0'
-                . ' AND deleted_at IS NULL ORDER BY failures, id LIMIT 1) RETURNING id, payload'
+                . ' AND deleted_at IS NULL AND failures < 8 AND retry_at <= ?'
+                . ' ORDER BY failures, id LIMIT 1) RETURNING id, payload, failures'
             );
             // else
-            $query = $db->query(
-                'SELECT id, payload FROM tasks WHERE done = 0 AND deleted_at IS NULL'
+            $query = $db->prepare(
+                'SELECT id, payload, failures FROM tasks WHERE done = 0 AND deleted_at IS NULL'
+                . ' AND failures < 8 AND retry_at <= ?'
                 . ' ORDER BY failures, id LIMIT 1 FOR UPDATE SKIP LOCKED'
             );
             // endif
+            $query->execute([time()]);
             $tasks = $query->fetchAll(\PDO::FETCH_NUM);
             if (!$tasks) {
                 return false;
             }
-            [$taskId, $payload] = $tasks[0];
+            [$taskId, $payload, $failures] = $tasks[0];
             if ($process($payload) === false) { // Your changes, on the same connection.
                 throw new \RuntimeException("Task $taskId failed.");
             }
@@ -40,9 +43,9 @@ function processNextTask(\PDO $db, callable $process): bool
             return true;
         });
     } catch (\Throwable $error) {
-        if ($taskId !== null) { // Move the task back, so that it cannot block the queue.
-            $db->prepare('UPDATE tasks SET failures = failures + 1 WHERE id = ?')
-                ->execute([$taskId]);
+        if ($taskId !== null) {
+            $db->prepare('UPDATE tasks SET failures = ?, retry_at = ? WHERE id = ?')
+                ->execute([$failures + 1, time() + 60 * 3 ** $failures, $taskId]);
         }
         throw $error;
     }

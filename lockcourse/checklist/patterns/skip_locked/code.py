@@ -1,3 +1,4 @@
+import time
 from contextlib import closing
 
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
@@ -18,18 +19,22 @@ def process_next_task(db, process):
             # if sqlite
             cursor.execute(
                 "UPDATE tasks SET done = 1 WHERE id = (SELECT id FROM tasks WHERE done = 0"
-                " AND deleted_at IS NULL ORDER BY failures, id LIMIT 1) RETURNING id, payload"
+                " AND deleted_at IS NULL AND failures < 8 AND retry_at <= %s"
+                " ORDER BY failures, id LIMIT 1) RETURNING id, payload, failures",
+                (int(time.time()),),
             )
             # else
             cursor.execute(
-                "SELECT id, payload FROM tasks WHERE done = 0 AND deleted_at IS NULL"
-                " ORDER BY failures, id LIMIT 1 FOR UPDATE SKIP LOCKED"
+                "SELECT id, payload, failures FROM tasks WHERE done = 0 AND deleted_at IS NULL"
+                " AND failures < 8 AND retry_at <= %s"
+                " ORDER BY failures, id LIMIT 1 FOR UPDATE SKIP LOCKED",
+                (int(time.time()),),
             )
             # endif
             tasks = cursor.fetchall()
             if not tasks:
                 return False
-            task_id, payload = tasks[0]
+            task_id, payload, failures = tasks[0]
             if process(payload) is False:  # Your changes, on the same connection.
                 raise RuntimeError(f"Task {task_id} failed.")
             # if mysql mariadb postgresql
@@ -37,7 +42,10 @@ def process_next_task(db, process):
             # endif
             return True
     except Exception:
-        if task_id is not None:  # Move the task back, so that it cannot block the queue.
+        if task_id is not None:
             with closing(db.cursor()) as cursor:
-                cursor.execute("UPDATE tasks SET failures = failures + 1 WHERE id = %s", (task_id,))
+                cursor.execute(
+                    "UPDATE tasks SET failures = %s, retry_at = %s WHERE id = %s",
+                    (failures + 1, int(time.time()) + 60 * 3**failures, task_id),
+                )
         raise

@@ -1,19 +1,21 @@
+import time
+
 from django.db import transaction
-from django.db.models import F
 
 from .models import Task
 
 
 def process_next_task(process):
     """Return False if no task is available."""
-    pending = Task.objects.filter(done=False, deleted_at=None).order_by("failures", "id")
+    pending = Task.objects.filter(done=False, deleted_at=None, failures__lt=8)
+    due = pending.filter(retry_at__lte=int(time.time())).order_by("failures", "id")
     task = None
     try:
         with transaction.atomic(durable=True):
             # if sqlite
             # SQLite waits only with "transaction_mode": "IMMEDIATE" in OPTIONS (Django 5.1).
             # endif
-            task = pending.select_for_update(skip_locked=True).first()
+            task = due.select_for_update(skip_locked=True).first()
             if task is None:
                 return False
             if process(task.payload) is False:  # Your changes.
@@ -22,6 +24,7 @@ def process_next_task(process):
             task.save(update_fields=["done"])  # Also list any field that you change.
             return True
     except Exception:
-        if task:  # Move it back, so that it cannot block the queue.
-            Task.objects.filter(pk=task.pk).update(failures=F("failures") + 1)
+        if task:
+            retry_at = int(time.time()) + 60 * 3**task.failures
+            Task.objects.filter(pk=task.pk).update(failures=task.failures + 1, retry_at=retry_at)
         raise

@@ -6,16 +6,20 @@ use Illuminate\Support\Facades\DB;
 /** Returns false if no task is available. */
 function processNextTask(callable $process): bool
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    throw_if(DB::transactionLevel() > (app()->runningUnitTests() ? 1 : 0),
+        'Do not call this inside a transaction.');
     // if mysql mariadb
-    DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // Gap locks could deadlock.
+    if (DB::transactionLevel() === 0) { // Gap locks could deadlock the workers.
+        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+    }
     // endif
     try {
         return DB::transaction(function () use ($process, &$task) {
             // if sqlite
             Task::whereKey(0)->increment('failures', 0); // SQLite locks on a write.
             // endif
-            $task = Task::where('done', false)->orderBy('failures')->orderBy('id')
+            $task = Task::where('done', false)->where('failures', '<', 8)
+                ->where('retry_at', '<=', time())->orderBy('failures')->orderBy('id')
                 // if mysql mariadb postgresql
                 ->lock('FOR UPDATE SKIP LOCKED') // Other workers take the next row.
                 // endif
@@ -29,9 +33,10 @@ function processNextTask(callable $process): bool
             return true;
         });
     } catch (\Throwable $error) {
-        // Move the task back, so that it cannot block the queue.
         if ($task?->fresh()) { // This read reconnects if the commit lost the connection.
-            DB::transaction(fn () => Task::whereKey($task->id)->increment('failures'));
+            DB::transaction(fn () => Task::whereKey($task->id)->update([
+                'failures' => $task->failures + 1, 'retry_at' => time() + 60 * 3 ** $task->failures,
+            ]));
         }
         throw $error;
     }

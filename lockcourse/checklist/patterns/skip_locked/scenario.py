@@ -1,6 +1,6 @@
 """Two workers take tasks from one table."""
 
-from lockcourse.checklist.code.scenario import Case, Mutant
+from lockcourse.checklist.code.scenario import Case, Mutant, Retry
 
 
 def setup(lab):
@@ -45,4 +45,12 @@ MUTANTS = [
     Mutant("php", " FOR UPDATE SKIP LOCKED", "", "postgresql"),
     Mutant("laravel", "->lock('FOR UPDATE SKIP LOCKED')", "", "mysql"),
     Mutant("django", ".select_for_update(skip_locked=True)", "", "postgresql"),
+]
+RETRIES = [
+    Retry(
+        start=lambda worker, work: worker.sql("INSERT INTO tasks (payload) VALUES ('a')"),
+        resume=lambda worker, work: worker.call("process_next_task", worker.db, work),
+        is_kept=lambda worker: bool(worker.sql("SELECT 1 FROM tasks WHERE failures = 8")),
+        run_again=lambda worker: worker.sql("UPDATE tasks SET failures = 0, retry_at = 0"),
+    )
 ]

@@ -14,6 +14,7 @@ CREATE TABLE tasks (
 
 -- begin excerpt
 ALTER TABLE tasks ADD failures INT NOT NULL DEFAULT 0;
+ALTER TABLE tasks ADD retry_at BIGINT NOT NULL DEFAULT 0;
 -- The index matches the ORDER BY, so that a worker finds its row without scanning the others.
 CREATE INDEX tasks_pending ON tasks (done, failures, id);
 -- end excerpt

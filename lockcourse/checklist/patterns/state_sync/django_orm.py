@@ -1,7 +1,9 @@
-from django.db import connection, transaction
-from django.db.models import F
+import logging
 
-from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
+import requests
+from django.conf import settings
+from django.db import transaction
+from django.db.models import F
 
 from .models import DesiredState
 
@@ -17,19 +19,14 @@ def set_desired_state(item_id, state):
         DesiredState.objects.filter(pk=item_id).update(state=state, version=F("version") + 1)
 
 
-def push_state(item_id, send):
-    """Call this in a task that you queue with on_commit(). Return "done" or "requeue".
-
-    `send(id, state, version)` sends the state, and returns the receiver's response.
-    """
-    if not connection.get_autocommit():
-        raise RuntimeError("Do not call this inside a transaction.")
-    state, version = read_desired_state(item_id)
+def push_state(item_id):
+    """Call this in a task that you queue with on_commit(). Return "done" or "requeue"."""
+    row = DesiredState.objects.using("default").filter(pk=item_id)  # Never a replica.
     for _ in range(MAX_PUSHES):
-        call_or_raise(send, item_id, state, version)  # The whole state, never a difference.
-        sent_version = version
-        state, version = read_desired_state(item_id)
-        if version == sent_version:
+        with transaction.atomic(durable=True):  # This raises an error in your transaction.
+            sent = row.values().get()  # Send the whole state, never a difference.
+        requests.put(settings.PROVIDER_URL, json=sent, timeout=30).raise_for_status()
+        if row.filter(version=sent["version"]).exists():
             return "done"
         # We may have overwritten a newer state, so send again.
     return "requeue"
@@ -38,23 +35,10 @@ def push_state(item_id, send):
 # supporting code
 
 
-def push_all_states(send):
-    """Run this on a schedule. It tries every item, and then raises an error if any failed."""
-    if not connection.get_autocommit():
-        raise RuntimeError("Do not call this inside a transaction.")
-    item_ids = DesiredState.objects.order_by("pk").values_list("pk", flat=True)
-    failures, last_error = 0, None
-    for item_id in item_ids:
+def push_all_states():
+    """Run this on a schedule. An item that fails is logged, and holds up no other."""
+    for item_id in DesiredState.objects.order_by("pk").values_list("pk", flat=True):
         try:
-            push_state(item_id, send)  # The next run covers "requeue".
-        except Exception as error:
-            failures, last_error = failures + 1, error
-    if failures:
-        raise RuntimeError(f"Pushing failed for {failures} of the items.") from last_error
-
-
-def read_desired_state(item_id):
-    row = DesiredState.objects.using("default").filter(pk=item_id).first()  # Never a replica.
-    if row is None:
-        raise LookupError(f"Set the state of {item_id} before pushing it.")
-    return row.state, row.version
+            push_state(item_id)  # The next run covers "requeue".
+        except Exception:
+            logging.exception("Pushing %s failed.", item_id)

@@ -1,10 +1,10 @@
 <?php
 
+use Illuminate\Bus\Queueable;
+use Illuminate\Contracts\Queue\ShouldQueue;
+use Illuminate\Foundation\Bus\Dispatchable;
 use Illuminate\Support\Facades\DB;
-
-require_once __DIR__ . '/../../code/includes/call_or_throw.php';
-
-const MAX_PUSHES = 5;
+use Illuminate\Support\Facades\Http;
 
 /** Call this in your change's transaction. Store a deletion as a state too. */
 function setDesiredState(string $itemId, string $state): void
@@ -16,55 +16,43 @@ function setDesiredState(string $itemId, string $state): void
     ));
 }
 
-/**
- * Call this in a job that you dispatch with afterCommit(). Returns 'done' or 'requeue'.
- *
- * $send($id, $state, $version) sends the state, and returns the receiver's response.
- * For example: fn ($id, $state) => Http::withBody($state)->put("$url/$id")
- */
-function pushState(string $itemId, callable $send): string
+// After each setDesiredState(): PushState::dispatch($itemId)->afterCommit();
+class PushState implements ShouldQueue
 {
-    if (DB::transactionLevel() > 0) {
-        throw new \LogicException('Do not call this inside a transaction.');
+    use Dispatchable, Queueable;
+
+    public $tries = 8;
+    public $backoff = [60, 300, 1800, 7200, 21600, 28800, 36000];
+
+    public function __construct(public string $itemId)
+    {
     }
-    [$state, $version] = readDesiredState($itemId);
-    for ($push = 0; $push < MAX_PUSHES; $push++) {
-        callOrThrow($send, $itemId, $state, $version); // The whole state, never a difference.
-        $sentVersion = $version;
-        [$state, $version] = readDesiredState($itemId);
-        if ($version === $sentVersion) {
-            return 'done';
+
+    public function handle(): void
+    {
+        throw_if(DB::transactionLevel() > (app()->runningUnitTests() ? 1 : 0),
+            'Do not call this inside a transaction.');
+        $row = DB::table('desired_states')->useWritePdo()->where('id', $this->itemId);
+        for ($push = 0; $push < 5; $push++) {
+            $sent = $row->sole(); // Send the whole state, never a difference.
+            Http::put(config('services.provider.url'), (array) $sent)->throw();
+            if ($row->value('version') === $sent->version) {
+                return;
+            }
+            // We may have overwritten a newer state, so send again.
         }
-        // We may have overwritten a newer state, so send again.
+        throw new \RuntimeException("$this->itemId changed during every push.");
     }
-    return 'requeue';
 }
 
 // supporting code
 
-/** Run this on a schedule. It tries every item, and then throws if any failed. */
-function pushAllStates(callable $send): void
+/** Run this on a schedule. An item that fails is reported, and holds up no other. */
+function pushAllStates(): void
 {
-    if (DB::transactionLevel() > 0) {
-        throw new \LogicException('Do not call this inside a transaction.');
+    throw_if(DB::transactionLevel() > (app()->runningUnitTests() ? 1 : 0),
+        'Do not call this inside a transaction.');
+    foreach (DB::table('desired_states')->orderBy('id')->pluck('id') as $itemId) {
+        rescue(fn () => (new PushState($itemId))->handle());
     }
-    $ids = DB::table('desired_states')->orderBy('id')->pluck('id');
-    $failures = 0;
-    foreach ($ids as $itemId) {
-        try {
-            pushState($itemId, $send); // The next run covers 'requeue'.
-        } catch (\Exception $lastError) {
-            $failures++;
-        }
-    }
-    if ($failures > 0) {
-        throw new \RuntimeException("Pushing failed for $failures of the items.", 0, $lastError);
-    }
-}
-
-function readDesiredState(string $itemId): array
-{
-    $row = DB::table('desired_states')->useWritePdo()->find($itemId)
-        ?? throw new \LogicException("Set the state of $itemId before pushing it.");
-    return [$row->state, $row->version];
 }

@@ -1,11 +1,21 @@
 """Two price changes are pushed to a marketplace."""
 
+import json
 from contextlib import suppress
 from functools import partial
 
-from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
+from lockcourse.checklist.code.scenario import Case, CodeError, Mutant, Retry
 
 PRICES = {"A": "price 10", "B": "price 12"}
+USES_QUEUE = True
+
+
+def pushed_state(request):
+    body = json.loads(request.body)
+    return body["id"], body["state"], body["version"]
+
+
+CALLBACK_ARGUMENTS = pushed_state
 
 
 def marketplace(worker):
@@ -18,6 +28,8 @@ def marketplace(worker):
 
 def change_price(worker):
     worker.call("set_desired_state", worker.db, "item-1", PRICES[worker.name])
+    if worker.lab.language == "laravel":  # This runs the job's handle() without a queue.
+        return worker.call("push_all_states", marketplace(worker))
     return worker.call("push_state", worker.db, "item-1", marketplace(worker))
 
 
@@ -37,7 +49,7 @@ def run_schedule_twice(worker):
 
     def send(item_id, state, version):
         if item_id == "a" and worker.lab.state["outage"]:
-            return "HTTP 500"
+            return False
         worker.effect(item_id)
         return True
 
@@ -45,7 +57,8 @@ def run_schedule_twice(worker):
         worker.lab.state["outage"] = outage
         with suppress(CodeError):
             worker.call("push_all_states", worker.db, send)
-            worker.effect("complete")
+            if not outage or worker.lab.language not in ("laravel", "django"):  # Those log it.
+                worker.effect("complete")
 
 
 def check_schedule(lab):
@@ -78,4 +91,21 @@ MUTANTS = [
     Mutant("php", "callOrThrow($send", "call_user_func($send"),
     Mutant("python", "version == sent_version", "True"),
     Mutant("php", "version + 1", "version"),
+]
+
+
+def dispatch(worker, work):
+    worker.call("set_desired_state", "item-1", "price 10")
+    worker.call("dispatch_job", "PushState", "item-1")
+
+
+RETRIES = [
+    Retry(
+        start=dispatch,
+        resume=lambda worker, work: worker.call("work_queue", work),
+        is_kept=lambda worker: bool(worker.sql("SELECT id FROM failed_jobs")),
+        run_again=lambda worker: worker.call("retry_failed_jobs"),
+        outlasts_hours=24,
+        languages=["laravel"],
+    )
 ]

@@ -4,12 +4,20 @@ import json
 
 import pytest
 
+from tests.lockcourse.checklist.patterns.harness.catalogue import stack_parameters
 from tests.lockcourse.checklist.patterns.test_queues_and_leases import each_stack, run
 
 pytestmark = pytest.mark.slow
 
 
-@each_stack("job_claim/per_recipient")
+@pytest.mark.parametrize(
+    "language, database",
+    [
+        one
+        for one in stack_parameters("job_claim/per_recipient")
+        if one.values[0] not in ("laravel", "django")  # These leave the sending to a worker.
+    ],
+)
 def test_every_recipient_is_committed_before_the_first_send(language, database):
     def steps(call, worker):
         unsent = []
@@ -32,6 +40,11 @@ def test_refresh_worker_leaves_other_kinds_pending(language, database):
         for name in ("reindex:1", "sync:1"):
             call("request_refresh", name)
         done = []
+        if language == "laravel":  # Its listing has one branch for each kind.
+            call("run_pending_refreshes", lambda name: not done.append(name))
+            assert done == ["reindex:1"]
+            assert worker.sql("SELECT SUM(completed) = 1 FROM refreshes")[0][0]
+            return
         call("run_pending_refreshes", lambda name: not done.append(name), "sync:")
         assert done == ["sync:1"]
         call("run_pending_refreshes", lambda name: not done.append(name))

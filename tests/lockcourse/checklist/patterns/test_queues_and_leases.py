@@ -1,13 +1,17 @@
 """Sequential behaviour of the queue, lock and lease patterns that their scenarios do not reach."""
 
+import json
+from contextlib import nullcontext, suppress
 from datetime import datetime
 from functools import partial
+from types import SimpleNamespace
 
 import pytest
 
 from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import marks, stack_parameters
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 
 
 def each_stack(pattern):
@@ -30,6 +34,11 @@ def fail(*arguments):
     raise CodeError("RuntimeException", "The work failed.")
 
 
+def reported(language):
+    """Laravel's scheduled functions report a failure. The others raise it when they end."""
+    return nullcontext() if language == "laravel" else pytest.raises(CodeError, match="a failure")
+
+
 @each_stack("skip_locked")
 def test_failing_task_is_kept_and_does_not_block_the_queue(language, database):
     def steps(call, worker):
@@ -37,9 +46,11 @@ def test_failing_task_is_kept_and_does_not_block_the_queue(language, database):
         with pytest.raises(CodeError, match="work failed"):
             call("process_next_task", fail)
         processed = []
-        while call("process_next_task", processed.append):
-            pass
-        assert processed == ["b", "a"]
+        for expected in (["b"], ["b", "a"]):
+            while call("process_next_task", processed.append):
+                pass
+            assert processed == expected
+            worker.lab.advance(60)
 
     run("skip_locked", steps, language, database)
 
@@ -74,13 +85,18 @@ def test_queue_keeps_order_despite_gaps_duplicates_and_failures(language, databa
 
         def process(failing, payload, name):
             if name == failing:
-                return {"status": 500}
+                return False
             processed.append(name)
             return True
 
-        with pytest.raises(CodeError, match="is unclear"):
+        with reported(language):
             call("run_pending_jobs", partial(process, "n1"))
+        call("run_pending_jobs", partial(process, None))
         assert processed == ["x", "X"]
+        worker.sql("UPDATE queued_jobs SET retry_at = 0, failures = failures * 7")
+        call("run_pending_jobs", partial(process, None))
+        assert processed == ["x", "X"], "A job overtook one that has used all its attempts."
+        worker.sql("UPDATE queued_jobs SET failures = 0")
         call("run_pending_jobs", partial(process, None))
         assert processed == ["x", "X", "n1", "n2"]
 
@@ -91,11 +107,17 @@ def test_queue_keeps_order_despite_gaps_duplicates_and_failures(language, databa
 def test_missed_and_failed_slots_are_caught_up(language, database):
     def steps(call, worker):
         now, slots = int(worker.lab.now), []
-        worker.sql(f"INSERT INTO job_schedules VALUES ('billing', {now - 7200})")
+        worker.sql(f"INSERT INTO job_schedules (name, next_slot) VALUES ('billing', {now - 7200})")
         with pytest.raises(CodeError, match="work failed"):
             call("run_due_slots", "billing", "1 hour", fail)
+        worker.lab.advance(60)
         call("run_due_slots", "billing", "1 hour", slots.append)
         assert slots == [now - 7200, now - 3600, now]
+        worker.sql("UPDATE job_schedules SET failures = failures + 7")
+        call("run_due_slots", "billing", "1 hour", fail)
+        worker.sql("UPDATE job_schedules SET failures = 8")
+        with pytest.raises(CodeError, match="set its failures to 0"):
+            call("run_due_slots", "billing", "1 hour", fail)
 
     run("once_per_time_slot", steps, language, database)
 
@@ -118,10 +140,13 @@ def test_each_job_has_its_own_period_in_the_local_calendar(language):
         for period, times in periods.items():
             expected, slots = list(map(unix_time, times)), []
             worker.lab.now = expected[-1]
-            worker.sql(f"INSERT INTO job_schedules VALUES ('{period}', {expected[0]})")
+            worker.sql(
+                f"INSERT INTO job_schedules (name, next_slot) VALUES ('{period}', {expected[0]})"
+            )
             call("run_due_slots", period, period, slots.append)
             assert slots == expected
-        worker.sql(f"INSERT INTO job_schedules VALUES ('late', {unix_time('2026-01-31T12:00Z')})")
+        late = unix_time("2026-01-31T12:00Z")
+        worker.sql(f"INSERT INTO job_schedules (name, next_slot) VALUES ('late', {late})")
         for period, message in [
             ("1 month", "1 to 28"),
             ("0 days", "such as"),
@@ -129,6 +154,7 @@ def test_each_job_has_its_own_period_in_the_local_calendar(language):
         ]:
             with pytest.raises(CodeError, match=message):
                 call("run_due_slots", "late", period, fail)
+            worker.lab.advance(3600)
 
     run("once_per_time_slot", steps, language, "sqlite", edit=("UTC", "Europe/Berlin"))
 
@@ -136,27 +162,31 @@ def test_each_job_has_its_own_period_in_the_local_calendar(language):
 @each_stack("advisory_lock/debounce")
 def test_failed_refresh_stays_pending_and_does_not_block_the_others(language, database):
     def steps(call, worker):
-        for name in "ab":
+        for name in ("reindex:a", "reindex:b"):
             call("request_refresh", name)
-        with pytest.raises(CodeError, match="is unclear"):
-            call("run_pending_refreshes", lambda name: name == "b" or {"status": 500})
+        with reported(language):
+            call("run_pending_refreshes", lambda name: name == "reindex:b")
+        worker.lab.advance(60)
         refreshed = []
         call("run_pending_refreshes", lambda name: not refreshed.append(name))
-        assert refreshed == ["a"]
+        assert refreshed == ["reindex:a"]
 
     run("advisory_lock/debounce", steps, language, database)
 
 
 @each_stack("skip_locked/claim_with_deadline")
-def test_task_is_done_only_if_its_work_reports_success(language, database):
+def test_failed_task_is_kept_and_any_result_is_saved(language, database):
     def steps(call, worker):
         worker.sql("INSERT INTO tasks (payload) VALUES ('a')")
-        for result in (False, {"status": 500}):
-            with pytest.raises(CodeError, match="returned a failure|is unclear"):
-                call("run_next_task", lambda *task, result=result: result, fail)
-            worker.sql("UPDATE tasks SET claimed_until = 0")
-        assert call("run_next_task", lambda *task: True, lambda *result: None)
-        assert worker.sql("SELECT done, attempts FROM tasks") == [(1, 3)]
+        with pytest.raises(CodeError, match="returned a failure|500"):
+            call("run_next_task", lambda *task: False, fail)
+        worker.sql("UPDATE tasks SET claimed_until = 0")
+        place, saved = {"lat": 52.5}, []
+        assert call("run_next_task", lambda *task: place, lambda task, result: saved.append(result))
+        assert worker.sql("SELECT done, attempts FROM tasks") == [(1, 2)]
+        if language in ("laravel", "django"):
+            saved = [json.loads(worker.lab.value("SELECT result FROM tasks"))]
+        assert saved == [place]
 
     run("skip_locked/claim_with_deadline", steps, language, database)
 
@@ -164,7 +194,9 @@ def test_task_is_done_only_if_its_work_reports_success(language, database):
 @each_stack("fenced_lease")
 def test_slot_runs_once_under_a_lease_and_released_token_is_rejected(language, database):
     def steps(call, worker):
-        worker.sql(f"INSERT INTO job_schedules VALUES ('job', {int(worker.lab.now)})")
+        worker.sql(
+            f"INSERT INTO job_schedules (name, next_slot) VALUES ('job', {int(worker.lab.now)})"
+        )
         tokens = []
 
         def work(token):
@@ -213,7 +245,7 @@ def test_soft_deleted_task_is_not_run(language, database, pattern, function, cal
 #: For each pattern: a row or a call that it needs first, and the call that takes the callback.
 CALLBACKS = {
     "once_per_time_slot": (
-        "INSERT INTO job_schedules VALUES ('job', 1800000000)",
+        "INSERT INTO job_schedules (name, next_slot) VALUES ('job', 1800000000)",
         ("run_due_slots", "job", "1 day"),
     ),
     "fenced_lease": (("acquire_lease", "job"), ("fenced_write", "job", 1)),
@@ -235,11 +267,13 @@ def test_messages_commit_with_the_callback_that_records_them(language, database,
         worker.sql(setup) if isinstance(setup, str) else call(*setup)
         with pytest.raises(CodeError, match="failed"):
             call(*entry_point, partial(record, "rolled back", False))
+        worker.lab.advance(60)
         call(*entry_point, partial(record, "committed", True))
         sent = []
         call("relay_outbox", lambda key, payload: not sent.append(payload))
         worker.lab.advance(600)
-        call("resume_deliveries", "", lambda payload: not sent.append(payload))
+        prefix = [] if language in ("laravel", "django") else [""]
+        call("resume_deliveries", *prefix, lambda *request: not sent.append(request[-1]))
         assert sent == ["committed"] * 2
 
     run(pattern, steps, language, database, companions=["transactional_outbox", "at_most_once"])
@@ -383,3 +417,38 @@ def test_stale_holder_can_neither_write_nor_release_after_a_takeover(language, d
         assert call("fenced_write", "job", 2, lambda: "written") == "written"
 
     run("fenced_lease", steps, language, database)
+
+
+@each_stack("once_per_time_slot")
+def test_servers_that_fail_together_use_one_attempt(language, database):
+    def setup(lab):
+        lab.sql(f"INSERT INTO job_schedules (name, next_slot) VALUES ('job', {int(lab.now)})")
+
+    def start(worker):
+        with suppress(CodeError):
+            worker.call("run_due_slots", worker.db, "job", "1 day", fail)
+
+    case = Case("together", start, lambda lab: "", setup)
+    with Lab("once_per_time_slot", case, language, database) as lab:
+        lab.run(schedule=Schedule("AB", 1, "alternate"))
+        assert lab.value("SELECT failures FROM job_schedules") == 1
+
+
+@each_stack("reconciliation")
+def test_request_is_not_resent_once_the_lookup_may_have_forgotten_it(language, database):
+    """The charge succeeds, but booking it keeps failing until the provider no longer lists it."""
+
+    def steps(call, worker):
+        charges, answers = [], ["missing", "done"]
+        provider = SimpleNamespace(
+            send=lambda *request: charges.append(request) or "done",
+            look_up=lambda reference: answers.pop(),
+        )
+        call("record_request", "charge-1", "50")
+        for days, error in (1, "work failed"), (30, "work failed"), (0, "not sent again"):
+            with pytest.raises(CodeError, match=error):
+                call("send_or_reconcile", "charge-1", provider, fail)
+            worker.lab.advance(days * 86400)
+        assert (len(charges), call("pending_requests")) == (1, ["charge-1"])
+
+    run("reconciliation", steps, language, database)

@@ -1,19 +1,18 @@
 <?php
 
 require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
-// if laravel
-require_once __DIR__ . '/../../../code/includes/on_this_connection.php';
 
-// endif
+const REFRESH_DELAYS = [0, 60, 300, 1800, 7200, 21600, 28800, 36000]; // Before each attempt.
+
 /** Call this in the transaction that makes the change, instead of dispatching a job. */
 function requestRefresh(\PDO $db, string $name): void
 {
     $db->prepare(
         'INSERT INTO refreshes (name) VALUES (?)'
         // if postgresql
-        . ' ON CONFLICT (name) DO UPDATE SET requested = refreshes.requested + 1'
+        . ' ON CONFLICT (name) DO UPDATE SET requested = refreshes.requested + 1, attempts = 0'
         // else
-        . ' ON DUPLICATE KEY UPDATE requested = requested + 1'
+        . ' ON DUPLICATE KEY UPDATE requested = requested + 1, attempts = 0'
         // endif
     )->execute([$name]);
 }
@@ -56,20 +55,18 @@ function refreshIfRequested(\PDO $db, string $name, callable $work): bool
         return false; // Another worker is running. The request stays in the table.
     }
     try {
-        $select = $db->prepare(
-            'SELECT requested FROM refreshes WHERE name = ? AND requested > completed'
-        );
+        $select = $db->prepare('SELECT * FROM refreshes WHERE name = ? AND requested > completed');
         $select->execute([$name]);
-        if (($seen = $select->fetchColumn()) === false) {
+        $seen = $select->fetch(\PDO::FETCH_OBJ);
+        if (!$seen || $seen->attempted_at + (REFRESH_DELAYS[$seen->attempts] ?? INF) > time()) {
             return false;
         }
-        // if laravel
-        onThisConnection($db, fn () => callOrThrow($work, $name)); // Forbids reconnecting.
-        // else
+        $db->prepare('UPDATE refreshes SET attempts = attempts + 1, attempted_at = ?'
+            . ' WHERE name = ?')->execute([time(), $name]);
         callOrThrow($work, $name); // Your job, which loads the current data.
-        // endif
-        // A change during the work has raised `requested` beyond $seen, so it stays pending.
-        $db->prepare('UPDATE refreshes SET completed = ? WHERE name = ?')->execute([$seen, $name]);
+        // A change during the work has raised `requested` further, so it stays pending.
+        $db->prepare('UPDATE refreshes SET completed = ? WHERE name = ?')
+            ->execute([$seen->requested, $name]);
         return true;
     } finally {
         $release->execute(["refresh:$name"]);

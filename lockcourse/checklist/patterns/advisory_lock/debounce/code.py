@@ -1,7 +1,10 @@
+import time
 from contextlib import closing
 
 from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction
+
+REFRESH_DELAYS = [0, 60, 300, 1800, 7200, 21600, 28800, 36000]  # Before each attempt.
 
 
 def request_refresh(db, name):
@@ -10,13 +13,13 @@ def request_refresh(db, name):
         # if postgresql
         cursor.execute(
             "INSERT INTO refreshes (name) VALUES (%s)"
-            " ON CONFLICT (name) DO UPDATE SET requested = refreshes.requested + 1",
+            " ON CONFLICT (name) DO UPDATE SET requested = refreshes.requested + 1, attempts = 0",
             (name,),
         )
         # else
         cursor.execute(
             "INSERT INTO refreshes (name) VALUES (%s)"
-            " ON DUPLICATE KEY UPDATE requested = requested + 1",
+            " ON DUPLICATE KEY UPDATE requested = requested + 1, attempts = 0",
             (name,),
         )
         # endif
@@ -61,11 +64,19 @@ def refresh_if_requested(db, name, work):
             return False  # Another worker is running. The request stays in the table.
         try:
             cursor.execute(
-                "SELECT requested FROM refreshes WHERE name = %s AND requested > completed", (name,)
+                "SELECT requested, attempts, attempted_at FROM refreshes"
+                " WHERE name = %s AND requested > completed",
+                (name,),
             )
             if (row := cursor.fetchone()) is None:
                 return False
-            seen = row[0]
+            (seen, attempts, attempted_at), now = row, int(time.time())
+            if attempts >= len(REFRESH_DELAYS) or attempted_at + REFRESH_DELAYS[attempts] > now:
+                return False
+            cursor.execute(
+                "UPDATE refreshes SET attempts = attempts + 1, attempted_at = %s WHERE name = %s",
+                (now, name),
+            )
             call_or_raise(work, name)  # Your job, which loads the current data.
             # A change during the work has raised `requested` beyond `seen`, so it stays pending.
             cursor.execute("UPDATE refreshes SET completed = %s WHERE name = %s", (seen, name))

@@ -1,6 +1,15 @@
 """Two workers each change an article and have it published."""
 
-from lockcourse.checklist.code.scenario import Case, Mutant
+import json
+
+from lockcourse.checklist.code.scenario import Case, Mutant, Retry
+
+
+def name_of(request):
+    return [json.loads(request.body)["name"]]
+
+
+CALLBACK_ARGUMENTS = name_of
 
 
 def setup(lab):
@@ -25,11 +34,12 @@ def refresh(worker, name):
 
 def edit_and_refresh(worker):
     edit(worker)
-    worker.call("request_refresh", worker.db, "article:7")
-    return "published" if refresh(worker, "article:7") else "left to another run"
+    worker.call("request_refresh", worker.db, "reindex:7")
+    return "published" if refresh(worker, "reindex:7") else "left to another run"
 
 
 def poll(worker):
+    worker.lab.advance(300)
     worker.call("run_pending_refreshes", worker.db, lambda name: publish(worker))
 
 
@@ -65,4 +75,14 @@ CASES = [
 MUTANTS = [
     Mutant("python", "SET completed = %s", "SET completed = requested + 0 * %s"),
     Mutant("php", "refreshes.requested + 1", "refreshes.requested"),
+    Mutant("laravel", "refreshes.requested + 1", "refreshes.requested"),
+]
+RETRIES = [
+    Retry(
+        start=lambda worker, work: worker.call("request_refresh", worker.db, "reindex:7"),
+        resume=lambda worker, work: worker.call("run_pending_refreshes", worker.db, work),
+        is_kept=lambda worker: bool(worker.sql("SELECT 1 FROM refreshes WHERE attempts = 8")),
+        run_again=lambda worker: worker.call("request_refresh", worker.db, "reindex:7"),
+        outlasts_hours=24,
+    )
 ]

@@ -3,7 +3,7 @@
 require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../../code/includes/transaction.php';
 
-const CLAIM_SECONDS = 300; // Longer than the slowest task.
+const CLAIM_SECONDS = 300; // Longer than the slowest task. It doubles with each attempt.
 const MAX_ATTEMPTS = 5;
 // The database's clock, in seconds, so that all workers agree on the time.
 // if postgresql
@@ -28,8 +28,8 @@ function claimNextTask(\PDO $db): ?array
         // if sqlite
         $tasks = $db->query(
             'UPDATE tasks SET attempts = attempts + 1, claimed_until = ' . TASK_NOW
-            . ' + ' . CLAIM_SECONDS . ' WHERE id = (SELECT id FROM tasks WHERE done = 0'
-            . ' AND claimed_until <= ' . TASK_NOW . ' AND attempts < ' . MAX_ATTEMPTS
+            . ' + (' . CLAIM_SECONDS . ' << attempts) WHERE id = (SELECT id FROM tasks'
+            . ' WHERE done = 0 AND claimed_until <= ' . TASK_NOW . ' AND attempts < ' . MAX_ATTEMPTS
             . ' AND deleted_at IS NULL ORDER BY claimed_until, id LIMIT 1)'
             . ' RETURNING id, payload, attempts'
         )->fetchAll(\PDO::FETCH_NUM);
@@ -40,8 +40,9 @@ function claimNextTask(\PDO $db): ?array
             . ' ORDER BY claimed_until, id LIMIT 1 FOR UPDATE SKIP LOCKED'
         )->fetchAll(\PDO::FETCH_NUM);
         if ($tasks) {
+            $seconds = CLAIM_SECONDS * 2 ** ($tasks[0][2] - 1);
             $db->prepare('UPDATE tasks SET attempts = ?, claimed_until = ' . TASK_NOW . ' + ?'
-                . ' WHERE id = ?')->execute([$tasks[0][2], CLAIM_SECONDS, $tasks[0][0]]);
+                . ' WHERE id = ?')->execute([$tasks[0][2], $seconds, $tasks[0][0]]);
         }
         // endif
         return $tasks[0] ?? null;
@@ -49,8 +50,9 @@ function claimNextTask(\PDO $db): ?array
 }
 
 /**
- * Call this in a loop. Returns false if no task is available. $work may return a string, such as
- * a file name. $save receives that string or else true, and must write through $db.
+ * Call this in a loop. Returns false if no task is available. $work may return a string or
+ * array. It fails by throwing, or by returning false or a failed response. $save receives that
+ * result or else true, and must write through $db.
  */
 function runNextTask(\PDO $db, callable $work, callable $save): bool
 {
@@ -58,11 +60,10 @@ function runNextTask(\PDO $db, callable $work, callable $save): bool
         return false;
     }
     [$taskId, $payload, $attempt] = $task;
-    try {
-        callOrThrow($work, $taskId, $payload); // The claim has committed. No transaction is open.
+    $result = $work($taskId, $payload); // The claim has committed. No transaction is open.
+    if (!is_string($result) && !is_array($result)) {
+        callOrThrow(fn () => $result);
         $result = true;
-    } catch (UnclearResult $other) {
-        $result = is_string($other->result) ? $other->result : throw $other;
     }
     transaction($db, function () use ($db, $taskId, $attempt, $save, $result) {
         $finish = $db->prepare('UPDATE tasks SET done = 1 WHERE id = ? AND attempts = ?');

@@ -2,10 +2,10 @@
 from contextlib import closing
 
 # endif
-from lockcourse.checklist.code.includes.call_or_raise import UnclearResult, call_or_raise
+from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
-CLAIM_SECONDS = 300  # Longer than the slowest task.
+CLAIM_SECONDS = 300  # Longer than the slowest task. It doubles with each attempt.
 MAX_ATTEMPTS = 5
 # The database's clock, in seconds, so that all workers agree on the time.
 # if postgresql
@@ -36,9 +36,10 @@ def claim_next_task(db):
             # endif
         )
         if task := cursor.fetchone():
+            seconds = CLAIM_SECONDS * 2 ** (task[2] - 1)
             cursor.execute(
                 f"UPDATE tasks SET attempts = %s, claimed_until = {TASK_NOW} + %s WHERE id = %s",
-                (task[2], CLAIM_SECONDS, task[0]),
+                (task[2], seconds, task[0]),
             )
         return task
 
@@ -46,19 +47,16 @@ def claim_next_task(db):
 def run_next_task(db, work, save):
     """Call this in a loop. Return False if no task is available.
 
-    `work` may return a string, such as a file name.
-    `save` receives that string or else True, and must write through `db`.
+    `work` may return a string, dict or list. It fails by raising, or by returning False or a
+    failed response. `save` receives that result or else True, and must write through `db`.
     """
     if not (task := claim_next_task(db)):
         return False
     task_id, payload, attempt = task
-    try:
-        call_or_raise(work, task_id, payload)  # The claim has committed. No transaction is open.
+    result = work(task_id, payload)  # The claim has committed. No transaction is open.
+    if not isinstance(result, str | dict | list):
+        call_or_raise(lambda: result)
         result = True
-    except UnclearResult as other:
-        result = other.args[0]
-        if not isinstance(result, str):
-            raise
     with transaction(db) as cursor:
         finish = "UPDATE tasks SET done = 1 WHERE id = %s AND attempts = %s"
         cursor.execute(finish, (task_id, attempt))

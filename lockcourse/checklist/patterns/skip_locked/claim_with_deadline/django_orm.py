@@ -1,16 +1,16 @@
 import time
 
+import requests
+from django.conf import settings
 from django.db import transaction
-
-from lockcourse.checklist.code.includes.call_or_raise import UnclearResult, call_or_raise
 
 from .models import Task
 
-CLAIM_SECONDS = 300  # Longer than the slowest task.
+CLAIM_SECONDS = 300  # Longer than the slowest task. It doubles with each attempt.
 MAX_ATTEMPTS = 5
 
 
-def run_next_task(work, save):
+def run_next_task():
     """Call this in a loop. Return False if no task is available."""
     with transaction.atomic(durable=True):
         # if sqlite
@@ -22,17 +22,18 @@ def run_next_task(work, save):
         task = unclaimed.select_for_update(skip_locked=True).first()
         if task is None:
             return False
+        task.claimed_until = now + CLAIM_SECONDS * 2**task.attempts
         task.attempts += 1
-        task.claimed_until = now + CLAIM_SECONDS
         task.save(update_fields=["attempts", "claimed_until"])
-    try:
-        call_or_raise(work, task.pk, task.payload)  # Raises for False or an HTTP error.
-        result = True
-    except UnclearResult as other:  # work() may return a string for save(), such as a file name.
-        if not isinstance(result := other.args[0], str):
-            raise
+
+    # Your work. It must raise an error if it fails.
+    response = requests.post(settings.PROVIDER_URL, json={"payload": task.payload}, timeout=60)
+    response.raise_for_status()
+
     with transaction.atomic():
-        still_ours = Task.objects.filter(pk=task.pk, attempts=task.attempts).update(done=True)
-        if still_ours and (save(task.pk, result) is False or transaction.get_rollback()):
-            raise RuntimeError("The result was not saved.")
+        task = Task.objects.select_for_update().filter(pk=task.pk, attempts=task.attempts).first()
+        if task:  # No other worker has claimed it since, so save your result.
+            task.result = response.text
+            task.done = True
+            task.save()
     return True

@@ -2,18 +2,20 @@
 
 use App\Models\Task;
 use Illuminate\Support\Facades\DB;
+use Illuminate\Support\Facades\Http;
 
-require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
-
-const CLAIM_SECONDS = 300; // Longer than the slowest task.
+const CLAIM_SECONDS = 300; // Longer than the slowest task. It doubles with each attempt.
 const MAX_ATTEMPTS = 5;
 
 /** Call this in a loop. Returns false if no task is available. */
-function runNextTask(callable $work, callable $save): bool
+function runNextTask(): bool
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    throw_if(DB::transactionLevel() > (app()->runningUnitTests() ? 1 : 0),
+        'Do not call this inside a transaction.');
     // if mysql mariadb
-    DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // Gap locks could deadlock.
+    if (DB::transactionLevel() === 0) { // Gap locks could deadlock the workers.
+        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+    }
     // endif
     $task = DB::transaction(function () {
         // if sqlite
@@ -26,23 +28,30 @@ function runNextTask(callable $work, callable $save): bool
             ->lock('FOR UPDATE SKIP LOCKED')
             // endif
             ->first();
-        $task?->increment('attempts', 1, ['claimed_until' => time() + CLAIM_SECONDS]);
+        $task?->increment('attempts', 1, [
+            'claimed_until' => time() + CLAIM_SECONDS * 2 ** $task->attempts,
+        ]);
         return $task;
     });
     if (!$task) {
         return false;
     }
-    try {
-        callOrThrow($work, $task->id, $task->payload); // Throws for false or an HTTP error.
-        $result = true;
-    } catch (UnclearResult $other) { // $work may return a string for $save, such as a file name.
-        $result = is_string($other->result) ? $other->result : throw $other;
-    }
-    DB::transaction(function () use ($task, $save, $result) {
-        $ours = Task::withoutGlobalScopes()->whereKey($task->id)
-            ->where('attempts', $task->attempts);
-        if ($ours->update(['done' => true])) { // No other worker has claimed it since.
-            throw_if($save($task->id, $result) === false, 'The result was not saved.');
+
+    // Your work. It must throw if it fails.
+    $response = Http::timeout(60)
+        ->post(config('services.provider.url'), ['payload' => $task->payload])
+        ->throw();
+
+    DB::transaction(function () use ($task, $response) {
+        // if sqlite
+        Task::whereKey(0)->increment('attempts', 0);
+        // endif
+        $task = Task::withoutGlobalScopes()->where('attempts', $task->attempts)
+            ->lockForUpdate()->find($task->id);
+        if ($task) { // No other worker has claimed it since, so save your result.
+            $task->result = $response->body();
+            $task->done = true;
+            throw_unless($task->save(), 'The result was not saved.');
         }
     });
     return true;

@@ -1,6 +1,18 @@
 """Two workers poll a table that holds one slow task."""
 
-from lockcourse.checklist.code.scenario import Case, Mutant
+import json
+
+from lockcourse.checklist.code.scenario import Case, Mutant, Retry
+
+#: These call the converter over HTTP, and save its response in the task's row.
+FRAMEWORK_LISTINGS = ("laravel", "django")
+
+
+def key_and_payload(request):
+    return request.key, json.loads(request.body)["payload"]
+
+
+CALLBACK_ARGUMENTS = key_and_payload
 
 
 def setup(lab):
@@ -17,7 +29,16 @@ def take_task(worker):
     def save(task_id, file):
         worker.sql(f"INSERT INTO results VALUES ('{file}')")
 
-    return "worked" if worker.call("run_next_task", worker.db, convert, save) else "no task"
+    worked = worker.call("run_next_task", worker.db, convert, save)
+    if worker.lab.language in FRAMEWORK_LISTINGS:
+        worker.lab.state.setdefault("saved", set()).update(saved_files(worker.lab))
+    return "worked" if worked else "no task"
+
+
+def saved_files(lab):
+    if lab.language in FRAMEWORK_LISTINGS:
+        return lab.sql("SELECT result FROM tasks WHERE result IS NOT NULL")
+    return lab.sql("SELECT file FROM results")
 
 
 def select_then_mark(worker):
@@ -38,7 +59,8 @@ def check(lab):
     # Known limitation: the work repeats after a crash or a pause beyond the deadline.
     allowed = (1, 2) if lab.crashed or lab.paused else (1,)
     assert len(lab.effects) in allowed, f"The video was converted {len(lab.effects)} times."
-    assert lab.value("SELECT COUNT(*) FROM results") == 1, "The result was lost or saved twice."
+    assert len(saved_files(lab)) == 1, "The result was lost or saved twice."
+    assert len(lab.state.get("saved", ())) <= 1, "A late worker overwrote the result."
     return "One worker converts the video and saves the result."
 
 
@@ -60,4 +82,21 @@ MUTANTS = [
     Mutant("laravel", "->lock('FOR UPDATE SKIP LOCKED')", "", "mysql"),
     Mutant("laravel", "->where('attempts', $task->attempts)", "", "postgresql"),
     Mutant("django", ", attempts=task.attempts", ""),
+]
+
+
+def elapse(lab, seconds):
+    if lab.language not in FRAMEWORK_LISTINGS:  # The others use the database's clock.
+        lab.sql(f"UPDATE tasks SET claimed_until = claimed_until - {seconds}")
+
+
+RETRIES = [
+    Retry(
+        start=lambda worker, work: setup(worker.lab),
+        resume=lambda worker, work: worker.call("run_next_task", worker.db, work, lambda *_: True),
+        is_kept=lambda worker: worker.sql("SELECT done, attempts FROM tasks") == [(0, 5)],
+        run_again=lambda worker: worker.sql("UPDATE tasks SET attempts = 0, claimed_until = 0"),
+        outlasts_hours=1,
+        elapse=elapse,
+    )
 ]

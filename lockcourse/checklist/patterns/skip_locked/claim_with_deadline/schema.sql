@@ -8,6 +8,9 @@ CREATE TABLE tasks (
     id INTEGER PRIMARY KEY,
     -- endif
     payload TEXT NOT NULL,
+    -- if laravel django
+    result TEXT, -- Or wherever you save the result.
+    -- endif
     done SMALLINT NOT NULL DEFAULT 0, -- Or your status. If you add it, set it to 1 in finished rows.
     deleted_at TIMESTAMP NULL -- Without soft deletes, remove it here and from the query.
 );

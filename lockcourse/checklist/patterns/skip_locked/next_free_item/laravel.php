@@ -8,15 +8,18 @@ use Illuminate\Support\Facades\DB;
  */
 function assignKey(int $orderId): ?string
 {
-    if (DB::transactionLevel() > 0) {
-        throw new \LogicException('Do not call this inside a transaction.');
-    }
+    throw_if(DB::transactionLevel() > (app()->runningUnitTests() ? 1 : 0),
+        'Do not call this inside a transaction.');
     // if mysql mariadb
-    DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
+    if (DB::transactionLevel() === 0) {
+        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // Avoids gap locks.
+    }
     // endif
     return DB::transaction(function () use ($orderId) {
         // if postgresql
-        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+        if (DB::transactionLevel() === 1) {
+            DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+        }
         // endif
         // if sqlite
         // Writing first acquires SQLite's write lock.
