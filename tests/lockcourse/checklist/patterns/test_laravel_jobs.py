@@ -50,8 +50,10 @@ def run(tmp_path):
 LOCKED = {
     "advisory_lock": "runLocked(DB::getPdo(), 'a', $work);",
     "advisory_lock/debounce": """
-        requestRefresh(DB::getPdo(), 'a');
-        refreshIfRequested(DB::getPdo(), 'a', $work);""",
+        config(['services.provider.url' => 'https://provider.example.test']);
+        Http::fake(fn () => $work() ? Http::response() : null);
+        requestRefresh('reindex:a');
+        refreshIfRequested('reindex:a');""",
     "advisory_lock/foreign_code": """
         completeOnce(DB::getPdo(), new class ($work) {
             function __construct(private $work) {}
