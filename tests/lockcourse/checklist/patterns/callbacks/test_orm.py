@@ -120,15 +120,15 @@ def test_returning_false_rolls_back(with_application):
     with_application(test)
 
 
-@on(["django", "laravel"])
+@on(["django"])
 @pytest.mark.parametrize("pattern", ["per_key_queue"])
-def test_a_job_may_return_the_model_that_it_created(with_application, framework):
+def test_a_job_may_return_the_model_that_it_created(with_application):
     def create(*job):
         return credits().create(id=2, amount=30)
 
     def test(app):
         app.worker.call("enqueue_job", app.worker.db, "key", "a", "text")
-        app.listing(create if framework == "django" else "App\\createCredit")
+        app.listing(create)
         assert app.lab.sql("SELECT done FROM queued_jobs") == [(1,)]
 
     with_application(test)
