@@ -9,12 +9,10 @@ BATCH_SIZE = 500
 
 def purge_drafts(cutoff):
     """Return the number of drafts deleted by each batch."""
-    if not transaction.get_autocommit():  # In a migration, set atomic = False.
-        raise RuntimeError("Do not call this inside a transaction.")
     expired = Draft.objects.filter(expires_at__lt=cutoff).order_by("pk")
     remaining, deleted = expired, []
     while ids := list(remaining.values_list("pk", flat=True)[:BATCH_SIZE]):
-        with transaction.atomic():
+        with transaction.atomic(durable=True):  # In a migration, set atomic = False.
             # Lock and check again, because a row may have changed since it was read.
             locked = [draft.pk for draft in expired.filter(pk__in=ids).select_for_update()]
             expired.filter(pk__in=locked).delete()

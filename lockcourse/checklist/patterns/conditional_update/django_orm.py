@@ -1,10 +1,16 @@
 from django.db import transaction
-from django.db.models import F
 
 # if quota
+from django.db.models import F
+
 from .models import UsageCount
 
+# elif locked_model
+from .models import Product
+
 # else
+from django.db.models import F
+
 from .models import Product
 
 # endif
@@ -18,6 +24,23 @@ def take_allowance(user_id, period, amount, allowance):
         usage, _ = UsageCount.objects.get_or_create(user_id=user_id, period_key=period)
     within_limit = UsageCount.objects.filter(pk=usage.pk, used__lte=allowance - amount)
     return within_limit.update(used=F("used") + amount) == 1  # False: refuse the request.
+
+
+# elif locked_model
+# if sqlite
+# Set "transaction_mode": "IMMEDIATE" in OPTIONS (Django 5.1), so that a second request waits.
+# endif
+@transaction.atomic
+def take_stock(product_id, quantity):
+    if quantity < 1 or quantity % 1:  # The database would round a fraction.
+        raise ValueError("The quantity must be a positive whole number.")
+    product = Product.objects.select_for_update().get(pk=product_id)  # Other orders wait here.
+    if product.stock < quantity:
+        return False
+    product.stock -= quantity
+    product.save()
+    # Insert any rows that must commit with this subtraction here.
+    return True
 
 
 # else

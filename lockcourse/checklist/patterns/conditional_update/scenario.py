@@ -80,6 +80,25 @@ CASES = [
     Case("last_item", buy, check, setup, naive=check_then_buy, symmetric=True, model_check=True),
     Case("carts", buy_cart, check_carts, setup_carts, symmetric=True, wrap_in_transaction=False),
     Case(
+        "last_item_model",
+        buy,
+        check,
+        setup,
+        naive=check_then_buy,
+        symmetric=True,
+        variant="locked_model",
+    ),
+    Case(
+        "carts_of_models",
+        buy_cart,
+        check_carts,
+        setup_carts,
+        symmetric=True,
+        variant="locked_model",
+        wrap_in_transaction=False,
+        languages=["laravel", "django"],
+    ),
+    Case(
         "new_period",
         take_allowance,
         check_allowance,
@@ -97,5 +116,7 @@ MUTANTS = [
     Mutant("laravel", "$allowance - $amount", "$allowance"),
     Mutant("django", ", stock__gte=quantity", ""),
     Mutant("django", "allowance - amount", "allowance"),
+    Mutant("laravel", "Product::lockForUpdate()->", "Product::", "mysql"),
+    Mutant("django", ".select_for_update()", "", "postgresql"),
     Mutant("symfony", "$updated === 0", "false"),
 ]

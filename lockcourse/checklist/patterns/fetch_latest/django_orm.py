@@ -11,10 +11,9 @@ def fetch_latest(object_id, fetch):
 
     Acknowledge the event unless this raises.
     """
-    if not transaction.get_autocommit():  # With ATOMIC_REQUESTS, use @non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
     key = {"id": object_id}  # The field with the sender's ID, which must be unique.
-    RemoteObject._base_manager.get_or_create(**key)  # Pass other required fields in `defaults`.
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use @non_atomic_requests.
+        RemoteObject._base_manager.get_or_create(**key)  # Pass other required fields as `defaults`.
     row = RemoteObject._base_manager.filter(**key)  # Includes a soft-deleted row.
     with transaction.atomic():  # Number this fetch before it starts.
         sequence = row.select_for_update().get().started_fetch + 1
@@ -27,5 +26,5 @@ def fetch_latest(object_id, fetch):
     with transaction.atomic():
         if row.select_for_update().get().saved_fetch >= sequence:
             return False  # A later fetch was saved first.
-        row.update(state=state, saved_fetch=sequence)  # This sends no signals.
+        row.update(state=state, saved_fetch=sequence)
     return True

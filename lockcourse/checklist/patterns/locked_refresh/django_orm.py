@@ -10,12 +10,11 @@ EXPIRY_MARGIN_SECONDS = 60
 
 def get_access_token(account_id, refresh, rejected=None):
     """`rejected` is the access token that the API has just refused, if any."""
-    # A caller's rollback would discard the new token.
-    if not transaction.get_autocommit():  # With ATOMIC_REQUESTS, use @non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
     row = OauthToken.objects.filter(account_id=account_id)
-    if is_usable(tokens := row.get(), rejected):
-        return tokens.access_token
+    # A caller's rollback would discard the new token.
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use @non_atomic_requests.
+        if is_usable(tokens := row.get(), rejected):
+            return tokens.access_token
     with transaction.atomic():
         # if sqlite
         row.update(account_id=account_id)  # Other workers wait here for SQLite's write lock.

@@ -14,9 +14,7 @@ WAIT_SECONDS = 5
 # if capacity
 def add_member(team_id, user_id):
     """Return False if the team is full."""
-    if not transaction.get_autocommit():  # With ATOMIC_REQUESTS, use @non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
-    with transaction.atomic():
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use @non_atomic_requests.
         # if postgresql
         with connection.cursor() as cursor:
             cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
@@ -35,9 +33,7 @@ def add_member(team_id, user_id):
 
 # elif several_rows
 def change_teams(team_ids):
-    if not transaction.get_autocommit():  # With ATOMIC_REQUESTS, use @non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
-    with transaction.atomic():
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use @non_atomic_requests.
         # if postgresql
         with connection.cursor() as cursor:
             cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
@@ -54,9 +50,7 @@ def change_teams(team_ids):
 
 # else
 def change_team(team_id):
-    if not transaction.get_autocommit():  # With ATOMIC_REQUESTS, use @non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
-    with transaction.atomic():
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use @non_atomic_requests.
         # if postgresql
         with connection.cursor() as cursor:
             cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
@@ -75,9 +69,7 @@ def change_team(team_id):
 
 def with_locked_teams(team_ids, work):
     """Optional, to reuse the lock. `work(team, ...)` rolls back by raising or returning False."""
-    if not transaction.get_autocommit():  # With ATOMIC_REQUESTS, use @non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
-    with transaction.atomic():
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use @non_atomic_requests.
         # if postgresql
         with connection.cursor() as cursor:
             cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")

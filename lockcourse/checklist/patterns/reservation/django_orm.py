@@ -1,7 +1,6 @@
 import time
 
 from django.db import transaction
-from django.db.models import F
 
 # if order
 from .models import OrderHold
@@ -75,8 +74,8 @@ def lock_and_check(lines):
 
 
 def adjust(lines, sign):
-    for pk, quantity in lines:  # _base_manager includes soft-deleted rows.
-        Product._base_manager.filter(pk=pk).update(available=F("available") + sign * quantity)
+    for pk, quantity in lines:
+        add_available(pk, sign * quantity)
 
 
 # else
@@ -139,14 +138,22 @@ def lock_and_expire(product_id):
 
 
 def end_hold(hold):
-    if Hold.objects.filter(pk=hold.pk, status="held").update(status="expired"):
-        product = Product._base_manager.filter(pk=hold.product_id)
-        product.update(available=F("available") + hold.quantity)
+    if Hold.objects.select_for_update().filter(pk=hold.pk, status="held"):
+        hold.status = "expired"
+        hold.save()
+        add_available(hold.product_id, hold.quantity)
 
 
 def take_available(product_id, quantity):
     enough = Product.objects.filter(pk=product_id, available__gte=quantity)
-    return enough.update(available=F("available") - quantity) == 1
+    if not enough.select_for_update():
+        return False
+    add_available(product_id, -quantity)
+    return True
 
 
 # endif
+def add_available(product_id, quantity):
+    if product := Product._base_manager.select_for_update().filter(pk=product_id).first():
+        product.available += quantity  # Even if it is soft-deleted.
+        product.save()

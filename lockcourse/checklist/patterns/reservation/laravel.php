@@ -11,7 +11,7 @@ function reserveOrder(string $holdId, array $lines): string
 {
     $invalid = array_filter($lines, fn ($quantity) => !is_int($quantity) || $quantity < 1);
     throw_if(!$lines || $invalid, 'The quantities must be positive integers.');
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    refuseOuterTransaction();
     ksort($lines); // One order for all locks prevents deadlocks.
     return DB::transaction(function () use ($holdId, $lines) {
         $enough = lockAndCheck($lines); // Other orders for these products wait here.
@@ -34,7 +34,7 @@ function reserveOrder(string $holdId, array $lines): string
 /** Returns "confirmed" or "refund". $save receives that outcome once, in the transaction. */
 function confirmOrder(string $holdId, callable $save): string
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    refuseOuterTransaction();
     return DB::transaction(function () use ($holdId, $save) {
         // if sqlite
         DB::table('order_holds')->where('id', $holdId)->update(['id' => $holdId]); // Locks.
@@ -56,10 +56,10 @@ function confirmOrder(string $holdId, callable $save): string
 
 function releaseOrder(string $holdId): void
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    refuseOuterTransaction();
     DB::transaction(function () use ($holdId) {
-        $held = DB::table('order_holds')->where('id', $holdId)->where('status', 'held');
-        if ($held->update(['status' => 'expired'])) {
+        $held = ['id' => $holdId, 'status' => 'held'];
+        if (DB::table('order_holds')->where($held)->update(['status' => 'expired'])) {
             adjust(json_decode(DB::table('order_holds')->find($holdId)->quantities, true), +1);
         }
     }, attempts: 3);
@@ -85,7 +85,7 @@ function lockAndCheck(array $lines): bool
 function adjust(array $lines, int $sign): void
 {
     foreach ($lines as $id => $quantity) {
-        Product::withoutGlobalScopes()->whereKey($id)->increment('available', $sign * $quantity);
+        addAvailable($id, $sign * $quantity);
     }
 }
 // else
@@ -93,7 +93,7 @@ function adjust(array $lines, int $sign): void
 function reserve(string $reservationId, int $productId, int $quantity): string
 {
     throw_if($quantity < 1, \InvalidArgumentException::class, 'The quantity must be positive.');
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    refuseOuterTransaction();
     return DB::transaction(function () use ($reservationId, $productId, $quantity) {
         lockAndExpire($productId); // Other requests for this product wait here.
         $key = ['id' => $reservationId, 'product_id' => $productId];
@@ -114,7 +114,7 @@ function reserve(string $reservationId, int $productId, int $quantity): string
 /** Returns "confirmed" or "refund". $save receives that outcome once, in the transaction. */
 function confirmReservation(string $reservationId, int $productId, callable $save): string
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    refuseOuterTransaction();
     return DB::transaction(function () use ($reservationId, $productId, $save) {
         lockAndExpire($productId);
         $key = ['id' => $reservationId, 'product_id' => $productId];
@@ -133,7 +133,7 @@ function confirmReservation(string $reservationId, int $productId, callable $sav
 /** Ends a hold early. A confirmed reservation is not affected. */
 function releaseReservation(string $reservationId, int $productId): void
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    refuseOuterTransaction();
     DB::transaction(function () use ($reservationId, $productId) {
         lockAndExpire($productId);
         $hold = DB::table('reservations')->where('product_id', $productId)->find($reservationId);
@@ -146,7 +146,7 @@ function releaseReservation(string $reservationId, int $productId): void
 /** Run this every minute. */
 function expireReservations(): void
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    refuseOuterTransaction();
     $overdue = DB::table('reservations')->select('product_id')
         ->where('status', 'held')->where('expires_at', '<=', time());
     foreach (Product::withoutGlobalScopes()->whereIn('id', $overdue)->pluck('id') as $productId) {
@@ -167,16 +167,32 @@ function lockAndExpire(int $productId): void
 
 function endHold(object $hold): void
 {
-    $held = DB::table('reservations')->where('id', $hold->id)->where('status', 'held');
-    if ($held->update(['status' => 'expired'])) {
-        Product::withoutGlobalScopes()->whereKey($hold->product_id)
-            ->increment('available', $hold->quantity);
+    $held = ['id' => $hold->id, 'status' => 'held'];
+    if (DB::table('reservations')->where($held)->update(['status' => 'expired'])) {
+        addAvailable($hold->product_id, $hold->quantity);
     }
 }
 
 function takeAvailable(int $productId, int $quantity): bool
 {
-    return Product::whereKey($productId)->where('available', '>=', $quantity)
-        ->decrement('available', $quantity) === 1;
+    if (Product::whereKey($productId)->where('available', '>=', $quantity)->doesntExist()) {
+        return false;
+    }
+    addAvailable($productId, -$quantity);
+    return true;
 }
 // endif
+
+/** This fires the events `updating` and `updated`, but not `saved`. */
+function addAvailable(int $productId, int $quantity): void
+{
+    $product = Product::withoutGlobalScopes()->lockForUpdate()->find($productId);
+    throw_if($product?->increment('available', $quantity) === false, 'An observer cancelled it.');
+}
+
+// supporting code
+function refuseOuterTransaction(): void
+{
+    $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
+    throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
+}

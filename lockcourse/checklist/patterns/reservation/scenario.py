@@ -161,7 +161,7 @@ MUTANTS = [
     Mutant("python", " FOR UPDATE", "", "postgresql"),
     Mutant("php", "$status === 'held'", "true"),
     Mutant("python", "WHERE id = ? AND status = 'held'", "WHERE id = ?"),
-    Mutant("laravel", "$hold->id)->where('status', 'held')", "$hold->id)", "mysql"),
+    Mutant("laravel", "$hold->id, 'status' => 'held'", "$hold->id", "mysql"),
     Mutant("php", "($update->rowCount() === 1)", "(true)"),
     Mutant("laravel", "->orderBy('id')->lockForUpdate()", "", "mysql"),
     Mutant("python", 'status == "expired" and enough', "False"),

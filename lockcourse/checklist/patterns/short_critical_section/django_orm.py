@@ -7,10 +7,9 @@ CALCULATION_ATTEMPTS = 5
 
 def update_cart(cart_id, calculate):
     """`calculate(contents)` is your slow work, and returns the result."""
-    if not transaction.get_autocommit():  # With ATOMIC_REQUESTS, use @non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
     for _ in range(CALCULATION_ATTEMPTS):
-        before = Cart.objects.using("default").get(pk=cart_id)  # Never a replica.
+        with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use @non_atomic_requests.
+            before = Cart.objects.using("default").get(pk=cart_id)  # Never a replica.
         result = calculate(before.contents)  # The slow work holds no lock.
         if result is False:
             raise RuntimeError("The calculation failed, so nothing was saved.")

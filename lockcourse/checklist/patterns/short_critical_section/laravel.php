@@ -8,7 +8,8 @@ const CALCULATION_ATTEMPTS = 5;
 /** Usage: updateCart($id, fn ($contents) => yourSlowWork($contents)); */
 function updateCart(int $cartId, callable $calculate): void
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
+    throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     for ($attempt = 1; $attempt <= CALCULATION_ATTEMPTS; $attempt++) {
         $before = Cart::onWriteConnection()->findOrFail($cartId);
         $result = $calculate($before->contents); // The slow work holds no lock.

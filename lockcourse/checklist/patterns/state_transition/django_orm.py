@@ -9,12 +9,10 @@ def mark_paid(deposit_id, on_change):
 
     On every path, call: mark_paid(deposit.pk, lambda: your_database_writes(deposit))
     """
-    if not transaction.get_autocommit():  # With ATOMIC_REQUESTS, use @non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
-    with transaction.atomic():
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use @non_atomic_requests.
         deposit = Deposit.objects.filter(pk=deposit_id)
         status = deposit.select_for_update().get().status  # Other requests wait here.
-        if not deposit.filter(status="pending").update(status="paid"):  # This sends no signals.
+        if not deposit.filter(status="pending").update(status="paid"):
             return {"changed": False, "status": status}
         # Only the winner gets here. on_change() makes the writes that must happen once.
         # The callback must raise if a row that it needs is missing or soft-deleted.

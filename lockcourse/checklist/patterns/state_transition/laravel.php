@@ -13,11 +13,12 @@ use Illuminate\Support\Facades\DB;
  */
 function markPaid(int $depositId, callable $onChange): array
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
+    throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     return DB::transaction(function () use ($depositId, $onChange) {
         $changed = Deposit::whereKey($depositId)
             ->where('status', 'pending')
-            ->update(['status' => 'paid']); // No observers run, so move their work to $onChange.
+            ->update(['status' => 'paid']); // Move your observers' work to $onChange.
         if ($changed === 1) {
             // Only the winner gets here. $onChange makes the writes that must happen once.
             // The callback must throw if a row that it needs is missing or soft-deleted.

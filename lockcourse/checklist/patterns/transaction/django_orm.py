@@ -31,12 +31,10 @@ def transfer(from_id, to_id, cents):
 
 
 def retry_transaction(work):
-    if not transaction.get_autocommit():  # With ATOMIC_REQUESTS, use @non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
     for attempt in range(1, TRANSACTION_ATTEMPTS + 1):
         committed = []
         try:
-            with transaction.atomic():
+            with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use non_atomic_requests.
                 transaction.on_commit(partial(committed.append, True))
                 result = work()
                 if transaction.get_rollback():  # Django would roll back silently.

@@ -18,5 +18,5 @@ def apply_if_newer(shipment_id, state, version):
     with transaction.atomic():
         shipment = Shipment._base_manager.filter(**key)  # Includes a soft-deleted row.
         shipment.select_for_update().get()  # On an inherited model, update() alone is not atomic.
-        # An older event matches no row. update() sends no signals.
+        # An older event matches no row.
         return shipment.filter(version__lt=version).update(**values) == 1

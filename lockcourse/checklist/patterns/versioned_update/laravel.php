@@ -20,5 +20,5 @@ function applyIfNewer(string $shipmentId, string $state, int $version): bool
     }
     return DB::transaction(fn () => $shipment
         ->where('version', '<', $version) // An older event matches no row.
-        ->update($values) === 1); // This skips casts and model events.
+        ->update($values) === 1); // This skips casts.
 }

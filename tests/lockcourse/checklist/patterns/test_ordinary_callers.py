@@ -5,7 +5,7 @@ from uuid import uuid4
 
 import pytest
 
-from lockcourse.checklist.code.scenario import CodeError
+from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import marks, scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.test_limits_and_bookings import run
@@ -76,3 +76,65 @@ def test_a_change_inside_a_shared_collection_is_not_silently_dropped():
         }""")
         with pytest.raises(CodeError, match="toArray"):
             lab.run(lambda worker: worker.call("add_tag"))
+
+
+def run_in_laravel(pattern, source, steps):
+    case = Case("steps", steps, str, scenario(pattern)["CASES"][0].setup, workers="A")
+    with Lab(pattern, case, "laravel", "sqlite") as lab:
+        lab.sources.append(f"<?php {source}")
+        lab.run()
+
+
+@pytest.mark.needs("current-php", "redis")
+@pytest.mark.slow
+def test_a_new_default_leaves_another_tenants_default_alone():
+    source = """function hideAddress(int $id) {
+        Models\\Address::addGlobalScope(fn ($query) => $query->where('id', '<>', $id));
+    }"""
+
+    def steps(worker):
+        worker.lab.sql("DELETE FROM addresses")
+        rows = "(1, 1, TRUE), (2, 1, TRUE), (3, 1, FALSE)"
+        worker.lab.sql(f"INSERT INTO addresses (id, user_id, is_default) VALUES {rows}")
+        worker.call("hide_address", 1)
+        assert worker.call("make_default", 1, 3)
+        assert worker.sql("SELECT id FROM addresses WHERE is_default") == [(1,), (3,)]
+
+    run_in_laravel("pessimistic_locking/switch_default", source, steps)
+
+
+@pytest.mark.needs("current-php", "redis")
+@pytest.mark.slow
+def test_another_tenants_post_gets_no_vote():
+    source = """function hidePosts() {
+        Models\\Post::addGlobalScope(fn ($query) => $query->whereRaw('0 = 1'));
+    }"""
+
+    def steps(worker):
+        worker.call("hide_posts")
+        for function, value in [("set_like", True), ("set_vote", 1)]:
+            with pytest.raises(CodeError, match="ModelNotFound"):
+                worker.call(function, 1, 7, value)
+
+    run_in_laravel("unique_constraint/vote", source, steps)
+
+
+@pytest.mark.needs("current-php", "redis")
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "member, error",
+    [
+        ("function getBalanceAttribute($cents) { return $cents / 100; }", "must not convert"),
+        ("function save(array $options = []) { return false; }", "cancelled the save"),
+    ],
+)
+def test_debit_records_nothing_unless_the_model_saves_the_cents(member, error):
+    source = rf"""namespace App\Models;
+        class Wallet extends \Illuminate\Database\Eloquent\Model {{ {member} }}"""
+
+    def steps(worker):
+        with pytest.raises(CodeError, match=error):
+            worker.call("debit", 1, "a", 1)
+        assert not worker.sql("SELECT amount FROM ledger")
+
+    run_in_laravel("conditional_update/wallet_debit", source, steps)

@@ -64,7 +64,9 @@ def test_the_readers_change_is_not_lost(language, database, variant):
         if language == "symfony":
             lab.sources.append(CONTROLLER)
         sweep(lab, case.worker, ["switch"])
-        with pytest.raises(CodeError, match="inside a transaction|already an active"):
+        with pytest.raises(
+            CodeError, match="inside a transaction|already an active|durable atomic"
+        ):
             lab.run(lab.in_callers_transaction)
 
 
@@ -73,7 +75,7 @@ def test_the_readers_change_is_not_lost(language, database, variant):
     "pattern, function, arguments",
     [
         ("conditional_update", "take_stock", (1, 1.4)),
-        ("conditional_update/wallet_debit", "debit", (1, "a", 1.4, lambda: None)),
+        ("conditional_update/wallet_debit", "debit", (1, "a", 1.4, None)),
         ("reservation", "reserve", ("a", 1, 1.4)),
     ],
 )

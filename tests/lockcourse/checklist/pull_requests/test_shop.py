@@ -111,7 +111,7 @@ def test_last_item(database, tmp_path):
         $buy = fn ($quantity) => status('POST', '/api/products/1/orders', compact('quantity'));
         $state = fn () => [Product::find(1)->stock, Order::count()];
         Product::query()->update(['stock' => 5]);
-        Product::updated(fn () => same('no model event', 'a model event'));
+        Product::updated(function ($product) use (&$observed) { $observed = $product->stock; });
 
         same([422, 422, 409], [$buy(0), $buy(-1), $buy(6)]);
         failOnce(Order::class);
@@ -121,6 +121,7 @@ def test_last_item(database, tmp_path):
         disconnectWhileIdle();
         same(201, $buy(2));
         same([3, 4], $state());
+        same(3, $observed, 'Model events must fire.');
 
         afterARead(function () use ($buy) {
             same(201, rival(fn () => $buy(3)));
@@ -133,10 +134,10 @@ def test_last_item(database, tmp_path):
 
 @pytest.mark.repeat
 @needs("mysql")
-def test_an_order_line_inserted_before_the_update_deadlocks(tmp_path):
+def test_an_order_line_inserted_before_the_lock_deadlocks(tmp_path):
     application = Application(tmp_path, "last-item")
     controller = "app/Http/Controllers/OrderController.php"
-    application.replace(controller, "$updated = ", "$product->orders()->create(); $updated = ")
+    application.replace(controller, "$product = ", "$product->orders()->create(); $product = ")
     search(application, "last-item").expect("violated", "Deadlock")
 
 

@@ -53,6 +53,16 @@ def test_laravel(database, tmp_path):
             same(3, Order::count());
         }
 
+        app()['env'] = 'testing';
+        DB::beginTransaction(); // As RefreshDatabase does.
+        [$work, $cents, $points] = [fn () => null, 1, 0];
+        Wallet::updated(function ($wallet) use (&$observed) { $observed = $wallet->credit; });
+        array_map(function ($source) use ($walletId, $cents, $points, $attributes, $lines) {
+            eval($source);
+        }, [$debit, $save, $snapshot]);
+        same(19, $observed, 'Model events must fire.');
+        DB::rollBack();
+
         $other = DB::connectUsing('other', Arr::except(DB::getConfig(), 'name'));
         DB::setReadPdo($other->getPdo());
         $work = function () use ($other) {
@@ -70,6 +80,7 @@ def test_laravel(database, tmp_path):
 def test_django(app):
     from django.core.exceptions import ValidationError
     from django.db import connection, transaction
+    from django.test import TestCase
 
     def run(recipe, work=lambda: None, **names):
         source = snippet(recipe, "django", app.name)
@@ -96,6 +107,14 @@ def test_django(app):
     for work in (lambda: None, lambda: 1 / 0):
         run(ORDER, work, Order=app.User, attributes={}, lines=[{}, {}])
         assert (app.User.objects.count(), app.items.count()) == (1, 3)
+
+    atomics = TestCase._enter_atomics()
+    try:
+        run(DEBITS, Wallet=app.Booking, wallet_id=wallet.pk, cents=1, points=0)
+        run(REPORT, lambda: seen.append(app.Booking.objects.get().end))
+        assert seen[-1] == 19
+    finally:
+        TestCase._rollback_atomics(atomics)
 
 
 def test_sql_overdraws_neither_balance(tmp_path):

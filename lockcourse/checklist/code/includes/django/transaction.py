@@ -4,7 +4,9 @@ from django.db import transaction as django_transaction
 
 
 def in_transaction(db):
-    return not db.get_autocommit()
+    """As for atomic(durable=True), the transaction that TestCase opens does not count."""
+    blocks = db.atomic_blocks
+    return not (db.get_autocommit() or (blocks and getattr(blocks[-1], "_from_testcase", False)))
 
 
 def transaction(db):

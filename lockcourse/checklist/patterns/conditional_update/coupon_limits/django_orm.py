@@ -1,5 +1,4 @@
 from django.db import transaction
-from django.db.models import F
 
 from .models import Coupon, Redemption
 
@@ -18,7 +17,8 @@ def redeem_coupon(coupon_id, customer_id, order_id, save):
         return "customer_limit"
     if coupon.max_uses is not None and coupon.used >= coupon.max_uses:
         return "used_up"
-    Coupon.objects.filter(pk=coupon_id).update(used=F("used") + 1)
+    coupon.used += 1
+    coupon.save()
     Redemption.objects.create(coupon=coupon, customer_id=customer_id, order_id=order_id)
     if save() is False or transaction.get_rollback():  # Stores the discounted order.
         raise RuntimeError("The order was not saved.")
@@ -34,6 +34,7 @@ def cancel_redemption(coupon_id, customer_id, order_id, cancel):
     deleted, _ = use.delete()
     if not deleted:
         return  # This is a retry.
-    Coupon._base_manager.filter(pk=coupon_id).update(used=F("used") - 1)
+    coupon.used -= 1
+    coupon.save()
     if cancel() is not True or transaction.get_rollback():
         raise RuntimeError("The order was not cancelled, so it keeps the coupon.")

@@ -6,9 +6,12 @@ use Illuminate\Support\Facades\DB;
 /** For example: redeemCoupon($coupon->id, $user->id, $order->id, fn () => $order->save()); */
 function redeemCoupon(int $couponId, int $customerId, int $orderId, callable $save): string
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
+    throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     // if mysql mariadb
-    DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
+    if (DB::transactionLevel() === 0) { // This applies to the next transaction.
+        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+    }
     // endif
     return DB::transaction(function () use ($couponId, $customerId, $orderId, $save) {
         // if postgresql
@@ -26,12 +29,11 @@ function redeemCoupon(int $couponId, int $customerId, int $orderId, callable $sa
         if ($orders->count() >= $coupon->max_per_customer) {
             return 'customer_limit';
         }
-        $taken = Coupon::whereKey($couponId)
-            ->whereRaw('(max_uses IS NULL OR used < max_uses)')
-            ->increment('used');
-        if ($taken === 0) {
+        if ($coupon->max_uses !== null && $coupon->used >= $coupon->max_uses) {
             return 'used_up';
         }
+        $coupon->used++;
+        throw_unless($coupon->save(), 'An observer cancelled the save.');
         DB::table('redemptions')->insert($redemption + ['order_id' => $orderId]);
         throw_if($save() === false, 'The order was not saved.'); // Stores the discounted order.
         return 'redeemed';
@@ -42,10 +44,14 @@ function redeemCoupon(int $couponId, int $customerId, int $orderId, callable $sa
 /** Gives the use back if $cancel returns true, which means that it cancelled the order. */
 function cancelRedemption(int $couponId, int $customerId, int $orderId, callable $cancel): void
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
+    throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     DB::transaction(function () use ($couponId, $customerId, $orderId, $cancel) {
-        $coupon = Coupon::withoutGlobalScopes()->whereKey($couponId); // Even if soft-deleted.
-        $coupon->toBase()->increment('used', 0); // Locks.
+        // if sqlite
+        Coupon::whereKey($couponId)->toBase()->increment('used', 0); // SQLite locks on a write.
+        // endif
+        // A deleted or expired coupon gets its use back too.
+        $coupon = Coupon::withoutGlobalScopes()->lockForUpdate()->findOrFail($couponId);
         $deleted = DB::table('redemptions')
             ->where(['coupon_id' => $couponId, 'customer_id' => $customerId])
             ->where('order_id', $orderId)
@@ -53,7 +59,8 @@ function cancelRedemption(int $couponId, int $customerId, int $orderId, callable
         if ($deleted === 0) {
             return; // This is a retry.
         }
-        $coupon->decrement('used');
+        $coupon->used--;
+        throw_unless($coupon->save(), 'An observer cancelled the save.');
         if ($cancel() !== true) {
             throw new \RuntimeException('The order was not cancelled, so it keeps the coupon.');
         }

@@ -1,5 +1,4 @@
 from django.db import transaction
-from django.db.models import F
 
 from .models import Ledger, Wallet
 
@@ -8,7 +7,7 @@ from .models import Ledger, Wallet
 # Set "transaction_mode": "IMMEDIATE" in OPTIONS (Django 5.1), so that a second request waits.
 # endif
 @transaction.atomic(durable=True)  # With ATOMIC_REQUESTS, use non_atomic_requests on the view.
-def debit(wallet_id, operation_id, amount, save, seen_balance=None):
+def debit(wallet_id, operation_id, amount, seen_balance=None):
     """Return False if it is refused. `seen_balance` is what the form showed, if there is one."""
     if amount < 1 or amount % 1:  # The database would round a fraction.
         raise ValueError("The amount must be a positive whole number.")
@@ -23,11 +22,12 @@ def debit(wallet_id, operation_id, amount, save, seen_balance=None):
     is_outdated = seen_balance is not None and int(seen_balance) != wallet.balance
     if wallet.balance < amount or is_outdated:
         return False
-    Wallet.objects.filter(pk=wallet_id).update(balance=F("balance") - amount)
+    wallet.balance -= amount
+    wallet.save()
     Ledger.objects.create(wallet_id=wallet_id, operation_id=operation_id, amount=-amount)
-    # Only a new debit gets here, so save() makes your database changes once.
-    if save() is False or transaction.get_rollback():
-        raise RuntimeError("Nothing was saved, because save() failed.")
+    # Only a new debit gets here. Make your other database changes here.
+    if transaction.get_rollback():  # Django would roll back silently.
+        raise RuntimeError("Nothing was saved, because a database error was caught.")
     return True
 
 
@@ -35,11 +35,11 @@ def debit(wallet_id, operation_id, amount, save, seen_balance=None):
 @transaction.atomic
 def reverse_debit(wallet_id, operation_id):
     """Credit a debit back once. This also works inside your transaction."""
-    wallet = Wallet._base_manager.filter(pk=wallet_id)  # Even if it is soft-deleted.
-    wallet.select_for_update().get()
+    wallet = Wallet._base_manager.select_for_update().get(pk=wallet_id)  # Even if soft-deleted.
     entry = Ledger.objects.using("default").get(wallet_id=wallet_id, operation_id=operation_id)
     _, created = Ledger.objects.get_or_create(
         wallet_id=wallet_id, operation_id=f"reversal:{operation_id}", amount=-entry.amount
     )
     if created:
-        wallet.update(balance=F("balance") - entry.amount)
+        wallet.balance -= entry.amount
+        wallet.save()

@@ -1,28 +1,24 @@
 <?php
 
 use App\Models\Wallet;
-use Illuminate\Database\DeadlockException;
-use Illuminate\Database\QueryException;
 use Illuminate\Support\Facades\DB;
 
+require_once __DIR__ . '/../../../code/includes/transaction_or_savepoint.php';
+
 /** Returns false if it is refused. $seenBalance is what the form showed, if there is one. */
-function debit(
-    int $walletId, string $operationId, int $amount, callable $save, ?int $seenBalance = null,
-): bool {
+function debit(int $walletId, string $operationId, int $amount, ?int $seenBalance = null): bool
+{
     throw_if($amount < 1, \InvalidArgumentException::class, 'The amount must be positive.');
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
-    // if mysql mariadb
-    DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
-    // endif
-    return DB::transaction(function () use ($walletId, $operationId, $amount, $save, $seenBalance) {
-        // if postgresql
-        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
-        // elif sqlite
+    $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
+    throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
+    return DB::transaction(function () use ($walletId, $operationId, $amount, $seenBalance) {
+        // if sqlite
         Wallet::whereKey($walletId)->toBase()->increment('balance', 0); // SQLite locks on a write.
         // endif
-        // Other debits of this wallet wait here.
-        $balance = Wallet::lockForUpdate()->findOrFail($walletId)->getRawOriginal('balance');
+        $wallet = Wallet::lockForUpdate()->findOrFail($walletId); // Other debits wait here.
+        $balance = $wallet->getRawOriginal('balance');
         throw_unless(is_int($balance), 'The column balance must hold whole cents or points.');
+        throw_if($wallet->balance !== $balance, 'A cast or accessor must not convert balance.');
 
         $entry = ['wallet_id' => $walletId, 'operation_id' => $operationId];
         if ($earlier = DB::table('ledger')->where($entry)->first()) {
@@ -33,10 +29,10 @@ function debit(
         if ($balance < $amount || ($seenBalance !== null && $seenBalance !== $balance)) {
             return false; // Too little is left, or the form is outdated.
         }
-        Wallet::whereKey($walletId)->decrement('balance', $amount);
+        $wallet->balance -= $amount;
+        throw_unless($wallet->save(), 'An observer cancelled the save.');
         DB::table('ledger')->insert($entry + ['amount' => -$amount]);
-        // Only a new debit gets here, so $save makes your database changes once.
-        throw_if($save() === false, '$save returned false.');
+        // Only a new debit gets here. Make your other database changes here.
         return true;
     });
 }
@@ -45,29 +41,20 @@ function debit(
 /** Credits a debit back once. This also works inside your transaction. */
 function reverseDebit(int $walletId, string $operationId): void
 {
-    $reverse = function () use ($walletId, $operationId) {
+    transactionOrSavepoint(function () use ($walletId, $operationId) {
         // if sqlite
         Wallet::whereKey($walletId)->toBase()->increment('balance', 0); // SQLite locks on a write.
         // endif
-        // A soft-deleted wallet gets its money back too.
-        Wallet::withoutGlobalScopes()->lockForUpdate()->findOrFail($walletId);
+        // A deleted or hidden wallet gets its money back too.
+        $wallet = Wallet::withoutGlobalScopes()->lockForUpdate()->findOrFail($walletId);
         $entry = ['wallet_id' => $walletId, 'operation_id' => $operationId];
         $recorded = DB::table('ledger')->where($entry)->value('amount')
             ?? throw new \RuntimeException("There is no debit $operationId.");
         $reversal = ['operation_id' => "reversal:$operationId"] + $entry;
         if (DB::table('ledger')->where($reversal)->doesntExist()) {
             DB::table('ledger')->insert($reversal + ['amount' => -$recorded]);
-            Wallet::withoutGlobalScopes()->whereKey($walletId)->increment('balance', -$recorded);
+            $wallet->balance -= $recorded;
+            throw_unless($wallet->save(), 'An observer cancelled the save.');
         }
-    };
-    try {
-        DB::transaction($reverse);
-    } catch (DeadlockException $error) { // After a lock timeout, Laravel skips this rollback.
-        try {
-            DB::unprepared('ROLLBACK TO SAVEPOINT trans' . (DB::transactionLevel() + 1));
-        } catch (QueryException) {
-            // The server has already rolled back the whole transaction.
-        }
-        throw $error;
-    }
+    });
 }

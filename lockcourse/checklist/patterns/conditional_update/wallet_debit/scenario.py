@@ -7,14 +7,20 @@ def setup(lab):
     lab.sql("INSERT INTO wallets VALUES (1, 100)")
 
 
+def debit(worker, operation_id, amount, *seen_balance):
+    """In Laravel and Django, the reader's other changes go into the function itself."""
+    save = [] if worker.lab.language in ("laravel", "django") else [lambda: None]
+    return worker.call("debit", worker.db, 1, operation_id, amount, *save, *seen_balance)
+
+
 def buy(worker):
-    paid = worker.call("debit", worker.db, 1, f"order-{worker.name}", 70, lambda: None)
+    paid = debit(worker, f"order-{worker.name}", 70)
     return "paid" if paid else "refused"
 
 
 def refund_from_reloaded_form(worker):
     """Each copy of the form has its own token, and both show that 100 can be refunded."""
-    paid = worker.call("debit", worker.db, 1, f"refund-{worker.name}", 30, lambda: None, 100)
+    paid = debit(worker, f"refund-{worker.name}", 30, 100)
     return "paid" if paid else "refused"
 
 
@@ -25,7 +31,7 @@ def setup_debit(lab):
 
 def reverse(worker):
     worker.call("reverse_debit", worker.db, 1, "order-1")
-    return worker.call("debit", worker.db, 1, "order-1", 70, lambda: None)
+    return debit(worker, "order-1", 70)
 
 
 def check_then_buy(worker):

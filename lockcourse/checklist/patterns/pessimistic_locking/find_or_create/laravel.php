@@ -7,9 +7,12 @@ use Illuminate\Support\Facades\DB;
 /** Returns the ID of the contact's newest open conversation. */
 function findOrCreateConversation(int $contactId): int
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
+    throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     // if mysql mariadb
-    DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
+    if (DB::transactionLevel() === 0) { // This applies to the next transaction.
+        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+    }
     // endif
     return DB::transaction(function () use ($contactId) {
         // if postgresql

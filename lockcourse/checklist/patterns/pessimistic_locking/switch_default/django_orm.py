@@ -19,7 +19,7 @@ def make_default(user_id, address_id):
     user = User.objects.select_for_update().get(pk=user_id)  # Other requests wait here.
     if not Address.objects.using("default").filter(pk=address_id, user=user, deleted_at=None):
         return False  # The user has no such address, so keep the old default.
-    # _base_manager includes soft-deleted rows, which could be restored.
-    Address._base_manager.filter(user=user, is_default=True).update(is_default=False)
+    # Use a manager that includes soft-deleted rows, which could be restored.
+    Address.objects.filter(user=user, is_default=True).update(is_default=False)
     Address.objects.filter(pk=address_id).update(is_default=True)
     return True

@@ -2,14 +2,18 @@
 
 use App\Models\Address;
 use App\Models\User;
+use Illuminate\Database\Eloquent\SoftDeletingScope;
 use Illuminate\Support\Facades\DB;
 
 /** Returns false if the user has no such address. */
 function makeDefault(int $userId, int $addressId): bool
 {
-    throw_if(DB::transactionLevel() > 0, 'Do not call this inside a transaction.');
+    $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
+    throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     // if mysql mariadb
-    DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
+    if (DB::transactionLevel() === 0) { // This applies to the next transaction.
+        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+    }
     // endif
     return DB::transaction(function () use ($userId, $addressId) {
         // if postgresql
@@ -23,7 +27,8 @@ function makeDefault(int $userId, int $addressId): bool
             return false; // Keep the old default.
         }
         // This includes soft-deleted rows, which could be restored.
-        Address::withoutGlobalScopes()->where(['user_id' => $userId, 'is_default' => true])
+        Address::withoutGlobalScope(SoftDeletingScope::class)
+            ->where(['user_id' => $userId, 'is_default' => true])
             ->update(['is_default' => false]);
         Address::whereKey($addressId)->update(['is_default' => true]);
         return true;

@@ -19,14 +19,12 @@ def advance_status(order_id, status, on_change=None):
 
     For example: advance_status(order.pk, "paid", lambda: Invoice.objects.create(order=order))
     """
-    if not transaction.get_autocommit():  # With ATOMIC_REQUESTS, use @non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
-    with transaction.atomic():
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use @non_atomic_requests.
         order = Order.objects.filter(pk=order_id)
         current = order.select_for_update().get().status  # Raises if the row is not there yet.
         if current is None:
             raise ValueError(f"Order {order_id} has no status. Replace NULL with the first one.")
-        if not order.filter(status__in=MAY_REPLACE[status]).update(status=status):  # No signals.
+        if not order.filter(status__in=MAY_REPLACE[status]).update(status=status):
             return current  # This update is late or repeated.
         # Only the winner gets here. on_change() makes the writes that must happen once.
         # The callback must raise if a row that it needs is missing or soft-deleted.

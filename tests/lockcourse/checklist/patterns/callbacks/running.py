@@ -11,6 +11,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_usual,
     requirements,
 )
+from tests.lockcourse.checklist.patterns.harness.debit import pass_changes_to_debit
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.tiers import repeat_unless
 
@@ -42,4 +43,5 @@ def run(pattern, framework, database, php_part, test):
         if FRAMEWORKS[framework] == "php":
             file = Path(__file__).with_name(f"{framework}_{php_part}.php")
             lab.sources.append(file.read_text("utf-8"))
+        pass_changes_to_debit(lab)
         lab.run()
