@@ -5,6 +5,7 @@ import shlex
 import tomllib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from typing import Any
 
 from lockcourse.checklist.code.folders import DATABASES, PatternFileError, read
 
@@ -91,6 +92,8 @@ class PatternText:
     databases: Sequence[str] = ()
     metrics: Sequence[str] = ()
     equivalents: Mapping[str, str] = field(default_factory=dict)
+    #: Framework -> its own `companion` or `transaction`, if its listing works differently.
+    frameworks: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         if self.transaction not in TRANSACTION_CONTRACTS:
@@ -103,6 +106,9 @@ class PatternText:
     @property
     def variants(self) -> list[str]:
         return list(dict.fromkeys(loser.variant for loser in self.losers))
+
+    def for_framework(self, framework: str) -> "PatternText":
+        return replace(self, **self.frameworks.get(framework, {}))
 
     def loser_for(self, facts: Facts) -> Loser:
         return next(loser for loser in self.losers if loser.applies(facts))

@@ -255,7 +255,8 @@ def pattern_view(
 
     Omits helpers already in `earlier_parts`.
     """
-    text, framework = load_text(pattern), facts["stack_framework"]
+    framework = facts["stack_framework"]
+    text = load_text(pattern).for_framework(framework)
     language = strings()["languages"][framework]
     listing = framework if framework in FRAMEWORKS else language
     database = facts["stack_database"] if text.databases else ""
@@ -311,7 +312,7 @@ def pattern_view(
 def _texts_of(fix: Fix, pattern: str, facts: Answers) -> View:
     """The texts that a fix replaces in its own listing, or in a companion."""
     if pattern != fix.code:
-        return {"summary": fix.companions.get(pattern, load_text(pattern).companion)}
+        return {"summary": fix.companions[pattern]} if pattern in fix.companions else {}
     verification = {"test": fix.verify, "verify": fix.verify, "command": ""} if fix.verify else {}
     return {"summary": for_stack(fix.summary, facts)[0], **verification}
 

@@ -5,32 +5,28 @@ import logging
 # endif
 import time
 
-from django.db import connection
-
-from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
+import requests
+from django.conf import settings
+from django.db import transaction
 
 from .models import Delivery
 
 
 # if direct
-def claim_and_send(client, delivery_id, payload):
-    """Your call returns its mailer's or HTTP client's result, or else whether it succeeded."""
-    if not connection.get_autocommit():  # With ATOMIC_REQUESTS, use non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
+def claim_and_send(delivery_id, payload):
     claim = {"payload": payload, "status": "sending", "changed_at": int(time.time())}
-    delivery, created = Delivery.objects.get_or_create(pk=delivery_id, defaults=claim)
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use non_atomic_requests.
+        delivery, created = Delivery.objects.get_or_create(pk=delivery_id, defaults=claim)
     if not created:
         return "sent" if delivery.status == "sent" else "unconfirmed"
     # Only one worker ever gets here. A crash or error leaves "sending" for a person to check.
-    call_or_raise(lambda: client.send(payload))  # Your send_mail() or requests.post().
+    # Your call, or send_mail(...). It must raise if it fails.
+    requests.post(settings.PROVIDER_URL, payload, timeout=30).raise_for_status()
     Delivery.objects.filter(pk=delivery_id).update(status="sent")
     return "sent"
 
 
 # else
-# For example, with key = f"receipt:{order.pk}":
-#     record_delivery(key, order.email)
-#     send_at_most_once(key, lambda to: send_mail("Receipt", "Thank you.", None, [to]))
 def record_delivery(delivery_id, payload):
     """Call this first, in your change's transaction if there is one. A known ID changes nothing."""
     if not isinstance(payload, str):
@@ -39,18 +35,23 @@ def record_delivery(delivery_id, payload):
     Delivery.objects.get_or_create(pk=delivery_id, defaults=defaults)
 
 
-def send_at_most_once(delivery_id, send):
-    """`send(payload)` makes your call, and returns the mailer's or HTTP client's result."""
-    if not connection.get_autocommit():  # With ATOMIC_REQUESTS, use non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
+def send_at_most_once(delivery_id):
+    """Call this after the commit."""
     row = Delivery.objects.using("default").filter(pk=delivery_id)  # Never a replica.
     delivery = row.get()
-    if not row.filter(status="pending").update(status="sending", changed_at=int(time.time())):
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use non_atomic_requests.
+        claimed = row.filter(status="pending").update(status="sending", changed_at=int(time.time()))
+    if not claimed:
         return "sent" if delivery.status == "sent" else "unconfirmed"
     # Only one worker ever gets here. A crash or error leaves "sending" for a person to check.
-    call_or_raise(send, delivery.payload)
+    send(delivery_id, delivery.payload)
     row.update(status="sent")
     return "sent"
+
+
+def send(delivery_id, payload):
+    """Your call, which must raise if it fails. If you have several kinds, choose by the ID."""
+    requests.post(settings.PROVIDER_URL, payload, timeout=30).raise_for_status()
 
 
 # endif
@@ -61,21 +62,15 @@ STALLED_AFTER_SECONDS = 600
 
 # if direct
 # else
-def resume_deliveries(prefix, send):
-    """Send the stalled rows whose ID starts with `prefix`. Return all IDs stuck in 'sending'."""
+def resume_deliveries():
+    """Schedule this. It sends the rows left "pending", and returns the IDs stuck in "sending"."""
     for delivery_id, _ in stalled_deliveries():
-        if not delivery_id.startswith(prefix):
-            continue
         try:
-            send_at_most_once(delivery_id, send)
+            send_at_most_once(delivery_id)
         except Exception:
             logging.exception("Delivery %r failed.", delivery_id)
             break  # In an outage, every further row would get stuck in "sending" too.
-    stalled = stalled_deliveries()
-    others = [key for key, status in stalled if status == "pending" and not key.startswith(prefix)]
-    if others:
-        logging.error("Check that a job resumes IDs like %s. Never send them by hand.", others[0])
-    return [key for key, status in stalled if status == "sending"]
+    return [key for key, status in stalled_deliveries() if status == "sending"]
 
 
 # endif

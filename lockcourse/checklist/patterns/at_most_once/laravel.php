@@ -4,16 +4,13 @@
 use Illuminate\Database\UniqueConstraintViolationException;
 // endif
 use Illuminate\Support\Facades\DB;
-
-require_once __DIR__ . '/../../code/includes/call_or_throw.php';
+use Illuminate\Support\Facades\Http;
 
 // if direct
-/** Your call returns its mailer's or HTTP client's result. With an SDK, return true on success. */
-function claimAndSend(object $client, string $id, string $payload): string
+function claimAndSend(string $id, string $payload): string
 {
-    if (DB::transactionLevel() > 0) { // A rollback would undo the claim, but not the call.
-        throw new \LogicException('Do not call this inside a transaction.');
-    }
+    $allowed = app()->runningUnitTests() ? 1 : 0; // A rollback would undo the claim, not the call.
+    throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     $row = DB::table('deliveries')->useWritePdo()->where('id', $id);
     try {
         DB::transaction(fn () => DB::table('deliveries')->insert(
@@ -22,16 +19,13 @@ function claimAndSend(object $client, string $id, string $payload): string
     } catch (UniqueConstraintViolationException) { // Laravel 10.20 or later.
         return $row->value('status') === 'sent' ? 'sent' : 'unconfirmed';
     }
-    // Only one worker ever gets here. A crash or error leaves 'sending' for a person to check.
-    callOrThrow(fn () => $client->send($payload)); // Your Mail::to()->send() or Http::post().
+    // Only one worker ever gets here. A crash or exception leaves 'sending' for a person to check.
+    // Your call, or Mail::to(...)->send(...). It must throw if it fails.
+    Http::withBody($payload, 'application/json')->post(config('services.provider.url'))->throw();
     DB::transaction(fn () => $row->update(['status' => 'sent']));
     return 'sent';
 }
 // else
-// For example:
-//     recordDelivery("receipt:$order->id", $order->email);
-//     sendAtMostOnce("receipt:$order->id", fn ($to) => Mail::to($to)->send(new Receipt()));
-
 /** Call this first, in your change's transaction if there is one. A known ID changes nothing. */
 function recordDelivery(string $id, string $payload): void
 {
@@ -39,12 +33,11 @@ function recordDelivery(string $id, string $payload): void
     DB::transaction(fn () => DB::table('deliveries')->upsert($row, 'id', ['id']));
 }
 
-/** $send($payload) makes your call, and returns the result of Mail or Http, or a boolean. */
-function sendAtMostOnce(string $id, callable $send): string
+/** Call this after the commit. */
+function sendAtMostOnce(string $id): string
 {
-    if (DB::transactionLevel() > 0) { // A rollback would undo the claim, but not the call.
-        throw new \LogicException('Do not call this inside a transaction.');
-    }
+    $allowed = app()->runningUnitTests() ? 1 : 0; // A rollback would undo the claim, not the call.
+    throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     $row = DB::table('deliveries')->useWritePdo()->where('id', $id);
     $delivery = $row->clone()->sole();
     $claimed = DB::transaction(fn () => $row->clone()->where('status', 'pending')
@@ -52,10 +45,16 @@ function sendAtMostOnce(string $id, callable $send): string
     if (!$claimed) {
         return $delivery->status === 'sent' ? 'sent' : 'unconfirmed';
     }
-    // Only one worker ever gets here. A crash or error leaves 'sending' for a person to check.
-    callOrThrow($send, $delivery->payload);
+    // Only one worker ever gets here. A crash or exception leaves 'sending' for a person to check.
+    send($id, $delivery->payload);
     DB::transaction(fn () => $row->update(['status' => 'sent']));
     return 'sent';
+}
+
+/** Your call, which must throw if it fails. If you have several kinds, choose by $id. */
+function send(string $id, string $payload): void
+{
+    Http::withBody($payload, 'application/json')->post(config('services.provider.url'))->throw();
 }
 // endif
 
@@ -65,32 +64,18 @@ const STALLED_AFTER_SECONDS = 600;
 
 // if direct
 // else
-/** Sends the stalled rows whose ID starts with $prefix. Returns all IDs stuck in 'sending'. */
-function resumeDeliveries(string $prefix, callable $send): array
+/** Schedule this. It sends the rows left 'pending', and returns the IDs stuck in 'sending'. */
+function resumeDeliveries(): array
 {
     foreach (stalledDeliveries() as [$id]) {
         try {
-            if (str_starts_with($id, $prefix)) {
-                sendAtMostOnce($id, $send);
-            }
+            sendAtMostOnce($id);
         } catch (\Throwable $error) {
             report(new \RuntimeException("Delivery $id failed.", previous: $error));
             break; // In an outage, every further row would get stuck in 'sending' too.
         }
     }
-    $stuck = $others = [];
-    foreach (stalledDeliveries() as [$id, $status]) {
-        if ($status === 'sending') {
-            $stuck[] = $id;
-        } elseif (!str_starts_with($id, $prefix)) {
-            $others[] = $id;
-        }
-    }
-    if ($others) {
-        $message = "Check that a job resumes IDs like $others[0]. Never send them by hand.";
-        report(new \RuntimeException($message));
-    }
-    return $stuck;
+    return array_column(array_filter(stalledDeliveries(), fn ($row) => $row[1] === 'sending'), 0);
 }
 // endif
 

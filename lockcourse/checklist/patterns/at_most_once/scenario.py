@@ -3,7 +3,17 @@
 from contextlib import suppress
 from types import SimpleNamespace
 
-from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
+from lockcourse.checklist.code.scenario import Case, CodeError, Mutant, Retry
+
+#: Their listings make the call themselves, so one scheduled job sends every kind of delivery.
+WITH_OWN_CALL = ("laravel", "django")
+
+
+def payload_of(request):
+    return (request.body,)
+
+
+CALLBACK_ARGUMENTS = payload_of
 
 
 def mailer(worker):
@@ -20,6 +30,8 @@ def remind(worker):
 
 
 def remind_directly(worker):
+    if worker.lab.language in WITH_OWN_CALL:
+        return worker.call("claim_and_send", "reminder-42", "send the reminder", mailer(worker))
     client = SimpleNamespace(send=mailer(worker))
     return worker.call("claim_and_send", worker.db, client, "reminder-42", "send the reminder")
 
@@ -30,22 +42,27 @@ def send_then_record(worker):
         worker.sql("INSERT INTO deliveries VALUES ('reminder-42', 'reminder', 'sent', 0)")
 
 
-def remind_during_outage(worker):
+def remind_during_outage(worker, send=lambda body: False):
     """The client returns its failure instead of throwing."""
     worker.call("record_delivery", worker.db, "reminder-42", "send the reminder")
     with suppress(CodeError):
-        worker.call("send_at_most_once", worker.db, "reminder-42", lambda body: False)
+        worker.call("send_at_most_once", worker.db, "reminder-42", send)
 
 
 def record_only(worker):
-    for delivery in ("reminder-42", "charge-42"):
+    other_kinds = [] if worker.lab.language in WITH_OWN_CALL else ["charge-42"]
+    for delivery in ["reminder-42", *other_kinds]:
         worker.call("record_delivery", worker.db, delivery, delivery)
+
+
+def resume_with(worker, send):
+    prefix = [] if worker.lab.language in WITH_OWN_CALL else ["reminder-"]
+    worker.lab.state["stalled"] = worker.call("resume_deliveries", worker.db, *prefix, send)
 
 
 def resume(worker):
     worker.lab.advance(600)
-    stalled = worker.call("resume_deliveries", worker.db, "reminder-", mailer(worker))
-    worker.lab.state["stalled"] = stalled
+    resume_with(worker, mailer(worker))
 
 
 def list_stalled(worker):
@@ -114,6 +131,9 @@ CASES = [
         variant="direct",
     ),
 ]
+RETRIES = [
+    Retry(remind_during_outage, resume_with, lambda worker: bool(worker.lab.state["stalled"])),
+]
 MUTANTS = [
     Mutant("django", "if not created:", 'if delivery.status == "sent":'),
     Mutant("laravel", "->insert(", "->insertOrIgnore("),
@@ -123,6 +143,7 @@ MUTANTS = [
     Mutant("php", "callOrThrow($send", "call_user_func($send"),
     Mutant("php", "(str_starts_with($id, $prefix))", "(true)"),
     Mutant("laravel", "->where('status', 'pending')", "->where('status', '<>', 'sent')"),
-    Mutant("laravel", "callOrThrow($send", "call_user_func($send"),
+    Mutant("laravel", "->throw();", ";"),
+    Mutant("django", ".raise_for_status()", ""),
     Mutant("django", '.filter(status="pending")', ""),
 ]

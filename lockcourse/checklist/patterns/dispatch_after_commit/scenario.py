@@ -40,7 +40,7 @@ def work(worker):
     if worker.name == "B":
         consume(worker)
     elif not (worker.lab.crashed and worker.sql(FIND_ORDER)):  # A retry skips a saved order.
-        worker.call("place_order", worker.db, 1, "a book", lambda key: dispatch(worker))
+        worker.call("place_order", worker.db, 1, "a book", lambda *_: dispatch(worker))
 
 
 def dispatch_before_commit(worker):
@@ -91,8 +91,8 @@ MUTANTS = [
     Mutant("python", "# Make the order's other changes here.", "dispatch(order_id)"),
     # Also dispatch before the transaction.
     Mutant("php", "transaction($db, f", "$dispatch($orderId); transaction($db, f"),
-    Mutant("laravel", "DB::transaction(f", "$dispatch($orderId); DB::transaction(f"),
+    Mutant("laravel", "DB::transaction(f", "Http::post('https://a.test'); DB::transaction(f"),
     # Acknowledge an event whose row is missing.
     Mutant("php", "if ($order === null) {", "if ($order === null) { return;", "mysql"),
-    Mutant("django", "# Make the order's other changes here.", "dispatch(order_id)"),
+    Mutant("django", "# Make the order", "requests.post(settings.PROVIDER_URL, timeout=1) #"),
 ]

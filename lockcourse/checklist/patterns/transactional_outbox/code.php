@@ -4,7 +4,7 @@ require_once __DIR__ . '/../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../code/includes/report_error.php';
 
 const OUTBOX_RETRY_SECONDS = 60; // Longer than the timeout of $send.
-const OUTBOX_MAX_RETRY_SECONDS = 3600;
+const OUTBOX_MAX_RETRY_SECONDS = 36000;
 
 function addToOutbox(\PDO $db, string $payload): void
 {
@@ -22,13 +22,23 @@ function relayOutbox(\PDO $db, callable $send): void
         throw new \LogicException('Do not call this inside a transaction.');
     }
     $due = $db->prepare(
-        'SELECT id, payload, attempts FROM outbox WHERE due_at <= ? ORDER BY due_at LIMIT 100'
+        'SELECT id, payload, attempts, due_at FROM outbox WHERE due_at <= ?
+         ORDER BY due_at LIMIT 100'
     );
     $claim = $db->prepare(
         'UPDATE outbox SET attempts = attempts + 1, due_at = ? WHERE id = ? AND attempts = ?'
     );
     $due->execute([time()]);
-    foreach ($due->fetchAll(\PDO::FETCH_NUM) as [$id, $payload, $attempts]) {
+    foreach ($due->fetchAll(\PDO::FETCH_NUM) as [$id, $payload, $attempts, $dueAt]) {
+        // if keyed
+        // Retry only on time, so that the provider has to remember a key for about two hours.
+        if ($attempts >= 5 || ($attempts > 0 && time() > $dueAt + 600)) {
+        // else
+        if ($attempts >= 8) { // The last attempt came after 25 hours.
+        // endif
+            parkMessage($db, $id, new \RuntimeException('It may not be retried.'));
+            continue;
+        }
         $claim->execute([nextAttemptAt($attempts), $id, $attempts]);
         if ($claim->rowCount() === 0) {
             continue; // Another relay claimed it.
@@ -37,23 +47,23 @@ function relayOutbox(\PDO $db, callable $send): void
             callOrThrow($send, $id, $payload); // The ID is the idempotency key.
             $db->prepare('DELETE FROM outbox WHERE id = ?')->execute([$id]);
         } catch (UnclearResult $error) {
-            parkMessage($db, $id, $error); // Keeps it for a person to check.
+            parkMessage($db, $id, $error); // It may have arrived.
         } catch (\Throwable $error) {
-            reportError("Outbox message $id will be retried.", $error);
+            reportError("Outbox message $id failed.", $error);
         }
     }
 }
 
 // supporting code
 
-/** The delay doubles with each attempt, up to a limit. No message is ever dropped. */
+/** The delay grows fourfold with each attempt, up to a limit. */
 function nextAttemptAt(int $attempts): int
 {
-    return time() + min(OUTBOX_RETRY_SECONDS * 2 ** $attempts, OUTBOX_MAX_RETRY_SECONDS);
+    return time() + min(OUTBOX_RETRY_SECONDS * 4 ** $attempts, OUTBOX_MAX_RETRY_SECONDS);
 }
 
-/** Keeps a message that may have been delivered. To send it again, set its due_at to 0. */
-function parkMessage(\PDO $db, string $id, UnclearResult $error): void
+/** Keeps the message for a person to check. */
+function parkMessage(\PDO $db, string $id, \Throwable $error): void
 {
     $db->prepare('UPDATE outbox SET due_at = ? WHERE id = ?')->execute([PHP_INT_MAX, $id]);
     reportError("Outbox message $id is parked.", $error);

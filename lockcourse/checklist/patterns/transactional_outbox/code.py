@@ -24,10 +24,14 @@ def relay_outbox(db, send):
         raise RuntimeError("Do not call this inside a transaction.")
     with closing(db.cursor()) as cursor:
         cursor.execute(
-            "SELECT id, payload, attempts FROM outbox WHERE due_at <= %s ORDER BY due_at LIMIT 100",
+            "SELECT id, payload, attempts, due_at FROM outbox WHERE due_at <= %s"
+            " ORDER BY due_at LIMIT 100",
             (int(time.time()),),
         )
-        for message_id, payload, attempts in cursor.fetchall():
+        for message_id, payload, attempts, due_at in cursor.fetchall():
+            if not may_send(attempts, due_at):
+                park_message(cursor, message_id)  # Keeps it for a person to check.
+                continue
             cursor.execute(
                 "UPDATE outbox SET attempts = attempts + 1, due_at = %s"
                 " WHERE id = %s AND attempts = %s",
@@ -41,23 +45,34 @@ def relay_outbox(db, send):
                 call_or_raise(send, message_id, payload)  # The ID is the idempotency key.
                 cursor.execute("DELETE FROM outbox WHERE id = %s", (message_id,))
             except UnclearResult:
-                park_message(cursor, message_id)  # Keeps it for a person to check.
+                park_message(cursor, message_id)  # It may have arrived.
             except Exception:
-                logging.exception("Outbox message %r will be retried.", message_id)
+                logging.exception("Outbox message %r failed.", message_id)
 
 
+# if keyed
+def may_send(attempts, due_at):
+    """Retry only on time, so that the provider has to remember a key for about two hours."""
+    return attempts == 0 or (attempts < 5 and time.time() <= due_at + 600)
+
+
+# else
+def may_send(attempts, due_at):
+    return attempts < 8  # The last attempt comes after 25 hours.
+
+
+# endif
 # supporting code
 
 OUTBOX_RETRY_SECONDS = 60  # Longer than the timeout of `send`.
-OUTBOX_MAX_RETRY_SECONDS = 3600
+OUTBOX_MAX_RETRY_SECONDS = 36000
 
 
 def next_attempt_at(attempts):
-    """The delay doubles with each attempt, up to a limit. No message is ever dropped."""
-    return int(time.time()) + min(OUTBOX_RETRY_SECONDS * 2**attempts, OUTBOX_MAX_RETRY_SECONDS)
+    """The delay grows fourfold with each attempt, up to a limit."""
+    return int(time.time()) + min(OUTBOX_RETRY_SECONDS * 4**attempts, OUTBOX_MAX_RETRY_SECONDS)
 
 
 def park_message(cursor, message_id):
-    """Keep a message that may have been delivered. To send it again, set its due_at to 0."""
     cursor.execute("UPDATE outbox SET due_at = %s WHERE id = %s", (sys.maxsize, message_id))
-    logging.exception("Outbox message %r is parked.", message_id)
+    logging.error("Outbox message %r is parked.", message_id, exc_info=sys.exc_info()[1])

@@ -1,13 +1,25 @@
 import logging
 import secrets
-import sys
 import time
 
-from django.db import connection
+# if keyed
+import requests
+from django.conf import settings
 
-from lockcourse.checklist.code.includes.call_or_raise import UnclearResult, call_or_raise
+# else
+from django.core.mail import send_mail
+
+# endif
+from django.db import connection, transaction
 
 from .models import OutboxMessage
+
+# Seconds from each attempt to the next. The first must be longer than the call's timeout.
+# if keyed
+OUTBOX_DELAYS = [60, 300, 1800, 3600, 0]
+# else
+OUTBOX_DELAYS = [60, 300, 1800, 7200, 21600, 28800, 36000, 0]  # 8 attempts in 26 hours.
+# endif
 
 
 def add_to_outbox(payload):
@@ -16,34 +28,31 @@ def add_to_outbox(payload):
     OutboxMessage.objects.create(id=secrets.token_hex(16), payload=payload, due_at=int(time.time()))
 
 
-def relay_outbox(send):
-    """For example: relay_outbox(lambda key, email: send_mail("Welcome", "Hi!", None, [email]))"""
-    if not connection.get_autocommit():
-        raise RuntimeError("Do not call this inside a transaction.")
-    due = OutboxMessage.objects.filter(due_at__lte=int(time.time())).order_by("due_at")
-    for message in due[:100]:
-        row = OutboxMessage.objects.filter(pk=message.pk)
-        claimed = row.filter(attempts=message.attempts).update(
-            attempts=message.attempts + 1, due_at=next_attempt_at(message.attempts)
-        )
+def relay_outbox():
+    """Run this every minute, from cron or Celery beat."""
+    due = OutboxMessage.objects.filter(due_at__lte=time.time(), attempts__lt=len(OUTBOX_DELAYS))
+    for message in due.order_by("due_at"):
+        # if keyed
+        if message.attempts and time.time() > message.due_at + 600:
+            continue  # The retry is late, so the provider may have forgotten the key.
+        # endif
+        with transaction.atomic(durable=True):  # The attempt must be committed before the call.
+            claimed = OutboxMessage.objects.filter(pk=message.pk, attempts=message.attempts).update(
+                attempts=message.attempts + 1,
+                due_at=int(time.time()) + OUTBOX_DELAYS[message.attempts],
+            )
         if not claimed:
             continue  # Another relay has it.
         try:
-            call_or_raise(send, message.pk, message.payload)  # The ID is the idempotency key.
-            row.delete()
-        except UnclearResult:  # It may have arrived. To resend it, set due_at to 0.
-            row.update(due_at=sys.maxsize)
-            logging.exception("Outbox message %r is parked.", message.pk)
+            # if keyed
+            headers = {"Idempotency-Key": message.pk, "Content-Type": "application/json"}
+            url = settings.PROVIDER_URL
+            requests.post(url, message.payload, headers=headers, timeout=20).raise_for_status()
+            # else
+            # Your work. It must raise if it fails, so call raise_for_status() on a response.
+            send_mail("Your receipt", "Thank you for your order.", None, [message.payload])
+            # endif
         except Exception:
-            logging.exception("Outbox message %r will be retried.", message.pk)
-
-
-# supporting code
-
-OUTBOX_RETRY_SECONDS = 60  # Longer than the timeout of `send`.
-OUTBOX_MAX_RETRY_SECONDS = 3600
-
-
-def next_attempt_at(attempts):
-    """The delay doubles with each attempt, up to a limit. No message is ever dropped."""
-    return int(time.time()) + min(OUTBOX_RETRY_SECONDS * 2**attempts, OUTBOX_MAX_RETRY_SECONDS)
+            logging.exception("Outbox message %r failed.", message.pk)
+        else:
+            message.delete()

@@ -1,53 +1,67 @@
 <?php
 
-use Illuminate\Support\Facades\DB;
-use Illuminate\Support\Str;
+// if keyed
+// else
+use App\Mail\Receipt;
+// endif
+use Illuminate\Bus\Queueable;
+use Illuminate\Contracts\Queue\ShouldQueue;
+use Illuminate\Foundation\Bus\Dispatchable;
+use Illuminate\Queue\InteractsWithQueue;
+// if keyed
+use Illuminate\Support\Facades\Http;
 
-require_once __DIR__ . '/../../code/includes/call_or_throw.php';
-
-function addToOutbox(string $payload): void
+// In the transaction that makes your change: NotifyProvider::dispatch(['order' => $order->id]);
+class NotifyProvider implements ShouldQueue // Never ShouldBeUnique, which could drop the job.
 {
-    if (DB::transactionLevel() === 0) {
-        throw new \LogicException('Add the message in the same transaction as the change.');
-    }
-    $message = ['id' => Str::random(32), 'payload' => $payload, 'due_at' => time()];
-    DB::table('outbox')->insert($message);
-}
+    use Dispatchable, InteractsWithQueue, Queueable;
 
-/** For example: relayOutbox(fn ($key, $email) => Mail::to($email)->send(new Welcome())) */
-function relayOutbox(callable $send): void
-{
-    if (DB::transactionLevel() > 0) {
-        throw new \LogicException('Do not call this inside a transaction.');
+    public $tries = 5;
+    public $backoff = [60, 300, 1800, 3600];
+    public $deadline;
+
+    public function __construct(public array $request)
+    {
+        // The job is a row in the jobs table, so it commits or rolls back with your change.
+        $this->onConnection('database')->beforeCommit();
+        $this->deadline = now()->addHours(2); // The provider must remember keys for longer.
     }
-    $due = DB::table('outbox')->where('due_at', '<=', time())->orderBy('due_at')->limit(100)->get();
-    foreach ($due as $message) {
-        $row = DB::table('outbox')->where('id', $message->id);
-        // Outside a transaction, Laravel would repeat a write after a lost connection.
-        $claimed = DB::transaction(fn () => $row->clone()->where('attempts', $message->attempts)
-            ->increment('attempts', 1, ['due_at' => nextAttemptAt($message->attempts)]));
-        if (!$claimed) {
-            continue; // Another relay has it.
+
+    public function handle(): void
+    {
+        $key = $this->job->uuid(); // It is the same in every attempt.
+        if ($this->deadline->isPast()) { // This also stops a late queue:retry.
+            $this->fail("The key $key may have expired. Ask the provider before you call again.");
+            return;
         }
-        try {
-            callOrThrow($send, $message->id, $message->payload); // The ID is the idempotency key.
-            DB::transaction(fn () => $row->delete());
-        } catch (UnclearResult $error) { // It may have arrived. To resend it, set due_at to 0.
-            DB::transaction(fn () => $row->update(['due_at' => PHP_INT_MAX]));
-            report(new \RuntimeException("Message $message->id is parked.", 0, $error));
-        } catch (\Throwable $error) {
-            report(new \RuntimeException("Message $message->id will be retried.", 0, $error));
-        }
+        Http::withHeader('Idempotency-Key', $key)
+            ->post(config('services.provider.url'), $this->request)
+            ->throw();
     }
 }
+// else
+use Illuminate\Support\Facades\Mail;
 
-// supporting code
-
-const OUTBOX_RETRY_SECONDS = 60; // Longer than the timeout of $send.
-const OUTBOX_MAX_RETRY_SECONDS = 3600;
-
-/** The delay doubles with each attempt, up to a limit. No message is ever dropped. */
-function nextAttemptAt(int $attempts): int
+// In the transaction that makes your change: SendReceipt::dispatch($order->email);
+class SendReceipt implements ShouldQueue // Never ShouldBeUnique, which could drop the job.
 {
-    return time() + min(OUTBOX_RETRY_SECONDS * 2 ** $attempts, OUTBOX_MAX_RETRY_SECONDS);
+    use Dispatchable, InteractsWithQueue, Queueable;
+
+    public $tries = 8; // The last attempt comes after 26 hours.
+    public $backoff = [60, 300, 1800, 7200, 21600, 28800, 36000];
+    public $timeout = 60; // Keep this below retry_after in config/queue.php.
+
+    public function __construct(public string $email)
+    {
+        // The job is a row in the jobs table, so it commits or rolls back with your change.
+        $this->onConnection('database')->beforeCommit();
+    }
+
+    public function handle(): void
+    {
+        // Your work. It must throw if it fails, so end an HTTP call with ->throw().
+        // For a ShouldQueue mailable, use sendNow().
+        Mail::to($this->email)->send(new Receipt());
+    }
 }
+// endif

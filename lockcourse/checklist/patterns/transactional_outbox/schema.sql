@@ -1,3 +1,5 @@
+-- if laravel
+-- else
 -- begin excerpt
 CREATE TABLE outbox (
     id VARCHAR(32) PRIMARY KEY,
@@ -12,3 +14,4 @@ CREATE TABLE outbox (
 
 CREATE INDEX outbox_due ON outbox (due_at);
 -- end excerpt
+-- endif

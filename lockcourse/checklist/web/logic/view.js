@@ -147,8 +147,8 @@ function equivalent(text, database) {
 }
 
 export function patternView(pattern, facts, earlierParts = [], ttl = null, fix = null) {
-  const text = data.content[pattern];
   const framework = facts.stack_framework;
+  const text = { ...data.content[pattern], ...data.content[pattern].frameworks[framework] };
   const language = data.strings.languages[framework];
   const listing = framework in data.frameworks ? framework : language;
   let database = text.databases.length ? facts.stack_database : "";
@@ -189,7 +189,7 @@ export function patternView(pattern, facts, earlierParts = [], ttl = null, fix =
   part = renamed(part, ownFix?.names ?? {});
   part.key_lines = keyLines(part, framework);
   if (fix && earlierParts.length) {
-    part.summary = fix.companions[pattern] ?? text.companion;
+    part.summary = fix.companions[pattern] ?? part.summary;
   } else if (fix) {
     [part.summary] = forStack(fix.summary, facts);
     if (fix.verify) Object.assign(part, { test: fix.verify, verify: fix.verify, command: "" });

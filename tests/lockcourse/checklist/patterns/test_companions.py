@@ -81,7 +81,8 @@ def test_operation_id_and_outbox_join_the_callback(pattern, language, database):
             lab.sql(f"INSERT INTO {PARENT_ROWS[pattern]}")
 
     def check(lab):
-        assert lab.sql("SELECT payload FROM outbox") == [("receipt",)]
+        payloads = [payload for (payload,) in lab.sql("SELECT payload FROM outbox")]
+        assert len(payloads) == 1 and "receipt" in payloads[0]
 
     waits = "WAIT_SECONDS" in render(pattern, language, database).constants
     case = Case(

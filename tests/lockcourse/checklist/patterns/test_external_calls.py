@@ -28,7 +28,8 @@ def roll_back(worker, work):
 
 
 def failed_message_is_kept_and_blocks_no_other(worker, call):
-    assert "same transaction" in error_of(call, "add_to_outbox", "alone")
+    is_a_job = worker.lab.language == "laravel"
+    assert is_a_job or "same transaction" in error_of(call, "add_to_outbox", "alone")
     roll_back(worker, lambda: call("add_to_outbox", "rolled back"))
     worker.transaction(lambda: [call("add_to_outbox", payload) for payload in "ab"])
     sent = []
@@ -39,7 +40,9 @@ def failed_message_is_kept_and_blocks_no_other(worker, call):
             time_out()
         return True
 
-    assert "inside a" in error_of(worker.transaction, lambda: call("relay_outbox", send))
+    if not is_a_job:
+        refusal = error_of(worker.transaction, lambda: call("relay_outbox", send))
+        assert "inside a" in refusal or "durable" in refusal
     call("relay_outbox", send)
     assert sorted(payload for _, payload in sent) == ["a", "b"]
     worker.lab.advance(60)
@@ -94,11 +97,13 @@ def timed_out_delivery_is_listed_and_not_resent(worker, call):
 
     call("record_delivery", "c", "hello")
     worker.lab.advance(600)
-    assert call("resume_deliveries", "", time_out) == ["b"], "A person must get no pending row."
+    prefix = [] if worker.lab.language in ("laravel", "django") else [""]
+    stuck = call("resume_deliveries", *prefix, time_out)
+    assert stuck == ["b"], "A person must get no pending row."
     sent = []
-    call("resume_deliveries", "", lambda payload: not sent.append(payload))
+    call("resume_deliveries", *prefix, lambda payload: not sent.append(payload))
     assert sent == ["hello"], "A run during an outage must use up only one pending row."
-    assert call("resume_deliveries", "other-", time_out) == ["b"]
+    assert not prefix or call("resume_deliveries", "other-", time_out) == ["b"]
     if worker.lab.language == "django":
         assert "as a string" in error_of(call, "record_delivery", "d", {"order": 1})
 

@@ -1,4 +1,4 @@
-"""Run the snippets that queue a job with or after a commit, in Laravel and Django."""
+"""Run the snippets that queue a job after a commit, in Laravel and Django."""
 
 from contextlib import closing, suppress
 from types import SimpleNamespace
@@ -21,17 +21,16 @@ LARAVEL = r"""
         'database.connections.rival' => ['name' => 'rival'] + DB::getConfig(),
         'queue.connections.redis' => ['connection' => 'rival', 'after_commit' => false]
             + config('queue.connections.database'),
-        'queue.connections.database.after_commit' => true,
     ]);
 
-    function check(Closure $snippet, int $jobsInTransaction): void {
+    function check(Closure $snippet): void {
         $visible = fn () => DB::connection('rival')->table('jobs')->count();
         $order = Order::first()->replicate()->fill(['receipt_sent' => false]);
         $order->save();
         foreach (['rollBack' => 0, 'commit' => 1] as $end => $jobs) {
             DB::beginTransaction();
-            $snippet($order, $order->id);
-            same([$jobsInTransaction, 0], [DB::table('jobs')->count(), $visible()]);
+            $snippet($order);
+            same([0, 0], [DB::table('jobs')->count(), $visible()]);
             DB::$end();
             same($jobs, $visible());
         }
@@ -51,11 +50,8 @@ def snippets(code, framework):
 
 @needs("mysql")
 def test_laravel_runs_only_the_jobs_of_committed_changes(tmp_path):
-    checks = [
-        f"check(function ($order, $orderId) {{ {source} }}, {jobs_in_transaction});"
-        for code, jobs_in_transaction in [("dispatch_after_commit", 0), ("transactional_outbox", 1)]
-        for source in snippets(code, "laravel")
-    ]
+    sources = snippets("dispatch_after_commit", "laravel")
+    checks = [f"check(function ($order) {{ {source} }});" for source in sources]
     Application(tmp_path).run(LARAVEL + "\n".join(checks))
 
 

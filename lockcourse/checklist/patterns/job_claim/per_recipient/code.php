@@ -4,7 +4,8 @@ require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../../code/includes/report_error.php';
 
 const CLAIM_SECONDS = 600; // Much longer than the timeout of $send.
-const MAX_RETRY_SECONDS = 3600;
+const MAX_ATTEMPTS = 7; // The last one comes after 26 hours.
+const MAX_RETRY_SECONDS = 36000;
 
 /** $send($occasion, $recipientId) sends one message, and returns the mailer's result. */
 function sendToEach(\PDO $db, string $occasion, iterable $recipientIds, callable $send): void
@@ -33,11 +34,13 @@ function sendToEach(\PDO $db, string $occasion, iterable $recipientIds, callable
 
 function claimRecorded(\PDO $db, string $occasion, int $recipientId): bool
 {
+    // The attempt counts as a failure until it succeeds, so that crashes count too.
     $claim = $db->prepare(
-        'UPDATE mailings SET claimed_until = ? WHERE occasion = ? AND recipient_id = ?
-         AND sent_at IS NULL AND claimed_until <= ?'
+        'UPDATE mailings SET claimed_until = ?, failures = failures + 1
+         WHERE occasion = ? AND recipient_id = ?
+         AND sent_at IS NULL AND claimed_until <= ? AND failures < ?'
     );
-    $claim->execute([time() + CLAIM_SECONDS, $occasion, $recipientId, time()]);
+    $claim->execute([time() + CLAIM_SECONDS, $occasion, $recipientId, time(), MAX_ATTEMPTS]);
     return $claim->rowCount() === 1;
 }
 
@@ -61,23 +64,18 @@ function markSent(\PDO $db, string $occasion, int $recipientId): void
         ->execute([time(), $occasion, $recipientId]);
 }
 
-/**
- * Doubles the delay after each failure. An unclear result parks the message, because it may have
- * been delivered. To send it again, set its claimed_until to 0.
- */
+/** Triples the delay after each failure. Parks a message that may have been delivered. */
 function markFailed(\PDO $db, string $occasion, int $recipientId, \Throwable $error): void
 {
     $select = $db->prepare('SELECT failures FROM mailings WHERE occasion = ? AND recipient_id = ?');
     $select->execute([$occasion, $recipientId]);
     [$failures] = $select->fetchAll(\PDO::FETCH_COLUMN);
-    $delay = min(CLAIM_SECONDS * 2 ** $failures, MAX_RETRY_SECONDS);
+    $delay = min(CLAIM_SECONDS * 3 ** ($failures - 1), MAX_RETRY_SECONDS);
     [$until, $outcome] = $error instanceof UnclearResult
         ? [PHP_INT_MAX, 'is parked']
-        : [time() + $delay, 'will be retried'];
-    $db->prepare(
-        'UPDATE mailings SET failures = failures + 1, claimed_until = ?
-         WHERE occasion = ? AND recipient_id = ?'
-    )->execute([$until, $occasion, $recipientId]);
+        : [time() + $delay, 'failed'];
+    $db->prepare('UPDATE mailings SET claimed_until = ? WHERE occasion = ? AND recipient_id = ?')
+        ->execute([$until, $occasion, $recipientId]);
     reportError("$occasion for $recipientId $outcome.", $error);
 }
 

@@ -7,7 +7,8 @@ from lockcourse.checklist.code.includes.call_or_raise import UnclearResult, call
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
 CLAIM_SECONDS = 600  # Much longer than the timeout of `send`.
-MAX_RETRY_SECONDS = 3600
+MAX_ATTEMPTS = 7  # The last one comes after 26 hours.
+MAX_RETRY_SECONDS = 36000
 
 
 def send_to_each(db, occasion, recipient_ids, send):
@@ -32,9 +33,11 @@ def claim_recorded(db, occasion, recipient_id):
     now = int(time.time())
     with transaction(db) as cursor:
         cursor.execute(
-            "UPDATE mailings SET claimed_until = %s WHERE occasion = %s AND recipient_id = %s"
-            " AND sent_at IS NULL AND claimed_until <= %s",
-            (now + CLAIM_SECONDS, occasion, recipient_id, now),
+            # The attempt counts as a failure until it succeeds, so that crashes count too.
+            "UPDATE mailings SET claimed_until = %s, failures = failures + 1"
+            " WHERE occasion = %s AND recipient_id = %s"
+            " AND sent_at IS NULL AND claimed_until <= %s AND failures < %s",
+            (now + CLAIM_SECONDS, occasion, recipient_id, now, MAX_ATTEMPTS),
         )
         return cursor.rowcount == 1
 
@@ -72,23 +75,18 @@ def mark_sent(db, occasion, recipient_id):
 
 
 def mark_failed(db, occasion, recipient_id, error):
-    """Double the delay after each failure.
-
-    An unclear result parks the message, because it may have been delivered. To send it again, set
-    its claimed_until to 0.
-    """
+    """Triple the delay after each failure. Park a message that may have been delivered."""
     with closing(db.cursor()) as cursor:
         cursor.execute(
             "SELECT failures FROM mailings WHERE occasion = %s AND recipient_id = %s",
             (occasion, recipient_id),
         )
-        delay = min(CLAIM_SECONDS * 2 ** cursor.fetchone()[0], MAX_RETRY_SECONDS)
-        until, outcome = int(time.time()) + delay, "will be retried"
+        delay = min(CLAIM_SECONDS * 3 ** max(cursor.fetchone()[0] - 1, 0), MAX_RETRY_SECONDS)
+        until, outcome = int(time.time()) + delay, "failed"
         if isinstance(error, UnclearResult):
             until, outcome = sys.maxsize, "is parked"
         cursor.execute(
-            "UPDATE mailings SET failures = failures + 1, claimed_until = %s"
-            " WHERE occasion = %s AND recipient_id = %s",
+            "UPDATE mailings SET claimed_until = %s WHERE occasion = %s AND recipient_id = %s",
             (until, occasion, recipient_id),
         )
     logging.exception("%s for %s %s.", occasion, recipient_id, outcome)

@@ -10,8 +10,5 @@ Schema::create('mailings', function (Blueprint $table) {
     $table->text('occasion');
     // endif
     $table->bigInteger('recipient_id');
-    $table->bigInteger('claimed_until')->default(0);
-    $table->bigInteger('sent_at')->nullable()->index();
-    $table->integer('failures')->default(0);
     $table->primary(['occasion', 'recipient_id']);
 });

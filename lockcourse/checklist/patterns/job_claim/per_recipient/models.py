@@ -10,7 +10,14 @@ class Mailing(models.Model):
     recipient_id = models.BigIntegerField()
     claimed_until = models.BigIntegerField(default=0)  # Unix time
     sent_at = models.BigIntegerField(null=True, db_index=True)  # Unix time
-    failures = models.IntegerField(default=0)
+    attempts = models.IntegerField(default=0)
 
     class Meta:
         unique_together = ("occasion", "recipient_id")
+
+
+# supporting code
+
+
+class User(models.Model):
+    email = models.TextField()

@@ -1,3 +1,11 @@
+-- if laravel django
+-- Your table. Add the columns and indexes that it lacks.
+CREATE TABLE users (
+    id BIGINT PRIMARY KEY,
+    email VARCHAR(255) NOT NULL
+);
+
+-- endif
 -- begin excerpt
 CREATE TABLE mailings (
     -- if mysql mariadb

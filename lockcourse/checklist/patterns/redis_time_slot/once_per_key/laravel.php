@@ -1,14 +1,14 @@
 <?php
 
 use Illuminate\Support\Facades\Cache;
+use Illuminate\Support\Facades\Http;
 
-require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../../code/includes/protect_redis_locks.php';
 
 const REMEMBER_SECONDS = 86400; // How late a duplicate can arrive.
 
 /** Returns false if another worker has claimed this event. */
-function notifyOnce(string $eventKey, callable $send): bool
+function notifyOnce(string $eventKey, string $text): bool
 {
     // All servers must use the same Redis cache store (CACHE_STORE=redis).
     $marker = Cache::lock("notified:$eventKey", REMEMBER_SECONDS); // SET with NX and a TTL.
@@ -16,6 +16,6 @@ function notifyOnce(string $eventKey, callable $send): bool
         return false; // Another worker has claimed this event.
     }
     // Never release the key, so that a late duplicate is skipped too.
-    callOrThrow($send); // For example, fn () => Http::post($url, $message)
+    Http::post(config('services.provider.url'), ['text' => $text])->throw(); // Your call.
     return true;
 }

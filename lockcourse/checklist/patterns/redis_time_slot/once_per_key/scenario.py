@@ -5,13 +5,17 @@ from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
 POST = "Post the message"
 
 
+def notify(worker, send):
+    text = ["Order 42 has arrived."] if worker.lab.language == "laravel" else []
+    return worker.call("notify_once", worker.redis, "order-42", *text, send)
+
+
 def announce(worker):
     def send():
         worker.effect(POST)
         return True
 
-    is_first = worker.call("notify_once", worker.redis, "order-42", send)
-    return "sent" if is_first else "skipped"
+    return "sent" if notify(worker, send) else "skipped"
 
 
 def check_then_post(worker):
@@ -32,7 +36,7 @@ def check(lab):
 
 def report_failure(worker):
     try:
-        worker.call("notify_once", worker.redis, "order-42", lambda: False)
+        notify(worker, lambda: False)
     except CodeError:
         return "failed"
 
@@ -52,5 +56,5 @@ MUTANTS = [
     Mutant("laravel", "    return true;", "$marker->release(); return true;"),
     Mutant("python", "call_or_raise(send", "(lambda f, *values: f(*values))(send"),
     Mutant("php", "callOrThrow($send", "call_user_func($send"),
-    Mutant("laravel", "callOrThrow($send", "call_user_func($send"),
+    Mutant("laravel", "->throw();", ";"),
 ]

@@ -1,16 +1,23 @@
-"""The listings understand what the frameworks' mailers, queues and HTTP clients return."""
+"""The listings that take a callback understand what mailers, queues and HTTP clients return."""
 
 import subprocess
-from itertools import pairwise
+import sys
+from pathlib import Path
 
 import pytest
 
-from lockcourse.checklist.code.folders import FRAMEWORKS
+from lockcourse.checklist.code.folders import base_language
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import CodeError
+from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.callbacks.django_clients import Clients
-from tests.lockcourse.checklist.patterns.callbacks.running import on_each, run, stack
-from tests.lockcourse.checklist.patterns.harness.catalogue import USUAL_DATABASE
+from tests.lockcourse.checklist.patterns.callbacks.running import stack
+from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    USUAL_DATABASE,
+    databases,
+    is_adapted,
+)
+from tests.lockcourse.checklist.patterns.harness.django_runtime import django_db
+from tests.lockcourse.checklist.patterns.harness.lab import Lab
 
 pytestmark = pytest.mark.slow
 
@@ -37,20 +44,20 @@ CALLS = {
     ],
 }
 CLIENTS = {
-    "laravel": [
-        "mail",
-        "sync_mail",
-        "queued_mail",
-        "job",
-        "http",
-        "unreturned_http",
-        "boolean",
-        "unique_job",
-        "exit_code",
-    ],
     "symfony": ["mail", "job", "http", "guzzle"],
-    "django": ["mail", "silent_mail", "http", "boolean"],
+    "python": ["mail", "silent_mail", "http", "boolean"],
 }
+
+
+def on_each(patterns):
+    """Laravel's and Django's own listings make their calls themselves."""
+    stacks = [
+        stack(framework, name, pattern)
+        for pattern in patterns
+        for framework in ("symfony", "django" if is_adapted(pattern, "django") else "python")
+        for name in databases(pattern)
+    ]
+    return pytest.mark.parametrize("framework, database, pattern", stacks)
 
 
 class Application:
@@ -58,7 +65,7 @@ class Application:
 
     def __init__(self, worker, pattern, caplog):
         self.worker, self.lab, self.caplog = worker, worker.lab, caplog
-        self.is_php = FRAMEWORKS[self.lab.language] == "php"
+        self.is_php = self.lab.language == "symfony"
         self.is_down, self.delivered, self.refused = False, [], []
         record, self.call = CALLS[pattern]
         if self.is_php:
@@ -94,7 +101,14 @@ def with_application(framework, database, pattern, caplog):
         def in_worker(worker):
             test(Application(worker, pattern, caplog))
 
-        run(pattern, framework, database, "clients", in_worker)
+        django_db()  # For its mailer.
+        case = Case("test", in_worker, lambda lab: "", workers="A", wrap_in_transaction=False)
+        with Lab(pattern, case, framework, database) as lab:
+            if framework == "symfony":
+                lab.sources.append(
+                    Path(__file__).with_name("symfony_clients.php").read_text("utf-8")
+                )
+            lab.run()
 
     return run_test
 
@@ -121,8 +135,8 @@ def test_a_failed_response_is_an_error(with_application):
 @pytest.mark.parametrize(
     "framework, database, pattern, client",
     [
-        stack(framework, USUAL_DATABASE[language], OUTBOX, client)
-        for framework, language in FRAMEWORKS.items()
+        stack(framework, USUAL_DATABASE[base_language(framework)], OUTBOX, client)
+        for framework in CLIENTS
         for client in CLIENTS[framework]
     ],
 )
@@ -132,25 +146,9 @@ def test_a_failure_is_reported_and_then_delivered_once(with_application, client)
         app.keep_sending(client, 1)
         app.is_down = False
         app.keep_sending(client, 3)
-        assert ["will be retried" in text for text in app.reported()] == [True]
+        assert ["failed" in text for text in app.reported()] == [True]
         assert (len(app.refused), len(app.delivered)) == (1, 1)
         assert not app.lab.sql("SELECT id FROM outbox")
-
-    with_application(test)
-
-
-@on_each(RELAYS)
-def test_a_message_outlasts_an_outage_of_a_day(with_application):
-    def test(app):
-        app.is_down = True
-        app.keep_sending("mail", 12, interval=HOUR / 6)
-        app.keep_sending("mail", 22)
-        app.is_down, recovered = False, app.lab.now
-        app.keep_sending("mail", 3)
-        assert app.delivered == [recovered]
-        assert len(app.reported()) == len(app.refused)
-        early = [time for time in app.refused if time < app.refused[0] + 2 * HOUR]
-        assert [later - time for time, later in pairwise(early)][-3:] == [600, 1200, 2400]
 
     with_application(test)
 
@@ -201,8 +199,7 @@ print(outcome(divide.delay, 1), outcome(divide.delay, 0))
 """
 
 
-@pytest.mark.needs("django")
 def test_the_results_of_celery_and_smtplib():
     script = render(OUTBOX, "python", "sqlite").source + CELERY_AND_SMTPLIB
-    output = subprocess.check_output(["/usr/bin/python3", "-c", script], text=True)
+    output = subprocess.check_output([sys.executable, "-c", script], text=True)
     assert output.splitlines() == ["ok UnclearResult ok", "ok RuntimeError"]

@@ -146,6 +146,11 @@ final class Driver
         return $reflection->isVariadic() ? 99 : $reflection->getNumberOfParameters();
     }
 
+    public static function connectQueue(): void
+    {
+        require_once __DIR__ . '/laravel_queue.php';
+    }
+
     public static function connectServices(): void
     {
         require_once __DIR__ . '/laravel_services.php';

@@ -59,7 +59,8 @@ class Lab(ExitStack):
         self.language = language
         self.scenarios = [scenario(one) for one in (pattern, *case.companions)]
         self.database = database
-        self.contract = load_text(pattern).transaction if case.wrap_in_transaction else "none"
+        text = load_text(pattern).for_framework(language)
+        self.contract = text.transaction if case.wrap_in_transaction else "none"
         self.edited = lambda source: rename(source.replace(*edit), names)
         constants = case.constants
         if constants and language != base_language(language):  # A framework may need fewer.
@@ -77,6 +78,9 @@ class Lab(ExitStack):
         self.db = self.enter_context(closing(open_database(database, root))) if database else None
         self.schema = self._schema(codes[0], pattern, case.variant)
         self.schema += "".join(map(self._schema, codes[1:], case.companions))
+        if self.uses_queue:
+            migration = Path(__file__).with_name("queue_migration.php").read_text("utf-8")
+            self.schema += migration_sql(migration, database)
         if self.db:
             self.db.load(self.schema)
         if base_language(language) == "python":
@@ -94,6 +98,10 @@ class Lab(ExitStack):
             before = schema_before_the_fix(pattern, self.language, self.database, variant)
             return self.edited(before) + migration_sql(migration, self.database)
         return schema
+
+    @property
+    def uses_queue(self):
+        return self.language == "laravel" and any(one.get("USES_QUEUE") for one in self.scenarios)
 
     @property
     def columns(self):

@@ -151,7 +151,9 @@ final class GatedRedisManager extends RedisManager
 /** Outside a transaction, Laravel sends a statement again after a lost connection. */
 function requireTransactionForWrite(string $sql): void
 {
-    if (DB::transactionLevel() === 0 && preg_match('/^\s*(insert|update|delete|replace)/i', $sql)) {
+    $isWrite = preg_match('/^\s*(insert|update|delete|replace)/i', $sql);
+    $isByTheQueue = preg_match('/^\w+ \w+ .(outbox|failed_jobs)\b/', $sql);
+    if (DB::transactionLevel() === 0 && $isWrite && !$isByTheQueue) {
         request('misuse', "Laravel can repeat this write, because it has no transaction: $sql");
     }
 }

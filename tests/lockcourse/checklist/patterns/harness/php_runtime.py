@@ -109,6 +109,8 @@ class PhpRuntime:
                 "connect", self.lab.sources, redis, db and db.pdo, db and db.session_query
             )
             self.connected = True
+            if self.lab.uses_queue:
+                self._request("connectQueue")
             if "App\\Models" in "".join(self.lab.sources):
                 self._request("declareModels", self.lab.columns)
 
