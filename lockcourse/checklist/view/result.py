@@ -215,8 +215,13 @@ def _usage(code: Code, listing: str, database: str, contract: str, facts: Answer
         label = catalogue().facts["stack_database"].choices[database].label
         sentences.append(texts["other_database"].format(database=label))
     for one in texts["caveats"]:
-        applies = listing in one["listings"] and one["source"] in code.source
-        if applies and contract != one.get("unless_contract"):
+        applies = (
+            listing in one["listings"]
+            and one.get("source", "") in code.source
+            and one.get("schema", "") in code.schema
+            and re.search(one.get("matches", ""), code.source)
+        )
+        if applies:
             (later if one.get("details_only") else sentences).append(one["text"])
     has_database = facts["stack_database"] != "none"
     stated = texts["contract_captions"].get(contract, "") if has_database else ""

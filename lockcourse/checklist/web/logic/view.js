@@ -125,8 +125,12 @@ function usage(code, listing, database, contract, facts) {
     sentences.push(fill(data.strings.other_database, { database: data.facts.stack_database.choices[database].label }));
   }
   for (const one of data.strings.caveats) {
-    const applies = one.listings.includes(listing) && source.includes(one.source);
-    if (applies && contract !== one.unless_contract) (one.details_only ? later : sentences).push(one.text);
+    const applies =
+      one.listings.includes(listing) &&
+      source.includes(one.source ?? "") &&
+      code.schema.includes(one.schema ?? "") &&
+      new RegExp(one.matches ?? "").test(source);
+    if (applies) (one.details_only ? later : sentences).push(one.text);
   }
   const stated = facts.stack_database === "none" ? "" : (data.strings.contract_captions[contract] ?? "");
   const helpers = facts.stack_framework === "other" && code.commands ? "" : helpersSentence(code);
