@@ -11,6 +11,7 @@ from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, scenario, stacks
+from tests.lockcourse.checklist.patterns.harness.debit import pass_changes_to_debit
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule
 from tests.tiers import repeat_unless
@@ -195,6 +196,7 @@ def test_rejected_payout_is_credited_back_once(companion, language, database):
         companions=[companion],
     )
     with Lab("conditional_update/wallet_debit", case, language, database) as lab:
+        pass_changes_to_debit(lab)
         lab.check_schedules()
 
 
