@@ -89,24 +89,31 @@ function lockUnpaidTotal(\PDO $db, int $orderId): ?int
 /** Schedule this. Returns [order ID, key, status] for what stays pending or needs a refund. */
 function resumeCharges(\PDO $db, object $gateway): array
 {
-    $select = $db->prepare(
-        "SELECT order_id, id, status FROM charge_attempts
-         WHERE status IN ('pending', 'refund_due') AND created_at < ?"
-    );
-    $before = time() - 300; // After five minutes, the first call has timed out.
-    $select->execute([$before]);
-    foreach ($select->fetchAll(\PDO::FETCH_NUM) as [$orderId, $key]) {
+    $pending = "SELECT order_id, id, created_at FROM charge_attempts WHERE status = 'pending'";
+    foreach ($db->query($pending)->fetchAll(\PDO::FETCH_NUM) as [$orderId, $key, $createdAt]) {
         try {
-            chargeOrder($db, $gateway, $orderId, null); // Without a card, no new attempt starts.
+            if (isDue($createdAt)) {
+                chargeOrder($db, $gateway, $orderId, null); // No card, so no new attempt.
+            }
         } catch (\Throwable $error) {
             reportError("Charge $key stays pending.", $error);
         }
     }
-    $select->execute([$before]);
+    $select = $db->prepare(
+        "SELECT order_id, id, status FROM charge_attempts
+         WHERE status IN ('pending', 'refund_due') AND created_at < ?"
+    );
+    $select->execute([time() - 300]); // After five minutes, the first call has timed out.
     return $select->fetchAll(\PDO::FETCH_NUM);
 }
+
+/** Backs off: a run every five minutes resends four times. An expired key is logged, not sent. */
+function isDue(int $createdAt): bool
+{
+    $minutes = intdiv(time() - $createdAt, 300) * 5;
+    return in_array($minutes, [5, 15, 40, 110]) || time() - $createdAt > RETRY_WINDOW_SECONDS;
+}
 // else
-const RESUME_AFTER_SECONDS = 300; // Longer than the timeout of $send.
 
 /**
  * Returns the result, and whether this caller was the one that recorded it.
@@ -205,10 +212,15 @@ function resumeCalls(\PDO $db, string $prefix, callable $send, callable $onResul
     return expiredCalls($db, $prefix);
 }
 
+/** Backs off: for a run every five minutes, each call is due four times. */
 function unfinishedCalls(\PDO $db, string $prefix = ''): array
 {
-    $from = time() - RETRY_WINDOW_SECONDS;
-    return callsWithoutResult($db, $prefix, $from, time() - RESUME_AFTER_SECONDS);
+    $calls = [];
+    foreach ([110, 40, 15, 5] as $minutes) {
+        $until = time() - $minutes * 60;
+        array_push($calls, ...callsWithoutResult($db, $prefix, $until - 300, $until));
+    }
+    return $calls;
 }
 
 /** Returns [key, request] pairs that are too old to retry, for a person to check. */

@@ -86,12 +86,23 @@ def lock_unpaid_total(cursor, order_id):
 
 def resume_charges(db, gateway):
     """Schedule this. Return (order ID, key, status) for what stays pending or needs a refund."""
-    for order_id, key, _ in unresolved_charges(db):
+    with closing(db.cursor()) as cursor:
+        cursor.execute(
+            "SELECT order_id, id, created_at FROM charge_attempts WHERE status = 'pending'"
+        )
+        due = [row for row in cursor.fetchall() if is_due(row[2])]
+    for order_id, key, _ in due:
         try:
             charge_order(db, gateway, order_id, None)  # Without a card, no new attempt starts.
         except Exception:
             logging.exception("Charge %r stays pending.", key)
     return unresolved_charges(db)
+
+
+def is_due(created_at):
+    """Back off: a run every five minutes resends four times. An expired key is logged, not sent."""
+    minutes = (time.time() - created_at) // 300 * 5
+    return minutes in (5, 15, 40, 110) or time.time() - created_at > RETRY_WINDOW_SECONDS
 
 
 def unresolved_charges(db):
@@ -105,7 +116,7 @@ def unresolved_charges(db):
 
 
 # else
-RESUME_AFTER_SECONDS = 300  # Longer than the timeout of `send`.
+RESUME_AFTER_SECONDS = 300  # How often resume_calls() runs.
 
 
 def call_once(db, operation_id, request, send, on_result):
@@ -193,8 +204,12 @@ def resume_calls(db, prefix, send, on_result):
 
 
 def unfinished_calls(db, prefix=""):
-    now = int(time.time())
-    return calls_without_result(db, prefix, now - RETRY_WINDOW_SECONDS, now - RESUME_AFTER_SECONDS)
+    """Back off: for a run every five minutes, each call is due four times."""
+    calls = []
+    for minutes in (110, 40, 15, 5):
+        end = int(time.time()) - minutes * 60
+        calls += calls_without_result(db, prefix, end - RESUME_AFTER_SECONDS, end)
+    return calls
 
 
 def expired_calls(db, prefix=""):

@@ -81,14 +81,21 @@ def owes(order, cents):
 def resume_charges(gateway):
     """Schedule this. Return (order ID, key, status) for what stays pending or needs a refund."""
     # After five minutes, the first call has timed out.
-    old = ChargeAttempt.objects.using("default").filter(created_at__lt=int(time.time()) - 300)
+    old = ChargeAttempt.objects.using("default").filter(created_at__lte=int(time.time()) - 300)
     for attempt in old.filter(status="pending"):
         try:
-            charge_order(gateway, attempt.order_id, None)  # Without a card, no new attempt starts.
+            if is_due(attempt.created_at):
+                charge_order(gateway, attempt.order_id, None)  # No card, so no new attempt.
         except Exception:
             logging.exception("Charge %r stays pending.", attempt.id)
     unresolved = old.filter(status__in=["pending", "refund_due"])
     return list(unresolved.values_list("order_id", "id", "status"))
+
+
+def is_due(created_at):
+    """Back off: a run every five minutes resends four times. An expired key is logged, not sent."""
+    minutes = (time.time() - created_at) // 300 * 5
+    return minutes in (5, 15, 40, 110) or time.time() - created_at > RETRY_WINDOW_SECONDS
 
 
 # else
@@ -119,8 +126,6 @@ def call_once(key, request, send, on_result):
 
 
 # supporting code
-
-RESUME_AFTER_SECONDS = 300  # Longer than the timeout of `send`.
 
 
 @transaction.atomic(durable=True)
@@ -153,8 +158,9 @@ def resume_calls(prefix, send, on_result):
 
 
 def unfinished_calls(prefix=""):
-    now = int(time.time())
-    return calls_without_result(prefix, now - RETRY_WINDOW_SECONDS, now - RESUME_AFTER_SECONDS)
+    """Back off: for a run every five minutes, each call is due four times."""
+    ends = [int(time.time()) - minutes * 60 for minutes in (110, 40, 15, 5)]
+    return [call for end in ends for call in calls_without_result(prefix, end - 300, end)]
 
 
 def expired_calls(prefix=""):

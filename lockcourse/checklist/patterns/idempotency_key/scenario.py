@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 
-from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
+from lockcourse.checklist.code.scenario import Case, CodeError, Mutant, Retry
 
 RECORD_SALE = "INSERT INTO sales VALUES (42)"
 
@@ -136,6 +136,12 @@ def pay_and_leave(worker):
         worker.call("charge_order", worker.db, TimingOutGateway(worker), 42, "card")
 
 
+def settle_by_hand(worker):
+    worker.lab.advance(10800)
+    for order_id, key, _ in worker.call("resume_charges", worker.db, Gateway(worker)):
+        worker.call("settle_charge", worker.db, order_id, key, "paid")
+
+
 def resume_charges(worker):
     worker.lab.advance(301)
     worker.call("resume_charges", worker.db, Gateway(worker))
@@ -149,6 +155,44 @@ def check_order(lab):
     return "The customer is charged once, and the order is paid."
 
 
+class FailingGateway:
+    def __init__(self, work):
+        self.work = work
+
+    def charge(self, cents, card_token, idempotency_key):
+        return self.work()
+
+
+def send_label(worker, work):
+    worker.call("call_once", worker.db, "label-42", "parcel", work, print)
+
+
+def resume_labels(worker, work=print):
+    return worker.call("resume_calls", worker.db, "label-", work, print)
+
+
+def pay_with(worker, work):
+    worker.call("charge_order", worker.db, FailingGateway(work), 42, "card")
+
+
+def resume_with(worker, work=print):
+    return worker.call("resume_charges", worker.db, FailingGateway(work))
+
+
+RETRIES = [
+    Retry(
+        send_label, resume_labels, lambda worker: bool(resume_labels(worker)), outlasts_hours=1.5
+    ),
+    Retry(
+        pay_with,
+        resume_with,
+        lambda worker: bool(resume_with(worker)),
+        outlasts_hours=1.5,
+        setup=unpaid_order,
+        success="paid",
+        variant="charge",
+    ),
+]
 CASES = [
     Case(
         "two_captures",
@@ -182,15 +226,18 @@ CASES = [
         symmetric=True,
         variant="charge",
     ),
-    Case(
-        "abandoned_charge",
-        pay_and_leave,
-        check_order,
-        unpaid_order,
-        workers="A",
-        finish=resume_charges,
-        wrap_in_transaction=False,
-        variant="charge",
+    *(
+        Case(
+            name,
+            pay_and_leave,
+            check_order,
+            unpaid_order,
+            workers="A",
+            finish=finish,
+            wrap_in_transaction=False,
+            variant="charge",
+        )
+        for name, finish in [("abandoned_charge", resume_charges), ("old_charge", settle_by_hand)]
     ),
 ]
 MUTANTS = [

@@ -155,13 +155,27 @@ foreach (['lost request', 'lost reply', 'html', 401, 409, 429, 500] as $fault) {
 // An error for a retry says nothing about the first try.
 newOrder('lost reply', 400, 409);
 pay();
-foreach ([400, 409] as $error) {
-    runSchedulerAfter(5);
+foreach ([5, 10] as $minutes) {
+    runSchedulerAfter($minutes);
     same(409, pay('tok_2'));
     expect(['pending'], charges: 1, paid: false);
 }
-runSchedulerAfter(5);
+runSchedulerAfter(15);
 expect(['paid'], charges: 1, paid: true);
+
+// The resends back off and stop. After that, neither a click nor a later run sends anything.
+newOrder('saved 500');
+pay();
+$sentAt = [];
+foreach (range(5, 70, 5) as $minute) {
+    $posts = $provider->posts;
+    runSchedulerAfter(5);
+    same(409, pay('tok_2'));
+    $sentAt = $provider->posts > $posts ? [...$sentAt, $minute] : $sentAt;
+}
+runSchedulerAfter(25 * 60);
+same([409, [5, 15, 30, 50], 5], [pay(), $sentAt, $provider->posts]);
+expect(['review'], charges: 1, paid: false, alerts: 1);
 
 // A charge that is not final is fetched until it is.
 foreach (['processing', 'requires_action'] as $status) {

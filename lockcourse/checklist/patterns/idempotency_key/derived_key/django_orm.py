@@ -1,4 +1,4 @@
-from django.db import connection
+from django.db import transaction
 from django.db.models import Q
 
 from .models import User
@@ -6,11 +6,10 @@ from .models import User
 
 # For example: customer_id_for(user.pk, lambda key: stripe.Customer.create(idempotency_key=key).id)
 def customer_id_for(user_id, create):
-    if not connection.get_autocommit():  # With ATOMIC_REQUESTS, use non_atomic_requests.
-        raise RuntimeError("Do not call this inside a transaction.")
     row = User.objects.using("default").filter(pk=user_id)  # Never a replica.
-    if stored := row.get().customer_id:
-        return stored
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use non_atomic_requests.
+        if stored := row.get().customer_id:
+            return stored
     created = create(f"customer-for-user-{user_id}")  # Every request sends the same key.
     if not isinstance(created, str) or not created:
         raise TypeError("create() must return the provider's ID as a string.")

@@ -116,11 +116,20 @@ function resumePayouts(\PDO $db, callable $send): array
     $pending = $db->query("SELECT * FROM payouts WHERE status = 'pending'");
     foreach ($pending->fetchAll(\PDO::FETCH_OBJ) as $payout) {
         try {
-            payOut($db, $payout->id, $payout->wallet_id, $payout->cents, $send);
+            if (isDue($payout->created_at)) {
+                payOut($db, $payout->id, $payout->wallet_id, $payout->cents, $send);
+            }
         } catch (\Throwable $error) {
             reportError("Payout {$payout->id} stays pending.", $error);
             $unresolved[] = $payout->id;
         }
     }
     return $unresolved;
+}
+
+/** Backs off: a run every five minutes resends four times. An expired key is logged, not sent. */
+function isDue(int $createdAt): bool
+{
+    $minutes = intdiv(time() - $createdAt, 300) * 5;
+    return in_array($minutes, [5, 15, 40, 110]) || time() - $createdAt > RETRY_WINDOW_SECONDS;
 }

@@ -103,17 +103,24 @@ def read_payout(db, payout_id):
 def resume_payouts(db, send):
     """Schedule this. Return the IDs that stay pending, because of an error or an expired key."""
     with closing(db.cursor()) as cursor:
-        cursor.execute("SELECT id, wallet_id, cents FROM payouts WHERE status = 'pending'")
-        # if mysql mariadb
-        pending = [(key.decode(), wallet_id, cents) for key, wallet_id, cents in cursor.fetchall()]
-        # else
-        pending = cursor.fetchall()
-        # endif
+        cursor.execute(
+            "SELECT id, wallet_id, cents, created_at FROM payouts WHERE status = 'pending'"
+        )
+        due = [row for row in cursor.fetchall() if is_due(row[3])]
     unresolved = []
-    for payout_id, wallet_id, cents in pending:
+    for payout_id, wallet_id, cents, _ in due:
+        # if mysql mariadb
+        payout_id = payout_id.decode()
+        # endif
         try:
             pay_out(db, payout_id, wallet_id, cents, send)
         except Exception:
             logging.exception("Payout %r stays pending.", payout_id)
             unresolved.append(payout_id)
     return unresolved
+
+
+def is_due(created_at):
+    """Back off: a run every five minutes resends four times. An expired key is logged, not sent."""
+    minutes = (time.time() - created_at) // 300 * 5
+    return minutes in (5, 15, 40, 110) or time.time() - created_at > RETRY_WINDOW_SECONDS

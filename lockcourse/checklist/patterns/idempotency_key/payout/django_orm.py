@@ -55,8 +55,15 @@ def resume_payouts(send):
     unresolved = []
     for payout in Payout.objects.filter(status="pending"):
         try:
-            pay_out(payout.pk, payout.wallet_id, payout.cents, send)
+            if is_due(payout.created_at):
+                pay_out(payout.pk, payout.wallet_id, payout.cents, send)
         except Exception:
             logging.exception("Payout %r stays pending.", payout.pk)
             unresolved.append(payout.pk)
     return unresolved
+
+
+def is_due(created_at):
+    """Back off: a run every five minutes resends four times. An expired key is logged, not sent."""
+    minutes = (time.time() - created_at) // 300 * 5
+    return minutes in (5, 15, 40, 110) or time.time() - created_at > RETRY_WINDOW_SECONDS

@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 
-from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
+from lockcourse.checklist.code.scenario import Case, CodeError, Mutant, Retry
 
 
 def setup(lab):
@@ -124,6 +124,16 @@ def check_resumed(lab):
     return "The payout is paid once."
 
 
+RETRIES = [
+    Retry(
+        lambda worker, send: worker.call("pay_out", worker.db, "payout-1", 1, 60, send),
+        lambda worker, send: worker.call("resume_payouts", worker.db, send),
+        lambda worker: worker.call("resume_payouts", worker.db, print) == ["payout-1"],
+        outlasts_hours=1.5,
+        setup=setup,
+        success="paid",
+    )
+]
 CASES = [
     Case(
         "two_withdrawals",
@@ -148,7 +158,7 @@ CASES = [
             finish=resume_after(seconds),
             wrap_in_transaction=False,
         )
-        for name, seconds in [("resumed", 60), ("forgotten_key", 10800)]
+        for name, seconds in [("resumed", 301), ("forgotten_key", 10800)]
     ),
 ]
 MUTANTS = [
