@@ -44,6 +44,7 @@ QUERIES = {
     "cache stampede": "cache_stampede",
     "oversell": "last_item_oversold",
     "firstOrCreate race": "find_or_create_duplicates",
+    "invoice charged twice pay now and autopay": "charged_twice",
     "Deadlocks": "deadlock_found",
     "1205": "lock_wait_timeout",
     "two customers bought the last ticket": "last_item_oversold",
