@@ -2,24 +2,8 @@ from django.db import connection, transaction
 
 from .models import Order, User
 
-KEY_COLUMNS = "email"  # For the clean-up. List every column of the constraint, with commas.
-
-
-# if sqlite
-# Set "transaction_mode": "IMMEDIATE" in OPTIONS (Django 5.1), so that a second request waits.
-# endif
-@transaction.atomic
-def get_or_create_user(email, **values):
-    # This inserts, or loads the winner's row. Fields outside the index belong in `defaults`.
-    user, created = User.objects.get_or_create(email=email, defaults=values)
-    if created:
-        ...  # Only one request gets here. Add related rows, change totals and so on here.
-    return {"id": user.pk, "created": created}
-
-
-# supporting code
-
-# The rest is the clean-up, which you run once, from a management command.
+# You run this clean-up once, from a management command.
+KEY_COLUMNS = "email"  # List every column of the constraint, with commas.
 TABLE = User._meta.db_table
 
 
@@ -44,6 +28,9 @@ def deduplicate(reviewed_pairs):
         )
         for duplicate_id, keep_id in reviewed_pairs:
             merge_user(cursor, duplicate_id, keep_id)
+
+
+# supporting code
 
 
 @transaction.atomic

@@ -1,12 +1,11 @@
 <?php
 
-use App\Models\User;
-use Illuminate\Database\Eloquent\SoftDeletingScope;
 // if mysql mariadb
 use Illuminate\Database\QueryException;
 // endif
 use Illuminate\Support\Facades\DB;
 
+// You run this clean-up once. It avoids Eloquent, whose scopes hide rows.
 const KEY_COLUMNS = 'email'; // If several columns form the key, list them all, with commas.
 
 /** Safe to repeat. Call it from a migration too, so that new databases get the index. */
@@ -24,28 +23,6 @@ function addUniqueIndex(): void
     );
     // endif
 }
-
-// In your application, once the index exists. Look up every column of the key.
-/** Pass only validated $values, because unguarded() bypasses $fillable. Needs Laravel 10.48. */
-function getOrCreateUser(string $email, array $values = []): array
-{
-    return DB::transaction(function () use ($email, $values) {
-        $key = ['email' => $email];
-        $users = User::withoutGlobalScope(SoftDeletingScope::class); // Deleted rows conflict too.
-        // Like firstOrCreate(), but the shared lock sees a row committed after our snapshot.
-        $user = $users->clone()->firstWhere($key)
-            ?? User::unguarded(fn () => $users->sharedLock()->createOrFirst($key, $values));
-        throw_if(isset($user->deleted_at), 'This user was deleted.'); // Or skip or restore it.
-        if ($user->wasRecentlyCreated) {
-            // Only one request gets here. Add related rows, change totals and so on here.
-        }
-        return ['id' => $user->id, 'created' => $user->wasRecentlyCreated];
-    }, attempts: 3);
-}
-
-// supporting code
-
-// The rest is the clean-up, which you run once. It avoids Eloquent, whose scopes hide rows.
 
 /** Returns [duplicate ID, ID to keep] pairs for a person to review. */
 function findDuplicates(): array
@@ -66,6 +43,8 @@ function deduplicate(array $reviewedPairs): void
     }
     addUniqueIndex();
 }
+
+// supporting code
 
 function mergeUser(int $duplicateId, int $keepId): void
 {

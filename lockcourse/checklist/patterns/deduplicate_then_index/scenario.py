@@ -5,7 +5,6 @@ from contextlib import suppress
 from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
 
 ADD_INDEX = "CREATE UNIQUE INDEX users_one_per_email ON users (email)"
-ORMS = ("laravel", "django")
 
 
 def drop_constraint(lab):
@@ -96,13 +95,11 @@ def check_accounts(lab):
 
 
 def with_index(lab):
-    if lab.language != "django":
-        lab.sql(ADD_INDEX)
+    lab.sql(ADD_INDEX)
 
 
 def sign_up(worker):
-    function = "get_or_create_user" if worker.lab.language in ORMS else "create_user_once"
-    return worker.call(function, worker.db, "ana@example.com")["id"]
+    return worker.call("create_user_once", worker.db, "ana@example.com")["id"]
 
 
 def check_sign_up(lab):
@@ -139,6 +136,7 @@ CASES = [
         symmetric=True,
         changes_schema=True,
         wrap_in_transaction=False,
+        languages=["python", "php", "symfony"],  # The other frameworks keep their own lookup.
     ),
 ]
 MUTANTS = [
