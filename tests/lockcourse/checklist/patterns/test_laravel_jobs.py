@@ -51,7 +51,8 @@ LOCKED = {
     "advisory_lock": "runLocked(DB::getPdo(), 'a', $work);",
     "advisory_lock/debounce": """
         config(['services.provider.url' => 'https://provider.example.test']);
-        Http::fake(fn () => $work() ? Http::response() : null);
+        $http = \\Illuminate\\Support\\Facades\\Http::class;
+        $http::fake(fn () => $http::response(status: $work() ? 200 : 500));
         requestRefresh('reindex:a');
         refreshIfRequested('reindex:a');""",
     "advisory_lock/foreign_code": """

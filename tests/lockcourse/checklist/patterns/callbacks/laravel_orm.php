@@ -13,8 +13,3 @@ function addCredit(): void
     $credit->amount += 30;
     $credit->saveOrFail(); // Opens a transaction of its own.
 }
-
-function createCredit(): Credit
-{
-    return Credit::forceCreate(['id' => 2, 'amount' => 30]);
-}

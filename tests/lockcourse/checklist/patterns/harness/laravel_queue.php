@@ -53,6 +53,11 @@ function workQueue(): void
     }
 }
 
+function dispatchJob(string $class, mixed ...$arguments): void
+{
+    ("App\\$class")::dispatch(...$arguments)->afterCommit()->onConnection('database');
+}
+
 /** Runs `queue:retry all`. */
 function retryFailedJobs(): void
 {
