@@ -49,13 +49,14 @@ function purgeAssets(): void
         try {
             // Use your own disk and path. A file that is already gone counts as deleted.
             throw_unless(Storage::delete("assets/$id"), "Asset $id was not deleted.");
-            DB::transaction(fn () => $row->update(['status' => 'deleted']));
         } catch (\Throwable $error) {
             report($error);
             DB::transaction(fn () => $row->where('status', $status)->update([
                 'status' => $status === 'retired' ? 'retrying' : 'failed',
                 'delete_after' => time() + 86400,
             ]));
+            continue;
         }
+        DB::transaction(fn () => $row->update(['status' => 'deleted']));
     }
 }

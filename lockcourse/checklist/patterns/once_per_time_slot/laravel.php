@@ -23,10 +23,13 @@ function runDueSlots(string $name, string $period, callable $work): void
                 }
             });
         } catch (\Throwable $error) {
-            DB::transaction(fn () => DB::table('job_schedules')
+            $row = DB::table('job_schedules')->useWritePdo()
                 ->where(['name' => $name, 'next_slot' => $slot])
-                ->where('failed_at', '<=', now()->timestamp - 60) // Concurrent runs count once.
-                ->increment('failures', 1, ['failed_at' => now()->timestamp]));
+                ->where('failed_at', '<=', now()->timestamp - 60); // Concurrent runs count once.
+            if ($row->exists()) { // This read reconnects if the commit lost the connection.
+                DB::transaction(fn () => $row
+                    ->increment('failures', 1, ['failed_at' => now()->timestamp]));
+            }
             throw $error;
         }
     }

@@ -14,6 +14,7 @@ def bill(worker, slot):
 
 
 def run(worker):
+    worker.lab.advance(60)  # A slot that has failed is due again.
     worker.call("run_due_slots", worker.db, "billing", "1 hour", lambda slot: bill(worker, slot))
     return "up to date"
 

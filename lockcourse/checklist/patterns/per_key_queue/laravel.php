@@ -60,7 +60,7 @@ function runNextJob(string $key): bool
             return true;
         });
     } catch (\Throwable $error) {
-        if ($job) {
+        if ($job && $queue()->exists()) { // This read reconnects if the commit lost the connection.
             DB::transaction(fn () => DB::table('queued_jobs')->where('id', $job->id)->update([
                 'failures' => $job->failures + 1, 'retry_at' => time() + 60 * 2 ** $job->failures,
             ]));

@@ -31,6 +31,7 @@ def poll(worker):
 
 
 def poll_again(worker):
+    worker.lab.advance(60)
     worker.call("run_pending_jobs", worker.db, partial(process, worker))
 
 

@@ -15,6 +15,7 @@ def process(worker, payload):
 
 def take_task(worker):
     taken = []
+    worker.lab.advance(60)  # A task that has failed is due again.
     worker.call(
         "process_next_task", worker.db, lambda payload: taken.append(process(worker, payload))
     )
