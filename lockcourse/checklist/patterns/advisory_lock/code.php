@@ -30,7 +30,12 @@ function runLocked(
     object $job,
     // endif
 ): bool {
+    // if laravel
+    $inTest = app()->runningUnitTests() && DB::transactionLevel() === 1; // RefreshDatabase
+    if ($db->inTransaction() && !$inTest) {
+    // else
     if ($db->inTransaction()) {
+    // endif
         throw new \RuntimeException('Do not call this inside a transaction.');
     }
     // if wait
@@ -96,7 +101,12 @@ function tryAdvisoryLock(\PDO $db, string $name): bool
 /** An open transaction is rolled back, because a later commit would be unprotected. */
 function releaseAdvisoryLock(\PDO $db, string $name): void
 {
+    // if laravel
+    $inTest = app()->runningUnitTests() && DB::transactionLevel() === 1; // RefreshDatabase
+    $uncommitted = $db->inTransaction() && !$inTest;
+    // else
     $uncommitted = $db->inTransaction();
+    // endif
     if ($uncommitted) {
         // if laravel
         DB::rollBack(0);

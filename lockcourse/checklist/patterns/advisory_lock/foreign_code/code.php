@@ -9,7 +9,12 @@ const WAIT_SECONDS = 10;
 /** Returns false if the order was already completed. $orders wraps the framework's calls. */
 function completeOnce(\PDO $db, object $orders, int $orderId): bool
 {
+    // if laravel
+    $inTest = app()->runningUnitTests() && DB::transactionLevel() === 1; // RefreshDatabase
+    if ($db->inTransaction() && !$inTest) {
+    // else
     if ($db->inTransaction()) {
+    // endif
         throw new \RuntimeException('Do not call this inside a transaction.');
     }
     // if postgresql

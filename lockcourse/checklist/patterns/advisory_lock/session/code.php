@@ -1,11 +1,20 @@
 <?php
 
+// if laravel
+use Illuminate\Support\Facades\DB;
+
+// endif
 const WAIT_SECONDS = 30; // Longer than the slowest request.
 
 /** $handleRequest loads the session, does the work, and saves the session before it returns. */
 function withSessionLock(\PDO $db, string $sessionId, callable $handleRequest): mixed
 {
+    // if laravel
+    $inTest = app()->runningUnitTests() && DB::transactionLevel() === 1; // RefreshDatabase
+    if ($db->inTransaction() && !$inTest) {
+    // else
     if ($db->inTransaction()) {
+    // endif
         throw new \LogicException('Do not call this inside a transaction.');
     }
     $name = hash('sha256', "session:$sessionId"); // Keeps the session ID out of query logs.
