@@ -195,7 +195,7 @@ def record_call(db, operation_id, request):
 
 def resume_calls(db, prefix, send, on_result):
     """Schedule this for each kind of key, such as "charge-". Return its expired calls."""
-    for key, request in unfinished_calls(db, prefix):
+    for key, request in due_calls(db, prefix):
         try:
             call_once(db, key, request, send, on_result)
         except Exception:
@@ -204,6 +204,11 @@ def resume_calls(db, prefix, send, on_result):
 
 
 def unfinished_calls(db, prefix=""):
+    now = int(time.time())
+    return calls_without_result(db, prefix, now - RETRY_WINDOW_SECONDS, now - RESUME_AFTER_SECONDS)
+
+
+def due_calls(db, prefix):
     """Back off: for a run every five minutes, each call is due four times."""
     calls = []
     for minutes in (110, 40, 15, 5):
