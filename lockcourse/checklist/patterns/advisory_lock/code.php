@@ -32,12 +32,12 @@ function runLocked(
 ): bool {
     // if laravel
     $inTest = app()->runningUnitTests() && DB::transactionLevel() === 1; // RefreshDatabase
-    if ($db->inTransaction() && !$inTest) {
+    throw_if($db->inTransaction() && !$inTest, 'Do not call this inside a transaction.');
     // else
     if ($db->inTransaction()) {
-    // endif
         throw new \RuntimeException('Do not call this inside a transaction.');
     }
+    // endif
     // if wait
     $deadline = microtime(true) + WAIT_SECONDS;
     while (!tryAdvisoryLock($db, $name)) {

@@ -11,12 +11,12 @@ function completeOnce(\PDO $db, object $orders, int $orderId): bool
 {
     // if laravel
     $inTest = app()->runningUnitTests() && DB::transactionLevel() === 1; // RefreshDatabase
-    if ($db->inTransaction() && !$inTest) {
+    throw_if($db->inTransaction() && !$inTest, 'Do not call this inside a transaction.');
     // else
     if ($db->inTransaction()) {
-    // endif
         throw new \RuntimeException('Do not call this inside a transaction.');
     }
+    // endif
     // if postgresql
     $acquire = $db->prepare('SELECT pg_try_advisory_lock(hashtextextended(?, 0))');
     $release = $db->prepare('SELECT pg_advisory_unlock(hashtextextended(?, 0))');

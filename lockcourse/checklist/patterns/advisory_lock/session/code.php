@@ -11,12 +11,12 @@ function withSessionLock(\PDO $db, string $sessionId, callable $handleRequest): 
 {
     // if laravel
     $inTest = app()->runningUnitTests() && DB::transactionLevel() === 1; // RefreshDatabase
-    if ($db->inTransaction() && !$inTest) {
+    throw_if($db->inTransaction() && !$inTest, 'Do not call this inside a transaction.');
     // else
     if ($db->inTransaction()) {
-    // endif
         throw new \LogicException('Do not call this inside a transaction.');
     }
+    // endif
     $name = hash('sha256', "session:$sessionId"); // Keeps the session ID out of query logs.
     $deadline = microtime(true) + WAIT_SECONDS;
     // if postgresql
