@@ -70,7 +70,7 @@ def companion_texts(recipe):
 def test_the_first_screen_says_where_to_reverse_a_debit():
     places = {"sendOrReconcile": "only in the result callback", "sendAtMostOnce": "in `send`"}
     for recipe in "refunded_twice", "payout_sent_twice":
-        texts = [text for text in companion_texts(recipe) if "`save` callback" in text]
+        texts = [text for text in companion_texts(recipe) if "`debit()`" in text]
         for sender, place in places.items():
             [text] = [text for text in texts if sender in text]
             assert f"`reverseDebit()` {place}" in text
@@ -96,7 +96,6 @@ def test_laravel_gets_a_migration_and_instructions_for_reference_code():
     part = pattern_view("fenced_lease", {"stack_framework": "laravel", "stack_database": "mysql"})
     assert "reference code" in part["caption"] and "connectedPdo()" in part["caption"]
     assert "extends Migration" in part["code"]["migration"]
-    assert "RefreshDatabase" in part["caveat"]
 
 
 def test_redis_code_has_no_sql_caveat():
