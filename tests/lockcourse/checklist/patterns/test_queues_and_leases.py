@@ -255,13 +255,14 @@ CALLBACKS = {
 
 @each_stack("fenced_lease")
 @pytest.mark.parametrize("pattern", CALLBACKS)
-def test_messages_commit_with_the_callback_that_records_them(language, database, pattern):
+@pytest.mark.parametrize("sender", ["transactional_outbox", "at_most_once"])
+def test_messages_commit_with_the_callback_that_records_them(language, database, pattern, sender):
     setup, entry_point = CALLBACKS[pattern]
+    is_delivery = sender == "at_most_once"
 
     def steps(call, worker):
         def record(name, succeeds, *slot):
-            call("add_to_outbox", name)
-            call("record_delivery", name, name)
+            call("record_delivery", name, name) if is_delivery else call("add_to_outbox", name)
             return succeeds
 
         worker.sql(setup) if isinstance(setup, str) else call(*setup)
@@ -270,13 +271,13 @@ def test_messages_commit_with_the_callback_that_records_them(language, database,
         worker.lab.advance(60)
         call(*entry_point, partial(record, "committed", True))
         sent = []
-        call("relay_outbox", lambda key, payload: not sent.append(payload))
         worker.lab.advance(600)
         prefix = [] if language in ("laravel", "django") else [""]
-        call("resume_deliveries", *prefix, lambda *request: not sent.append(request[-1]))
-        assert sent == ["committed"] * 2
+        sending = ["resume_deliveries", *prefix] if is_delivery else ["relay_outbox"]
+        call(*sending, lambda *request: not sent.append(request[-1]))
+        assert sent == ["committed"]
 
-    run(pattern, steps, language, database, companions=["transactional_outbox", "at_most_once"])
+    run(pattern, steps, language, database, companions=[sender])
 
 
 def test_pending_delivery_with_another_prefix_is_logged(caplog):
