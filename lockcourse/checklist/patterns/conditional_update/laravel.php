@@ -26,10 +26,13 @@ function takeAllowance(int $userId, string $period, int $amount, int $allowance)
         return $updated === 1; // False: refuse the request.
     });
 }
-// elif locked_model
+// else
 function takeStock(int $productId, int $quantity): bool
 {
-    throw_if($quantity < 1, \InvalidArgumentException::class, 'The quantity must be positive.');
+    if ($quantity < 1) {
+        throw new \InvalidArgumentException('The quantity must be positive.');
+    }
+    // if locked_model
     return DB::transaction(function () use ($productId, $quantity) {
         // if sqlite
         Product::whereKey($productId)->toBase()->increment('stock', 0); // SQLite locks on a write.
@@ -43,13 +46,7 @@ function takeStock(int $productId, int $quantity): bool
         // Insert any rows that must commit with this subtraction here.
         return true;
     });
-}
-// else
-function takeStock(int $productId, int $quantity): bool
-{
-    if ($quantity < 1) {
-        throw new \InvalidArgumentException('The quantity must be positive.');
-    }
+    // else
     // Outside a transaction, Laravel would repeat the UPDATE after a lost connection.
     return DB::transaction(function () use ($productId, $quantity) {
         $updated = Product::whereKey($productId)
@@ -61,5 +58,6 @@ function takeStock(int $productId, int $quantity): bool
         // Insert any rows that must commit with this subtraction here.
         return true;
     });
+    // endif
 }
 // endif
