@@ -17,6 +17,12 @@ final class FeatureTest
         $this->refreshDatabase();
     }
 
+    /** The harness gives every connection the name ":memory:". */
+    protected function usingInMemoryDatabase(): bool
+    {
+        return false;
+    }
+
     protected function beforeApplicationDestroyed(\Closure $callback): void
     {
         $this->tearDown = $callback;
