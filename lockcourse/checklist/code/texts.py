@@ -5,7 +5,6 @@ import shlex
 import tomllib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
 
 from lockcourse.checklist.code.folders import DATABASES, PatternFileError, read
 
@@ -88,12 +87,15 @@ class PatternText:
     limits_if_unmet: Mapping[str, str] = field(default_factory=dict)
     #: The summary when this pattern accompanies another.
     companion: str = ""
+    #: The first of these that applies replaces `companion`.
+    companions: Sequence[Conditional] = ()
     notes: Sequence[Conditional] = ()
     databases: Sequence[str] = ()
     metrics: Sequence[str] = ()
     equivalents: Mapping[str, str] = field(default_factory=dict)
-    #: Framework -> its own `companion` or `transaction`, if its listing works differently.
-    frameworks: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    #: The frameworks, and optionally the variants, whose code changes the reader's rows without
+    #: firing their model events. The first screen says so.
+    skips_events: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         if self.transaction not in TRANSACTION_CONTRACTS:
@@ -107,8 +109,8 @@ class PatternText:
     def variants(self) -> list[str]:
         return list(dict.fromkeys(loser.variant for loser in self.losers))
 
-    def for_framework(self, framework: str) -> "PatternText":
-        return replace(self, **self.frameworks.get(framework, {}))
+    def companion_for(self, facts: Facts) -> str:
+        return next((one.text for one in self.companions if one.applies(facts)), self.companion)
 
     def loser_for(self, facts: Facts) -> Loser:
         return next(loser for loser in self.losers if loser.applies(facts))
@@ -121,7 +123,7 @@ def parse_text(source: str, where: str) -> PatternText:
     try:
         data = tomllib.loads(source)
         data["losers"] = [Loser(**entry) for entry in data.get("losers", [])]
-        for key in ("steps", "notes"):
+        for key in ("steps", "notes", "companions"):
             data[key] = [Conditional(**entry) for entry in data.get(key, [])]
         data["verify"] = Verification(**data.get("verify", {}))
         return PatternText(**data)

@@ -20,7 +20,12 @@ from lockcourse.checklist.code.renaming import (
     rename_in_prose,
 )
 from lockcourse.checklist.code.rendering import SOURCE_FIELDS, Code, laravel_lock_setup, render
-from lockcourse.checklist.code.texts import TRANSACTION_CONTRACTS, load_text
+from lockcourse.checklist.code.texts import (
+    TRANSACTION_CONTRACTS,
+    Conditional,
+    PatternText,
+    load_text,
+)
 from lockcourse.checklist.migration import migrate
 from lockcourse.checklist.migration.numbers import ttl_ms
 from lockcourse.checklist.model import UNKNOWN, Recommendation, catalogue, next_questions, recommend
@@ -206,7 +211,9 @@ def _remaining_limits(result: Recommendation) -> list[str]:
     return [*not_covered, *(rename_in_prose(limit, names) for limit in own), *added]
 
 
-def _usage(code: Code, listing: str, database: str, contract: str, facts: Answers) -> View:
+def _usage(
+    code: Code, text: PatternText, listing: str, database: str, contract: str, facts: Answers
+) -> View:
     """How to use the code on the reader's stack: all of it, and what the first screen says."""
     texts = strings()
     sentences: list[str] = []
@@ -214,14 +221,12 @@ def _usage(code: Code, listing: str, database: str, contract: str, facts: Answer
     if database and database != facts["stack_database"] and code.uses_database:
         label = catalogue().facts["stack_database"].choices[database].label
         sentences.append(texts["other_database"].format(database=label))
+    if text.skips_events and Conditional("", text.skips_events).applies(facts):
+        sentences.append(texts["skips_events"][listing])
     for one in texts["caveats"]:
-        applies = (
-            listing in one["listings"]
-            and one.get("source", "") in code.source
-            and one.get("schema", "") in code.schema
-            and re.search(one.get("matches", ""), code.source)
-        )
-        if applies:
+        expression = one.get("matches") or re.escape(one["source"])
+        is_for_it = listing in one["listings"] and contract in one.get("contracts", [contract])
+        if is_for_it and re.search(expression, code.source):
             (later if one.get("details_only") else sentences).append(one["text"])
     has_database = facts["stack_database"] != "none"
     stated = texts["contract_captions"].get(contract, "") if has_database else ""
@@ -260,8 +265,7 @@ def pattern_view(
 
     Omits helpers already in `earlier_parts`.
     """
-    framework = facts["stack_framework"]
-    text = load_text(pattern).for_framework(framework)
+    text, framework = load_text(pattern), facts["stack_framework"]
     language = strings()["languages"][framework]
     listing = framework if framework in FRAMEWORKS else language
     database = facts["stack_database"] if text.databases else ""
@@ -285,7 +289,7 @@ def pattern_view(
         "pattern": pattern.partition("/")[0],
         "code_id": pattern,
         "name": catalogue().patterns_and_variants[pattern].name,
-        "summary": text.companion if earlier_parts else text.summary,
+        "summary": text.companion_for(facts) if earlier_parts else text.summary,
         "steps": [step.text for step in text.steps if step.applies(facts)],
         "why": text.why,
         "outline": list(text.outline),
@@ -294,7 +298,7 @@ def pattern_view(
         "database": database,
         "variant": loser.variant,
         "code": asdict(code) | {"includes": list(code.includes)},
-        **_usage(whole, listing, database, contract, facts),
+        **_usage(whole, text, listing, database, contract, facts),
         "transaction": TRANSACTION_CONTRACTS[contract],
         "loser": loser.text,
         "guarantees": list(text.guarantees),

@@ -54,14 +54,16 @@ function runNextJob(\PDO $db, string $key, callable $process): bool
     createQueue($db, $key);
     try {
         return transaction($db, function () use ($db, $key, $process, &$job) {
+            // if sqlite
             $query = $db->prepare( // Lock the key's row.
-                // if sqlite
                 'UPDATE job_queues SET last_sequence = last_sequence WHERE queue_key = ?'
                 . ' RETURNING last_sequence'
-                // else
-                'SELECT last_sequence FROM job_queues WHERE queue_key = ? FOR UPDATE SKIP LOCKED'
-                // endif
             );
+            // else
+            $query = $db->prepare( // Lock the key's row.
+                'SELECT last_sequence FROM job_queues WHERE queue_key = ? FOR UPDATE SKIP LOCKED'
+            );
+            // endif
             $query->execute([$key]);
             if (($last = $query->fetchColumn()) === false) {
                 return false; // Another worker has this key. The jobs stay queued.

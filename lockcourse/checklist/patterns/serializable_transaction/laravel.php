@@ -13,7 +13,7 @@ function demoteAdmin(int $teamId, int $userId): bool
         if ($admins()->where('user_id', '<>', $userId)->count() === 0) {
             return false; // No other administrator is left.
         }
-        $admins()->where('user_id', $userId)->update(['is_admin' => false]); // No model events.
+        $admins()->where('user_id', $userId)->update(['is_admin' => false]);
         return true;
     });
 }

@@ -32,10 +32,11 @@ function relayOutbox(\PDO $db, callable $send): void
     foreach ($due->fetchAll(\PDO::FETCH_NUM) as [$id, $payload, $attempts, $dueAt]) {
         // if keyed
         // Retry only on time, so that the provider has to remember a key for about two hours.
-        if ($attempts >= 5 || ($attempts > 0 && time() > $dueAt + 600)) {
+        $maySend = $attempts == 0 || ($attempts < 5 && time() <= $dueAt + 600); // For Stripe, 7.
         // else
-        if ($attempts >= 8) { // The last attempt came after 25 hours.
+        $maySend = $attempts < 8; // The last attempt comes after 25 hours.
         // endif
+        if (!$maySend) {
             parkMessage($db, $id, new \RuntimeException('It may not be retried.'));
             continue;
         }

@@ -53,7 +53,7 @@ def relay_outbox(db, send):
 # if keyed
 def may_send(attempts, due_at):
     """Retry only on time, so that the provider has to remember a key for about two hours."""
-    return attempts == 0 or (attempts < 5 and time.time() <= due_at + 600)
+    return attempts == 0 or (attempts < 5 and time.time() <= due_at + 600)  # For Stripe, 7.
 
 
 # else

@@ -16,7 +16,8 @@ from .models import OutboxMessage
 
 # Seconds from each attempt to the next. The first must be longer than the call's timeout.
 # if keyed
-OUTBOX_DELAYS = [60, 300, 1800, 3600, 0]
+# Together, they must stay well below the time for which the provider remembers a key.
+OUTBOX_DELAYS = [60, 300, 1800, 3600, 0]  # For Stripe, add 10800, 21600 and 36000 before the 0.
 # else
 OUTBOX_DELAYS = [60, 300, 1800, 7200, 21600, 28800, 36000, 0]  # 8 attempts in 26 hours.
 # endif

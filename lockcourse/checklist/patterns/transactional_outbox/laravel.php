@@ -9,29 +9,34 @@ use Illuminate\Contracts\Queue\ShouldQueue;
 use Illuminate\Foundation\Bus\Dispatchable;
 use Illuminate\Queue\InteractsWithQueue;
 // if keyed
+use Illuminate\Support\Facades\DB;
 use Illuminate\Support\Facades\Http;
+
+const KEY_HOURS = 2; // Less than the provider remembers a key. For Stripe, use 23.
 
 // In the transaction that makes your change: NotifyProvider::dispatch(['order' => $order->id]);
 class NotifyProvider implements ShouldQueue // Never ShouldBeUnique, which could drop the job.
 {
     use Dispatchable, InteractsWithQueue, Queueable;
 
-    public $tries = 5;
-    public $backoff = [60, 300, 1800, 3600];
-    public $deadline;
+    public $tries = 8;
+    public $backoff = [60, 300, 1800, 3600, 10800, 21600, 36000];
 
     public function __construct(public array $request)
     {
         // The job is a row in the jobs table, so it commits or rolls back with your change.
         $this->onConnection('database')->beforeCommit();
-        $this->deadline = now()->addHours(2); // The provider must remember keys for longer.
     }
 
     public function handle(): void
     {
         $key = $this->job->uuid(); // It is the same in every attempt.
-        if ($this->deadline->isPast()) { // This also stops a late queue:retry.
-            $this->fail("The key $key may have expired. Ask the provider before you call again.");
+        $firstSentAt = DB::transaction(function () use ($key) {
+            DB::table('sent_keys')->insertOrIgnore(['id' => $key, 'first_sent_at' => time()]);
+            return DB::table('sent_keys')->where('id', $key)->value('first_sent_at');
+        });
+        if (time() > $firstSentAt + KEY_HOURS * 3600) { // This also stops a late queue:retry.
+            $this->fail("The key $key may have expired. Ask the provider about this call.");
             return;
         }
         Http::withHeader('Idempotency-Key', $key)

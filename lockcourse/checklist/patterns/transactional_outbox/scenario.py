@@ -97,6 +97,18 @@ def run_again(worker):
         worker.sql("UPDATE outbox SET attempts = 0, due_at = 0")
 
 
+def run_again_with_key(worker):
+    if worker.lab.language == "laravel":
+        worker.sql("DELETE FROM sent_keys")
+    run_again(worker)
+
+
+def relay_next_day(worker):
+    """A key that has never been sent cannot have expired."""
+    worker.lab.advance(86400)
+    relay(worker)
+
+
 def pay_and_retry_next_day(worker):
     pay_and_relay(worker, lambda key, payload: receiver(worker)(key, payload) and False)
     worker.lab.advance(86400)
@@ -141,7 +153,7 @@ CASES = [
     AFTER_COMMIT,
     TWO_RELAYS,
     OUTAGE,
-    replace(AFTER_COMMIT, name="keyed_crash_after_commit", variant="keyed"),
+    replace(AFTER_COMMIT, name="keyed_crash_after_commit", variant="keyed", finish=relay_next_day),
     replace(TWO_RELAYS, name="keyed_relays", variant="keyed"),
     replace(OUTAGE, name="keyed_error_response", variant="keyed"),
     Case(
@@ -156,7 +168,7 @@ CASES = [
 ]
 RETRIES = [
     Retry(pay_and_relay, relay, is_kept, run_again, outlasts_hours=24, setup=setup),
-    Retry(pay_and_relay, relay, is_kept, outlasts_hours=1, setup=setup, variant="keyed"),
+    Retry(pay_and_relay, relay, is_kept, run_again_with_key, 1, setup, variant="keyed"),
 ]
 MUTANTS = [
     Mutant("python", "send, message_id,", "send, secrets.token_hex(16),"),
@@ -166,7 +178,7 @@ MUTANTS = [
     Mutant("php", "callOrThrow($send", "call_user_func($send"),
     Mutant("laravel", "->throw();", ";"),
     Mutant("laravel", "$this->job->uuid()", "random_int(1, PHP_INT_MAX)"),
-    Mutant("laravel", "$this->deadline->isPast()", "false"),
+    Mutant("laravel", "KEY_HOURS * 3600", "6e9"),
     Mutant("django", "if not claimed:", "if False:"),
     Mutant("django", ".raise_for_status()", ""),
     Mutant("django", "message.due_at + 600", "message.due_at + 6e9"),

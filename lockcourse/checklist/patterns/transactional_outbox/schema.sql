@@ -1,4 +1,12 @@
 -- if laravel
+-- if keyed
+-- begin excerpt
+CREATE TABLE sent_keys (
+    id VARCHAR(36) PRIMARY KEY,
+    first_sent_at BIGINT NOT NULL -- Unix time
+);
+-- end excerpt
+-- endif
 -- else
 -- begin excerpt
 CREATE TABLE outbox (

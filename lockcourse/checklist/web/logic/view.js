@@ -117,20 +117,18 @@ function remainingLimits({ code, companions, unmetNeeds, unaskedNeeds, facts, fi
   return [...notCovered, ...renameInProse(limits, fix?.names ?? {}), ...added];
 }
 
-function usage(code, listing, database, contract, facts) {
+function usage(code, text, listing, database, contract, facts) {
   const { source } = code;
   const sentences = [];
   const later = [];
   if (database && database !== facts.stack_database && usesDatabase(source)) {
     sentences.push(fill(data.strings.other_database, { database: data.facts.stack_database.choices[database].label }));
   }
+  if (text.skips_events.framework && holds(text.skips_events, facts)) sentences.push(data.strings.skips_events[listing]);
   for (const one of data.strings.caveats) {
-    const applies =
-      one.listings.includes(listing) &&
-      source.includes(one.source ?? "") &&
-      code.schema.includes(one.schema ?? "") &&
-      new RegExp(one.matches ?? "").test(source);
-    if (applies) (one.details_only ? later : sentences).push(one.text);
+    const isFound = one.matches ? new RegExp(one.matches).test(source) : source.includes(one.source);
+    const isForIt = one.listings.includes(listing) && (one.contracts?.includes(contract) ?? true);
+    if (isForIt && isFound) (one.details_only ? later : sentences).push(one.text);
   }
   const stated = facts.stack_database === "none" ? "" : (data.strings.contract_captions[contract] ?? "");
   const helpers = facts.stack_framework === "other" && code.commands ? "" : helpersSentence(code);
@@ -151,8 +149,8 @@ function equivalent(text, database) {
 }
 
 export function patternView(pattern, facts, earlierParts = [], ttl = null, fix = null) {
+  const text = data.content[pattern];
   const framework = facts.stack_framework;
-  const text = { ...data.content[pattern], ...data.content[pattern].frameworks[framework] };
   const language = data.strings.languages[framework];
   const listing = framework in data.frameworks ? framework : language;
   let database = text.databases.length ? facts.stack_database : "";
@@ -168,7 +166,7 @@ export function patternView(pattern, facts, earlierParts = [], ttl = null, fix =
     pattern: pattern.split("/")[0],
     code_id: pattern,
     name: data.patterns_and_variants[pattern].name,
-    summary: earlierParts.length ? text.companion : text.summary,
+    summary: earlierParts.length ? (text.companions.find(applies)?.text ?? text.companion) : text.summary,
     steps: text.steps.filter(applies).map((step) => step.text),
     why: text.why,
     outline: text.outline,
@@ -177,7 +175,7 @@ export function patternView(pattern, facts, earlierParts = [], ttl = null, fix =
     database,
     variant: loser.variant,
     code: withTtl(codeAfter(rendering, earlierParts.slice(snippetFor(fix, facts) ? 1 : 0)), ttl),
-    ...usage(expanded(rendering.code), listing, database, contract, facts),
+    ...usage(expanded(rendering.code), text, listing, database, contract, values),
     transaction: data.transaction_contracts[contract],
     loser: loser.text,
     guarantees: text.guarantees,

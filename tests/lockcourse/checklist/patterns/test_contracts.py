@@ -205,7 +205,9 @@ def fail_in_transaction(lab, number, step):
 def test_a_caller_can_catch_an_error_in_its_transaction(pattern, case, language, database):
     """A function that refuses to run in a transaction passes, if it has written nothing."""
     with SerialLab(pattern, case, language, database) as lab:
-        for number in first_calls(lab).values():
+        calls = first_calls(lab)
+        calls.pop("retry_failed_jobs", None)  # This is Laravel's command, not our code.
+        for number in calls.values():
             step = 1
             while fail_in_transaction(lab, number, step):
                 step += 1

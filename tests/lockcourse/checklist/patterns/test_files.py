@@ -60,7 +60,7 @@ def test_conditions_use_known_facts_and_values(pattern):
     known["variant"] = set(text.variants)
     assert set(text.limits_if_unmet) <= set(model.patterns_and_variants[pattern].needs)
     assert set(text.equivalents) <= known["framework"]
-    for entry in [*text.losers, *text.steps, *text.notes]:
+    for entry in [*text.losers, *text.steps, *text.notes, *text.companions]:
         assert set(entry.except_in) <= set(model.recipes), entry.text
         for fact, values in entry.when.items():
             assert fact in known, f"questions.toml has no fact {fact!r}: {entry.text}"

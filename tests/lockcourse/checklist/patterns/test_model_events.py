@@ -9,8 +9,8 @@ import pytest
 from lockcourse.checklist.code.folders import languages
 from lockcourse.checklist.code.laravel_migration import own_tables
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.texts import load_text
-from lockcourse.checklist.view.result import _usage
+from lockcourse.checklist.code.texts import Conditional, load_text
+from lockcourse.checklist.view.result import pattern_view
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     requirements,
     scenario,
@@ -102,12 +102,16 @@ def each_listing():
 
 
 @pytest.mark.parametrize("pattern, variant, cases, language", list(each_listing()))
-def test_skipped_events_are_stated(pattern, variant, cases, language):
+def test_skipped_events_are_declared(pattern, variant, cases, language):
     silent = {table for case in cases for table in silently_written_tables(pattern, case, language)}
-    facts = {"stack_framework": language, "stack_database": DATABASE}
-    code = render(pattern, language, DATABASE, variant)
-    caption = _usage(code, language, DATABASE, "none", facts)["caption"]
-    is_stated = re.search("[Nn]o (model events|signals)", caption + code.excerpt)
-    assert is_stated or not silent
-    if (pattern, variant) in KEEP_THEIR_EVENTS:
-        assert not silent and not is_stated
+    declared = load_text(pattern).skips_events
+    facts = {"framework": language, "variant": variant}
+    assert bool(declared and Conditional("", declared).applies(facts)) == bool(silent), silent
+    assert not (silent and (pattern, variant) in KEEP_THEIR_EVENTS)
+
+
+@pytest.mark.parametrize("framework, words", [("laravel", "model events"), ("django", "signals")])
+def test_the_first_screen_names_skipped_events(framework, words):
+    facts = {"stack_framework": framework, "stack_database": DATABASE}
+    assert f"no {words}" in pattern_view("state_transition", facts)["caption"]
+    assert words not in pattern_view("conditional_update/wallet_debit", facts)["caption"]

@@ -1,11 +1,13 @@
 """Work that always fails is tried a few times, and is then kept for a person to run again."""
 
 import itertools
+import re
 from contextlib import suppress
 
 import pytest
 
 from lockcourse.checklist.code.scenario import Case, CodeError
+from lockcourse.checklist.code.texts import load_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_usual,
     main_stack,
@@ -24,6 +26,16 @@ MINUTE, HOUR = 60, 3600
 WAITS = [MINUTE] * 10 + [5 * MINUTE] * 28 + [HOUR] * 34 + [6 * HOUR] * 10
 MOST_CALLS = 10
 LAST_CALL_WITHIN = 48 * HOUR
+
+#: Their scheduled functions only expire rows, and call nothing that can fail on its own.
+ONLY_EXPIRE_ROWS = {"no_overlap", "reservation"}
+
+
+@pytest.mark.parametrize("pattern", selected_patterns())
+def test_every_listing_with_a_recurring_job_describes_its_retries(pattern):
+    steps = " ".join(step.text for step in load_text(pattern).steps)
+    recurs = re.search(r"(Schedule|Run|Call) `\w+\(\)`|queue:work|worker's loop", steps)
+    assert not recurs or scenario(pattern).get("RETRIES") or pattern in ONLY_EXPIRE_ROWS
 
 
 def each_retry():

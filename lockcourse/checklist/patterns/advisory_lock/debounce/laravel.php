@@ -31,11 +31,12 @@ function refreshIfRequested(string $name): void
         'Do not call this inside a transaction.');
     // if postgresql
     $lock = 'hashtextextended(?, 0)';
-    if (!DB::scalar("SELECT pg_try_advisory_lock($lock)", ["refresh:$name"], false)) {
+    $isOurs = DB::scalar("SELECT pg_try_advisory_lock($lock)", ["refresh:$name"], false);
     // else
     $lock = "SHA2(CONCAT(DATABASE(), ':', ?), 256)"; // Names are server-wide, and short.
-    if (!DB::scalar("SELECT GET_LOCK($lock, 0)", ["refresh:$name"], false)) {
+    $isOurs = DB::scalar("SELECT GET_LOCK($lock, 0)", ["refresh:$name"], false);
     // endif
+    if (!$isOurs) {
         return; // Another worker is running. The request stays in the table.
     }
     try {

@@ -110,13 +110,13 @@ def check(lab):
 TWO_RUNS = Case("two_runs", run, check, setup, symmetric=True, expire=expire)
 OUTAGE = Case("error_response", run_during_outage, check, setup, workers="A", finish=resume)
 PLAIN = {"languages": ("python", "php", "symfony")}
-WITH_WORKER = {"languages": tuple(SENDERS), "finish": resume}
+WITH_WORKER = {"languages": tuple(SENDERS), "finish": resume, "wrap_in_transaction": False}
 CASES = [
     replace(TWO_RUNS, naive=mark_at_the_end, timeline_steps=5, **PLAIN),
     replace(OUTAGE, **PLAIN),
     replace(TWO_RUNS, name="recording", worker=record, expire=None, **WITH_WORKER),
-    replace(TWO_RUNS, name="two_workers", wrap_in_transaction=False, **WITH_WORKER),
-    replace(OUTAGE, name="refused_email", wrap_in_transaction=False, **WITH_WORKER),
+    replace(TWO_RUNS, name="two_workers", **WITH_WORKER),
+    replace(OUTAGE, name="refused_email", **WITH_WORKER),
 ]
 RETRIES = [
     Retry(remind_one, send_waiting, is_kept, run_again, outlasts_hours=24, setup=setup),

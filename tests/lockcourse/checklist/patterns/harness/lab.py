@@ -59,8 +59,7 @@ class Lab(ExitStack):
         self.language = language
         self.scenarios = [scenario(one) for one in (pattern, *case.companions)]
         self.database = database
-        text = load_text(pattern).for_framework(language)
-        self.contract = text.transaction if case.wrap_in_transaction else "none"
+        self.contract = load_text(pattern).transaction if case.wrap_in_transaction else "none"
         self.edited = lambda source: rename(source.replace(*edit), names)
         constants = case.constants
         if constants and language != base_language(language):  # A framework may need fewer.
