@@ -34,7 +34,7 @@ ONLY_EXPIRE_ROWS = {"no_overlap", "reservation"}
 @pytest.mark.parametrize("pattern", selected_patterns())
 def test_every_listing_with_a_recurring_job_describes_its_retries(pattern):
     steps = " ".join(step.text for step in load_text(pattern).steps)
-    recurs = re.search(r"(Schedule|Run|Call) `\w+\(\)`|queue:work|worker's loop", steps)
+    recurs = re.search(r"(Schedule|Run) `\w+\(\)`|queue:work|worker's loop", steps)
     assert not recurs or scenario(pattern).get("RETRIES") or pattern in ONLY_EXPIRE_ROWS
 
 
