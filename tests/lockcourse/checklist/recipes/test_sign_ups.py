@@ -73,7 +73,7 @@ def test_the_merge_leaves_the_readers_lookup_in_place(framework, lookup):
     view = view_of("find_or_create_duplicates", framework, rule="never", table="after_merge")
     assert f"{lookup} can stay" in view["lead"]["summary"]
     assert "OrCreate" not in shown_code(view) and "or_create" not in shown_code(view)
-    assert "Do not run it inside" not in view["lead"]["caption"]
+    assert "Do not run this code inside" not in view["lead"]["caption"]
 
 
 @on(["laravel", "django"], ["mysql", "postgresql"])
