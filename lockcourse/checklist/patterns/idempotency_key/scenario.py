@@ -249,7 +249,7 @@ MUTANTS = [
     Mutant("laravel", "if ($first &&", "if ("),
     Mutant("laravel", "7200", "18000"),
     Mutant("laravel", "$result === 'declined'", "$result !== null"),
-    Mutant("python", "due_calls(db, prefix)", "due_calls(db, '')"),
+    Mutant("python", "in due_calls(db, prefix)", "in due_calls(db, '')"),
     Mutant("python", "expired_calls(db, prefix)", "expired_calls(db)"),
     Mutant("php", "expiredCalls($db, $prefix)", "expiredCalls($db)"),
     Mutant("laravel", "expiredCalls($prefix)", "expiredCalls()"),
