@@ -10,11 +10,11 @@ from pathlib import Path
 
 from lockcourse.workbook import progress
 from lockcourse.workbook.copies import most_recently_used
-from lockcourse.workbook.files import WorkbookError
+from lockcourse.workbook.files import ONE_HOUR, WorkbookError
 from locklab.command.screen import is_headless
 
 HERE = Path(__file__).resolve().parent
-SETTINGS = HERE / "jupyter"  # our default settings and our extension
+SETTINGS = HERE / "jupyter"  # our default settings and our extensions
 #: The upload limit for widgets. Jupyter's default is 10 MB.
 UPLOAD_BYTES = 60_000_000
 
@@ -22,8 +22,8 @@ UPLOAD_BYTES = 60_000_000
 def notebooks(folder: Path, program: str = "jupyterlab") -> None:
     """Run "jupyterlab" or "notebook" until the user stops it.
 
-    It opens the most recently used notebook in `folder`, or else the first one. The folder must be
-    relative to the current directory.
+    It opens the most recently used notebook in `folder`, or else the one-hour notebook. The folder
+    must be relative to the current directory.
     """
     _show_progress(folder)
     print(f"Opening {folder.resolve()} at the address below. Press Ctrl-C to stop.", flush=True)
@@ -32,9 +32,15 @@ def notebooks(folder: Path, program: str = "jupyterlab") -> None:
 
 
 def jupyter_environment() -> dict[str, str]:
-    """Load our extension from its source, because `git pull` does not update the installed copy."""
-    folders = [os.environ.get("JUPYTER_PATH"), str(SETTINGS)]
-    return {"JUPYTER_PATH": os.pathsep.join(filter(None, folders))}
+    """Add our folder to Jupyter's search paths.
+
+    JUPYTER_PATH loads the browser's extension from its source, because `git pull` does not update
+    the installed copy. JUPYTER_CONFIG_PATH enables the server's extension, `address`.
+    """
+    return {
+        name: os.pathsep.join(filter(None, [os.environ.get(name), str(SETTINGS)]))
+        for name in ("JUPYTER_PATH", "JUPYTER_CONFIG_PATH")
+    }
 
 
 def jupyter_options(folder: Path, program: str = "jupyterlab") -> list[str]:
@@ -42,7 +48,7 @@ def jupyter_options(folder: Path, program: str = "jupyterlab") -> list[str]:
         "jupyterlab": ("LabApp", "/lab/tree"),
         "notebook": ("JupyterNotebookApp", "/notebooks"),
     }[program]
-    first = most_recently_used(folder) or min(folder.glob("*.ipynb"), default=folder)
+    first = most_recently_used(folder) or folder / f"{ONE_HOUR}.ipynb"
     upload = {"websocket_max_message_size": UPLOAD_BYTES}
     options = [
         "--ServerApp.ip=127.0.0.1",

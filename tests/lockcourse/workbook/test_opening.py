@@ -3,7 +3,9 @@
 import hashlib
 import json
 import os
+import re
 import runpy
+import subprocess
 import sys
 from pathlib import Path
 
@@ -19,13 +21,14 @@ def became(tmp_path, monkeypatch) -> list[str]:
     """Create a project folder, and record the program that is started and its options."""
     for folder in ("notebooks", "my-notebooks"):
         (tmp_path / folder).mkdir()
-    for name in ("02-second.ipynb", "01-first.ipynb"):
+    for name in ("02-second.ipynb", "01-first.ipynb", "one-hour.ipynb"):
         (tmp_path / "notebooks" / name).write_text('{"cells": []}')
     (tmp_path / "lab.py").touch()
     (tmp_path / "lockcourse" / "workbook").mkdir(parents=True)
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "argv", ["lockcourse.workbook"])
     monkeypatch.setenv("JUPYTER_PATH", "")
+    monkeypatch.setenv("JUPYTER_CONFIG_PATH", "")
     program: list[str] = []
 
     def run_module(name: str, **_: object) -> None:
@@ -39,14 +42,38 @@ def test_readers_get_their_copy_before_jupyter_opens_it(became, tmp_path):
     assert main(["open"]) == 0
     assert became[0] == "jupyterlab"
     assert f"--ServerApp.root_dir={tmp_path}" in became
-    assert "--LabApp.default_url=/lab/tree/my-notebooks/01-first.ipynb" in became
+    assert "--LabApp.default_url=/lab/tree/my-notebooks/one-hour.ipynb" in became
     assert (tmp_path / "my-notebooks" / "01-first.ipynb").exists()
+
+
+def test_a_returning_reader_continues_in_their_chapter(became, tmp_path):
+    assert main(["copy"]) == 0
+    edited = {"cells": [{"cell_type": "markdown", "source": "My note."}]}
+    (tmp_path / "my-notebooks" / "02-second.ipynb").write_text(json.dumps(edited))
+    assert main(["open"]) == 0
+    assert "--LabApp.default_url=/lab/tree/my-notebooks/02-second.ipynb" in became
+
+
+@pytest.mark.repeat
+@pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, Jupyter would open a browser")
+@pytest.mark.timeout(120)
+def test_the_address_is_printed_without_the_readers_own_token(became, tmp_path):
+    places = ("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR")
+    environment = os.environ | {name: str(tmp_path / name) for name in places}
+    environment |= {"JUPYTER_TOKEN": "my-secret", "DISPLAY": "", "WAYLAND_DISPLAY": ""}
+    command = [sys.executable, "-P", "-m", "lockcourse.workbook", "open"]
+    with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as server:
+        try:
+            address = next(line.strip() for line in server.stdout if "http://" in line)
+        finally:
+            server.terminate()
+    assert re.fullmatch(r"http://127.0.0.1:\d+/lab/tree/my-notebooks/one-hour.ipynb", address)
 
 
 def test_jupyter_notebook_opens_the_same_copy(became):
     assert main(["open", "--notebook"]) == 0
     assert became[0] == "notebook"
-    assert "--JupyterNotebookApp.default_url=/notebooks/my-notebooks/01-first.ipynb" in became
+    assert "--JupyterNotebookApp.default_url=/notebooks/my-notebooks/one-hour.ipynb" in became
 
 
 def test_the_extension_is_added_to_the_readers_own_path(became, monkeypatch):
@@ -67,7 +94,7 @@ def test_the_address_of_the_extension_changes_with_its_code():
 def test_the_originals_are_opened_with_a_warning_and_nothing_is_copied(became, tmp_path, capsys):
     assert main(["open", "--originals"]) == 0
     assert "may conflict with updates" in capsys.readouterr().out
-    assert "--LabApp.default_url=/lab/tree/notebooks/01-first.ipynb" in became
+    assert "--LabApp.default_url=/lab/tree/notebooks/one-hour.ipynb" in became
     assert list((tmp_path / "my-notebooks").iterdir()) == []
 
 
