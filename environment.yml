@@ -1,6 +1,10 @@
-# The environment for conda and Binder. `python3 lab.py` does not use it.
-# Binder ignores the root folder when binder/ exists, so both have a copy. A test checks that the
-# copies are identical and match pyproject.toml.
+# Everything that `jupyter lab` and `pytest --nbval notebooks` need. In a clone, run:
+#
+#     conda env create -f environment.yml
+#     conda activate lock-lab
+#
+# `python3 lab.py` does not use this file, and Binder has its own copy in binder/. A test checks
+# that both files match pyproject.toml.
 name: lock-lab
 channels:
   - conda-forge
@@ -38,3 +42,4 @@ dependencies:
       - fakeredis==2.41.0
       - lupa==2.8  # optional dependency of fakeredis, needed for Lua scripts
       - sqlglot==30.41.0
+      - --editable .  # Lock Lab itself, including the labkit package that the notebooks import

@@ -1,6 +1,6 @@
-# The environment for conda and Binder. `python3 lab.py` does not use it.
-# Binder ignores the root folder when binder/ exists, so both have a copy. A test checks that the
-# copies are identical and match pyproject.toml.
+# Binder's copy of ../environment.yml, because Binder ignores the root folder when binder/ exists.
+# It omits `--editable .`, because pip runs in the folder of this file. Instead, postBuild installs
+# Lock Lab. A test checks that the two files agree in everything else.
 name: lock-lab
 channels:
   - conda-forge

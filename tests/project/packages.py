@@ -19,6 +19,8 @@ from packaging.version import Version
 CONDA_NAMES = {"matplotlib": "matplotlib-base", "prometheus-client": "prometheus_client"}
 # Listed only in the conda file: pip, and servers that a pip installation gets in another way.
 CONDA_ONLY = {"pip", "redis-server", "postgresql"}
+# The line of the `pip:` section that installs Lock Lab itself.
+PROJECT = "--editable ."
 
 
 def disagreements(pyproject: str, lock: str, conda: str) -> list[str]:
@@ -94,5 +96,7 @@ def conda_packages(conda: str) -> dict[str, SpecifierSet]:
 def pip_packages(conda: str) -> dict[str, str]:
     """Package -> version specifier, for the `pip:` section."""
     sections = [entry for entry in yaml.safe_load(conda)["dependencies"] if isinstance(entry, dict)]
-    listed = [Requirement(line) for section in sections for line in section["pip"]]
+    listed = [
+        Requirement(line) for section in sections for line in section["pip"] if line != PROJECT
+    ]
     return {requirement.name: str(requirement.specifier) for requirement in listed}

@@ -11,6 +11,7 @@ import yaml
 
 from tests.project.packages import (
     CONDA_NAMES,
+    PROJECT,
     conda_packages,
     disagreements,
     locked,
@@ -107,17 +108,18 @@ def test_every_imported_package_is_a_declared_dependency():
         for name in ("book", "kit")
     }
     for path in modules():
-        extra = extras.get(path.parent, set())
+        extra = {"hatchling"} if path.name == "build_hook.py" else extras.get(path.parent, set())
         assert imported(path.read_text("utf-8")) - known - optional - extra == set(), path
 
 
 # --- Binder -------------------------------------------------------------------------------------
 
 
-def test_binder_gets_the_same_file():
-    root, binder = ROOT / "environment.yml", ROOT / "binder" / "environment.yml"
-    assert not binder.is_symlink(), "Binder copies this one file only: a link leads nowhere"
-    assert binder.read_bytes() == root.read_bytes()
+def test_conda_and_binder_install_the_project_and_the_same_packages():
+    root, binder = (yaml.safe_load(text_of(file)) for file in CONDA_FILES)
+    assert root["dependencies"][-1]["pip"].pop() == PROJECT
+    assert binder == root
+    assert f"pip install --no-deps {PROJECT}\n" in text_of("binder/postBuild")
 
 
 def test_a_clone_on_windows_gets_unix_line_endings():
