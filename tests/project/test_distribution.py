@@ -89,7 +89,7 @@ def files_of_the_packages() -> set[str]:
 def test_the_wheel_contains_exactly_the_packages_data_and_notebooks(wheel):
     names = set(zipfile.ZipFile(wheel).namelist())
     ours = {name for name in names if not name.startswith("locklab-")}
-    assert ours == files_of_the_packages()
+    assert ours == files_of_the_packages() | {"lockcourse/checklist/web/page.packed"}
     for kind in (".css", ".html", ".csv", "overrides.json"):
         assert any(name.endswith(kind) for name in ours), kind
     assert any(name.endswith("licenses/LICENSE") for name in names)

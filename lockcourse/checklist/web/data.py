@@ -25,6 +25,7 @@ from lockcourse.checklist.saved import MAX_ANSWERS, MAX_BYTES, MAX_DEPTH, REPAIR
 from lockcourse.checklist.search import search_data
 from lockcourse.checklist.view.document import CLOSING_FIELDS, FIELDS, FORMAT, FREE_TEXT_FIELDS
 from lockcourse.checklist.view.strings import strings
+from lockcourse.checklist.web.stored_data import stored
 from lockcourse.checklist.web.stories import stories
 from lockcourse.ttl.calculation import CLOCK_ERROR
 
@@ -40,7 +41,7 @@ DESCRIPTION = "Answer a few questions to get a named pattern, code to paste and 
 @cache
 def packed() -> str:
     """The data of the page, ready to embed."""
-    return pack(data())
+    return stored(lambda: pack(data()))
 
 
 def pack(value: object) -> str:
