@@ -13,7 +13,7 @@ import nbformat
 
 from lockcourse.book.runnable import find_exercise
 from lockcourse.exercises.php_forms import PhpForm, forms
-from lockcourse.workbook.files import WorkbookError, chapter_number
+from lockcourse.workbook.files import ONE_HOUR, WorkbookError, chapter_number
 
 T = TypeVar("T")
 FENCE = re.compile(r"(?ms)^```(\w+)\n(.*?)\n```$")
@@ -69,6 +69,11 @@ class Chapter:
             for cell in self.code_cells
             for key in re.findall(r'predict\("(.+?)"\)', cell.source)
         ]
+
+    @property
+    def story(self) -> str:
+        """The opening paragraph, skipping any that refers the reader to the one-hour notebook."""
+        return next(text for text in self.paragraphs if f"]({ONE_HOUR}.ipynb" not in text)
 
     def position(self, start: str) -> int:
         """Return the index of the paragraph that begins with `start`, ignoring heading marks."""

@@ -39,6 +39,19 @@ def test_notes_have_the_advice_and_then_the_quoted_section_collapsed():
     assert "DECRBY" in prose and "mutual exclusion" not in prose
 
 
+def test_a_chapters_story_is_not_its_link_to_the_hour():
+    assert "one-hour" not in CHAPTERS["00"].story
+    assert CHAPTERS["01"].story == CHAPTERS["01"].paragraphs[0]
+
+
+def test_the_timetables_schedules_are_the_answers_in_the_hour():
+    (hour,) = (path for path in NOTEBOOKS if path not in NUMBERED)
+    guide = (hour.parents[1] / "docs/trainers-guide.md").read_text("utf-8")
+    schedules = re.findall(r"(?m)\| `([ABt ]+)` \|$", guide)
+    code = "".join(cell.source for cell in Chapter(hour).code_cells)
+    assert len(schedules) == 3 and all(f'"{schedule}"' in code for schedule in schedules)
+
+
 def test_an_outline_is_split_by_activity():
     outline = "=== race\n## One\n## Two\nNote: Advice\n=== chapter\n## Three\n"
     (race, race_slides), (_, (third,)) = sections(CHAPTERS["00"], outline)
