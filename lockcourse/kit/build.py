@@ -22,6 +22,7 @@ from lockcourse.bugs.snippets import CLOSING, OPENING
 from lockcourse.checklist.web.building import page as checklist_page
 from lockcourse.kit import agendas, decks, figures, listings, timelines
 from lockcourse.kit.chapter import Chapter
+from lockcourse.kit.library_notes import LibraryNotes
 from lockcourse.kit.slides import CHAPTER_ONLY, Slide, sections
 from lockcourse.kit.solved import solved
 from lockcourse.site import embedding
@@ -69,13 +70,14 @@ def _files(notebooks: Path) -> Iterator[tuple[str, str]]:
     template = environment.get_template
     workbook = list(map(Chapter, originals(notebooks)))
     chapters = {chapter.number: chapter for chapter in workbook if chapter.number not in _NO_DECK}
-    yield from _decks(environment, chapters)
+    practice = next(chapter for chapter in workbook if chapter.number == PRACTICE)
+    docs = notebooks.parent / "docs"
+    yield from _decks(environment, chapters, practice, LibraryNotes(docs / "library-notes.md"))
     yield "checklist.html", checklist_page()
     for chapter in workbook:
         yield f"solved/{chapter.path.name}", manual.redirect_links(nbformat.writes(solved(chapter)))
     for path in sorted(notebooks.glob("php/**/*.php")):  # the solved notebooks link to these
         yield f"solved/{path.relative_to(notebooks).as_posix()}", path.read_text("utf-8")
-    docs = notebooks.parent / "docs"
     guide = (docs / "trainers-guide.md").read_text("utf-8")
     links = {path.name: f"solved/{manual.FOLDER}/docs/{path.name}" for path in docs.iterdir()}
     for chapter in workbook:
@@ -83,18 +85,31 @@ def _files(notebooks: Path) -> Iterator[tuple[str, str]]:
         links[f"../notebooks/{name}"] = (
             f"slides/{chapter.number}.html" if has_deck else f"solved/{name}"
         )
-    for name in ("index.html", "answer-key.html", "handout.html", "guide.html"):
+    for name in ("index.html", "handout.html", "guide.html"):
         yield name, template(name).render(chapters=chapters, guide=guide, links=links)
+    key = template("answer-key.html").render(chapters=chapters | {PRACTICE: practice})
+    yield "answer-key.html", key
 
 
 def _decks(
-    environment: jinja2.Environment, chapters: Mapping[str, Chapter]
+    environment: jinja2.Environment,
+    chapters: Mapping[str, Chapter],
+    practice: Chapter,
+    library: LibraryNotes,
 ) -> Iterator[tuple[str, str]]:
-    """Render each chapter's deck, each agenda's deck and run sheet, and their shared script."""
+    """Render each chapter's deck, each agenda's deck and run sheet, and their shared script.
+
+    An outline can also quote `practice` and `library`, which have no deck, as in `library.php()`.
+    """
     template = environment.get_template
 
+    def macros_for(source: Chapter | LibraryNotes) -> dict[str, Any]:
+        return vars(template("macros.jinja").make_module({"chapter": source}))
+
+    others = {"practice": macros_for(practice), "library": macros_for(library)}
+
     def outline(name: str, chapter: Chapter) -> list[tuple[str, list[Slide]]]:
-        macros = vars(template("macros.jinja").make_module({"chapter": chapter}))
+        macros = macros_for(chapter) | others
         return sections(chapter, template(f"{name}.jinja").render(macros, chapter=chapter))
 
     slides_of = dict(outline("workshop", chapters["10"]))

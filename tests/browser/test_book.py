@@ -93,7 +93,7 @@ def test_released_anchors_still_lead_somewhere(book):
         page = book / f"{name}.html"
         assert parse(page).ids.isdisjoint(anchors)
         for target in map(urlsplit, anchors.values()):
-            assert target.fragment in parse(page.with_name(target.path or page.name)).ids, target
+            assert target.fragment in parse(page.parent / (target.path or page.name)).ids, target
 
 
 @pytest.mark.parametrize(
@@ -199,7 +199,7 @@ def test_outputs_are_legible_on_a_phone(visit):
     output = page.locator(".saved pre", has_text="SIGSTOP")
     expect(output).to_have_css("white-space", "pre")
     expect(output).to_have_attribute("tabindex", "0")
-    table = visit("notebooks/10-decide.html").locator("#summary .table-wrapper")
+    table = visit("notebooks/10-decide.html").locator(".table-wrapper").first
     expect(table).to_have_attribute("tabindex", "0")
     assert "Scroll sideways" in table.evaluate("box => getComputedStyle(box, '::before').content")
 

@@ -174,8 +174,8 @@ def test_the_sliders_show_what_the_workbook_calculates(visit):
 
 
 def test_the_checklist_loads_on_demand_and_saves_a_record(visit):
-    page = visit(f"{DECIDE}#item-flash-sale")  # below the checklist
-    expect(page.locator("#item-flash-sale")).to_be_in_viewport()
+    page = visit(f"{DECIDE}#the-fix")  # far above the checklist
+    expect(page.locator("#the-fix")).to_be_in_viewport()
     assert not page.evaluate(
         "performance.getEntries().some(({name}) => /checklist-app/.test(name))"
     )

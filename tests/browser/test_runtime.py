@@ -297,7 +297,7 @@ def saved_outputs(outputs):
 
 
 @pytest.mark.repeat
-@pytest.mark.parametrize("chapter", sorted(CHAPTERS.keys() - {"11"}))  # 11 has no examples
+@pytest.mark.parametrize("chapter", sorted(CHAPTERS))
 def test_every_runnable_cell_gives_its_saved_output(page, chapter):
     runnable = [cell for cell in code_cells(chapter) if not obstacle(*cell[:2])]
     assert runnable

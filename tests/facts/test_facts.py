@@ -60,8 +60,8 @@ def test_retries_stop_an_hour_before_any_provider_forgets_the_key() -> None:
         for seconds in re.findall(r"RETRY_WINDOW_SECONDS = (\d+)", file.read_text("utf-8"))
     }
     assert windows
-    chapter = "notebooks/07-handle-an-unknown-answer.ipynb"
-    [hours] = re.findall(r"\$createdAt > (\d+) \* 3600", text_of(chapter))
-    windows[chapter] = int(hours)
+    notes = "docs/library-notes.md"
+    [hours] = re.findall(r"\$createdAt > (\d+) \* 3600", text_of(notes))
+    windows[notes] = int(hours)
     limit = shortest_key_retention_hours() - 1
     assert [file for file, window in windows.items() if window > limit] == []

@@ -28,7 +28,7 @@ from tests.locklab.servers.recording import recorded
 from tests.notebooks.contents import NOTEBOOKS, cells, fenced
 
 SOLUTION = re.compile(r"(?s)<summary>Solution.*?</details>")
-#: The practice rounds run no schedule and have no exercise.
+#: The practice chapter has no examples.
 CHAPTERS = [path for path in NOTEBOOKS if path.stem != "11-practice"]
 QUESTION_OR_EXERCISE = re.compile(r"\b(?:predict\(|be_the_scheduler\(|exercises\.)")
 
@@ -49,7 +49,7 @@ def run_cell(source, name, namespace):
 
 
 @pytest.mark.needs("redis-server", "postgresql", "php", "mariadb", "virtual-time")
-@pytest.mark.parametrize("path", CHAPTERS, ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
 def test_solved_notebook_runs_live(path, servers, monkeypatch):
     module = ModuleType("chapter")
     monkeypatch.setitem(sys.modules, "chapter", module)

@@ -63,7 +63,6 @@ DRIVERS = {
         "return DB::transaction(function () { %s"
         " return DB::table('refunds')->delete($job->id) === 1; });",
     ),
-    "07-purchase": Driver("07", "DB::table", "%s return $bought;"),
     "10-payment": Driver("10", "DB::table", "%s creditPayment('pay_7', 1, 50); return true;"),
 }
 

@@ -1,4 +1,4 @@
-"""Run chapter 06's PHP blocks against a real Redis server."""
+"""Run the PHP blocks of chapter 06 and its library notes against a real Redis server."""
 
 import re
 import subprocess
@@ -117,7 +117,21 @@ def test_a_product_job_outlasts_another_classs_crashed_job(laravel, old, new, ex
             Carbon::setTestNow($start->copy()->addSeconds($second - 60)); // work() adds a minute.
             work();
         }"""
-    assert laravel(block("06", "class ProductJob").replace(old, new) + script) == expected
+    assert laravel(block("notes", "class ProductJob").replace(old, new) + script) == expected
+
+
+def test_a_product_job_waits_after_an_exception(laravel):
+    script = r"""
+        class Sync extends ProductJob { function handle() { echo "run\n"; throw new \Error(); } }
+
+        dispatch(new Sync(1));
+        $start = now();
+        foreach ([1, 2, 40] as $second) {
+            echo "$second\n";
+            \Illuminate\Support\Carbon::setTestNow($start->copy()->addSeconds($second - 60));
+            work();
+        }"""
+    assert laravel(block("notes", "class ProductJob") + script) == ["1", "run", "2", "40", "run"]
 
 
 UNIQUE_JOB = r"""

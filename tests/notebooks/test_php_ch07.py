@@ -1,4 +1,4 @@
-"""Run chapter 07's PHP and SQL blocks against real servers."""
+"""Run the PHP and SQL blocks of chapter 07 and its library notes against real servers."""
 
 import pytest
 
@@ -10,11 +10,11 @@ pytestmark = pytest.mark.needs("current-php")
 
 
 def schema(table):
-    return block("07", f"CREATE TABLE {table}", "sql").split(";")[:-1]
+    return block("notes", f"CREATE TABLE {table}", "sql").split(";")[:-1]
 
 
 def outbox():
-    return listing("07", "interface PaymentProvider") + listing("07", "function relay")
+    return listing("07", "interface PaymentProvider") + listing("notes", "function relay")
 
 
 @pytest.mark.parametrize(
