@@ -9,7 +9,7 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 RENDER = "from lockcourse.checklist.web.data import packed; packed()"
 
 
-class RenderPageData(BuildHookInterface):  # type: ignore[type-arg]
+class RenderPageData(BuildHookInterface):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         """If this fails, the installation still works, and renders the data on first use."""
         subprocess.run([sys.executable, "-B", "-c", RENDER], cwd=self.root, check=False)
