@@ -58,7 +58,7 @@ def pages(path: Path, repository: str, runtime_version: str) -> dict[str, str]:
         repository: the project's URL, if known.
         runtime_version: identifies the site's `run` folder, or is "" if it cannot run Python.
     """
-    cells = nbformat.read(path, as_version=4).cells
+    cells = spoilers.without_labels(nbformat.read(path, as_version=4).cells)
     page = _Page(path.stem, runtime_version)
     code = []
     for cell in cells:

@@ -14,6 +14,7 @@ import nbformat
 from lockcourse.book.runnable import find_exercise
 from lockcourse.exercises.php_forms import PhpForm, forms
 from lockcourse.workbook.files import ONE_HOUR, WorkbookError, chapter_number
+from lockcourse.workbook.spoilers import without_labels
 
 T = TypeVar("T")
 FENCE = re.compile(r"(?ms)^```(\w+)\n(.*?)\n```$")
@@ -53,7 +54,7 @@ class Chapter:
         self.path = path
         self.number = chapter_number(path)
         self.notebook = nbformat.read(path, as_version=4)
-        cells = self.notebook.cells
+        cells = self.notebook.cells = without_labels(self.notebook.cells)
         self.code_cells = [cell for cell in cells if cell.cell_type == "code"]
         prose = "\n\n".join(cell.source for cell in cells if cell.cell_type == "markdown")
         self._prose = _FOLD.sub("", prose)

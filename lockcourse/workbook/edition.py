@@ -26,7 +26,7 @@ _FOLDS = re.compile(r"(?s)<details><summary>Hint<.*?<summary>Solution<.*?</detai
 def readers_edition(notebook: str) -> str:
     """Return the JSON of the reader's edition, given that of the original."""
     content = json.loads(notebook)
-    cells = _with_hint_cells(spoilers.fold_answers(content["cells"]))
+    cells = _with_hint_cells(spoilers.fold_answers(spoilers.without_labels(content["cells"])))
     content["cells"] = [part for cell in cells for part in _with_folded_harness(cell)]
     for cell in content["cells"]:
         if cell["cell_type"] == "code":

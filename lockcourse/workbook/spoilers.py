@@ -8,16 +8,21 @@ comment on a line of its own:
     A reads 100 in step 2 ...    folded
     <!-- end of answer -->
     This is a stale write ...    visible, because a reader who wins does not open the answer
+
+Nothing is folded in an original, so it has labels that warn of its hints and answers. Each is a
+Markdown cell that starts with `LABEL`, and which the copies, the website and the slides leave out.
 """
 
 import html
 import re
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, TypeVar
 
 Cell = dict[str, Any]
+AnyCell = TypeVar("AnyCell", bound=Cell)
 
 END = "<!-- end of answer -->"
+LABEL = "<!-- only in the original -->"
 #: The functions that display a prediction or a challenge.
 QUESTIONS = ("predict", "be_the_scheduler")
 _QUESTION = re.compile(rf"\b(?:{'|'.join(QUESTIONS)})\(")
@@ -26,6 +31,11 @@ _ANSWER_HEADING, _NEXT_HEADING = "### Show the answer", "### What this shows"
 _ENDS_SECTION = re.compile("#{1,3} ")
 #: Ends a question that was handed out with the notebook, and so is not the reader's work.
 _PREVIEW_END = "Run the cell to answer.\n"
+
+
+def without_labels(cells: list[AnyCell]) -> list[AnyCell]:
+    """Remove the cells that are meant only for someone who reads the original."""
+    return [cell for cell in cells if not "".join(cell["source"]).startswith(LABEL)]
 
 
 def fold_answers(cells: list[Cell]) -> list[Cell]:

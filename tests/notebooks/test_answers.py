@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 
 from lockcourse.browser.definitions import needed
-from lockcourse.workbook.spoilers import END, answers, is_question
+from lockcourse.workbook.spoilers import END, answers, is_question, without_labels
 from tests.notebooks.contents import NOTEBOOKS
 from tests.notebooks.rules import Cell, source, without_blocks
 
@@ -16,6 +16,7 @@ INTERACTIVE = re.compile(r"\bexercises\.|_sliders?\(|\bchoose_database\(")
 
 
 def problems(cells: list[Cell]) -> Iterator[str]:
+    cells = without_labels(cells)
     code = [source(cell) if cell["cell_type"] == "code" else "" for cell in cells]
     questions = [index for index, text in enumerate(code) if is_question(text)]
     ends = [index for index, cell in enumerate(cells) if END in source(cell).splitlines()]
