@@ -90,6 +90,7 @@ def test_charge_guards(framework, database):
 FAKE_HTTP = r"""<?php
 function fakeProvider(\Closure $reply): void
 {
+    require_once 'GuzzleHttp/autoload.php'; // Debian's Laravel 10 does not load it.
     config(['services.provider.url' => 'http://provider.test/']);
     \Illuminate\Support\Facades\Http::fake(fn ($request) => \Illuminate\Http\Client\Factory
         ::response('label', $reply($request->header('Idempotency-Key')[0], $request->body())));

@@ -50,6 +50,7 @@ def run(tmp_path):
 LOCKED = {
     "advisory_lock": "runLocked(DB::getPdo(), 'a', $work);",
     "advisory_lock/debounce": """
+        require_once 'GuzzleHttp/autoload.php'; // Debian's Laravel 10 does not load it.
         config(['services.provider.url' => 'https://provider.example.test']);
         $http = \\Illuminate\\Support\\Facades\\Http::class;
         $http::fake(fn () => $http::response(status: $work() ? 200 : 500));

@@ -346,6 +346,8 @@ def run_php(folder, source, *arguments):
 class TestLaravel:
     @pytest.fixture(params=["middleware", "listing", "diff"])
     def run(self, request, tmp_path):
+        if request.param != "middleware" and request.config.getoption("--php") == "trixie":
+            pytest.skip("Laravel 10 can renew only a lock in Redis, and this test has none.")
         members, listing = laravel_job(request.param)
         if listing:
             (tmp_path / "listing.php").write_text(listing, "utf-8")
