@@ -59,6 +59,7 @@ SCHEMA = (
 #: The checkout sells this product, one item at a time, and takes no Redis lock.
 ON_SALE = 7
 _SELL = f"UPDATE products SET stock = stock - 1, version = version + 1 WHERE id = {ON_SALE}"
+_LOST_UPDATE = ". This is a lost update: the return overwrote the stock that worker S had saved"
 
 
 class Delivery(NamedTuple):
@@ -168,10 +169,11 @@ class Scenario:
             ]
             stock = stocks.get(product_id)
             if stock not in {initial - sold + sum(counts) for counts in product(*restocked)}:
+                sales_erased = sold > 0 and stock == initial + returned
                 yield (
                     f"product {product_id} had {initial} in stock, {sold} sold and {returned} "
                     f"returned, but the shop now counts {stock} instead of "
-                    f"{initial - sold + returned}"
+                    f"{initial - sold + returned}{_LOST_UPDATE if sales_erased else ''}"
                 )
 
 
@@ -189,6 +191,7 @@ _TWO, _TWO_MORE = Return(9003, 41, 2), Return(9004, 41, 2)
 _FOUR = Return(9005, 41, 4)
 _SAME_PRODUCT, _OTHER_PRODUCT = Return(8001, 42, 2), Return(8002, 43, 1)
 _INTERRUPTED = "Worker A is interrupted, and the warehouse sends the return again an hour later."
+_DURING_A_SALE = "The checkout (worker S) sells the product while a return arrives."
 _SAME_ORDER = "Two returns for the same order arrive concurrently."
 _DUPLICATE = "Two deliveries of the same return overlap."
 
@@ -219,10 +222,11 @@ SCENARIOS = (
             gap_s=MONTH_S,
         ),
     ),
+    # No redelivery yet, because its harmless steps would distract from a lost update.
+    Scenario(_DURING_A_SALE, [Delivery(_TWO)], sales=1),
     *(
         Scenario(
-            "The checkout (worker S) sells the product while a return arrives. "
-            "An hour later, the warehouse sends the return again.",
+            f"{_DURING_A_SALE} An hour later, the warehouse sends the return again.",
             [Delivery(_TWO), Delivery(_TWO, HOUR_S, ACCEPTED)],
             sales=sales,
         )

@@ -21,7 +21,7 @@ STARTER = (ROOT / "notebooks/php/10-returns.php").read_text("utf-8")
 PHP_SOLUTION = (ROOT / "notebooks/php/solutions/10-returns.php").read_text("utf-8")
 #: The damage that each bug does when it is the only one left.
 DAMAGE = {
-    "save_fixed": "the shop now counts 12 instead of 11",
+    "save_fixed": "the shop now counts 12 instead of 11. This is a lost update",
     "lock_fixed": "bought 3 in order 41, but was refunded for 4",
     "redelivery_fixed": "refunded 2 times for return 9001",
 }
@@ -56,6 +56,11 @@ def test_each_bug_alone_fails_and_the_feedback_names_no_fix(bug):
     mark = returns_webhook(pull_request(**{name: name != bug for name in DAMAGE}))
     assert not mark.solved and DAMAGE[bug] in mark.sentence
     assert not re.search("lock|commit|unique|idempot|atomic|stale", mark.sentence, re.IGNORECASE)
+
+
+def test_a_lost_update_is_shown_without_a_harmless_redelivery():
+    mark = returns_webhook(pull_request(redelivery_fixed=True, save_fixed=False, lock_fixed=False))
+    assert DAMAGE["save_fixed"] in mark.sentence and "again" not in mark.sentence
 
 
 def test_a_return_that_a_conflict_left_half_done_must_be_finished_later():
