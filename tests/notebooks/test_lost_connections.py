@@ -63,6 +63,7 @@ DRIVERS = {
         "return DB::transaction(function () { %s"
         " return DB::table('refunds')->delete($job->id) === 1; });",
     ),
+    "hour-purchase": Driver("one", "$bought = DB::", "%s return $bought;"),
     "10-payment": Driver("10", "DB::table", "%s creditPayment('pay_7', 1, 50); return true;"),
 }
 

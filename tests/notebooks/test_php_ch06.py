@@ -122,7 +122,7 @@ def test_a_product_job_outlasts_another_classs_crashed_job(laravel, old, new, ex
 
 def test_a_product_job_waits_after_an_exception(laravel):
     script = r"""
-        class Sync extends ProductJob { function handle() { echo "run\n"; throw new \Error(); } }
+        class Sync extends ProductJob { function handle() { throw new \Error(); } }
 
         dispatch(new Sync(1));
         $start = now();
@@ -131,7 +131,8 @@ def test_a_product_job_waits_after_an_exception(laravel):
             \Illuminate\Support\Carbon::setTestNow($start->copy()->addSeconds($second - 60));
             work();
         }"""
-    assert laravel(block("notes", "class ProductJob") + script) == ["1", "run", "2", "40", "run"]
+    output = laravel(block("notes", "class ProductJob") + script)
+    assert output == ["1", "Error", "2", "40", "Error"]
 
 
 UNIQUE_JOB = r"""
