@@ -94,6 +94,24 @@ def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapt
 
 
 @pytest.mark.repeat
+def test_shift_enter_shows_the_text_below_a_tall_output_before_moving_on(page, open_chapter):
+    tall = new_code_cell("import labkit\nprint('line\\n' * 80)")
+    texts = ("The conclusion.", PROSE)
+    open_chapter(new_markdown_cell("The start."), tall, *map(new_markdown_cell, texts))
+    paragraphs = page.get_by_role("paragraph")
+    paragraphs.first.click()
+    for _ in range(2):
+        page.keyboard.press("Shift+Enter")
+    page.locator(".jp-OutputArea").get_by_text("line line").wait_for()
+    conclusion = paragraphs.filter(has_text="The conclusion.")
+    expect(conclusion).not_to_be_in_viewport()
+
+    page.keyboard.press("Shift+Enter")
+    expect(conclusion).to_be_in_viewport()
+    expect(page.locator(".jp-Cell:focus")).to_contain_text("The conclusion.")
+
+
+@pytest.mark.repeat
 def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapter):
     cells = [
         new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),

@@ -11,6 +11,8 @@
   /** The class of a notebook that uses labkit. Other notebooks are left alone. */
   const WORKBOOK = "ll-workbook";
   const MARGIN_PX = 8;
+  /** The part of the window that one press scrolls, so that no line is cut in half both times. */
+  const PAGE = 0.9;
   const STYLE = `
     /* Otherwise the browser holds the next cell still, and output grows off the top of the window. */
     .${WORKBOOK} .jp-WindowedPanel-outer { overflow-anchor: none; }
@@ -104,7 +106,33 @@
     }
   }
 
+  /**
+   * Scroll on if the selected cell's text ends below the window, and return whether it did.
+   * That is usual after `followOutput`, and Jupyter would move past the text without showing it.
+   */
+  function revealUnreadText({ activeCell, outerNode: scroller }) {
+    if (activeCell?.model.type !== "markdown" || !activeCell.rendered) return false;
+    const box = activeCell.node.getBoundingClientRect();
+    const view = scroller.getBoundingClientRect();
+    const hiddenBelow = box.bottom - view.bottom;
+    if (hiddenBelow < MARGIN_PX) return false;
+    // Stop at the cell's top, or if that has been read, after one page.
+    const toTop = box.top - view.top - MARGIN_PX;
+    const before = scroller.scrollTop;
+    scroller.scrollTop += Math.min(hiddenBelow, toTop > MARGIN_PX ? toTop : view.height * PAGE);
+    return scroller.scrollTop > before;
+  }
+
   function improveShiftEnter({ commands, shell }) {
+    const onKey = (event) => {
+      const isShiftEnter = event.key === "Enter" && event.shiftKey && !event.ctrlKey && !event.metaKey;
+      if (!isShiftEnter || !event.target.matches(`.${WORKBOOK} .jp-MarkdownCell`)) return;
+      if (revealUnreadText(shell.currentWidget.content)) {
+        event.preventDefault();
+        event.stopPropagation();
+      }
+    };
+    window.addEventListener("keydown", onKey, { capture: true });
     commands.commandExecuted.connect((_, { id }) => {
       if (id === "notebook:run-cell-and-select-next" && shell.currentWidget?.hasClass(WORKBOOK)) {
         followOutput(shell.currentWidget.content);
