@@ -13,6 +13,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
 
+from tests.notebooks.heights import SCREEN, height
+
 Notebook = dict[str, Any]
 Cell = dict[str, Any]
 Findings = Iterator[str]
@@ -112,6 +114,13 @@ def described_pictures(notebook: Notebook) -> Findings:
                 yield f"{where} has a picture without alternative text"
 
 
+def prose_fits_the_screen(notebook: Notebook) -> Findings:
+    """Shift+Enter moves by whole cells, so it would skip the rest of a taller one."""
+    for where, cell in prose_cells(notebook):
+        if (pixels := height(source(cell))) > SCREEN:
+            yield f"{where} is about {pixels} pixels tall: split it into cells of at most {SCREEN}"
+
+
 def facts_beside_figures(notebook: Notebook) -> Findings:
     """nbval never compares PNG, and not everybody sees a figure: its fact is printed too."""
     for where, cell in code_cells(notebook):
@@ -143,6 +152,7 @@ RULES: tuple[Callable[[Notebook], Findings], ...] = (
     no_tags,
     orderly_headings,
     described_pictures,
+    prose_fits_the_screen,
     facts_beside_figures,
     no_addresses,
     no_complaints,

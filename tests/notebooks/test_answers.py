@@ -3,11 +3,14 @@
 import json
 import re
 from collections.abc import Iterator
+from itertools import pairwise
+from pathlib import Path
 
 import pytest
 
 from lockcourse.browser.definitions import needed
-from lockcourse.workbook.spoilers import END, answers, is_question, without_labels
+from lockcourse.workbook.edition import readers_edition
+from lockcourse.workbook.spoilers import END, LABEL, answers, is_question, without_labels
 from tests.notebooks.contents import NOTEBOOKS
 from tests.notebooks.rules import Cell, source, without_blocks
 
@@ -60,3 +63,16 @@ def test_a_missing_or_misplaced_marker_is_reported(question, prose, expected):
     cells = [{"cell_type": "code", "source": question}, {"cell_type": "markdown", "source": prose}]
     (problem,) = problems(cells)
     assert expected in problem
+
+
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
+def test_only_the_original_labels_its_hints_and_answers(path: Path) -> None:
+    text = path.read_text("utf-8")
+    cells = json.loads(text)["cells"]
+    for first, _ in answers(cells):
+        assert source(cells[first]).startswith(f"{LABEL}\n> **Answer below.**"), cells[first]["id"]
+        assert source(cells[1]).startswith(LABEL) and "lab.py" in source(cells[1])
+    for before, cell in pairwise(cells):
+        if cell["cell_type"] == "code" and "hint=" in source(cell):
+            assert source(before).startswith(f"{LABEL}\n> **Hint below.**"), cell["id"]
+    assert LABEL not in readers_edition(text)

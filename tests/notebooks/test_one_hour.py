@@ -1,13 +1,16 @@
 """The claims of the one-hour notebook that its own outputs do not show."""
 
+import ast
 import re
 import subprocess
 import sys
+from typing import Any
 
 import pytest
 import redis
 
 from labkit import explore, mariadb, only_the_owner_releases, replay
+from lockcourse.browser.definitions import needed
 from locklab.engine.report import HOLDS, VIOLATED
 from tests.notebooks.contents import NOTEBOOKS, prose, sources
 from tests.notebooks.listings import listing
@@ -59,6 +62,16 @@ def test_the_fixes_hold_with_pauses_and_on_mysql(chapter_on_mysql):
     hour.CUSTOMERS.append("UPDATE customers SET credit = 20")
     retried = replay(hour.pay, "A A A A B B B B", setup=hour.with_payments, check=hour.paid_once)
     assert retried.broken is None and "not enough credit" in str(retried)
+
+
+def test_fencing_can_reject_the_holder_but_loses_no_money() -> None:
+    hour: dict[str, Any] = {}
+    for statement in needed("buy_with_fence, with_fence, credit_adds_up", sources(HOUR, "code")):
+        exec(ast.unparse(statement.node), hour)
+    schedule, check = "A t B B B A A A B B A", hour["credit_adds_up"]
+    trace = replay(hour["buy_with_fence"], schedule, setup=hour["with_fence"], check=check)
+    assert trace.broken is None
+    assert "A returned True" in str(trace) and "B returned False" in str(trace)
 
 
 @pytest.mark.needs("current-php")
