@@ -25,8 +25,9 @@ def hints(starter: str) -> Markdown:
     if my_language() == PHP:
         solution = f"```php\n{form.solution()}```\n\n{form.explanation}"
         return Markdown(f"{_fold('Hint', form.hint)}\n\n{_fold('Solution', solution)}")
-    original = files.find_by_number(starter, files.originals(files.source()))
-    exercises = edition.python_hints(json.loads(original.read_bytes())["cells"])
+    # An exercise that moves to another chapter keeps its starter's name, so search them all.
+    notebooks = (json.loads(path.read_bytes()) for path in files.originals(files.source()))
+    exercises = (item for notebook in notebooks for item in edition.python_hints(notebook["cells"]))
     return Markdown(next(folds for _, name, folds in exercises if name == starter))
 
 

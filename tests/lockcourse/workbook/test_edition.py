@@ -68,8 +68,8 @@ def test_a_copy_runs_all_the_originals_code_and_folds_only_the_harness(original)
 def test_the_hint_and_solution_are_in_the_chosen_language(form, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv(files.MODE_VARIABLE, raising=False)
-    copy = readers_edition(files.find_by_number(form.name, ORIGINALS).read_text("utf-8"))
-    assert f'hints(\\"{form.name}\\")' in copy
+    copies = (readers_edition(path.read_text("utf-8")) for path in ORIGINALS)
+    assert any(f'hints(\\"{form.name}\\")' in copy for copy in copies)
 
     in_python = hints(form.name).data
     assert "```python" in in_python and "```php" not in in_python
