@@ -73,7 +73,7 @@ def saved_widget():
 @pytest.mark.repeat
 def test_shift_enter_shows_each_output_and_moves_on_after_a_win(page, open_chapter):
     verdict = "display('top'); print('line\\n' * 80)"
-    prose = [new_markdown_cell(PROSE) for _ in range(2)]
+    prose = [new_markdown_cell("A paragraph.\n\n" * 15), new_markdown_cell(PROSE)]
     open_chapter(prose[0], new_code_cell(STEPPER), new_code_cell(verdict), prose[1])
     page.get_by_role("paragraph").first.click()
     for _ in range(2):
