@@ -20,6 +20,7 @@ from labkit.recorded import MODE_VARIABLE, LabelledOutput
 from lockcourse.exercises.marking import Mark
 from lockcourse.kit.chapter import Chapter
 from lockcourse.kit.solved import solved
+from lockcourse.workbook.spoilers import LABEL
 from locklab.engine.report import HOLDS, VIOLATED
 from locklab.servers import running
 from locklab.servers.live_replay import replay_trace
@@ -57,7 +58,8 @@ def test_solved_notebook_runs_live(path, servers, monkeypatch):
     monkeypatch.setattr(PREDICTIONS, "_asked", {})
     monkeypatch.chdir(path.parent)
     replays = []
-    editions = zip(cells(path), solved(Chapter(path)).cells, strict=True)
+    unlabelled = [(kind, text) for kind, text in cells(path) if not text.startswith(LABEL)]
+    editions = zip(unlabelled, solved(Chapter(path)).cells, strict=True)
     for number, ((kind, source), solved_cell) in enumerate(editions, start=1):
         name = f"<{path.name}, cell {number}>"
         if solved_cell.source != source:

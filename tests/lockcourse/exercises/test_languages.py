@@ -92,7 +92,8 @@ def test_an_unknown_language_is_refused():
 def test_each_php_form_has_a_starter_and_a_cell_that_passes_the_language(form):
     assert form.answer_file.is_file()
     chapter = progress.items()[form.item].chapter
-    graders = vars(getattr(exercises, f"ch{chapter}")).items()
+    first_chapter = form.name.partition("-")[0]  # An exercise that moves keeps its grader's name.
+    graders = vars(getattr(exercises, f"ch{first_chapter}")).items()
     name = next(name for name, grader in graders if getattr(grader, "item_id", "") == form.item)
     assert "language=my_language()" in cell(chapter, f".{name}(")
 

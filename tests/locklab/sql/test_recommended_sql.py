@@ -3,9 +3,7 @@
 Schema changes, which programs may not make, and SQL that is assembled at run time are left out.
 """
 
-import json
 import re
-from pathlib import Path
 
 import pytest
 
@@ -16,6 +14,7 @@ from locklab.sql import MYSQL, parse
 from locklab.stores.mysql.dialect import reject_unsupported, reject_unsupported_locks
 from locklab.stores.mysql.metadata import _reject_unsupported_setting, touches_no_rows
 from locklab.stores.mysql.session_state import SessionState
+from tests.notebooks.contents import LIBRARY_NOTES, NOTEBOOKS, fenced, prose
 
 STRING = r"""'[^'\n]*'|"[^"$\n]*\""""
 VERB = "SELECT|INSERT|REPLACE|UPDATE|DELETE|WITH|DO|SET|START|LOCK|SAVEPOINT"
@@ -23,9 +22,8 @@ ARGUMENT = re.compile(rf"\(\s*(?=.(?:{VERB}) )((?:(?:{STRING})[\s.]*)+)[,)]")
 
 
 def workbook():
-    for path in (Path(__file__).parents[3] / "notebooks").glob("*.ipynb"):
-        for cell in json.loads(path.read_text(encoding="utf-8"))["cells"]:
-            yield from re.findall(r"```php\n(.*?)```", "".join(cell["source"]), re.DOTALL)
+    for path in [*NOTEBOOKS, LIBRARY_NOTES]:
+        yield from fenced(prose(path), "php")
 
 
 def checklist():
