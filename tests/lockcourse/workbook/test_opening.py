@@ -66,7 +66,7 @@ def test_the_address_is_printed_without_the_readers_own_token(became, tmp_path):
         try:
             address = next(line.strip() for line in server.stdout if "http://" in line)
         finally:
-            server.terminate()
+            server.kill()  # While it is still starting, Jupyter can miss a SIGTERM.
     assert re.fullmatch(r"http://127.0.0.1:\d+/lab/tree/my-notebooks/one-hour.ipynb", address)
 
 
