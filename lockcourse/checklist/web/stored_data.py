@@ -10,6 +10,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
+from locklab.engine.model.writing import write_atomically
+
 SOURCES = Path(__file__).parent.parent
 FILE_NAME = "page.packed"
 
@@ -22,13 +24,8 @@ def stored(render: Callable[[], str], sources: Path = SOURCES) -> str:
         if (stored_digest, end) == (digest, ""):
             return text
     text = render()
-    # Another process may be writing the same file, and an installation may be read-only.
-    temporary = path.with_name(f"{FILE_NAME}.{os.getpid()}")
-    with suppress(OSError):
-        temporary.write_text(f"{digest}\n{text}\n", "ascii")
-        temporary.replace(path)
-    with suppress(OSError):
-        temporary.unlink()
+    with suppress(OSError):  # An installation may be read-only.
+        write_atomically(path, f"{digest}\n{text}\n".encode())
     return text
 
 
@@ -37,7 +34,7 @@ def _digest(sources: Path) -> str:
     for folder, subfolders, names in os.walk(sources):
         subfolders[:] = sorted(set(subfolders) - {"__pycache__"})
         for name in sorted(names):
-            if not name.startswith((FILE_NAME, ".")):
+            if name != FILE_NAME and not name.startswith("."):
                 path = Path(folder, name)
                 digest.update(path.relative_to(sources).as_posix().encode())
                 digest.update(path.read_bytes())

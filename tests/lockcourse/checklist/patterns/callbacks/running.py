@@ -4,10 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.checklist.code.folders import DATABASES, FRAMEWORKS
+from lockcourse.checklist.code.folders import DATABASES, FRAMEWORKS, base_language
 from lockcourse.checklist.code.scenario import Case
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
-    databases,
     is_usual,
     requirements,
 )
@@ -26,21 +25,11 @@ def on(frameworks=FRAMEWORKS, names=DATABASES):
     return pytest.mark.parametrize("framework, database", stacks)
 
 
-def on_each(patterns):
-    stacks = [
-        stack(framework, name, pattern)
-        for pattern in patterns
-        for framework in FRAMEWORKS
-        for name in databases(pattern)
-    ]
-    return pytest.mark.parametrize("framework, database, pattern", stacks)
-
-
 def run(pattern, framework, database, php_part, test):
-    """`php_part` selects the PHP file to load, such as "clients" for laravel_clients.php."""
+    """`php_part` selects the PHP file to load, such as "clients" for symfony_clients.php."""
     case = Case("test", test, lambda lab: "", workers="A", wrap_in_transaction=False)
     with Lab(pattern, case, framework, database) as lab:
-        if FRAMEWORKS[framework] == "php":
+        if base_language(framework) == "php":
             file = Path(__file__).with_name(f"{framework}_{php_part}.php")
             lab.sources.append(file.read_text("utf-8"))
         pass_changes_to_debit(lab)

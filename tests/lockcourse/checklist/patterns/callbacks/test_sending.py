@@ -2,22 +2,20 @@
 
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
 from lockcourse.checklist.code.folders import base_language
 from lockcourse.checklist.code.rendering import render
-from lockcourse.checklist.code.scenario import Case, CodeError
+from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.callbacks.django_clients import Clients
-from tests.lockcourse.checklist.patterns.callbacks.running import stack
+from tests.lockcourse.checklist.patterns.callbacks.running import run, stack
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     USUAL_DATABASE,
     databases,
     is_adapted,
 )
 from tests.lockcourse.checklist.patterns.harness.django_runtime import django_db
-from tests.lockcourse.checklist.patterns.harness.lab import Lab
 
 pytestmark = pytest.mark.slow
 
@@ -102,13 +100,7 @@ def with_application(framework, database, pattern, caplog):
             test(Application(worker, pattern, caplog))
 
         django_db()  # For its mailer.
-        case = Case("test", in_worker, lambda lab: "", workers="A", wrap_in_transaction=False)
-        with Lab(pattern, case, framework, database) as lab:
-            if framework == "symfony":
-                lab.sources.append(
-                    Path(__file__).with_name("symfony_clients.php").read_text("utf-8")
-                )
-            lab.run()
+        run(pattern, framework, database, "clients", in_worker)
 
     return run_test
 
