@@ -28,6 +28,7 @@ FLAGS = {
     "ignore_files": "--ignore-file {}",
     "start": "--start {}",
     "ignore": "--ignore {}",
+    "accept": "--accept {}",
     "server": "--redis {}",
     "workers": "--workers {}",
     "after": "--after {}",

@@ -168,7 +168,7 @@ class Stages:
         work.record(self._evidence)
         work.record(self._latest_evidence)
         unreached = work.unreached() if self._bounds.pauses else []
-        # A pause ends at the next deadline, so an earlier one would stand in a later one's way.
+        # A pause ends at the next deadline, so an earlier one would hide a later one.
         for at_ms in sorted({write.at_ms for write in unreached}, reverse=True):
             self._program.add_deadlines({at_ms}, self._space)
             self._space.findings = self._space.findings.for_new_deadlines()

@@ -20,7 +20,7 @@ from locklab.command.report.races import Operation, Race, find_races, operations
 from locklab.command.report.snapshots import stale_snapshots
 from locklab.engine.invariants.builtin import only_the_owner_releases
 from locklab.engine.invariants.holdings import Holding
-from locklab.engine.invariants.lock_rules import OUTLAST_FIX, Mistake
+from locklab.engine.invariants.lock_mistakes import Flaw, Mistake
 from locklab.engine.invariants.name_guesses import is_queue_name
 from locklab.engine.invariants.serial.outcome.conflicts import (
     DEADLOCK,
@@ -263,7 +263,7 @@ def _with_misuse(diagnosis: Diagnosis, misuse: Misuse | None) -> Diagnosis:
 def _mistake_in_commands(trace: Trace, mistake: Mistake) -> Diagnosis:
     """The violation itself says what is wrong, so add only the fix and the lock's commands."""
     steps = {each.sent.number for each in uses_of(mistake.key, trace)} | _disturbances(trace)
-    advice = Advice.RENEWAL if mistake.fix == OUTLAST_FIX else Advice.SAFE_LOCK
+    advice = Advice.RENEWAL if mistake.flaw is Flaw.OUTLASTED else Advice.SAFE_LOCK
     return Diagnosis(steps, advice, pause=longest_pause(trace), lock=f"Fix: {mistake.fix}")
 
 

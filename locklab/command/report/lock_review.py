@@ -16,7 +16,7 @@ from locklab.command.report.locks import locks_in
 from locklab.command.report.terminal import describe_step
 from locklab.drawing.captions import duration
 from locklab.engine.invariants.holdings import holdings
-from locklab.engine.invariants.lock_rules import Mistake
+from locklab.engine.invariants.lock_mistakes import Mistake
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.trace import Trace
 from locklab.engine.report import GAVE_UP, HOLDS, Exploration

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from locklab.command.report.races import Operation
 from locklab.drawing.captions import duration
 from locklab.engine.invariants.holdings import Holding, holdings
-from locklab.engine.invariants.lock_rules import OUTLAST_FIX
+from locklab.engine.invariants.lock_mistakes import FIXES, Flaw
 from locklab.engine.invariants.locks import overruns
 from locklab.engine.invariants.name_guesses import is_lock_name
 from locklab.engine.invariants.ownership import mentions_key
@@ -136,7 +136,9 @@ def outlasted(key: str, trace: Trace) -> Misuse | None:
     """Say so if the lease expires even when the workers run one at a time."""
     found = (each for run in trace.serial_runs.values() for each in overruns(run))
     overrun = min((each for each in found if each.key == key), default=None)
-    return overrun and Misuse(f"{overrun}, so it expires without any stall. {OUTLAST_FIX}")
+    return overrun and Misuse(
+        f"{overrun}, so it expires without any stall. {FIXES[Flaw.OUTLASTED]}"
+    )
 
 
 def _outside(lock: Holding, own: list[Operation], trace: Trace) -> Iterator[Misuse]:

@@ -12,6 +12,7 @@ from functools import partial
 from typing import NamedTuple
 
 from locklab.engine.invariants.holdings import acquired_keys, held_keys
+from locklab.engine.invariants.lock_mistakes import Flaw, Mistake, Risk
 from locklab.engine.invariants.locks import Locks, work_in
 from locklab.engine.invariants.ownership import (
     OwnedLock,
@@ -37,30 +38,6 @@ from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import State, StateSpace
 
 Lease = tuple[str, str]  # a worker and a key
-
-_ACQUIRE = "Acquire it with one command that also sets the TTL: SET key token NX EX seconds."
-_RELEASE = (
-    "Store a random token in the lock, and release it with one script that deletes it only if it "
-    "still holds that token, as a library's release() does."
-)
-_RENEW = (
-    "Renew it with one script that sets the TTL only if the lock still holds your random token, "
-    "and stop if it does not."
-)
-OUTLAST_FIX = "Choose a TTL that covers the work, or renew the lock before it expires."
-
-
-class Mistake(str):
-    """A violation that is in the lock's own commands, with the lock's key and the fix."""
-
-    key: str
-    fix: str
-
-    @classmethod
-    def of(cls, text: str, key: str, fix: str) -> Mistake:
-        mistake = cls(text)
-        mistake.key, mistake.fix = key, fix
-        return mistake
 
 
 class _Parts(NamedTuple):
@@ -142,7 +119,7 @@ def watch_locks(
     late = {lease for lease in lost if _acts(lease[0], step)}
     for overrun in locks.overruns:
         if (overrun.worker, overrun.key) in late:
-            return memory, Mistake.of(str(overrun), overrun.key, OUTLAST_FIX)
+            return memory, Mistake.of(str(overrun), Flaw.OUTLASTED, overrun.worker, overrun.key)
     new = {(step.move.worker or "", key) for key in acquired_keys(step) if is_lock(key)}
     ended = {turn.worker for turn in step.turns if turn.ended}
     held = frozenset(lease for lease in (memory.held - gone) | new if lease[0] not in ended)
@@ -179,24 +156,25 @@ def _mistakes(
     step: Transition,
     is_lock: Callable[[str], bool],
 ) -> Iterator[Mistake]:
-    worker = step.move.worker
+    worker = step.move.worker or ""
     if step.command is None or step.reply is None:
         return
     command = f"{worker}'s {step.command.name}"
     if lock := wrongly_released(memory.owned, step, is_lock):
         text = f"{command} released {lock.key}, which {lock.owner} held"
-        yield Mistake.of(text, lock.key, _RELEASE)
+        risk = Risk.PLAIN_RELEASE if (worker, lock.key) in memory.lost else None
+        yield Mistake.of(text, Flaw.FOREIGN_RELEASE, worker, lock.key, risk)
     if lock := wrongly_renewed(memory.owned, owned, step, is_lock):
         if (worker, lock.key) in memory.acquired or "EXPIRE" in step.command.name:
             text = f"{command} renewed {lock.key}, which {lock.owner} held by then"
-            yield Mistake.of(text, lock.key, _RENEW)
+            yield Mistake.of(text, Flaw.FOREIGN_RENEWAL, worker, lock.key)
         else:
             text = f"the acquisition is not atomic: {command} changed {lock.key}"
-            yield Mistake.of(f"{text}, which {lock.owner} held", lock.key, _ACQUIRE)
+            yield Mistake.of(f"{text}, which {lock.owner} held", Flaw.NOT_ATOMIC, worker, lock.key)
     for lock in sorted(owned):
         if step.after[lock.key].expires_at_ms is None:
             text = f"{command} left {lock.key} without a TTL, so a crash now would keep it forever"
-            yield Mistake.of(text, lock.key, _ACQUIRE)
+            yield Mistake.of(text, Flaw.NO_TTL, worker, lock.key)
 
 
 @dataclass(frozen=True)

@@ -1,9 +1,18 @@
 """The events that workers report, which invariants observe and traces display."""
 
 from dataclasses import dataclass, field
+from enum import Enum, auto
 from typing import Any
 
 from locklab.engine.model.errors import LabkitError
+
+
+class Output(Enum):
+    """What a worker can produce without a command. Each comment shows the text of such a note."""
+
+    EMAIL = auto()  # sends the email "Your receipt" to ana@example.org
+    FILE = auto()  # writes report.csv
+    TEXT = auto()  # prints "Report built"
 
 
 @dataclass(frozen=True, slots=True)
@@ -11,7 +20,8 @@ class Event:
     """A worker action other than a command, such as entering a critical section or logging.
 
     An `implied` event follows from the step's command, so traces do not repeat it. A `printed`
-    event is a note that comes from a call of `print`.
+    event is a note that comes from a call of `print`. A note with an `output` stands for something
+    that the worker produced outside the stores.
     """
 
     name: str
@@ -19,6 +29,7 @@ class Event:
     thread: int = 1
     implied: bool = field(default=False, repr=False)
     printed: bool = field(default=False, repr=False)
+    output: Output | None = field(default=None, repr=False)
 
     def __getitem__(self, detail: str) -> Any:
         for name, value in self.details:

@@ -7,6 +7,8 @@ import shlex
 from collections.abc import Iterator, Mapping
 from contextvars import ContextVar
 
+#: The repeatable options that are methods of an invariant in Python.
+_METHODS = {"ignore": "ignoring", "accept": "accepting"}
 _flags: ContextVar[Mapping[str, str] | None] = ContextVar("flags", default=None)
 
 
@@ -32,8 +34,8 @@ def has_flag(name: str) -> bool:
 def option(name: str, value: object) -> str:
     """Format an option with its value. The caller adds quotes if the value needs them."""
     flags = _flags.get() or {}
-    if name == "ignore" and isinstance(value, tuple):  # repeatable, and a method in Python
+    if name in _METHODS and isinstance(value, tuple):
         if name in flags:
             return " ".join(flags[name].format(shlex.quote(pattern)) for pattern in value)
-        return f".ignoring({', '.join(map(repr, value))}) to the invariant"
+        return f".{_METHODS[name]}({', '.join(map(repr, value))}) to the invariant"
     return flags[name].format(value) if name in flags else f"{name}={value}"

@@ -1,0 +1,126 @@
+"""The mistakes that `correct_lock` names, their fixes, and the risks that a user may accept."""
+
+from __future__ import annotations
+
+import glob
+import re
+from enum import Enum, StrEnum, auto
+from typing import NamedTuple
+
+from locklab.engine.model.formatting import apply_display_names
+from locklab.engine.model.option_names import option
+from locklab.engine.model.store import DATABASE_SEPARATOR
+from locklab.engine.model.transitions import matches
+
+#: A time, a hash or a token.
+_GENERATED = re.compile(r"(?=[A-Za-z]*\d)[A-Za-z\d]{10,}")
+
+
+class Flaw(Enum):
+    """The kind of a mistake."""
+
+    NOT_ATOMIC = auto()
+    NO_TTL = auto()
+    OUTLASTED = auto()
+    FOREIGN_RELEASE = auto()
+    FOREIGN_RENEWAL = auto()
+    IGNORED_REFUSAL = auto()
+    WORK_AFTER_WAIT = auto()
+    WORK_AFTER_ERROR = auto()
+    RELEASED_EARLY = auto()
+    NO_SECOND_CHECK = auto()
+
+
+_ACQUIRE = "Acquire it with one command that also sets the TTL: SET key token NX EX seconds."
+#: For a lock that the user has written. A report may know a better fix for their library.
+FIXES = {
+    Flaw.NOT_ATOMIC: _ACQUIRE,
+    Flaw.NO_TTL: _ACQUIRE,
+    Flaw.OUTLASTED: "Choose a TTL that covers the work, or renew the lock before it expires.",
+    Flaw.FOREIGN_RELEASE: (
+        "Store a random token in the lock, and release it with one script that deletes it only if "
+        "it still holds that token, as a library's release() does."
+    ),
+    Flaw.FOREIGN_RENEWAL: (
+        "Renew it with one script that sets the TTL only if the lock still holds your random "
+        "token, and stop if it does not."
+    ),
+    Flaw.IGNORED_REFUSAL: "Check the result of acquiring the lock, and stop if it is busy.",
+    Flaw.WORK_AFTER_WAIT: "When the wait runs out, stop or retry later.",
+    Flaw.WORK_AFTER_ERROR: "Treat a Redis error as a busy lock.",
+    Flaw.RELEASED_EARLY: "Hold the lock until the work has finished.",
+    Flaw.NO_SECOND_CHECK: (
+        "After acquiring the lock, check again whether the work is still needed, and store its "
+        "result before the release."
+    ),
+}
+
+
+class Risk(StrEnum):
+    """What a team may do on purpose. The values are the names in `--accept`."""
+
+    WORK_AFTER_WAIT = "work-after-wait"
+    WORK_AFTER_ERROR = "work-after-error"
+    STALE_VALUE = "stale-value"
+    PLAIN_RELEASE = "plain-release"
+
+
+_CONSEQUENCES = {
+    Risk.WORK_AFTER_WAIT: "a worker whose wait runs out works without the lock",
+    Risk.WORK_AFTER_ERROR: "a worker works without the lock if Redis does not answer",
+    Risk.STALE_VALUE: "a worker serves an old value while another one refreshes it",
+    Risk.PLAIN_RELEASE: "a worker that outlasts the TTL releases the next holder's lock",
+}
+
+
+class Acceptance(NamedTuple):
+    """A risk that is accepted for the locks that match a pattern."""
+
+    risk: Risk
+    keys: str
+
+    @classmethod
+    def for_key(cls, risk: Risk, key: str) -> Acceptance:
+        """Build a pattern that also fits in a run with other times and tokens."""
+        name = glob.escape(key.partition(DATABASE_SEPARATOR)[0])
+        return cls(risk, _GENERATED.sub("*", name))
+
+    def covers(self, risk: Risk, key: str) -> bool:
+        return risk is self.risk and matches(key, self.keys)
+
+    @property
+    def consequence(self) -> str:
+        return _CONSEQUENCES[self.risk]
+
+    @property
+    def offer(self) -> str:
+        """The sentence in which a report suggests it."""
+        return f"If you can tolerate that {self.consequence}, add {option('accept', (str(self),))}."
+
+    def __str__(self) -> str:
+        return f"{self.risk}:{self.keys}"
+
+
+class Mistake(str):
+    """A violation in the use of one lock.
+
+    Attributes:
+        worker: the worker that made it.
+        acceptance: what the user can accept instead of fixing it, if anything.
+    """
+
+    flaw: Flaw
+    key: str
+    worker: str
+    acceptance: Acceptance | None
+
+    @classmethod
+    def of(cls, text: str, flaw: Flaw, worker: str, key: str, risk: Risk | None = None) -> Mistake:
+        mistake = cls(apply_display_names(text))
+        mistake.flaw, mistake.worker, mistake.key = flaw, worker, key
+        mistake.acceptance = Acceptance.for_key(risk, key) if risk else None
+        return mistake
+
+    @property
+    def fix(self) -> str:
+        return FIXES[self.flaw]
