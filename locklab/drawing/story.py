@@ -375,7 +375,8 @@ def _marks(step: Step) -> Iterator[tuple[str, Mark]]:
         )
     for turn in step.transition.turns:
         own = turn.worker == step.move.worker
-        notes = [str(event["text"]) for event in turn.events if event.name == "note"]
+        reported = (event for event in turn.events if not event.output)
+        notes = [str(event["text"]) for event in reported if event.name == "note"]
         if step.move.kind == moves.LATE_START:
             own, notes = False, [describe_delay(step.transition), *notes]
         if turn.ended is not None and step.move.kind != moves.CRASH:

@@ -24,6 +24,7 @@ The modules, starting from the entry point:
     child_process     one operating-system process, with its sockets and output
     closing_output    the lines with which a program reports its result
     printed_output    its output, in a form that can be compared
+    produced          describes its emails, files and text as notes
     capture           captures and limits the output
 
 The packages:

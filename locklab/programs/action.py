@@ -11,12 +11,12 @@ from locklab.engine.model.commands import (
     Ended,
     Pending,
 )
-from locklab.engine.model.log import LogLine
 from locklab.engine.model.response import Response
 from locklab.engine.model.verdict import Doubt
 from locklab.programs.capture import time_limited
 from locklab.programs.determinism.random_values import ValueMap
 from locklab.programs.markers import MarkerEvent
+from locklab.programs.produced import Produced
 from locklab.stores.sql_commands import extract_values, without_types
 
 
@@ -30,7 +30,7 @@ class Action:
         clock_read: whether it read its clock.
         subscriptions: its Pub/Sub subscriptions so far.
         output: the last few lines that it printed.
-        logged: the lines that it appended to files or, as a server, printed.
+        produced: its log lines, emails and files.
         parallel_reads: the pairs of commands that it has just had pending together.
         doubt: something that it has done which rules out "holds", such as sending CLIENT LIST.
         result: the response of a server that has finished its request.
@@ -44,7 +44,7 @@ class Action:
     parallel_reads: tuple[tuple[Command, Command], ...] = ()
     doubt: Doubt | None = None
     result: Response | None = None
-    logged: tuple[LogLine, ...] = ()
+    produced: Produced = Produced()
 
     @property
     def signature(self) -> tuple[Argv, ...]:

@@ -24,8 +24,10 @@ from itertools import islice
 from pathlib import Path
 from typing import Any
 
+from locklab.engine.model.emails import SUBJECT, parse_emails
 from locklab.engine.model.formatting import strip_terminal_codes
 from locklab.engine.model.log import LogLine
+from locklab.engine.model.value_guesses import file_pattern
 from locklab.engine.runtime import time_limit
 from locklab.programs.capture import STILL_PARSING, Capture, OutputLimiter, line_batches
 from locklab.programs.determinism import clock
@@ -38,7 +40,8 @@ from locklab.programs.isolation.shared_files import Run
 from locklab.programs.isolation.socket_table import CONNECTION_STATES, TCP_SYN_SENT, tcp_sockets
 from locklab.programs.markers import MARKER_PREFIX, may_be_event
 from locklab.programs.php import php_sessions
-from locklab.programs.printed_output import log_lines, without_own_pid
+from locklab.programs.printed_output import log_lines, log_name, without_own_pid
+from locklab.programs.produced import Produced
 from locklab.programs.proxies.database_env import database_environment
 from locklab.programs.proxies.http_proxy import stub_environment
 from locklab.programs.restarts import Disturbed
@@ -46,6 +49,7 @@ from locklab.stores.http_stub import HttpService
 
 _TAIL_LINES, _SUMMARY_LINES = 8, 3
 _LINES_PER_STEP = 40  # enough for a var_dump
+_MAX_EMAIL_LINES = 20_000
 _QUOTED_LINE_LENGTH = 2000
 _ERROR_PATTERNS = "rror: ", "xception: "  # no first letter, so that either case matches
 #: Text that may be an event or an error. A colour code can hide either.
@@ -113,6 +117,7 @@ class ChildProcess:
     """
 
     tail_lines = _TAIL_LINES
+    _output_name: str | None = None  # see `Email.file`
 
     def __init__(
         self,
@@ -138,6 +143,7 @@ class ChildProcess:
         self._partial_line = b""
         self._events: list[str] = []  # unread event lines, joined per batch to save memory
         self._tail: list[str] = []
+        self._email_lines: list[str] = []  # the output of this step, if it has an email
         self._error, self._unread_tail = "", list[str]()
         self._parsing_timed_out = self._terminated = False
         self.unread_replies = 0
@@ -374,11 +380,28 @@ class ChildProcess:
         lines, self._unread_tail = self._unread_tail, []
         return tuple(without_own_pid(line, self.pid) for line in lines)
 
-    def take_logged(self) -> tuple[LogLine, ...]:
-        """End the step that `files.logs.wake` began, and return the lines that were logged."""
-        texts = self.files.logs.suspend()
-        logs = (log_lines(path, text.splitlines(), self._own_pids) for path, text in texts.items())
-        return tuple(line for log in logs for line in log)
+    def take_produced(self) -> Produced:
+        """End the step that `files.logs.wake` began, and return what was logged and written."""
+        ledger = self.policy.files
+        printed, self._email_lines = self._email_lines, []
+        printed = [strip_terminal_codes(line).partition(MARKER_PREFIX)[0] for line in printed]
+        emails = list(parse_emails(printed, self._output_name))
+        logged, appended = list[LogLine](), list[str]()
+        for path, text in self.files.logs.suspend().items():
+            if not ledger.is_ignored(path):
+                logged += log_lines(path, text.splitlines(), self._own_pids)
+                emails += parse_emails(text.splitlines(), log_name(path)) if SUBJECT in text else ()
+            if text and SUBJECT not in text and ledger.is_product(path):
+                appended.append(path)
+        written = self._patterns(ledger.take_written(self.files))
+        return Produced(tuple(logged), tuple(emails), written, self._patterns(appended))
+
+    def _patterns(self, paths: Iterable[str]) -> tuple[str, ...]:
+        kept = (path for path in paths if not self._is_internal(path))
+        return tuple(sorted(file_pattern(path, self._own_pids) for path in kept))
+
+    def _is_internal(self, path: str) -> bool:
+        return Path(path).is_relative_to(self._socket_path.parent.resolve())
 
     @property
     def _own_pids(self) -> list[int]:
@@ -431,13 +454,17 @@ class ChildProcess:
                 break
 
     def _record(self, batch: list[str]) -> None:
-        """Keep only the events, the last lines and the first error."""
+        """Keep only the events, the emails, the last lines and the first error."""
+        text = "\n".join(batch)
+        if (self._email_lines or SUBJECT in text) and len(self._email_lines) < _MAX_EMAIL_LINES:
+            # The first headers may have been in the previous batch.
+            self._email_lines += batch if self._email_lines else [*self._unread_tail, *batch]
         visible = filter(str.strip, map(strip_terminal_codes, filter(str.strip, reversed(batch))))
         count = max(self.tail_lines, _LINES_PER_STEP)
         quoted = [line[:_QUOTED_LINE_LENGTH] for line in islice(visible, count)]
         self._tail = [*self._tail, *reversed(quoted)][-self.tail_lines :]
         self._unread_tail = [*self._unread_tail, *reversed(quoted)][-_LINES_PER_STEP:]
-        if not _NEEDS_PARSING.search("\n".join(batch)):
+        if not _NEEDS_PARSING.search(text):
             return
         lines = list(map(strip_terminal_codes, filter(_NEEDS_PARSING.search, batch)))
         if events := "\n".join(filter(may_be_event, lines)):

@@ -145,7 +145,7 @@ class Controller:
         listed = any(proxy.listed_clients for proxy in self.connections.redis_proxies)
         doubt = Doubt(Reason.CLIENT_LIST) if listed else None
         action = replace(action, parallel_reads=reads, doubt=doubt)
-        return replace(action, logged=self.run.take_logged()).canonicalized(self.value_map)
+        return replace(action, produced=self.run.take_produced()).canonicalized(self.value_map)
 
     @property
     def title(self) -> str:

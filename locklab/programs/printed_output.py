@@ -44,17 +44,20 @@ def without_own_pid(line: str, pid: int) -> str:
     return _NAMED_PID.sub(lambda match: f"{match[1]}#" if match[2] == str(pid) else match[0], line)
 
 
+def log_name(path: str) -> str:
+    """Give the files of a daily log one name, which is a shell pattern."""
+    folder, name = os.path.split(path)
+    return os.path.join(folder, _DATE_IN_NAME.sub("*", name))
+
+
 def log_lines(path: str, lines: Iterable[str], pids: Iterable[int]) -> Iterator[LogLine]:
     """Like `comparable_lines`, and mask the run's process IDs.
-
-    The files of a daily log get one name, which is a shell pattern.
 
     >>> lines = log_lines("/logs/app-2030-01-01.log", ["[57] Date: Tue, 01 Jan 2030"], [57])
     >>> [line[:2] for line in lines]
     [('/logs/app-*.log', '[#] Date: # 2030')]
     """
-    folder, name = os.path.split(path)
-    file = os.path.join(folder, _DATE_IN_NAME.sub("*", name))
+    file = log_name(path)
     varying = re.compile("|".join([_DATE_IN_WORDS, *(rf"\b{pid}\b" for pid in pids)]))
     texts = comparable_lines(varying.sub("#", line) for line in lines)
     return (LogLine(file, sys.intern(text)) for text in texts)  # every run repeats them

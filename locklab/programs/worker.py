@@ -22,6 +22,7 @@ from greenlet import greenlet
 from locklab.engine.model.causes import Cause
 from locklab.engine.model.commands import RAISED, Command, Ended, Reply, SendCommand, Waiting
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled
+from locklab.engine.model.events import Output
 from locklab.engine.model.external import ExternalProgram
 from locklab.engine.model.rejections import Rejection
 from locklab.engine.model.timestamps import start_s
@@ -237,7 +238,9 @@ class ExternalWorker(ExternalProgram):
         returned, uncaught, output = None, None, ClosingOutput()
         printed: tuple[str, ...] = ()
         for action in self.actions(me, output):
-            printed += comparable_lines(action.output) if self._output_mode != IGNORE else ()
+            lines = comparable_lines(action.output) if self._output_mode != IGNORE else ()
+            printed += lines
+            self._note_outputs(me, action, lines)
             if (value := emit_events(me, action)) is not None:
                 returned = value
             for name, details in action.events:
@@ -251,6 +254,11 @@ class ExternalWorker(ExternalProgram):
             returned, me.process.printed = "\n".join(printed) or None, ()
         me.process.output = output.lines if returned is None else ()
         return returned
+
+    def _note_outputs(self, me: Me, action: Action, printed: Sequence[str] = ()) -> None:
+        for note in action.produced.notes(printed):
+            if self._output_mode != IGNORE or note.output is Output.FILE:
+                me.process.outputs.append(note)
 
     def actions(self, me: Me, output: ClosingOutput) -> Iterator[Action]:
         """Yield each of the program's actions, and then perform its command or sleep."""
@@ -271,7 +279,7 @@ class ExternalWorker(ExternalProgram):
             self._parallel_reads.pairs.update(action.parallel_reads)
             self._doubt = self._doubt or action.doubt
             output.add_lines(action.output)
-            log.add_lines(action.logged, action.pending)
+            log.add_lines(action.produced.logged, action.pending)
             yield action
             if isinstance(action.pending, Ended):
                 me.process.log = log.log if self._output_mode != IGNORE else None

@@ -71,7 +71,8 @@ def for_check_then_act(trace: Trace, race: Race, earlier_damage: Sequence[Operat
         repeated = effects & _effects_before(trace, missed)
         needs_key = any(method not in _IDEMPOTENT_METHODS for _, method, _ in repeated)
         # A call whose result expires, like a cache entry or an access token, is meant to recur.
-        return Advice.IDEMPOTENCY if needs_key and not _expires(write) else Advice.CHECKLIST
+        recurs = _expires(write) or _expires(missed)
+        return Advice.IDEMPOTENCY if needs_key and not recurs else Advice.CHECKLIST
     in_sql = [bool(each.exchange.command.statement) for each in earlier_damage]
     statement = read.exchange.command.statement
     if statement is None:
@@ -164,7 +165,7 @@ def _behaviour(steps: Iterable[Transition]) -> Counter[object]:
         each
         for step in steps
         for turn in step.turns
-        for each in (str(step.command), turn.ended, *turn.events)
+        for each in (str(step.command), turn.ended, *(e for e in turn.events if not e.output))
         if each
     )
 
@@ -202,7 +203,11 @@ def _expires(write: Operation) -> bool:
     """Whether a write sets a TTL, or stores a time in the future."""
     step = write.exchange.sent
     key = step.transition.after.get(write.target)
-    times = find_timestamps(" ".join(write.overwrites.values()).upper())
+    values = list(write.overwrites.values())
+    if len(write.rows) == 2:  # The statement may compute the time, or send it in binary.
+        old, new = write.rows
+        values += [value for _, value in new.items() - old.items()]
+    times = find_timestamps(", ".join(values).upper())
     return bool(key and key.expires_at_ms) or any(each.ms > step.at_ms for each in times)
 
 

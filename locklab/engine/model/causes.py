@@ -35,7 +35,8 @@ class Cause(NamedTuple):
     def _matches(self, event: Event) -> bool:
         if self.is_marker:
             text = " ".join([event.name, *(str(value) for _, value in event.details)])
-            return not event.implied and f"{text} ".startswith(f"{self.trigger} ")
+            is_marker = not (event.implied or event.output)
+            return is_marker and f"{text} ".startswith(f"{self.trigger} ")
         return f"{request_target(event)}/".startswith(f"{self.trigger.rstrip('/')}/")
 
     def __str__(self) -> str:

@@ -5,6 +5,7 @@ from enum import Enum, auto
 from typing import Any
 
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.log import Email
 
 
 class Output(Enum):
@@ -21,7 +22,7 @@ class Event:
 
     An `implied` event follows from the step's command, so traces do not repeat it. A `printed`
     event is a note that comes from a call of `print`. A note with an `output` stands for something
-    that the worker produced outside the stores.
+    that the worker produced outside the stores. If that is an email, `email` has its parts.
     """
 
     name: str
@@ -30,6 +31,7 @@ class Event:
     implied: bool = field(default=False, repr=False)
     printed: bool = field(default=False, repr=False)
     output: Output | None = field(default=None, repr=False)
+    email: Email | None = field(default=None, repr=False, compare=False)
 
     def __getitem__(self, detail: str) -> Any:
         for name, value in self.details:

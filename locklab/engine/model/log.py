@@ -21,6 +21,25 @@ class LogLine(NamedTuple):
     lookup: str = ""
 
 
+class Email(NamedTuple):
+    """An email that a program has logged or printed, without times and tokens.
+
+    Attributes:
+        file: where it was logged, or None if a script printed it.
+        is_mime: whether a mail library wrote it. If not, `body` may include unrelated lines.
+    """
+
+    subject: str
+    recipients: tuple[str, ...]
+    body: str
+    file: str | None
+    is_mime: bool
+
+    def __str__(self) -> str:
+        recipients = f" to {', '.join(self.recipients)}" if self.recipients else ""
+        return f'the email "{self.subject}"{recipients}'
+
+
 @dataclass(frozen=True, slots=True)
 class Log:
     """One run's lines, and the conflicts that may explain them.

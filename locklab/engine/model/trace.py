@@ -378,10 +378,10 @@ def _turn_notes(turn: Turn) -> list[str]:
             notes.append(f"{turn.who}'s {command} fails: connection lost")
         else:
             notes.append(f"{turn.who} times out waiting for {command}")
-    for event in turn.events:
+    for event in (each for each in turn.events if not each.implied):
         if event.name == "note":
-            notes.append(event["text"])
-        elif not event.implied:
+            notes.append(f"{turn.worker} {event['text']}" if event.output else event["text"])
+        else:
             details = ", ".join(f"{name} {value}" for name, value in event.details)
             actor = thread_name(turn.worker, event.thread)
             notes.append(

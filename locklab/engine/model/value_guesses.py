@@ -14,6 +14,7 @@ closing line.
                        the same as a successful one          success, so it is not excused
     IN_MESSAGE         whether two responses are the same    two different messages count as one
                        message, apart from their values      kind of response
+    IN_EMAIL           whether two emails are the same       an extra email is called a duplicate
     IN_POLL            whether a waiting worker repeats      a loop that changes nothing is cut
                        the same commands                     short, although it would move on
     IN_RETRY           why a search could not finish         only the explanation is wrong
@@ -25,7 +26,9 @@ The guesses from English names are in `locklab.engine.invariants.name_guesses`.
 
 from __future__ import annotations
 
+import os
 import re
+from collections.abc import Container
 
 UUID = r"(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})"
 #: A value from `me.token()`.
@@ -82,9 +85,34 @@ IN_MESSAGE = re.compile(
     """,
     re.VERBOSE,
 )
+#: Times and long tokens, but not amounts, days or references such as "INV-2030-0017".
+IN_EMAIL = re.compile(
+    rf"""
+    (?: \d{{4}}-\d\d-\d\d [T ] | \b ) \d\d?:\d\d (?: :\d\d (?:\.\d+)? )?
+    | \b [12]\d{{9}} (?: \.\d+ | \d{{3}} )? \b   # a Unix time
+    | \b {UUID} \b | \b eyJ [\w.+/=%-]{{20,}}
+    | (?<![A-Za-z\d]) (?: (?=[A-Z\d]*[a-z]) {_word_with_digit(12)} | [A-Za-z\d]{{32,}} )
+    """,
+    re.VERBOSE,
+)
 #: A timestamp or a token, which may be new in each round. A short number names another item.
 IN_POLL = re.compile(rf"(?=[a-f.:-]*\d)[\da-f.:-]{{8,}}|{_word_with_digit(16)}", re.ASCII)
 IN_RETRY = re.compile(rf"\b{_WORKER_TOKEN}|{IN_POLL.pattern}", re.ASCII)
 IN_FILE_NAME = re.compile(
     rf"\d{{{MIN_DIGITS}}}|{_word_with_digit(MIN_TOKEN_LENGTH)}|[A-Za-z]{{16}}"
 )
+_WORD_IN_PATH = re.compile(rf"(?P<whole>{UUID}|\d{{4}}-\d\d-\d\d(?:[T_ :-]\d+)*)|[A-Za-z\d]+")
+
+
+def file_pattern(path: str, pids: Container[int] = ()) -> str:
+    """Return a path relative to the current folder, with "*" for the parts that look generated.
+
+    >>> file_pattern("out/report-2030-01-01.csv.57.5f3a9c01", [57]), file_pattern("invoice-7.pdf")
+    ('out/report-*.csv.*.*', 'invoice-7.pdf')
+    """
+
+    def masked(word: re.Match[str]) -> str:
+        is_pid = word[0].isdecimal() and int(word[0]) in pids
+        return "*" if is_pid or word["whole"] or IN_FILE_NAME.search(word[0]) else word[0]
+
+    return _WORD_IN_PATH.sub(masked, path.removeprefix(os.getcwd() + os.sep))

@@ -168,6 +168,7 @@ class Process:
         threads: the main thread, followed by the threads and tasks started since.
         ran: the numbers of the threads that ran during the last `send`.
         events: the events that they reported.
+        outputs: the notes about what an external program produced meanwhile; see `Output`.
         clock_was_read: whether they read the clock.
         output, printed, log: the values for these fields of `Ended`.
         clock_tracker: the hook of the `clock_reads` reduction, if that is enabled for this run. It
@@ -192,6 +193,7 @@ class Process:
     ) -> None:
         self.name = name
         self.events: list[Event] = []
+        self.outputs: list[Event] = []
         self.output: tuple[str, ...] = ()
         self.printed: tuple[str, ...] = ()
         self.log: Log | None = None
@@ -245,7 +247,7 @@ class Process:
         blocked or its reply is delayed, so the thread stays suspended.
         """
         self.now_ms = now_ms
-        self.events, self.ran = [], set()
+        self.events, self.outputs, self.ran = [], [], set()
         self.clock_was_read = self.used_exact_time = False
         self.comparisons, self.pending_comparisons = [], 0
         self._clock_reads = 0

@@ -78,6 +78,8 @@ class Node:
         pending_actions: the next action of each thread, main thread first.
         ran: the threads that ran since the parent node.
         events: the events that they reported.
+        outputs: the notes about emails, files and text. A `Turn` has them among its events, but
+            they are kept apart here so that they do not influence the search.
         read_clock: whether they read the clock.
         clock_comparisons: the node is also valid at any time at which these comparisons have the
             same results. None if it depends on the exact time.
@@ -97,6 +99,7 @@ class Node:
         "pending_actions",
         "ran",
         "events",
+        "outputs",
         "read_clock",
         "clock_comparisons",
         "alarm_ms",
@@ -118,6 +121,7 @@ class Node:
         self.pending_actions: tuple[Pending, ...] = (Ended(CRASHED),)
         self.ran: frozenset[int] = frozenset({thread})
         self.events: tuple[Event, ...] = ()
+        self.outputs: tuple[Event, ...] = ()
         self.read_clock = False
         self.clock_comparisons: tuple[ClockComparison, ...] | None = None
         self.alarm_ms: int | None = None
@@ -172,6 +176,19 @@ class Node:
             return False
         return self.parent is None or isinstance(self.pending_actions[self.thread - 1], Command)
 
+    def turn_events(self, previous: Node | None = None) -> tuple[Event, ...]:
+        """Return the events and outputs of the step into this node.
+
+        If it redoes the step into `previous` at a later time, outputs are not reported again. They
+        are paired by kind, because their text may contain the time.
+        """
+        outputs = list(self.outputs)
+        if previous is not None and previous.parent is self.parent:
+            for old in sorted(previous.outputs, key=lambda each: each not in self.outputs):
+                if alike := [each for each in outputs if each.output is old.output]:
+                    outputs.remove(old if old in alike else alike[0])
+        return (*self.events, *outputs)
+
     def is_valid_at(self, now_ms: int) -> bool:
         """Return whether the worker would have behaved identically if resumed at `now_ms`."""
         return self.clock_comparisons is not None and all(
@@ -182,7 +199,7 @@ class Node:
         """Record a suspended process's next actions, and what it did since it was resumed."""
         self.pending_actions, self.ran = process.pending_actions, frozenset(process.ran)
         self.events, self.read_clock = tuple(process.events), process.clock_was_read
-        self.clock_comparisons = process.clock_comparisons
+        self.outputs, self.clock_comparisons = tuple(process.outputs), process.clock_comparisons
         self.alarm_ms, self.dropped = process.alarm_ms, process.dropped
 
     @property

@@ -739,7 +739,7 @@ class StateSpace:
             turns.append(
                 Turn(
                     node.worker,
-                    node.events,
+                    node.turn_events(first),
                     node.ended,
                     node.unblocked,
                     node.thread,

@@ -31,12 +31,14 @@ class Change(NamedTuple):
     Attributes:
         like_mkstemp: whether it creates the path exclusively and for its owner only.
         renamed_to: the new path of a file that is removed by renaming.
+        may_only_read: whether it opens the file for reading too, and keeps its contents.
     """
 
     operation: Operation
     path: str
     like_mkstemp: bool = False
     renamed_to: str = ""
+    may_only_read: bool = False
 
 
 def ipc_object(call: Notification) -> str:
@@ -80,7 +82,8 @@ def _open(path: str, flags: int, mode: int) -> list[Change]:
     like_mkstemp = bool(flags & os.O_EXCL) and not mode & _GROUP_AND_OTHERS
     if flags & os.O_EXCL and not like_mkstemp and os.path.exists(path):  # mkstemp would retry
         return [Change(Operation.COLLIDE, path), Change(Operation.WRITE, path)]
-    return [Change(Operation.WRITE, path, like_mkstemp)]
+    may_only_read = not flags & (os.O_WRONLY | os.O_TRUNC | os.O_EXCL)
+    return [Change(Operation.WRITE, path, like_mkstemp, may_only_read=may_only_read)]
 
 
 def _as_at_call(call: Notification) -> tuple[str, list[int]]:

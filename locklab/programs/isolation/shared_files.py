@@ -20,6 +20,7 @@ from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from pathlib import Path
 
+from locklab.engine.invariants.name_guesses import SESSION_FILE
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.value_guesses import IN_FILE_NAME
 from locklab.programs.isolation.file_calls import SEMAPHORE_PREFIX, Change, Operation
@@ -37,6 +38,11 @@ _RUNTIME_FILE = re.compile(
 )
 #: Generated code, and Symfony's build directory without the application's cache pools.
 _COMPILED = re.compile(r"\.(pyc|php|php\.meta|php\.lock)$|./var/cache/(dev|test|prod)/(?!pools)")
+#: Logs, lock files, semaphores and the caches of frameworks.
+_HOUSEKEEPING = re.compile(
+    r"[./_-]log([.-][\d.-]+|\.txt)?$|/logs?/[^/]+$|\.(lock|pid)$|^/dev/shm/sem\."
+    r"|/(storage/(framework|debugbar)|bootstrap/cache|var/cache|tmp/cache|\.cache)/|/__jinja2_"
+)
 _MAX_COMPILED_VERSIONS = 2  # a stale one and the current one
 
 
@@ -49,6 +55,8 @@ class Run:
         disturbed: those that another run has changed since.
         attempted: those that it failed to create because they existed.
         collided: whether one of those has a generated name.
+        written: the paths that it has written in this step, including ignored ones.
+        temporary: those that it has created with mkstemp or mkdtemp.
     """
 
     worker: str
@@ -57,7 +65,17 @@ class Run:
     attempted: set[str] = field(default_factory=set)
     holds: set[str] = field(default_factory=set)
     disturbed: set[str] = field(default_factory=set)
+    written: set[str] = field(default_factory=set)
+    temporary: set[str] = field(default_factory=set)
     logs: LogReader = field(default_factory=LogReader)
+
+    def track_writes(self, change: Change) -> None:
+        if change.like_mkstemp:
+            self.temporary.add(change.path)
+        elif change.operation is Operation.REMOVE:
+            self.written.discard(change.path)
+        elif change.operation is Operation.WRITE and not change.may_only_read:
+            self.written.add(change.path)
 
 
 @dataclass
@@ -85,11 +103,13 @@ class FileLedger:
 
     def record(self, run: Run, change: Change) -> None:
         path = change.path
-        if self._is_ignored(path):
-            return
-        if change.operation in _APPENDS:
+        is_ignored = self.is_ignored(path)
+        if change.operation in _APPENDS and (not is_ignored or self.is_product(path)):
             run.logs.add(path)
         with self._lock:
+            run.track_writes(change)
+            if is_ignored:
+                return
             if change.operation is Operation.COLLIDE:
                 self._record_collision(run, path)
                 return
@@ -109,6 +129,22 @@ class FileLedger:
                 previous.disturbed.add(path)
             self._observe(path)
 
+    def take_written(self, run: Run) -> list[str]:
+        """Return the products that a run has written since the previous call, and not removed."""
+        with self._lock:
+            paths, run.written = run.written - run.temporary, set()
+            lasting = (path for path in paths if os.path.dirname(path) not in run.temporary)
+            return list(filter(self.is_product, lasting))
+
+    def is_product(self, path: str) -> bool:
+        """Whether a file may be a result of the program's work.
+
+        Only its name decides, so that the answer does not depend on what earlier runs have left.
+        """
+        name = path.removeprefix(os.getcwd()) if Path(path).is_relative_to(Path.cwd()) else path
+        is_internal = any(each.search(path) for each in (_RUNTIME_FILE, _COMPILED, SESSION_FILE))
+        return not (is_internal or _HOUSEKEEPING.search(name))
+
     def finish(self, run: Run, *, exited: bool) -> None:
         """Record the end of a run. One that was killed had no chance to remove its files."""
         with self._lock:
@@ -121,7 +157,7 @@ class FileLedger:
             self._reads.close()
 
     def is_harmless_lock(self, path: str) -> bool:
-        return self._is_ignored(path) or path.endswith(".php.lock")  # held during compilation
+        return self.is_ignored(path) or path.endswith(".php.lock")  # held during compilation
 
     def lost_private_file(self, run: Run) -> bool:
         """Whether a run with the same seed has generated and used one of this run's file names."""
@@ -159,7 +195,7 @@ class FileLedger:
                 if content := Path(path).read_bytes():
                     history.versions.add(hash(content))
 
-    def _is_ignored(self, path: str) -> bool:
+    def is_ignored(self, path: str) -> bool:
         return bool(_RUNTIME_FILE.search(path)) or any(
             fnmatchcase(path, pattern) or fnmatchcase(path, f"{pattern}/*")
             for pattern in self._ignored

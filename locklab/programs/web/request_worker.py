@@ -73,7 +73,8 @@ class RequestWorker(ExternalWorker):
         output, errors = ClosingOutput(), list[str]()
         for action in self.actions(me, output):
             emit_events(me, action)
-            matches = (_FATAL_ERROR.fullmatch(line.text) for line in action.logged)
+            self._note_outputs(me, action)
+            matches = (_FATAL_ERROR.fullmatch(line.text) for line in action.produced.logged)
             errors += (match[1] for match in matches if match)
             errors += (str(details[0][1]) for name, details in action.events if name == "uncaught")
             log = (*log, *action.output)[-_LOG_LINES:]

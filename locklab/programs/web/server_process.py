@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from locklab.engine.model.formatting import strip_terminal_codes
-from locklab.engine.model.log import SERVER_OUTPUT, LogLine
+from locklab.engine.model.log import SERVER_OUTPUT
 from locklab.programs.child_process import ChildProcess
 from locklab.programs.determinism import clock
 from locklab.programs.determinism.clock import Wait
@@ -26,6 +26,7 @@ from locklab.programs.isolation.endpoints import Endpoint
 from locklab.programs.isolation.own_listeners import tcp_listeners
 from locklab.programs.php.uncaught import watching_exceptions
 from locklab.programs.printed_output import log_lines
+from locklab.programs.produced import Produced
 from locklab.programs.web import listeners
 from locklab.programs.web.application import Application
 from locklab.programs.web.exchange import Exchange
@@ -45,6 +46,8 @@ class ServerProcess(ChildProcess):
         exchange: the latest request, or None while the server is starting.
         sessions: this run's copies of the session files.
     """
+
+    _output_name = SERVER_OUTPUT
 
     def __init__(
         self,
@@ -184,10 +187,14 @@ class ServerProcess(ChildProcess):
         super()._record(batch)
         self._printed += (line for line in batch if not _ABOUT_CONNECTION.search(line))
 
-    def take_logged(self) -> tuple[LogLine, ...]:
+    def take_produced(self) -> Produced:
         """A server's result is its response, so what it prints is a log too."""
         printed, self._printed = map(strip_terminal_codes, self._printed), []
-        return (*super().take_logged(), *log_lines(SERVER_OUTPUT, printed, self._own_pids))
+        produced, lines = super().take_produced(), log_lines(SERVER_OUTPUT, printed, self._own_pids)
+        return produced._replace(logged=(*produced.logged, *lines))
+
+    def _is_internal(self, path: str) -> bool:
+        return path in self.sessions.paths or super()._is_internal(path)
 
     @property
     def _own_pids(self) -> list[int]:

@@ -413,7 +413,7 @@ class SerialExecutions:
         claim = claim or Claim((), root)
         tracker = IdTracker(ids)
         steps = list(claim.steps)
-        events = list(space.reply_tree.nodes[root].events)
+        events = list(space.reply_tree.nodes[root].turn_events())
         events += (event for step in steps for turn in step.turns for event in turn.events)
 
         def stall(current: int) -> int:
