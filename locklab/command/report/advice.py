@@ -8,6 +8,23 @@ from __future__ import annotations
 import enum
 
 
+class Cause(enum.StrEnum):
+    """A section of "Why did my lock fail?". The value is its anchor."""
+
+    ABANDONED = enum.auto()
+    CHECK_FIRST = enum.auto()
+    DROPPED = enum.auto()
+    EXPIRED = enum.auto()
+    FOREIGN_RELEASE = enum.auto()
+    OTHER_KEY = enum.auto()
+    STALE_READ = enum.auto()
+    UNHELD = enum.auto()
+
+    @property
+    def link(self) -> str:
+        return f"docs/why-did-my-lock-fail.md#{self}"
+
+
 class Advice(enum.Enum):
     """A pattern's ID (or "" if none clearly applies), a notebook, and the essence of the fix."""
 
@@ -70,6 +87,12 @@ class Advice(enum.Enum):
         "02-acquire-and-release",
         "Acquire with SET NX, a TTL and a unique token. Release with a script that compares the "
         "token and deletes the key atomically.",
+    )
+    REPAIRED_LOCK = (
+        "redis_lock",
+        "02-acquire-and-release",
+        "Even a correct lock can expire while its holder works, so rely on it only where a rare "
+        "overlap is tolerable.",
     )
     RENEWAL = (
         "renewed_redis_lock",

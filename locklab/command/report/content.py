@@ -7,7 +7,10 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import Any
 
+from locklab.command.report.declarations import with_declarations
 from locklab.command.report.diagnosis import Diagnosis, diagnose
+from locklab.command.report.libraries import fix_for
+from locklab.command.report.locks import uses_of
 from locklab.command.report.middleware import Middleware
 from locklab.command.report.sources import SourceLine, exceptions_of, locate, stacks_of
 from locklab.engine.invariants.serial.outcome.response_summary import (
@@ -41,10 +44,14 @@ class Failure:
         return cls(trace, diagnosis, {}).with_sources(workers)
 
     def with_sources(self, workers: Mapping[str, Any]) -> Failure:
-        """Run the workers again, to find their source lines, middleware and exceptions."""
+        """Run the workers again, to find their source lines, libraries and exceptions."""
         trace, diagnosis = self.trace, self.diagnosis
         stacks = stacks_of(trace, workers, diagnosis.steps)
         try:
+            if misuse := diagnosis.misuse:
+                uses = (stacks.get(each.sent.number, ()) for each in uses_of(misuse.key, trace))
+                diagnosis = replace(diagnosis, misuse=misuse._replace(fix=fix_for(misuse, uses)))
+            stacks = with_declarations(trace, stacks)
             if middleware := Middleware.at_fault(trace, stacks):
                 diagnosis = middleware.explain(trace, diagnosis)
                 stacks.update(middleware.stacks)
@@ -68,8 +75,11 @@ class Failure:
     @property
     def summary(self) -> list[str]:
         """The lines that follow the verdict."""
-        lock = self.diagnosis.lock, *self.lock_steps
-        return list(filter(None, [*lock, self._responses, *self.exceptions, self.cause]))
+        misuse = self.diagnosis.misuse
+        lock = self.diagnosis.lock, misuse.offer if misuse else "", *self.lock_steps
+        section = misuse.cause if misuse else self.diagnosis.lock_cause
+        link = f"More on this cause: {section.link}" if section else ""
+        return list(filter(None, [*lock, self._responses, *self.exceptions, self.cause, link]))
 
     @property
     def _responses(self) -> str:
@@ -154,7 +164,14 @@ class Report:
     failure: Failure | None = None
     caution: Caution | None = None
     #: The paragraphs after the title: the evidence for a pass, or what to do about a doubt.
+    #: After a failure, they follow its steps.
     lead: Sequence[str] = ()
+
+    @property
+    def other_facts(self) -> list[str]:
+        """Leave out the engine's general fix, because a failure's summary has a better one."""
+        has_fix = self.failure and self.failure.diagnosis.misuse
+        return [fact for fact in self.facts if not (has_fix and fact.startswith("Fix: "))]
 
     @property
     def title(self) -> str:

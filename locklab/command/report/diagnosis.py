@@ -12,13 +12,22 @@ from collections.abc import Iterator, Set
 from dataclasses import dataclass, replace
 
 from locklab.command.report import remedies
-from locklab.command.report.advice import Advice
+from locklab.command.report.advice import Advice, Cause
 from locklab.command.report.divergence import Divergence, find_divergences, steps_as_in_serial_runs
-from locklab.command.report.locks import Misuse, locks_in, misuses, outlasted, takeovers, uses_of
+from locklab.command.report.libraries import feature_of
+from locklab.command.report.locks import (
+    Misuse,
+    explain_mistake,
+    locks_in,
+    misuses,
+    outlasted,
+    takeovers,
+    uses_of,
+)
 from locklab.command.report.pauses import Pause, longest_pause
 from locklab.command.report.races import Operation, Race, find_races, operations
 from locklab.command.report.snapshots import stale_snapshots
-from locklab.engine.invariants.builtin import only_the_owner_releases
+from locklab.engine.invariants.builtin import correct_lock, only_the_owner_releases
 from locklab.engine.invariants.holdings import Holding
 from locklab.engine.invariants.lock_mistakes import Flaw, Mistake
 from locklab.engine.invariants.name_guesses import is_queue_name
@@ -37,7 +46,9 @@ from locklab.engine.model.trace import Trace
 
 #: How many steps of each worker to show for a violation without a recognized cause.
 _STEPS_PER_WORKER = 4
-MISTAKE = "Mistake in the lock: "
+_ALTERNATIVE = (
+    "Even a correct lock can expire. If an overlap does lasting damage, use this pattern."
+)
 
 
 @dataclass(frozen=True)
@@ -50,14 +61,29 @@ class Diagnosis:
     explanation: str = ""
     divergence: Divergence | None = None
     pause: Pause | None = None
-    lock: str = ""  # the report's line on the lock, with its label
+    misuse: Misuse | None = None
+    lock_verdict: str = ""  # the report's line on a lock without a known mistake
+    lock_cause: Cause | None = None  # why such a lock did not help
+
+    @property
+    def lock(self) -> str:
+        """The report's line on the lock, with its label."""
+        return str(self.misuse or self.lock_verdict)
+
+    @property
+    def closing_lines(self) -> list[str]:
+        """The advice. After the fix for a lock, a pattern without that lock is an alternative."""
+        lines = self.advice.lines
+        if self.misuse and self.advice.pattern and not self.advice.pattern.endswith("redis_lock"):
+            return [_ALTERNATIVE, *lines]
+        return lines
 
 
 def diagnose(trace: Trace) -> Diagnosis:
     """Explain a trace that violates an invariant."""
     trace = replace(trace, steps=trace.steps[: trace.broken_at])
     if isinstance(trace.broken, Mistake):
-        return _mistake_in_commands(trace, trace.broken)
+        return _named_mistake(trace, trace.broken)
     accesses = operations(trace)
     divergences = find_divergences(trace)
     closest = divergences[0] if divergences else None
@@ -71,7 +97,7 @@ def diagnose(trace: Trace) -> Diagnosis:
     if not any(lock.has_expired for lock in locks_in(trace)):
         racing = [each for each in accesses if race and race.anomaly and each.step in race.steps]
         damage = [each for each in accesses if each.is_write and is_mentioned(each, trace)]
-        diagnosis = _with_misuse(diagnosis, next(misuses(trace, racing, damage), None))
+        diagnosis = _with_misuse(trace, diagnosis, next(misuses(trace, racing, damage), None))
     steps = _disturbances(trace) | _steps_with(trace, "effect")
     if trace.steps and not trace.complete:
         steps.add(len(trace.steps))
@@ -248,23 +274,27 @@ def _expired_lease(
     )
     if deadlock:
         explanation += f" {deadlock.explanation}"
+    divergence = race.divergence if race else None
     diagnosis = Diagnosis(
-        steps, advice, "expired lease", explanation, race.divergence if race else None
+        steps, advice, "expired lease", explanation, divergence, lock_cause=Cause.EXPIRED
     )
-    return _with_misuse(diagnosis, outlasted(lease.name, trace))
+    return _with_misuse(trace, diagnosis, outlasted(lease.name, trace))
 
 
-def _with_misuse(diagnosis: Diagnosis, misuse: Misuse | None) -> Diagnosis:
+def _with_misuse(trace: Trace, diagnosis: Diagnosis, misuse: Misuse | None) -> Diagnosis:
     if misuse is None:
         return diagnosis
-    return replace(diagnosis, steps=diagnosis.steps | misuse.steps, lock=MISTAKE + misuse.text)
+    advice = Advice.REPAIRED_LOCK if correct_lock.name in str(trace.rule) else diagnosis.advice
+    return replace(diagnosis, steps=diagnosis.steps | misuse.steps, advice=advice, misuse=misuse)
 
 
-def _mistake_in_commands(trace: Trace, mistake: Mistake) -> Diagnosis:
-    """The violation itself says what is wrong, so add only the fix and the lock's commands."""
-    steps = {each.sent.number for each in uses_of(mistake.key, trace)} | _disturbances(trace)
-    advice = Advice.RENEWAL if mistake.flaw is Flaw.OUTLASTED else Advice.SAFE_LOCK
-    return Diagnosis(steps, advice, pause=longest_pause(trace), lock=f"Fix: {mistake.fix}")
+def _named_mistake(trace: Trace, mistake: Mistake) -> Diagnosis:
+    """The violation itself says what is wrong, so add only the fix and the steps."""
+    misuse = explain_mistake(mistake, trace)
+    steps = {*misuse.steps, *_disturbances(trace), *_steps_with(trace, "effect", "enter")}
+    can_renew = mistake.flaw is Flaw.OUTLASTED and not feature_of(mistake.key)
+    advice = Advice.RENEWAL if can_renew else Advice.REPAIRED_LOCK
+    return Diagnosis(steps, advice, pause=longest_pause(trace), misuse=misuse)
 
 
 def _disturbances(trace: Trace) -> set[int]:
@@ -378,7 +408,8 @@ def _check_then_act(trace: Trace, accesses: list[Operation], race: Race) -> Diag
         explanation += f' Only {lock.worker} uses the lock "{name}" (step {lock.start}).'
         if advice in (Advice.IDEMPOTENCY, Advice.CHECKLIST):  # the others need no lock
             advice = Advice.SAME_LOCK
-    return Diagnosis(steps, advice, "check-then-act", explanation)
+    cause = Cause.OTHER_KEY if lock else None
+    return Diagnosis(steps, advice, "check-then-act", explanation, lock_cause=cause)
 
 
 def _bypassed_lock(trace: Trace, race: Race) -> Holding | None:
@@ -442,10 +473,12 @@ def is_mentioned(access: Operation, trace: Trace) -> bool:
 
 
 def _steps_with(trace: Trace, *events: str) -> set[int]:
+    """Return the steps with one of these events. An email counts as an effect."""
     return {
         step.number
         for step in trace.steps
-        if any(event.name in events for turn in step.transition.turns for event in turn.events)
+        for turn in step.transition.turns
+        if any(("effect" if event.email else event.name) in events for event in turn.events)
     }
 
 

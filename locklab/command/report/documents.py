@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from locklab.command.report.content import Failure, Report
-from locklab.command.report.terminal import Style, describe_step, step_lines
+from locklab.command.report.terminal import Style, describe_step, split_label, step_lines
 from locklab.drawing.saving import code_block, escape_markdown, html_page
 from locklab.drawing.sequence import sequence
 from locklab.drawing.svg import escape
@@ -15,6 +15,7 @@ from locklab.engine.model.redaction import without_secrets
 
 #: A longer timeline starts folded, so that it does not bury the advice.
 _MAX_OPEN_STEPS = 16
+_LEAD_WIDTH = 96
 
 
 def as_markdown(report: Report, failure: Failure) -> str:
@@ -24,14 +25,15 @@ def as_markdown(report: Report, failure: Failure) -> str:
         f"**{_markdown(report.title)}**",
         *map(_markdown, failure.summary),
         code_block("text", "\n".join(step_lines(failure, Style(), all_steps=False))),
+        code_block("text", _lead(report)) if report.lead else "",
         code_block("mermaid", sequence(excerpt)),
         f"<details><summary>All steps ({len(trace.steps)})</summary>",
         code_block("text", "\n".join(step_lines(failure, Style(), all_steps=True))),
         "</details>",
-        "\n".join(f"- {_markdown(line)}" for line in (*report.facts, *report.notes)),
+        "\n".join(f"- {_markdown(line)}" for line in (*report.other_facts, *report.notes)),
         "Replay it:",
         code_block("sh", trace.call),
-        "\n".join(f"- {_markdown(line)}" for line in failure.diagnosis.advice.lines),
+        "\n".join(f"- {_markdown(line)}" for line in failure.diagnosis.closing_lines),
     ]
     return "\n\n".join(filter(None, blocks)) + "\n"
 
@@ -48,12 +50,17 @@ def as_html(report: Report, failure: Failure) -> str:
         f"{_table(failure, all_steps=True)}</details>",
         f"<details{state}><summary>Timeline</summary>{timeline(trace, theme='live').svg}</details>",
         "<h2>What was checked</h2>",
-        _labelled(report.facts),
+        f"<pre>{escape(_lead(report))}</pre>" if report.lead else "",
+        _labelled(report.other_facts),
         notes and f"<ul>{notes}</ul>",
         f"<h2>Replay it</h2>\n<pre>{escape(trace.call)}</pre>",
         "<h2>Fix it</h2>",
-        _labelled(failure.diagnosis.advice.lines),
+        _labelled(failure.diagnosis.closing_lines),
     )
+
+
+def _lead(report: Report) -> str:
+    return Style(_LEAD_WIDTH).fit("\n".join(report.lead))
 
 
 def _markdown(text: str) -> str:
@@ -65,8 +72,8 @@ def _html(text: str) -> str:
 
 
 def _labelled(lines: Iterable[str]) -> str:
-    parts = (without_secrets(line).partition(":") for line in lines)
-    items = (f"<b>{escape(label + colon)}</b>{escape(text)}" for label, colon, text in parts)
+    parts = (split_label(without_secrets(line)) for line in lines)
+    items = ((label and f"<b>{escape(label)}</b>") + escape(text) for label, text in parts)
     return f"<p>{'<br>'.join(items)}</p>"
 
 

@@ -11,12 +11,11 @@ from dataclasses import replace
 
 from locklab.command.replay_line import command_line
 from locklab.command.report.content import Failure
-from locklab.command.report.diagnosis import MISTAKE, diagnose
+from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.locks import locks_in
 from locklab.command.report.terminal import describe_step
 from locklab.drawing.captions import duration
 from locklab.engine.invariants.holdings import holdings
-from locklab.engine.invariants.lock_mistakes import Mistake
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.trace import Trace
 from locklab.engine.report import GAVE_UP, HOLDS, Exploration
@@ -47,7 +46,9 @@ def reviewed(
         return failure
     stall = f"{expired[0].worker} stalls beyond the TTL of {duration(expired[0].ttl_ms or 0)}"
     text = f"Lock: {_verdict(review, stall, search.without_pauses is not None)}"
-    return replace(failure, diagnosis=replace(diagnosis, lock=text), lock_command=_command())
+    return replace(
+        failure, diagnosis=replace(diagnosis, lock_verdict=text), lock_command=_command()
+    )
 
 
 def _may_be_overwritten(trace: Trace) -> bool:
@@ -63,11 +64,12 @@ def _may_be_overwritten(trace: Trace) -> bool:
 def _with_mistake(failure: Failure, other: Trace) -> Failure | None:
     """Quote the other schedule's steps, because this one need not contain the mistake."""
     found = diagnose(other)
-    if not found.lock:
+    if not (misuse := found.misuse):
         return None
-    text = found.lock
-    if isinstance(other.broken, Mistake):
-        text = f"{MISTAKE}{other.broken}. {other.broken.fix}"
+    misuse = misuse._replace(
+        problem=misuse.problem or str(other.broken).rstrip("."),
+        offer=misuse.offer and f"{misuse.offer} That applies only to --check correct-lock.",
+    )
     shown = [s for s in other.steps if s.number in found.steps and s.transition.command]
     quoted = [
         f"  {step.number}  {step.move}  {describe_step(step, in_full=False)}"
@@ -77,7 +79,7 @@ def _with_mistake(failure: Failure, other: Trace) -> Failure | None:
     advice = own.advice if own.advice.pattern else found.advice
     return replace(
         failure,
-        diagnosis=replace(own, lock=text, advice=advice),
+        diagnosis=replace(own, misuse=misuse, advice=advice),
         lock_steps=["A separate search of the lock shows it:", *quoted],
         lock_command=_command(),
     )

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Set
-from itertools import combinations, permutations
+from itertools import combinations, groupby, permutations
 from typing import NamedTuple
 
-from locklab.command.report.races import Operation
+from locklab.command.report.advice import Cause
+from locklab.command.report.races import Operation, operations
 from locklab.drawing.captions import duration
 from locklab.engine.invariants.holdings import Holding, holdings
-from locklab.engine.invariants.lock_mistakes import FIXES, Flaw
+from locklab.engine.invariants.lock_mistakes import FIXES, Flaw, Mistake
 from locklab.engine.invariants.locks import overruns
 from locklab.engine.invariants.name_guesses import is_lock_name
 from locklab.engine.invariants.ownership import mentions_key
@@ -18,13 +19,49 @@ from locklab.engine.model.contents import differences
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.trace import Trace
+from locklab.stores.http_stub import HttpRequest
+
+CAUSES = {
+    Flaw.NOT_ATOMIC: Cause.CHECK_FIRST,
+    Flaw.NO_TTL: Cause.ABANDONED,
+    Flaw.OUTLASTED: Cause.EXPIRED,
+    Flaw.FOREIGN_RELEASE: Cause.FOREIGN_RELEASE,
+    Flaw.FOREIGN_RENEWAL: Cause.EXPIRED,
+    Flaw.IGNORED_REFUSAL: Cause.UNHELD,
+    Flaw.WORK_AFTER_WAIT: Cause.UNHELD,
+    Flaw.WORK_AFTER_ERROR: Cause.UNHELD,
+    Flaw.RELEASED_EARLY: Cause.UNHELD,
+    Flaw.NO_SECOND_CHECK: Cause.STALE_READ,
+}
+_WORK_STEPS_SHOWN = 3
 
 
 class Misuse(NamedTuple):
-    """A mistake and its fix as sentences, and the lock's steps that show it."""
+    """A mistake in a lock and its fix as sentences, and the steps that show it.
 
-    text: str
-    steps: Set[int] = frozenset()
+    Attributes:
+        problem: "" if the violation already states it.
+        offer: the sentence on accepting the risk instead, if that is possible.
+        expired_ttl_ms: the TTL of the lease that the worker had lost, or 0.
+    """
+
+    problem: str
+    fix: str
+    cause: Cause
+    steps: Set[int]
+    flaw: Flaw | None = None
+    key: str = ""
+    offer: str = ""
+    expired_ttl_ms: int = 0
+
+    @classmethod
+    def of(cls, flaw: Flaw, key: str, problem: str, steps: Set[int] = frozenset()) -> Misuse:
+        return cls(problem, FIXES[flaw], CAUSES[flaw], steps, flaw, key)
+
+    def __str__(self) -> str:
+        if self.problem:
+            return f"Mistake in the lock: {self.problem}. {self.fix}"
+        return f"Fix: {self.fix}"
 
 
 class Takeover(NamedTuple):
@@ -107,6 +144,58 @@ def _changed_by(write: Operation, trace: Trace) -> set[str]:
     return {name for each in commits for name in differences(each.before, each.after)[1]}
 
 
+def explain_mistake(mistake: Mistake, trace: Trace) -> Misuse:
+    """Select the lock's commands, and the work too unless the mistake is in those commands."""
+    key = mistake.key
+    leases = [each for each in holdings(step.transition for step in trace.steps) if each.key == key]
+    steps = set(_without_polls(key, trace))
+    if mistake.flaw is not Flaw.NO_SECOND_CHECK:  # that one shows only when all have finished
+        steps.add(len(trace.steps))
+    if CAUSES[mistake.flaw] in (Cause.UNHELD, Cause.STALE_READ):
+        steps |= _checks_and_work(key, leases, trace)
+    lost = (each.ttl_ms for each in leases if each.has_expired and each.worker == mistake.worker)
+    return Misuse.of(mistake.flaw, key, "", steps)._replace(
+        offer=mistake.acceptance.offer if mistake.acceptance else "",
+        expired_ttl_ms=next(lost, None) or 0,
+    )
+
+
+def _without_polls(key: str, trace: Trace) -> Iterator[int]:
+    """Yield the steps that use a key, but only the ends of a series that does not change it."""
+    uses = sorted(uses_of(key, trace), key=lambda each: each.worker)
+    for _, series in groupby(uses, lambda each: (each.worker, _changes(each, key))):
+        numbers = [each.sent.number for each in series]
+        yield from (numbers[0], numbers[-1])
+
+
+def _changes(exchange: Exchange, key: str) -> int:
+    """Return the number of the step if it changes the key, and otherwise 0."""
+    step = exchange.sent.transition
+    return exchange.sent.number if step.before.get(key) != step.after.get(key) else 0
+
+
+def _checks_and_work(key: str, leases: list[Holding], trace: Trace) -> set[int]:
+    """Return the start of each holder's work, and each worker's last read of what work changes."""
+    accesses = [each for each in operations(trace) if each.target != key]
+    writes = {each.step: each for each in accesses if each.is_write}
+    candidates = [
+        step
+        for step in trace.steps
+        if step.number in writes
+        or (step.transition.command and HttpRequest.of(step.transition.command))
+    ]
+    work: set[int] = set()
+    shown: set[int] = set()
+    for lease in leases:
+        own = [s.number for s in candidates if s.move.worker == lease.worker]
+        held = list(filter(lease.covers, own))
+        work.update(held)
+        shown.update(held[:_WORK_STEPS_SHOWN])
+    changed = {writes[number].target for number in writes.keys() & {*work, len(trace.steps)}}
+    checks = {e.worker: e.step for e in accesses if not e.is_write and e.target in changed}
+    return shown.union(checks.values())
+
+
 def misuses(trace: Trace, racing: list[Operation], damage: list[Operation]) -> Iterator[Misuse]:
     """Yield the reasons why the locks did not prevent a race, or the writes that did damage."""
     locks = locks_in(trace)
@@ -136,9 +225,7 @@ def outlasted(key: str, trace: Trace) -> Misuse | None:
     """Say so if the lease expires even when the workers run one at a time."""
     found = (each for run in trace.serial_runs.values() for each in overruns(run))
     overrun = min((each for each in found if each.key == key), default=None)
-    return overrun and Misuse(
-        f"{overrun}, so it expires without any stall. {FIXES[Flaw.OUTLASTED]}"
-    )
+    return overrun and Misuse.of(Flaw.OUTLASTED, key, f"{overrun}, so it expires without any stall")
 
 
 def _outside(lock: Holding, own: list[Operation], trace: Trace) -> Iterator[Misuse]:
@@ -152,20 +239,22 @@ def _outside(lock: Holding, own: list[Operation], trace: Trace) -> Iterator[Misu
     )
     for each in own:
         if inside and each.step < lock.start and not each.is_write:
-            yield Misuse(
+            yield Misuse.of(
+                Flaw.NO_SECOND_CHECK,
+                lock.key,
                 f"{lock.worker} read {_quoted(each.target)} (step {each.step}) before it acquired "
-                f"{name} (step {lock.start}). Read and check again under the lock.",
+                f"{name} (step {lock.start})",
                 steps,
             )
         is_late = each.is_write and lock.is_released and each.visible_at > max(steps)
         if is_late and (inside or is_empty):
-            reason = " Symfony releases a lock when its object is destroyed." * is_empty
-            yield Misuse(
+            yield Misuse.of(
+                Flaw.RELEASED_EARLY,
+                lock.key,
                 f"{lock.worker} released {name} (step {lock.end}) before its write took effect "
-                f"(step {each.visible_at}). Hold the lock until after the last write and its "
-                f"commit.{reason}",
+                f"(step {each.visible_at})",
                 steps | {each.visible_at},
-            )
+            )._replace(cause=Cause.STALE_READ if inside else Cause.UNHELD)
 
 
 def _without(key: str, unlocked: list[Operation], trace: Trace) -> Iterator[Misuse]:
@@ -176,18 +265,21 @@ def _without(key: str, unlocked: list[Operation], trace: Trace) -> Iterator[Misu
             continue
         steps = {uses[0].sent.number, tries[0].number, tries[-1].number}
         if tries[-1].move.is_fault:
-            yield Misuse(
+            yield Misuse.of(
+                Flaw.WORK_AFTER_ERROR,
+                key,
                 f"{work.worker}'s request for {_quoted(key)} timed out (step {tries[-1].number}), "
-                "and it worked without the lock. Treat a Redis error as a busy lock. If you carry "
-                "on deliberately, check correct-lock-fail-open instead.",
+                "and it worked without the lock",
                 steps,
             )
         else:
             waited_ms = tries[-1].at_ms - tries[0].at_ms
             after = f" after waiting for {duration(waited_ms)}" if waited_ms else ""
-            yield Misuse(
+            yield Misuse.of(
+                Flaw.WORK_AFTER_WAIT if waited_ms else Flaw.IGNORED_REFUSAL,
+                key,
                 f"{work.worker} did not get {_quoted(key)}{after} (step {tries[-1].number}), and "
-                "worked without it. Stop, or retry later, when the lock is busy.",
+                "worked without it",
                 steps,
             )
 
@@ -198,7 +290,9 @@ def _different_keys(guarding: list[Holding]) -> Iterator[Misuse]:
         a, b = pairs[0]
         yield Misuse(
             f"{a.worker} locked {_quoted(a.key)} (step {a.start}), but {b.worker} locked "
-            f"{_quoted(b.key)} (step {b.start}). Build the key only from the data that they share.",
+            f"{_quoted(b.key)} (step {b.start})",
+            "Build the key only from the data that they share.",
+            Cause.OTHER_KEY,
             {a.start, b.start},
         )
 
@@ -211,9 +305,10 @@ def _dropped_job(trace: Trace) -> Iterator[Misuse]:
         if is_refused and release.worker != refused.worker and release.command.name != "SET":
             yield Misuse(
                 f"{refused.worker}'s dispatch was dropped (step {refused.sent.number}), because "
-                f"{release.worker} held the unique job's lock until step {release.sent.number}. If "
-                "the job must see every change, use ShouldBeUniqueUntilProcessing, with "
+                f"{release.worker} held the unique job's lock until step {release.sent.number}",
+                "If the job must see every change, use ShouldBeUniqueUntilProcessing, with "
                 "WithoutOverlapping to keep its runs apart.",
+                Cause.DROPPED,
                 {refused.sent.number, release.sent.number},
             )
 

@@ -32,8 +32,12 @@ class Pause:
                 f"Pause: the deadline in {self.seeded} passes while {self.worker} is working (step "
                 f"{self.step}). If it starts just before then, a brief delay is enough."
             )
-        if exploration and exploration.locks:  # correct_lock pauses whatever the bounds
-            return stall
+        if exploration and exploration.locks:
+            if exploration.tried.pauses:
+                return stall
+            return (
+                f"{stall} This check always tries a slow holder, which is not counted as a pause."
+            )
         without = option("pauses", 0)
         if exploration and exploration.fails_without_pause:
             return f"{stall} Some schedules fail without a pause too; to see one, use {without}."

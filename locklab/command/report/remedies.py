@@ -86,6 +86,7 @@ def for_check_then_act(trace: Trace, race: Race, earlier_damage: Sequence[Operat
     advice = _for_several_rows(race, unwrap_exists(statement), _serial_writes(trace, race))
     if advice is Advice.PARENT_LOCK and _has_later_check(trace, race):
         return Advice.CHECKLIST
+    in_sql += [False] if _has_sent_email(trace, write) else []
     if in_sql and advice in (Advice.UNIQUE, Advice.HANDLE_DUPLICATE):
         # An index alone would reject the duplicate only after the damage.
         return Advice.IDEMPOTENT_CONSUMER if all(in_sql) else Advice.CHECKLIST
@@ -209,6 +210,11 @@ def _expires(write: Operation) -> bool:
         values += [value for _, value in new.items() - old.items()]
     times = find_timestamps(", ".join(values).upper())
     return bool(key and key.expires_at_ms) or any(each.ms > step.at_ms for each in times)
+
+
+def _has_sent_email(trace: Trace, write: Operation) -> bool:
+    turns = (turn for step in trace.steps[: write.step - 1] for turn in step.transition.turns)
+    return any(each.email for turn in turns if turn.worker == write.worker for each in turn.events)
 
 
 def _effects_before(trace: Trace, write: Operation) -> set[tuple[str, bytes, bytes]]:

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import glob
 import re
 from collections.abc import Iterable, Mapping, Set
 from functools import lru_cache
+from itertools import pairwise, takewhile
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -32,6 +34,11 @@ _DATA_LAYER = re.compile(
     r"|/(illuminate/(database|redis|support|collections)|doctrine/(dbal|orm)|predis)/"
     r"|-packages/(redis|valkey|\w*mysql\w*|psycopg\w*|asyncpg|sqlalchemy|django/(db|utils))/",
     re.IGNORECASE,
+)
+#: A script such as artisan says nothing either, if its line only starts the framework.
+_ENTRY_SCRIPT = re.compile(r"/(artisan|index\.php|bin/console|manage\.py)$")
+_FRAMEWORK_START = re.compile(
+    r"/(\w*Kernel|Application|autoload_runtime)\.php$|/django/core/management/"
 )
 
 
@@ -111,17 +118,43 @@ def innermost_middleware(stack: Stack) -> Frame | None:
     return next((frame for frame in _split(stack)[0] if _MIDDLEWARE.search(frame.file)), None)
 
 
+def called_files(stack: Stack) -> list[str]:
+    """Return the libraries' files between a command and the user's code, innermost first."""
+    own = own_files(stack)
+    return [_as_installed(each.file) for each in takewhile(lambda f: f.file not in own, stack)]
+
+
+def own_files(stack: Stack) -> set[str]:
+    return {frame.file for frame in _split(stack)[1]}
+
+
 @lru_cache(maxsize=1024)
 def _split(stack: Stack) -> tuple[list[Frame], list[Frame]]:
     """Return the library frames that the user's code called last, and the user's own frames."""
-    frames = [frame for frame in stack if not _DATA_LAYER.search(frame.file)]
-    paths = {frame: f"/{_relative(frame.file)}" for frame in frames}
+    starts = {
+        caller
+        for called, caller in pairwise(stack)
+        if _ENTRY_SCRIPT.search(caller.file) and _FRAMEWORK_START.search(called.file)
+    }
+    files = {frame: _as_installed(frame.file) for frame in stack if frame not in starts}
+    frames = [frame for frame, file in files.items() if not _DATA_LAYER.search(file)]
+    paths = {frame: f"/{_relative(files[frame])}" for frame in frames}
     own = [
         frame
         for frame, path in paths.items()
         if not (_LIBRARY.search(path) or _WORDPRESS.search(path))
     ]
     return frames[: frames.index(own[0])] if own else frames, own
+
+
+@lru_cache(maxsize=1024)
+def _as_installed(file: str) -> str:
+    """Give a package that `pip install --target` has put elsewhere its usual path."""
+    path = Path(file)
+    for package in path.parents if path.suffix == ".py" and not _LIBRARY.search(file) else ():
+        if glob.glob(f"{glob.escape(str(package))}-*.dist-info"):
+            return f"/site-packages/{path.relative_to(package.parent)}"
+    return file
 
 
 def _relative(file: str) -> str:

@@ -16,13 +16,17 @@ from typing import TextIO
 
 from locklab.command.report.content import Caution, Failure, Report, locations
 from locklab.engine.model.formatting import ELLIPSIS, shortened, strip_terminal_codes
-from locklab.engine.model.redaction import without_secrets
+from locklab.engine.model.redaction import COPIED_OPTION, without_secrets
 from locklab.engine.model.trace import Step
 
 _DEFAULT_WIDTH, _MIN_WIDTH = 96, 40
 _MAX_COMMAND_LENGTH, _MAX_REPLY_LENGTH = 240, 120
 #: The class and the start of the message of an exception that a program stores or logs.
 _EXCEPTION = re.compile(r"\b\w+(Exception|Error): .{0,80}")
+_LABEL = re.compile(r"[A-Z][\w-]*(\s+[\w-]+){0,4}( \([^)]*\))?:(?!\S)")
+#: An indented row of a table, up to the start of its second column.
+_FIRST_COLUMN = re.compile(r" +\S+( \S+)* {2,}")
+_UNBREAKABLE_SPACE = "\0"
 #: SGR parameters.
 _BOLD, _FAINT, _CYAN = "1", "2", "36"
 _STATUS_COLOURS = {"FAILED": "1;31", "PASSED": "1;32", "UNDECIDED": "1;33"}
@@ -47,23 +51,34 @@ class Style:
         return f"\x1b[{code}m{text}\x1b[0m" if self.colour and code else text
 
     def fill(self, text: str, first: str = "", rest: str = "  ") -> str:
-        """Wrap the program's text, without letting it control the terminal or splitting a path."""
+        """Wrap text, without letting it control the terminal, or splitting a path or an option."""
         return textwrap.fill(
-            _printable(text),
+            COPIED_OPTION.sub(lambda m: m[0].replace(" ", _UNBREAKABLE_SPACE), _printable(text)),
             self.width or _DEFAULT_WIDTH,
             initial_indent=first,
             subsequent_indent=rest,
             break_on_hyphens=False,
             break_long_words=False,
-        )
+        ).replace(_UNBREAKABLE_SPACE, " ")
 
     def fit(self, text: str) -> str:
         """Wrap each line, but only on a terminal."""
-        return "\n".join(map(self.fill if self.width else _printable, text.split("\n")))
+        return "\n".join(map(self._fill_aligned if self.width else _printable, text.split("\n")))
+
+    def _fill_aligned(self, line: str) -> str:
+        column = _FIRST_COLUMN.match(line)
+        indent = column.end() if column else len(line) - len(line.lstrip(" ")) + 2
+        return self.fill(line, rest=" " * indent)
 
     def labelled(self, text: str, code: str = _BOLD) -> str:
-        label, colon, rest = text.partition(":")
-        return self.paint(label + colon, code) + rest
+        label, rest = split_label(text)
+        return self.paint(label, code) + rest if label else text
+
+
+def split_label(text: str) -> tuple[str, str]:
+    """Separate a leading "Label:", if there is one. The colon in a key does not count."""
+    end = label.end() if (label := _LABEL.match(text)) else 0
+    return text[:end], text[end:]
 
 
 def _printable(text: str) -> str:
@@ -73,7 +88,7 @@ def _printable(text: str) -> str:
 def as_text(report: Report, style: Style, all_steps: bool = False, is_final: bool = True) -> str:
     """Render a report. Only the final one ends with the replay command and the advice."""
     title = [style.labelled(style.fit(report.title), _STATUS_COLOURS[report.status])]
-    facts = [style.labelled(style.fit(fact)) for fact in report.facts]
+    facts = [style.labelled(style.fit(fact)) for fact in report.other_facts]
     notes = [style.fit(f"- {note}") for note in report.notes]
     notes = notes and [style.labelled("Notes:"), *notes]
     caution = list(_caution_lines(report.caution, style)) if report.caution else []
@@ -83,9 +98,9 @@ def as_text(report: Report, style: Style, all_steps: bool = False, is_final: boo
         cause = [style.labelled(style.fill(line)) for line in failure.summary]
         is_folded = not all_steps and not all(map(failure.is_relevant, failure.trace.steps))
         replay = "Replay it (add --trace to see every step):" if is_folded else "Replay it:"
-        sections = [title + cause, list(step_lines(failure, style, all_steps)), facts, notes]
+        sections = [title + cause, list(step_lines(failure, style, all_steps)), lead, facts, notes]
         if is_final:
-            advice = [style.labelled(style.fill(line)) for line in failure.diagnosis.advice.lines]
+            advice = [style.labelled(style.fill(line)) for line in failure.diagnosis.closing_lines]
             commands = [style.labelled(replay), failure.trace.call]
             if failure.lock_command:
                 commands += [style.labelled("Check the lock itself:"), failure.lock_command]

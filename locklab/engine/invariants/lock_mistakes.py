@@ -47,11 +47,11 @@ FIXES = {
     ),
     Flaw.IGNORED_REFUSAL: "Check the result of acquiring the lock, and stop if it is busy.",
     Flaw.WORK_AFTER_WAIT: "When the wait runs out, stop or retry later.",
-    Flaw.WORK_AFTER_ERROR: "Treat a Redis error as a busy lock.",
-    Flaw.RELEASED_EARLY: "Hold the lock until the work has finished.",
+    Flaw.WORK_AFTER_ERROR: "After a Redis error, stop or retry later.",
+    Flaw.RELEASED_EARLY: "Hold the lock until the work, including any commit, has finished.",
     Flaw.NO_SECOND_CHECK: (
-        "After acquiring the lock, check again whether the work is still needed, and store its "
-        "result before the release."
+        "Read and check again under the lock, and skip the work if it is no longer needed. Store "
+        "its result before the release."
     ),
 }
 

@@ -28,12 +28,14 @@ _EXCEPTION = re.compile(r"\w*(Exception|Error)\b")
 #: "user:password" in a URL, whose slashes may be escaped as in JSON. A port is not a password.
 _LOGIN = re.compile(r'(:\\?/\\?/)[^\s"/:]*:(?!\d+\\?/)[^\s"@]*@(?:[^\s"@/,]*@)*')
 _LOGIN_IN_COMMAND = re.compile(r"(://[^:/@]*):(?!\{DB_PASSWORD\}@)[^/@]*@(?:[^\s/@,]*@)*")
+#: Advice that the reader copies.
+COPIED_OPTION = re.compile(
+    r"""(?:--(?:ignore(?:-file)?|after|accept)\ |\bignore_files=|\bafter=(?="))"""
+    r"""(?:'[^']*'|"[^"]*"|\S)+|\.(?:ignoring|accepting)\(.*?['"]\)"""
+)
 _CANDIDATE = re.compile(
+    f"(?P<option>{COPIED_OPTION.pattern})"
     r"""
-    (?P<option>  # advice that the reader copies
-        (?:--ignore(?:-file)?\ |--after\ |\bignore_files=|\bafter=(?="))(?:'[^']*'|"[^"]*"|\S)+
-        | \.ignoring\(.*?['"]\)
-    )
     | (?P<label>(?i:password|passwd|secret|api_?key)(?:["`]?\ ?=\ ?|":\ ?))
       (?!['"]?(?:token-[A-Z]-|masked-))  # already a label
       (?P<value>'[^']+'|"[^"]+"|(?<==)[^\s&;,'"=>$?][^\s&;,'"]*)
