@@ -390,7 +390,7 @@ class ChildProcess:
         for path, text in self.files.logs.suspend().items():
             if not ledger.is_ignored(path):
                 logged += log_lines(path, text.splitlines(), self._own_pids)
-                emails += parse_emails(text.splitlines(), log_name(path)) if SUBJECT in text else ()
+                emails += parse_emails(text.splitlines(), log_name(path))
             if text and SUBJECT not in text and ledger.is_product(path):
                 appended.append(path)
         written = self._patterns(ledger.take_written(self.files))

@@ -37,6 +37,8 @@ _BASE64 = re.compile(r"[A-Za-z\d+/]+=*")
 def parse_emails(lines: Iterable[str], file: str | None) -> Iterator[Email]:
     """Yield the emails among these lines. Blank lines are not needed."""
     texts = list(filter(None, map(str.rstrip, lines)))
+    if not any(SUBJECT in text for text in texts):
+        return
     blocks = [block for block in _header_blocks(texts) if "subject" in block[0]]
     ends = [span.start for _, span in blocks[1:]] + [len(texts)]
     for (headers, span), end in zip(blocks, ends, strict=False):
@@ -82,7 +84,7 @@ def _comparable_body(headers: dict[str, str], body: str) -> str:
     for boundary in _BOUNDARY.findall(whole):
         body = body.replace(boundary, "#")
     if "encoding: quoted-printable" in whole.lower():
-        body = body.replace("=\n", "")
+        body = re.sub(r"=\n(?!--#)", "", body)  # before a boundary, "=" is Base64's padding
     has_base64 = "encoding: base64" in whole.lower()
     return "\n".join(
         line if has_base64 and _BASE64.fullmatch(line) else IN_EMAIL.sub("#", line)

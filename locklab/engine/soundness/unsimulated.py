@@ -6,16 +6,21 @@ an earlier run has already done the work, and skip the code under test.
 
 from __future__ import annotations
 
+import glob
 import os
+import re
 from collections import Counter
 from collections.abc import Iterable
 from typing import Any
 
 from locklab.engine.invariants.name_guesses import SESSION_FILE
 from locklab.engine.model.external import external_programs
+from locklab.engine.model.option_names import has_flag, option
+from locklab.engine.model.value_guesses import file_pattern
 from locklab.engine.model.verdict import Doubt, Reason
 
 _MAX_LISTED_FILES = 5
+_NUMBER_IN_NAME = re.compile(r"(?<=[^/\d])\d+(?=[^/]*$)")
 
 
 def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
@@ -50,7 +55,25 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
     listed = ", ".join(paths[:_MAX_LISTED_FILES])
     if len(paths) > _MAX_LISTED_FILES:
         listed += f" and {len(paths) - _MAX_LISTED_FILES} more"
-    return Doubt(Reason.SHARED_FILE, {"files": listed}, retry_with={"ignore_files": repr(paths[0])})
+    patterns = list(dict.fromkeys(map(_pattern_for, paths)))
+    hint = f"To exclude all of them, add {_ignoring(patterns)}." if len(patterns) > 1 else None
+    retry = {"ignore_files": repr(patterns[0])}
+    return Doubt(Reason.SHARED_FILE, {"files": listed}, retry_with=retry, hint=hint)
+
+
+def _pattern_for(path: str) -> str:
+    """Also match the names that other runs generate, but never every file in a folder."""
+    folder, name = os.path.split(glob.escape(path))
+    pattern = file_pattern(name)
+    return os.path.join(folder, pattern if pattern.strip("*.") else name)
+
+
+def _ignoring(patterns: list[str]) -> str:
+    if len(patterns) > _MAX_LISTED_FILES:  # such as one invoice per order
+        patterns = list(dict.fromkeys(_NUMBER_IN_NAME.sub("*", each) for each in patterns))
+    if has_flag("ignore_files"):
+        return " ".join(option("ignore_files", repr(each)) for each in patterns)
+    return option("ignore_files", patterns)
 
 
 def uncompared_files(functions: Iterable[Any]) -> set[str]:

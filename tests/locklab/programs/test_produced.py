@@ -2,7 +2,7 @@
 
 import pytest
 
-from locklab import replay
+from locklab import explore, replay, serializable_outcome
 from locklab.engine.model.events import Output
 
 pytestmark = pytest.mark.needs("php", "virtual-time")
@@ -47,3 +47,61 @@ def test_every_run_has_the_same_notes_even_for_ignored_files(php):
 def test_ignored_output_leaves_only_the_files(php):
     trace = replay(php(EVERYTHING, output="ignore"), "A A B B")
     assert {kind for step in outputs(trace) for kind, _ in step} == {Output.FILE}
+
+
+def send(to="ana@example.org", body="Paid"):
+    return f'echo "To: {to}\\nSubject: Receipt\\n\\n{body}\\n";'
+
+
+def once(code):
+    return f"if (!$redis->get('sent')) {{ {code} $redis->set('sent', 1); }}"
+
+
+def check(worker, pauses=0, **options):
+    return explore(worker, check=serializable_outcome, pauses=pauses, **options)
+
+
+def test_a_step_that_is_redone_later_does_not_send_its_email_again(php):
+    code = f"""$redis->setex('lease', 5, 1); $start = time(); {send()}
+    $redis->get('n'); time() - $start < 5 && $redis->incr('n');"""
+    trace = replay(php(code), "A t A+ A", partial=True)
+    assert list(map(len, outputs(trace))) == [1, 0, 0, 0]
+
+
+def test_a_duplicate_email_is_a_violation_despite_tokens_and_its_length(php):
+    prepare = "$token = bin2hex(random_bytes(16)); $redis->setex('seen', 60, 1); sleep(1);"
+    result = check(php(prepare + once(send(body="/view/$token" + r"\n<p>" * 50))))
+    assert result.verdict == "violated"
+    assert "was sent twice, but would be sent at most once" in str(result)
+    assert 'B sends the email "Receipt"' in str(result)
+
+
+OWN = "$own = ord(getenv('LABKIT_WORKER'));"
+LOCKED = "if ($redis->set('lock', 1, ['nx', 'ex' => 5])) { %s $redis->del('lock'); }"
+RETRIED = f"{send()} try {{ $redis->set('sent', 1); }} catch (RedisException) {{ {send()} }}"
+
+
+@pytest.mark.repeat
+@pytest.mark.parametrize(
+    ("code", "options", "verdict"),
+    [
+        (OWN + once(send(body="Invoice A$own")), {}, "undecided"),
+        (OWN + once(send(to="user$own@example.org")), {}, "undecided"),
+        (LOCKED % once(send()), {"pauses": 1}, "undecided"),
+        (LOCKED % once(send()), {}, "holds within bounds"),
+        (RETRIED, {"faults": "?"}, "holds within bounds"),
+        (send() + "$redis->incr('n');", {}, "holds within bounds"),
+    ],
+    ids=["other body", "other recipient", "expired lease", "locked", "fault", "also serially"],
+)
+def test_other_repeated_emails_are_no_violation(php, code, options, verdict):
+    assert check(php(code), **options).verdict == verdict
+
+
+@pytest.mark.repeat
+def test_the_doubt_about_exports_names_the_patterns_that_remove_it(php):
+    code = """file_put_contents('next', 1); rename('next', 'report.csv');
+    file_put_contents('sum-' . date('Y-m-d') . '.csv', 1);"""
+    code, patterns = "$redis->incr('n');" + code, ["report.csv", "sum-*.csv"]
+    assert f"ignore_files={patterns}" in str(check(php(code)).cause)
+    assert check(php(code, ignore_files=patterns)).verdict == "holds within bounds"

@@ -7,6 +7,7 @@ evidence          establishes what got in the way of one worker
 excuses           the table that decides whether a worker may end otherwise than in a serial run
 webhooks          doubts a serial order in which a worker may precede its cause
 responses         doubts printed output that combines the responses of different serial runs
+duplicate_emails  finds an email that is sent more often than in every serial run
 alignment         lines up the words of two responses
 varying_words     finds out by experiment which words of a response vary
 response_content  compares the bodies, cookies and sessions of responses

@@ -14,6 +14,11 @@ from functools import partial
 
 from locklab.engine.invariants.effects import SideEffect, add_effects
 from locklab.engine.invariants.serial.outcome.data_check import DataCheck
+from locklab.engine.invariants.serial.outcome.duplicate_emails import (
+    find_duplicate,
+    may_have_expired,
+    repeated_emails,
+)
 from locklab.engine.invariants.serial.outcome.endings import SERIALLY, FinalState, phrase
 from locklab.engine.invariants.serial.outcome.evidence import Evidence
 from locklab.engine.invariants.serial.outcome.excuses import ENDS_OTHERWISE, EVERY_WORKER, judge
@@ -55,6 +60,7 @@ class OutcomeCheck(DataCheck):
                 return objection.finding(evidence)
         return (
             self._excess_effects(final.history, final.store_state)
+            or self._excess_emails(final)
             or excess_successes(self._baseline, final)
             or self._content.decide(
                 lambda may_experiment: self._best_match(
@@ -116,6 +122,23 @@ class OutcomeCheck(DataCheck):
         return (
             _describe_effects(history.effects, most) if len(history.effects) > len(most) else None
         )
+
+    def _excess_emails(self, final: FinalState) -> str | None:
+        """Describe the violation if a recipient gets an email more often than in any serial run.
+
+        No code can send exactly once despite a fault or an expired lease, so those schedules are
+        left to `find_impossible_responses`.
+        """
+        if final.history.has_fault or not (repeated := repeated_emails(final.history.emails)):
+            return None
+        elapsed_ms = self._serial.now_ms(final.store_state)
+        results = self._serial.results(self._serial.worker_names, elapsed_ms)
+        duplicate = find_duplicate(repeated, results)
+        if duplicate is None or may_have_expired(self._space, results, elapsed_ms):
+            return None
+        email, actual, most = duplicate
+        expected = f"be sent at most {_times(most)}" if most else "not be sent"
+        return f"{email} was sent {_times(actual)}, but would {expected} {SERIALLY}"
 
     def _lost_effects(self, history: History, store_state: int) -> str | None:
         """Describe the violation if the data shows all work as done, but effects are missing."""

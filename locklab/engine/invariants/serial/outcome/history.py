@@ -17,6 +17,7 @@ from locklab.engine.invariants.serial.net_changes import Change, track_changes
 from locklab.engine.invariants.serial.outcome.conflicts import Request, failure_in, is_refusal
 from locklab.engine.model.causes import request_target
 from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command
+from locklab.engine.model.log import Email
 from locklab.engine.model.schedule import LATE_REPLY
 from locklab.engine.model.transitions import Transition
 
@@ -48,6 +49,7 @@ class History(NamedTuple):
             it keeps the search from reducing a worker's first read.
         requests: the sender and target of each request to a stub, and `started` at that time.
         late: the workers that started after a pause, or None if that restricts no serial run.
+        has_fault: whether any fault was injected, into a worker or a server.
     """
 
     changes: frozenset[Change] = frozenset()
@@ -56,6 +58,8 @@ class History(NamedTuple):
     started: frozenset[str] = frozenset()
     requests: frozenset[tuple[str, str, frozenset[str]]] = frozenset()
     late: LateArrivals | None = LateArrivals()
+    emails: tuple[Email, ...] = ()
+    has_fault: bool = False
 
     def conflicts_of(self, worker: str) -> Conflicts:
         return dict(self.conflicts).get(worker, Conflicts())
@@ -82,6 +86,7 @@ def track_history(history: History, transition: Transition) -> History:
         own = own._replace(contended=own.contended | contended)
         conflicts[worker] = _after_reply(own, command, reply)
     events = [event for turn in transition.turns for event in turn.events]
+    emails = [event.email for event in events if event.email]
     started, requests = history.started, history.requests
     if transition.may_start_webhooks and move.worker and transition.command:
         started |= {move.worker}
@@ -94,6 +99,8 @@ def track_history(history: History, transition: Transition) -> History:
         started,
         requests,
         history.late and history.late.after(transition, bool(changes)),
+        tuple(sorted((*history.emails, *emails), key=repr)) if emails else history.emails,
+        history.has_fault or move.is_fault,
     )
 
 

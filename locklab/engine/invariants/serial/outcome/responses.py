@@ -16,7 +16,8 @@ A worker that fits no serial run is left out, because workers may divide a batch
 The same rule applies to each file that the workers append to, such as the log of a development
 mailer. A log also records attempts, so it excuses a worker that logs "attempting" and is then
 refused, and the lines about a cache lookup are left out. An email is never a mere attempt, so
-emails are also counted, whether they are printed or logged.
+emails are also counted, whether they are printed or logged. This covers the extra emails
+that `duplicate_emails` does not prove wrong.
 
 HTTP responses are compared in `response_content`.
 """
@@ -30,6 +31,7 @@ from typing import NamedTuple
 
 from locklab.engine.invariants.serial.serializability import SerialResult
 from locklab.engine.model.commands import Ended
+from locklab.engine.model.emails import parse_emails
 from locklab.engine.model.log import SERVER_OUTPUT, Log
 from locklab.engine.model.option_names import option
 from locklab.engine.model.response import response_in
@@ -39,7 +41,6 @@ from locklab.engine.model.verdict import Doubt, Reason
 Endings = Mapping[str, Ended]
 _QUOTED_LENGTH = 100
 _NUMBER = re.compile(r"\d+")
-_EMAIL_HEADER = "Subject: "
 
 
 class _Line(NamedTuple):
@@ -117,7 +118,7 @@ def find_impossible_responses(
     for log in _logs_in(serial):
         if quotes := _contradiction(log, serial, endings, excused):
             return Doubt(Reason.OUTPUT_DIFFERS, {"responses": quotes}, hint=_advice(log.file))
-    return _excess_emails(serial, endings)
+    return _more_emails(serial, endings)
 
 
 def _logs_in(serial: Sequence[Endings]) -> Iterator[_Logged]:
@@ -174,10 +175,10 @@ def _fit(
     return _Fit(runs, _quoted(" / ".join(line.text for line in lines if line in shown)))
 
 
-def _excess_emails(serial: Sequence[Endings], endings: Endings) -> Doubt | None:
+def _more_emails(serial: Sequence[Endings], endings: Endings) -> Doubt | None:
     """Count the emails, since neither a refusal nor a retry takes one back."""
-    for file, actual in _count_emails(endings).items():
-        most = max((_count_emails(run)[file] for run in serial), default=actual)
+    for file, actual in Counter(_email_files(endings)).items():
+        most = max((Counter(_email_files(run))[file] for run in serial), default=actual)
         if actual > most:
             verb = "print" if file is None else "log"
             difference = (
@@ -188,13 +189,14 @@ def _excess_emails(serial: Sequence[Endings], endings: Endings) -> Doubt | None:
     return None
 
 
-def _count_emails(endings: Endings) -> Counter[str | None]:
-    """Count the emails in each file. None stands for the printed output."""
-    lines: list[tuple[str | None, str]] = []
+def _email_files(endings: Endings) -> Iterator[str | None]:
+    """Yield the file of each email. None stands for the printed output."""
     for ended in endings.values():
-        lines += ((line.file, line.text) for line in _log(ended).lines)
-        lines += ((None, text) for text in ended.printed)
-    return Counter(file for file, text in lines if text.startswith(_EMAIL_HEADER))
+        texts: dict[str | None, list[str]] = {None: list(ended.printed)}
+        for line in _log(ended).lines:
+            texts.setdefault(line.file, []).append(line.text)
+        for file, lines in texts.items():
+            yield from (file for _ in parse_emails(lines, file))
 
 
 def _advice(file: str | None) -> str:
