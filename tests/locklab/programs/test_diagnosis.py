@@ -106,6 +106,17 @@ def test_only_an_effect_before_the_write_needs_an_idempotency_key(effect_first, 
     assert diagnose(replay(book, "A B A B", check=serializable, setup=shop)).advice == advice
 
 
+def test_a_token_refresh_needs_no_idempotency_key_if_only_the_row_shows_its_expiry():
+    def refresh(me):
+        if me.shared.db.execute("SELECT stock FROM item WHERE id = 1").rows == [(1,)]:
+            me.event("effect", key="refresh")
+            renew = "UPDATE item SET stock = stock - 1, name = ? + 3600"
+            me.shared.db.execute(f"{renew} WHERE id = 1", int(time.time()))
+
+    found = diagnose(replay(refresh, "A B A B", check=serializable, setup=shop))
+    assert (found.anomaly, found.advice) == ("check-then-act", Advice.CHECKLIST)
+
+
 def test_an_ignored_refusal_is_among_the_steps_shown():
     def sell(me):
         [(stock,)] = me.shared.db.execute("SELECT stock FROM item WHERE id = 1").rows
