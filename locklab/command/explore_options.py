@@ -270,6 +270,12 @@ class Options:
         "serial runs, such as log, users.seen_at, 'cache:*', response.took or cookie.cart; the "
         "jobs of an ignored queue may run in any order (repeatable)",
     )
+    accept: Sequence[str] = _option(
+        (),
+        "RISK:KEY",
+        "a risk that correct-lock allows for this lock, unless it damages stored data: "
+        "work-after-wait, work-after-error, stale-value or plain-release (repeatable)",
+    )
     output: str = _option(
         WATCH,
         "MODE",

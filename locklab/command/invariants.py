@@ -14,7 +14,7 @@ from locklab.compat.aliases import RENAMED_INVARIANTS
 from locklab.engine.invariants import builtin
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.business_data import ChangedKey, QueriedTables
-from locklab.engine.invariants.checks import Property
+from locklab.engine.invariants.checks import Checks, Property
 from locklab.engine.invariants.serial.judge import SerialCheck
 from locklab.engine.invariants.vacuity import SET, key_operations, needing
 from locklab.engine.model.errors import LabkitError
@@ -76,6 +76,19 @@ def with_ignored(invariants: list[Property], patterns: Sequence[str]) -> list[Pr
             "of them with --check, or remove --ignore."
         )
     return result
+
+
+def with_accepted(invariants: list[Property], risks: Sequence[str]) -> list[Property]:
+    """Apply the risks of --accept to correct-lock."""
+    about_locks = Checks(invariants).about_locks
+    if risks and not about_locks:
+        raise LabkitError(
+            "--accept applies only to a lock. Add --check correct-lock, or remove it."
+        )
+    return [
+        check.accepting(*risks) if isinstance(check, Invariant) and check in about_locks else check
+        for check in invariants
+    ]
 
 
 def key_and_value(option: str, text: str) -> tuple[str, str]:

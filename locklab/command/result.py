@@ -147,7 +147,7 @@ def render_exploration(
     runs = exploration.program_runs + _process_starts(rerun) - earlier_starts
     exploration = replace(exploration, program_runs=runs)
     status, headline, details = exploration.outline()
-    lead = [*exploration.evidence, *exploration.guidance]
+    lead = [*exploration.evidence, *exploration.guidance, *exploration.lock_reviews]
     shown_above = str(exploration.repeated_path), failure and failure.diagnosis.lock
     details = [line for line in details if line not in (*shown_above, *lead)]
     facts = [
@@ -220,6 +220,7 @@ def _exploration_json(exploration: Exploration) -> dict[str, Any]:
         "uncompared": list(exploration.blind_spots.uncompared),
         "warnings": list(exploration.blind_spots.warnings),
         "ignored": list(exploration.ignored),
+        "accepted": [str(risk) for each in exploration.locks for risk in each.accepted],
         "unmatched_patterns": list(exploration.unmatched_patterns),
         "warning": str(doubt or ""),
         "reason": None if doubt is None else _doubt_json(doubt),

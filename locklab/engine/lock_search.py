@@ -22,16 +22,18 @@ from typing import NamedTuple
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.checks import Checks
 from locklab.engine.invariants.lock_rules import LockCheck, LockMemory
-from locklab.engine.invariants.locks import Locks, describe_work, work_in
+from locklab.engine.invariants.lock_work import key_name
+from locklab.engine.invariants.locks import Locks
 from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.invariants.serial.outcome.conflicts import Request
+from locklab.engine.lock_summary import CheckedLocks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.model.verdict import Doubt, Reason, Stop, StopReason
 from locklab.engine.program import Program
 from locklab.engine.progress import Reporter
-from locklab.engine.report import Bounds, CheckedLocks
+from locklab.engine.report import Bounds
 from locklab.engine.runtime import time_limit
 from locklab.engine.search.state_space import (
     MONITOR_STATE,
@@ -107,11 +109,20 @@ class LockSearch:
             return None
         keys = self._invariant.keys
         target = "a Redis key as a lock" if keys == "*" else f"a Redis key matching {keys}"
-        return Doubt(Reason.NO_LOCK, {"target": target}, hint=self._locks.error or None)
+        return Doubt(Reason.NO_LOCK, {"target": target}, hint=self._locks.hint or None)
 
     @property
     def checked(self) -> CheckedLocks:
-        return CheckedLocks(self._locks.keys, self._fail_open, self._locks.left_to_expire)
+        return CheckedLocks(
+            self._locks.keys,
+            self._fail_open,
+            self._locks,
+            self._invariant.accepted,
+            frozenset(self.space.findings.refusals),
+            getattr(self, "waits", {}),
+            getattr(self, "is_complete", not (self.stop or self._queue or self.schedule)),
+            self._checks.description,
+        )
 
     def run(self, reporter: Reporter) -> None:
         seen: set[tuple[State, _Disturbance]] = set()
@@ -135,10 +146,9 @@ class LockSearch:
 
     def _add_final_doubts(self) -> None:
         self.doubts += self.space.findings.final.doubts
-        if self._locks.empty:
-            self._doubt(Reason.LOCK_GUARDS_NOTHING, key=min(self._locks.empty))
         if not self._is_contended:
-            self._doubt(Reason.LOCK_NOT_CONTENDED, key=min(self._locks.keys))
+            self._doubt(Reason.LOCK_NOT_CONTENDED, key=key_name(min(self._locks.keys)))
+        self.doubts += self._locks.doubts()
 
     def _doubt(self, reason: Reason, **details: str | int) -> None:
         if all(doubt.reason is not reason for doubt in self.doubts):
@@ -226,19 +236,7 @@ class LockSearch:
 
     def _step(self, state: State, move: Move) -> Iterator[_Edge]:
         if after := self.space.after(state, move):
-            if move.kind == moves.RUN and after[MONITOR_STATE] != VIOLATED:
-                self._look_for_unguarded_work(state, move, self._memory(after))
             yield (move,), after
-
-    def _look_for_unguarded_work(self, state: State, move: Move, memory: LockMemory) -> None:
-        """Work such as INCR gives a serial result even if it ignores the lock."""
-        foreign = {key for holder, key in memory.held if holder != move.worker}
-        if foreign and not memory.lost:
-            step = self.space.transition(state, move)
-            work = work_in(step, self._locks.keys)
-            for key, text in sorted(self._locks.guarded & {*itertools.product(foreign, work)}):
-                named = describe_work(text, step)
-                self._doubt(Reason.UNGUARDED_WORK, worker=str(move.worker), work=named, key=key)
 
     def _time_out(self, state: State, move: Move, key: str) -> Iterator[_Edge]:
         """Lose one request, or all retries too, because redis-py hides the first ten timeouts."""

@@ -144,7 +144,7 @@ class Program:
     def _find_locks(self, space: StateSpace) -> None:
         """Tell `correct_lock` which keys are locks, for this search and for every replay."""
         invariants = [
-            replace(check, start=LockMemory(find_locks(space, check.keys)))
+            replace(check, start=LockMemory(find_locks(space, check.keys, check.ignored)))
             if check in self.checks.about_locks
             else check
             for check in self.checks.all

@@ -12,9 +12,9 @@ from dataclasses import dataclass, field, replace
 
 from locklab.engine.invariants.lock_mistakes import Mistake
 from locklab.engine.invariants.serial.outcome.excuses import AFTER_CONFLICT, ROWS, Ruling
+from locklab.engine.lock_summary import CheckedLocks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.doubts import independent_doubts, is_about_the_code, most_specific_first
-from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.option_names import option
 from locklab.engine.model.redaction import without_secrets
 from locklab.engine.model.schedule import Schedule
@@ -214,29 +214,6 @@ class WithoutPauses:
         if self.uses_clock:
             return f"{check} enough, unless the code has a timeout or compares a stored time."
         return f"{check} enough, because the code sets no TTL and compares no times."
-
-
-@dataclass(frozen=True, slots=True)
-class CheckedLocks:
-    """What `correct_lock` tried, in addition to the bounds."""
-
-    keys: frozenset[str]
-    fail_open: bool
-    left_to_expire: frozenset[str] = frozenset()
-
-    def describe_pass(self) -> Iterator[str]:
-        keys = apply_display_names(", ".join(sorted(self.keys)))
-        timeout = "" if self.fail_open else ", an acquisition that times out"
-        yield f"Lock: no mistake was found in {keys}, with a slow holder{timeout} or an expiry."
-        for key in sorted(self.left_to_expire):
-            yield (
-                f"Never released: {apply_display_names(key)} is left to expire. That is fine for "
-                "a cooldown. Otherwise, release it so that the next worker can start sooner."
-            )
-        yield (
-            "Remaining risk: the work's real duration was not measured. Slow work, a stall or a "
-            "failover can still cause an overlap, so use this lock only where that is tolerable."
-        )
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -446,10 +423,28 @@ class Exploration:
             return []
         paragraphs = [line for locks in self.locks for line in locks.describe_pass()]
         paragraphs += (f"Warning: {warning}" for warning in self.blind_spots.warnings)
+        if self._is_about_lock:  # The review says what the workers do.
+            return paragraphs
         headings = "One at a time (check that this is what you intend):", "In another order:"
         for heading, order in zip(headings, self.serial_runs, strict=False):
             paragraphs.append("\n  ".join([heading, *map(str, order)]))
         return [*paragraphs, *self._excuse_lines()]
+
+    @property
+    def lock_reviews(self) -> list[str]:
+        """What is known about each lock, if the verdict is not "holds"."""
+        violation = self.counterexample.reason if self.counterexample else None
+        is_finished = not (self.stop or self.error or violation)
+        return [
+            each.review(violation, self.doubts, is_finished=is_finished)
+            for each in self.locks
+            if each.keys and self.verdict != HOLDS and self._is_about_lock
+        ]
+
+    @property
+    def _is_about_lock(self) -> bool:
+        """Whether `correct_lock` is the only invariant."""
+        return len(self.locks) == 1 and self.locks[0].rule == self.rule
 
     def _excuse_lines(self) -> Iterator[str]:
         """Say which workers stopped without their work, and why that did not prevent a pass."""
@@ -587,7 +582,9 @@ class Exploration:
         if self.counterexample is not None:
             return FAILED, f"{self.counterexample.reason.rstrip('.')}."
         if self.verdict == HOLDS:
-            return PASSED, "the invariant holds within bounds."
+            return PASSED, self.locks[
+                0
+            ].headline if self._is_about_lock else "the invariant holds within bounds."
         if doubt := self._leading_doubt:
             return INCONCLUSIVE, f"{doubt.problem.rstrip('.')}."
         if self.without_pauses:
@@ -632,10 +629,13 @@ class Exploration:
             yield f"{label}: {schedule or '(no steps)'}{legend}"
             if isinstance(counterexample.reason, Mistake):
                 yield f"Fix: {counterexample.reason.fix}"
+                if counterexample.reason.acceptance:
+                    yield counterexample.reason.acceptance.offer
         if self.repeated_path:
             yield str(self.repeated_path)
         yield from self.evidence
         yield from self.guidance
+        yield from self.lock_reviews
         if self.verdict == GAVE_UP and self.without_pauses and not (self.locks or self.doubts):
             yield self.without_pauses.fairness
 

@@ -100,9 +100,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
-from locklab.engine.invariants.business_data import BusinessData
+from locklab.engine.invariants.business_data import AnyData, BusinessData
 from locklab.engine.invariants.capacity import slots_released_check
 from locklab.engine.invariants.effects import SideEffect
+from locklab.engine.invariants.lock_mistakes import Acceptance
+from locklab.engine.invariants.lock_outcome import LockOutcome
 from locklab.engine.invariants.lock_rules import LockCheck, LockMemory, watch_locks
 from locklab.engine.invariants.ownership import (
     DELIVERS_REPLY,
@@ -222,6 +224,24 @@ class Invariant:
                 )
         ignored = tuple(dict.fromkeys(check.ignored + patterns))
         return replace(self, make_final_check=replace(check, ignored=ignored))
+
+    def accepting(self, *risks: str) -> Invariant:
+        """Return a copy of `correct_lock` that allows some risks, unless they damage data.
+
+        Args:
+            risks: each a name and a pattern for a lock, such as "work-after-wait:lock:report".
+        """
+        check = self.make_final_check
+        if not isinstance(check, LockCheck):
+            raise LabkitError(f'Only correct_lock can accept a risk, and not "{self.name}".')
+        accepted = tuple(dict.fromkeys([*check.accepted, *map(Acceptance.parse, risks)]))
+        return replace(self, make_final_check=replace(check, accepted=accepted))
+
+    @property
+    def accepted(self) -> tuple[Acceptance, ...]:
+        """The risks that were passed to `accepting`."""
+        check = self.make_final_check
+        return check.accepted if isinstance(check, LockCheck) else ()
 
     @property
     def ignored(self) -> tuple[str, ...]:
@@ -519,13 +539,13 @@ correct_lock = Invariant(
     "The lock is used correctly",
     watch_locks,
     start=LockMemory(),
-    make_final_check=LockCheck(OutcomeCheck),
-    needs=(BusinessData(),),
+    make_final_check=LockCheck(LockOutcome),
+    needs=(AnyData(),),
 )
 correct_lock_fail_open = replace(
     correct_lock,
     name="The lock is used correctly while Redis answers",
-    make_final_check=LockCheck(OutcomeCheck, fail_open=True),
+    make_final_check=LockCheck(LockOutcome, fail_open=True),
 )
 only_the_owner_releases = Invariant(
     "Only the owner releases a lock", _owner_releases, needs=(key_operations(REMOVED), lease_expiry)

@@ -69,9 +69,7 @@ class BusinessData(DataNeed):
         data = evidence.data
         if "effect" in evidence.events:
             return
-        if error := printed_error(data):
-            cause = f'each worker prints an error, even when it runs alone: "{error}"'
-            yield _doubt(cause, "Fix it or, if it is expected, use a check of the final state.")
+        yield from _printed_error(evidence)
         changed = _business(invariant, substantial_writes(data))
         unchanged = evidence.tables - set(map(_table, data.writes()))
         tables = [
@@ -97,6 +95,24 @@ class BusinessData(DataNeed):
         elif not has_rows and data.found.isdisjoint(unchanged):
             empty = (write.record for write in _not_ignored(invariant, tables))
             leave_out(empty, is_bookkeeping, evidence.findings, "no worker had to find a row there")
+
+
+@dataclass(frozen=True)
+class AnyData(DataNeed):
+    """Require only that the workers do not fail. `correct_lock` looks for its work itself."""
+
+    def compared(self, invariant: KeyScope, evidence: Evidence) -> set[str]:
+        return _names(_not_ignored(invariant, evidence.data.writes()))
+
+    def _unreached(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
+        if "effect" not in evidence.events:
+            yield from _printed_error(evidence)
+
+
+def _printed_error(evidence: Evidence) -> Iterator[Doubt]:
+    if error := printed_error(evidence.data):
+        cause = f'each worker prints an error, even when it runs alone: "{error}"'
+        yield _doubt(cause, "Fix it or, if it is expected, use a check of the final state.")
 
 
 @dataclass(frozen=True)

@@ -222,6 +222,8 @@ def _source(check: Property) -> str:
     for name, value in vars(builtin).items():
         if isinstance(value, Invariant) and value.name == check.name and not name_in_caller(check):
             scoped = name if check.keys == value.keys else f'{name}.on("{check.keys}")'
+            if check.accepted:
+                scoped += f".accepting({', '.join(repr(str(each)) for each in check.accepted)})"
             ignored = ", ".join(map(repr, check.ignored))
             return f"{scoped}.ignoring({ignored})" if ignored else scoped
     return name_in_caller(check) or check.source or ELLIPSIS

@@ -6,13 +6,13 @@ The invariants and the reports all start from this when they ask whether somethi
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence, Set
+from dataclasses import dataclass, replace
 
-from locklab.engine.invariants.ownership import Location, occupied, released
+from locklab.engine.invariants.ownership import FREE_VALUES, Location, occupied, released
 from locklab.engine.invariants.serial.net_changes import changed_values
 from locklab.engine.model.commands import Command
-from locklab.engine.model.contents import differences
+from locklab.engine.model.contents import differences, layers
 from locklab.engine.model.store import Contents
 from locklab.engine.model.transitions import Transition
 
@@ -23,6 +23,22 @@ _IF_ABSENT = re.compile(rb"""(?i)(^|['"])(NX|[HM]?SETNX|EXISTS)(['"]|$)""")
 def writes_if_absent(command: Command) -> bool:
     """Whether a write depends on its key or field not existing yet."""
     return any(_IF_ABSENT.search(word) for argv in command.argvs for word in argv)
+
+
+def is_atomic(command: Command) -> bool:
+    return writes_if_absent(command) or command.name in ("EVAL", "FCALL")
+
+
+def with_values(step: Transition, keys: Set[str]) -> Transition:
+    """Give these keys a value in place of an empty one or 0, which would count as free."""
+
+    def filled(contents: Contents) -> Contents:
+        whole = layers(contents)
+        blank = (key for key in keys if key in contents and contents[key].value in FREE_VALUES)
+        entries = {key: replace(contents[key], value=b"1") for key in blank}
+        return replace(whole, overlay={**whole.overlay, **entries})
+
+    return replace(step, before=filled(step.before), after=filled(step.after)) if keys else step
 
 
 @dataclass
@@ -69,8 +85,7 @@ def holdings(steps: Iterable[Transition]) -> list[Holding]:
                 _follow(holding, number, step)
         for key in sorted(acquired_keys(step)):
             assert step.command and step.move.worker
-            is_atomic = writes_if_absent(step.command) or step.command.name in ("EVAL", "FCALL")
-            found.append(Holding(step.move.worker, key, number, is_atomic))
+            found.append(Holding(step.move.worker, key, number, is_atomic(step.command)))
             _record_ttl(found[-1], step)
     return found
 

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import glob
 import re
+from collections.abc import Iterable
 from enum import Enum, StrEnum, auto
 from typing import NamedTuple
 
+from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.option_names import option
 from locklab.engine.model.store import DATABASE_SEPARATOR
@@ -80,6 +82,16 @@ class Acceptance(NamedTuple):
     keys: str
 
     @classmethod
+    def parse(cls, text: str) -> Acceptance:
+        name, _, keys = (part.strip() for part in str(text).partition(":"))
+        if name not in tuple(Risk) or not keys:
+            raise LabkitError(
+                f'Cannot accept "{text}". Write RISK:KEY, such as work-after-wait:lock:report. '
+                f"The risks are {', '.join(Risk)}."
+            )
+        return cls(Risk(name), keys)
+
+    @classmethod
     def for_key(cls, risk: Risk, key: str) -> Acceptance:
         """Build a pattern that also fits in a run with other times and tokens."""
         name = glob.escape(key.partition(DATABASE_SEPARATOR)[0])
@@ -120,6 +132,10 @@ class Mistake(str):
         mistake.flaw, mistake.worker, mistake.key = flaw, worker, key
         mistake.acceptance = Acceptance.for_key(risk, key) if risk else None
         return mistake
+
+    def is_among(self, accepted: Iterable[Acceptance]) -> bool:
+        own = self.acceptance
+        return own is not None and any(each.covers(own.risk, self.key) for each in accepted)
 
     @property
     def fix(self) -> str:

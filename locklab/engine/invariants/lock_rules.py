@@ -1,7 +1,13 @@
 """The monitor and the final-state check of `correct_lock`.
 
-The rules on the TTL and on ownership apply to every schedule. The result is compared with a serial
-run only if no worker went on after its lease had ended, because every lock with a TTL fails then.
+The rules on the TTL and on ownership apply to every schedule. The others apply only until a worker
+goes on after its lease has ended, because every lock with a TTL fails then:
+
+    locks           finds the locks in the serial runs
+    lock_work       names what a step does
+    lock_section    learns which of that work a lock guards
+    lock_conduct    finds a worker that does it without the lock
+    lock_outcome    counts it at the end, and compares the data with the serial runs
 """
 
 from __future__ import annotations
@@ -9,11 +15,15 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
-from typing import NamedTuple
+from itertools import chain
+from typing import TYPE_CHECKING, NamedTuple
 
-from locklab.engine.invariants.holdings import acquired_keys, held_keys
-from locklab.engine.invariants.lock_mistakes import Flaw, Mistake, Risk
-from locklab.engine.invariants.locks import Locks, work_in
+from locklab.engine.invariants.holdings import acquired_keys, held_keys, with_values
+from locklab.engine.invariants.lock_conduct import Conduct, Supervisor
+from locklab.engine.invariants.lock_mistakes import Acceptance, Flaw, Mistake, Risk
+from locklab.engine.invariants.lock_outcome import Hearing
+from locklab.engine.invariants.lock_work import work_in_turn
+from locklab.engine.invariants.locks import Locks
 from locklab.engine.invariants.ownership import (
     OwnedLock,
     mentions_key,
@@ -32,10 +42,12 @@ from locklab.engine.invariants.serial.judge import (
     SerialCheck,
 )
 from locklab.engine.invariants.serial.outcome.history import History, track_history
-from locklab.engine.invariants.vacuity import KeyScope
 from locklab.engine.model.transitions import Transition
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.state_space import State, StateSpace
+
+if TYPE_CHECKING:
+    from locklab.engine.invariants.builtin import Invariant
 
 Lease = tuple[str, str]  # a worker and a key
 
@@ -45,24 +57,19 @@ class _Parts(NamedTuple):
 
     Attributes:
         expired: those of `Locks.others` that have expired.
-        is_unguarded: whether a worker did a lock's work without it, which nothing excuses.
     """
 
     asked: frozenset[Lease] = frozenset()
     acquired: frozenset[Lease] = frozenset()
     expired: frozenset[str] = frozenset()
-    is_unguarded: bool = False
 
-    def after(self, step: Transition, locks: Locks, held: frozenset[Lease]) -> _Parts:
+    def after(self, step: Transition, locks: Locks) -> _Parts:
         keys, worker = locks.keys | locks.others, step.move.worker or ""
-        if len(keys) < 2 or self.is_unguarded:
+        if len(keys) < 2:
             return self
         if not step.command:
             gone = {key for key in locks.others if key in step.before and key not in step.after}
             return self._replace(expired=self.expired | gone)
-        work = work_in(step, locks.keys)
-        if any(text in work and (worker, key) not in held for key, text in locks.guarded):
-            return _Parts(is_unguarded=True)
         asked = {(worker, key) for key in locks.keys if mentions_key(step.command, key)}
         acquired = {(worker, key) for key in keys & acquired_keys(step)}
         return self._replace(asked=self.asked | asked, acquired=self.acquired | acquired)
@@ -89,6 +96,7 @@ class LockMemory(NamedTuple):
         held, lost: those of running workers that still exist, and that ended without a release.
         history: for the comparison. It is None once a worker has gone on after losing a lease.
         acquiring: the leases whose worker has since sent only commands for that key.
+        conduct: that of each worker that has taken a step, while there is a history.
     """
 
     locks: Locks | None = None
@@ -99,37 +107,64 @@ class LockMemory(NamedTuple):
     history: History | None = History()
     acquiring: frozenset[Lease] = frozenset()
     parts: _Parts = _Parts()
+    conduct: tuple[tuple[str, Conduct], ...] = ()
 
 
 def watch_locks(
-    scope: KeyScope, memory: LockMemory, step: Transition
+    scope: Invariant, memory: LockMemory, transition: Transition
 ) -> tuple[LockMemory, Mistake | None]:
     """Return the memory after a step, and the mistake that the step makes, if any."""
-    locks = memory.locks or Locks()
+    if (locks := memory.locks) is None:
+        return memory, None
+    step = with_values(transition, locks.observer.blank)
 
     def is_lock(key: str) -> bool:
         return key in locks.keys if scope.keys == "*" else scope.covers(key)
 
     owned = owners(memory.owned, step, is_lock)
-    if mistake := next(_mistakes(memory, owned, step, is_lock), None):
-        return memory, mistake
     existing = held_keys(step.after)
     gone = {lease for lease in memory.held if lease[1] not in existing}
-    lost = memory.lost if step.command else memory.lost | gone
+    # A lease is also lost to the plain release of a late worker, if that risk is accepted.
+    is_forced = not step.command or any(lease[0] == step.move.worker for lease in memory.lost)
+    lost = memory.lost | {lease for lease in gone if is_forced and lease[0] != step.move.worker}
     late = {lease for lease in lost if _acts(lease[0], step)}
-    for overrun in locks.overruns:
-        if (overrun.worker, overrun.key) in late:
-            return memory, Mistake.of(str(overrun), Flaw.OUTLASTED, overrun.worker, overrun.key)
+    for mistake in chain(_mistakes(memory, owned, step, is_lock), _outlasted(locks, late)):
+        if not mistake.is_among(scope.accepted):
+            return memory, mistake
     new = {(step.move.worker or "", key) for key in acquired_keys(step) if is_lock(key)}
     ended = {turn.worker for turn in step.turns if turn.ended}
     held = frozenset(lease for lease in (memory.held - gone) | new if lease[0] not in ended)
-    history = None if late or memory.history is None else track_history(memory.history, step)
+    history = None if late or memory.history is None else track_history(memory.history, transition)
     acquiring = frozenset(lease for lease in memory.acquiring | new if not _works(lease, step))
     if history and step.at_ms:
         history = _excuse(history, ended & {worker for worker, _ in acquiring})
-    acquired = memory.acquired | new
-    parts = memory.parts.after(step, locks, memory.held | new) if history else _Parts()
-    return LockMemory(memory.locks, owned, acquired, held, lost, history, acquiring, parts), None
+    after = LockMemory(locks, owned, memory.acquired | new, held, lost, history, acquiring)
+    if history is None:
+        return after, None
+    conduct = _supervise(memory, locks, scope.accepted, step)
+    if isinstance(conduct, Mistake):  # It is none if the other worker's lease has expired.
+        return (after._replace(history=None), None) if lost else (memory, conduct)
+    return after._replace(parts=memory.parts.after(step, locks), conduct=conduct), None
+
+
+def _supervise(
+    memory: LockMemory, locks: Locks, accepted: tuple[Acceptance, ...], step: Transition
+) -> tuple[tuple[str, Conduct], ...] | Mistake:
+    conduct = dict(memory.conduct)
+    active = {step.move.worker, *(turn.worker for turn in step.turns)}
+    for worker in sorted(locks.sections.keys() & active):
+        has_rival = any(holder != worker for holder, _ in memory.held)
+        supervisor = Supervisor(worker, locks, accepted, has_rival)
+        if isinstance(own := supervisor.after(conduct.get(worker, Conduct()), step), Mistake):
+            return own
+        conduct[worker] = own
+    return tuple(sorted(conduct.items()))
+
+
+def _outlasted(locks: Locks, late: set[Lease]) -> Iterator[Mistake]:
+    for overrun in locks.overruns:
+        if (overrun.worker, overrun.key) in late:
+            yield Mistake.of(str(overrun), Flaw.OUTLASTED, overrun.worker, overrun.key)
 
 
 def _works(lease: Lease, step: Transition) -> bool:
@@ -146,7 +181,10 @@ def _excuse(history: History, workers: set[str]) -> History:
 def _acts(worker: str, step: Transition) -> bool:
     turns = (turn for turn in step.turns if turn.worker == worker)
     return step.move.worker == worker or any(
-        turn.unblocked or any(event.name != "note" for event in turn.events) for turn in turns
+        turn.unblocked
+        or any(work.is_lasting for work in work_in_turn(turn))
+        or any(event.name != "note" for event in turn.events)
+        for turn in turns
     )
 
 
@@ -161,20 +199,27 @@ def _mistakes(
         return
     command = f"{worker}'s {step.command.name}"
     if lock := wrongly_released(memory.owned, step, is_lock):
-        text = f"{command} released {lock.key}, which {lock.owner} held"
+        text = f"{command} released {_name(lock, step)}, which {lock.owner} held"
         risk = Risk.PLAIN_RELEASE if (worker, lock.key) in memory.lost else None
         yield Mistake.of(text, Flaw.FOREIGN_RELEASE, worker, lock.key, risk)
     if lock := wrongly_renewed(memory.owned, owned, step, is_lock):
         if (worker, lock.key) in memory.acquired or "EXPIRE" in step.command.name:
-            text = f"{command} renewed {lock.key}, which {lock.owner} held by then"
+            text = f"{command} renewed {_name(lock, step)}, which {lock.owner} held by then"
             yield Mistake.of(text, Flaw.FOREIGN_RENEWAL, worker, lock.key)
         else:
-            text = f"the acquisition is not atomic: {command} changed {lock.key}"
+            text = f"the acquisition is not atomic: {command} changed {_name(lock, step)}"
             yield Mistake.of(f"{text}, which {lock.owner} held", Flaw.NOT_ATOMIC, worker, lock.key)
     for lock in sorted(owned):
         if step.after[lock.key].expires_at_ms is None:
-            text = f"{command} left {lock.key} without a TTL, so a crash now would keep it forever"
+            name = _name(lock, step)
+            text = f"{command} left {name} without a TTL, so a crash now would keep it forever"
             yield Mistake.of(text, Flaw.NO_TTL, worker, lock.key)
+
+
+def _name(lock: OwnedLock, step: Transition) -> str:
+    """Name a field that is a lock by itself, because its hash may hold much else."""
+    is_field = step.command and step.command.name in ("HSETNX", "HDEL")
+    return f"the field {lock.member} of {lock.key}" if is_field else lock.key
 
 
 @dataclass(frozen=True)
@@ -182,17 +227,20 @@ class LockCheck(SerialCheck):
     """The comparison with serial runs. With `fail_open`, no acquisition is made to time out."""
 
     fail_open: bool = False
+    accepted: tuple[Acceptance, ...] = ()
 
     def __call__(self, space: StateSpace) -> FinalCheck:
-        return partial(_judge_unless_expired, Judge(self, space))
+        return partial(self._judge_unless_expired, Judge(self, space))
 
+    def _judge_unless_expired(self, judge: Judge, memory: LockMemory, state: State) -> Finding:
+        locks, conduct = memory.locks, dict(memory.conduct)
+        if memory.history is None or locks is None:
+            return None
 
-def _judge_unless_expired(judge: Judge, memory: LockMemory, state: State) -> Finding:
-    if memory.history is None:
-        return None
+        def partial_work(case: Case) -> Case | None:
+            if any(own.took_risk or own.suspicion for own in conduct.values()):
+                return None
+            return case.with_finding(memory.parts.doubt(case.violation, locks))
 
-    def unguarded_work(case: Case) -> Case | None:
-        doubt = memory.parts.doubt(case.violation, memory.locks) if memory.locks else None
-        return case.with_finding(doubt)
-
-    return judge(memory.history, state, Rule(unguarded_work, VIOLATED, UNDECIDED))
+        rule = Rule(partial_work, VIOLATED, UNDECIDED)
+        return Hearing(locks, self.accepted, conduct).finding(judge, memory.history, state, rule)

@@ -4,7 +4,7 @@ A key that a worker creates is a lock if it shows two of three signs:
 
     atomic      the command that creates it is conditional, or is a script
     released    its creator removes it again
-    deters      a worker that starts while it exists waits, or leaves out a write
+    deters      a worker that starts while it exists waits, or leaves out work
 
 So `EXISTS`, `SETEX`, `DEL` is a (broken) lock, and so is a `SET NX EX` that is left to expire. A
 fencing counter or a cache entry shows at most one sign. A key that is never released and never
@@ -13,22 +13,26 @@ expires is a permanent marker, not a lock.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from itertools import pairwise, permutations
+import functools
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from itertools import product
 from typing import NamedTuple
 
-from locklab.engine.invariants.effects import add_effects
-from locklab.engine.invariants.holdings import Holding, holdings
+from locklab.engine.invariants.holdings import Holding, holdings, is_atomic, with_values
+from locklab.engine.invariants.lock_section import Observer, Section, Standing
+from locklab.engine.invariants.lock_work import Activity, CommandReader, Work, key_name
+from locklab.engine.invariants.name_guesses import is_lock_name
 from locklab.engine.invariants.ownership import mentions_key
-from locklab.engine.invariants.serial.net_changes import changed_locations
-from locklab.engine.invariants.serial.outcome.conflicts import Request
+from locklab.engine.invariants.serial.net_changes import changed_locations, free_values_created
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.commands import RAISED
 from locklab.engine.model.transitions import Transition, matches
+from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.solo import Sleep, run_alone
 from locklab.engine.search.state_space import StateSpace
 
-_EVENTS = {"enter": "enters the critical section", "effect": "performs a side effect"}
+_CANDIDATES_MAX = 3
 
 
 class Overrun(NamedTuple):
@@ -46,24 +50,68 @@ class Overrun(NamedTuple):
         )
 
 
-class Locks(NamedTuple):
+@dataclass(frozen=True, eq=False)
+class Locks:
     """What the serial runs show.
 
     Attributes:
-        error: what ended one of them, which may explain a missing lock.
-        guarded: each lock with the work that is only ever done under it; see `work_in`.
-        empty: the locks that are released before anything else happens.
+        hint: what may explain a missing lock: an error, or the keys that are nearly locks.
         others: the throttles, and the locks that the key pattern leaves out.
         left_to_expire: the locks with a TTL that no holder tries to release.
+        renewed: whether a holder sets the TTL again after some time.
+        sections: each worker's critical section.
+        repeated: the requests, effects and emails that a second holder repeats unchanged.
     """
 
     keys: frozenset[str] = frozenset()
     overruns: tuple[Overrun, ...] = ()
-    error: str = ""
-    guarded: frozenset[tuple[str, str]] = frozenset()
-    empty: frozenset[str] = frozenset()
+    hint: str = ""
     others: frozenset[str] = frozenset()
     left_to_expire: frozenset[str] = frozenset()
+    ttls_ms: Mapping[str, int | None] = field(default_factory=dict)
+    renewed: bool = False
+    observer: Observer = field(default_factory=Observer)
+    sections: Mapping[str, Section] = field(default_factory=dict)
+    repeated: tuple[Work, ...] = ()
+
+    @property
+    def shortest_ttl_ms(self) -> int:
+        return min(filter(None, self.ttls_ms.values()), default=0)
+
+    @functools.cached_property
+    def with_lasting_work(self) -> set[str]:
+        return {
+            key
+            for key in self.keys
+            for section in self.sections.values()
+            if any(work.is_lasting for work in section.visible_work(key))
+        }
+
+    def doubts(self) -> Iterator[Doubt]:
+        """Yield the reasons why a search could miss that workers overlap."""
+        sections = self.sections.values()
+        for key in sorted(self.keys - self.with_lasting_work):
+            under = [work for section in sections for work in section.visible_work(key)]
+            later = [work for section in sections for work in section.work_after(key)]
+            if any(work.activity is Activity.SLEEP for work in under):  # Then it records its work.
+                later = [work for work in later if work.activity is not Activity.WRITE]
+            if not under:
+                yield Doubt(Reason.LOCK_GUARDS_NOTHING, {"key": key_name(key)})
+            elif later:
+                details = {"key": key_name(key), "work": later[0].label}
+                yield Doubt(Reason.WORK_AFTER_RELEASE, details)
+        yield from self._unshared()
+
+    def _unshared(self) -> Iterator[Doubt]:
+        """Find work that several workers do, but each under a key of its own."""
+        for worker, section in self.sections.items():
+            for work, _ in section.under:
+                guards = [each.guards.get(work.shape) for each in self.sections.values()]
+                keys = [key for sets in guards if sets for key in frozenset[str]().union(*sets)]
+                if sum(map(bool, guards)) > 1 and len(keys) == len(set(keys)):
+                    details = {"worker": worker, "key": key_name(keys[-1]), "work": work.label}
+                    yield Doubt(Reason.DIFFERENT_LOCKS, details)
+                    return
 
 
 def overruns(steps: Sequence[Transition]) -> Iterator[Overrun]:
@@ -75,85 +123,85 @@ def overruns(steps: Sequence[Transition]) -> Iterator[Overrun]:
                 yield Overrun(each.worker, each.key, each.ttl_ms, following.at_ms - each.renewed_ms)
 
 
-def find_locks(space: StateSpace, pattern: str = "*") -> Locks:
+def find_locks(space: StateSpace, pattern: str = "*", ignored: tuple[str, ...] = ()) -> Locks:
     """Run the workers one at a time. Any key that matches a pattern other than "*" is a lock."""
     serial = SerialExecutions(space, may_idle=False)
-    alone = {worker: serial.run_alone(worker, serial.start) for worker in space.worker_names}
-    second = (
-        serial.run_alone(worker, run.store_state)
-        for first, worker in permutations(alone, 2)
-        if (run := alone[first])
-    )
-    runs = list(filter(None, [*alone.values(), *second]))
-    found: set[str] = set()
-    for run in runs:
-        for holding in holdings(run.steps):
-            is_named = pattern != "*" and matches(holding.key, pattern)
-            if holding.key not in found and (is_named or _is_lock(serial, run, holding)):
-                found.add(holding.key)
-    keys = {key for key in found if matches(key, pattern)}
-    revisited = {key for key in keys if any(_returns_to(key, run) for run in runs)}
-    expiring = {each.key for run in runs for each in holdings(run.steps) if each.ttl_ms}
+    alone = [run for name in space.worker_names if (run := serial.run_alone(name, serial.start))]
+    pairs = [
+        (first, second)
+        for first, worker in product(alone, space.worker_names)
+        if worker != first.worker and (second := serial.run_alone(worker, first.store_state))
+    ]
+    runs = [*alone, *(second for _, second in pairs)]
+    blank = {key for run in runs for key, member in free_values_created(run.steps) if not member}
+    runs = [
+        replace(run, steps=tuple(with_values(step, blank) for step in run.steps)) for run in runs
+    ]
+    created = [(run, each) for run in runs for each in holdings(run.steps)]
+    found = _lock_keys(serial, created, pattern)
+    keys = frozenset(key for key in found if matches(key, pattern))
+    revisited = frozenset(key for key in keys if any(_returns_to(key, run) for run in runs))
     if pattern == "*":  # Beside a lock that is released, a key that is not is only a throttle.
         keys = revisited or keys
+    leases = [(run, each) for run, each in created if each.key in keys]
+    known = frozenset(each.key for _, each in created)
+    observer = Observer(keys, known, found & blank, CommandReader(found, ignored))
+    errors = (f"Worker {run.worker} {run.ended}" for run in runs if run.ended.how == RAISED)
     return Locks(
-        frozenset(keys),
-        tuple(each for run in runs for each in overruns(run.steps) if each.key in keys),
-        next((f"Worker {run.worker} {run.ended}" for run in runs if run.ended.how == RAISED), ""),
-        frozenset((key, work) for key in keys for work in _guarded_by(key, runs, keys)),
-        frozenset(key for key in keys if not any(_is_used(key, run) for run in runs)),
-        frozenset(found - keys),
-        frozenset((keys & expiring) - revisited),
+        keys,
+        overruns=tuple(each for run in runs for each in overruns(run.steps) if each.key in keys),
+        hint=next(errors, "") or _describe_candidates([each for _, each in created], found),
+        others=found - keys,
+        left_to_expire=frozenset(each.key for _, each in leases if each.ttl_ms) - revisited,
+        ttls_ms={each.key: each.ttl_ms for _, each in leases},
+        renewed=any(each.renewed_ms > run.steps[each.start - 1].at_ms for run, each in leases),
+        observer=observer,
+        sections={
+            worker: Section(observer, [run for run in runs if run.worker == worker])
+            for worker in space.worker_names
+        },
+        repeated=tuple(work for pair in pairs for work in _repeated(observer, *pair)),
     )
 
 
-def work_in(step: Transition, locks: Iterable[str]) -> set[str]:
-    """Describe a step's write, unless that is to a lock, and the effects that follow it."""
-    turns = (turn for turn in step.turns if turn.worker == step.move.worker)
-    events = {event.name for turn in turns for event in turn.events}
-    work = {text for name, text in _EVENTS.items() if name in events}
-    command = step.command
-    if command and not any(mentions_key(command, key) for key in locks):
-        writes = command.statement.access.tables_written if command.statement else None
-        if writes or (not command.statement and (step.overwritten_keys or changed_locations(step))):
-            work.add(f"sends {Request.of(command)}")
-    return work
+def _lock_keys(
+    serial: SerialExecutions, created: list[tuple[SoloRun, Holding]], pattern: str
+) -> frozenset[str]:
+    keys: set[str] = set()
+    for run, holding in created:
+        is_named = pattern != "*" and matches(holding.key, pattern)
+        if holding.key not in keys and (is_named or _is_lock(serial, run, holding)):
+            keys.add(holding.key)
+    return frozenset(keys)
 
 
-def describe_work(work: str, step: Transition) -> str:
-    """Name the side effects, which `work_in` treats as all the same."""
-    if work != _EVENTS["effect"]:
-        return work
-    events = (
-        each for turn in step.turns if turn.worker == step.move.worker for each in turn.events
+def _describe_candidates(created: list[Holding], locks: frozenset[str]) -> str:
+    """Say what the keys that come closest to a lock lack."""
+    likely = [each for each in created if each.is_atomic or each.is_released]
+    likely += (each for each in created if is_lock_name(each.key))
+    sentences = (
+        f"{key_name(each.key)} {_lack(each, locks)}."
+        for each in likely or [each for each in created if each.ttl_ms]
     )
-    names = (f'"{effect.operation}"' for effect in add_effects((), events))
-    return f"{work} ({', '.join(names)})"
+    return " ".join(list(dict.fromkeys(sentences))[:_CANDIDATES_MAX])
 
 
-def _steps_under(key: str, run: SoloRun) -> Iterator[tuple[Transition, bool]]:
-    """Yield each step, and whether its worker holds the key afterwards."""
-    own = [each for each in holdings(run.steps) if each.key == key]
-    for number, step in enumerate(run.steps, 1):
-        yield step, any(each.covers(number) and each.end != number for each in own)
+def _lack(holding: Holding, locks: frozenset[str]) -> str:
+    if holding.key in locks:
+        return "is a lock, but does not match"
+    if not (holding.is_released or holding.ttl_ms):
+        return "has no TTL and is not released, so as a lock it could stay forever"
+    if holding.is_atomic:
+        return "is not released, and no other worker skips work because of it"
+    other = "keeps no other worker out" if holding.is_released else "is not released"
+    return f"is set without NX, and {other}"
 
 
-def _guarded_by(key: str, runs: list[SoloRun], locks: set[str]) -> set[str]:
-    work: dict[bool, set[str]] = {True: set(), False: set()}
-    for run in runs:
-        for step, is_held in _steps_under(key, run):
-            work[is_held] |= work_in(step, locks)
-    return work[True] - work[False]
-
-
-def _is_used(key: str, run: SoloRun) -> bool:
-    """Whether the holder sends another command, sleeps or has an effect, or keeps the lock."""
-    steps = list(_steps_under(key, run))
-    return any(is_held for _, is_held in steps[-1:]) or any(
-        work_in(step, [key]) or following.at_ms > step.at_ms or not _touches(following, key)
-        for (step, is_held), (following, _) in pairwise(steps)
-        if is_held
-    )
+def _repeated(observer: Observer, first: SoloRun, second: SoloRun) -> Iterator[Work]:
+    earlier = {work.message for work, _ in observer.deeds_in(first)}
+    for work, standing in observer.deeds_in(second):
+        if standing.holds and work.message and work.message in earlier:
+            yield work
 
 
 def _returns_to(key: str, run: SoloRun) -> bool:
@@ -174,7 +222,9 @@ def _is_lock(serial: SerialExecutions, run: SoloRun, holding: Holding) -> bool:
     before = run.steps[holding.start - 2].store_state if holding.start > 1 else run.start
     assert before is not None
     for other in sorted(serial.worker_names - {run.worker}):
-        usual, now = (_opening(serial.space, other, each) for each in (before, step.store_state))
+        usual, now = (
+            _opening(serial.space, other, holding.key, each) for each in (before, step.store_state)
+        )
         if usual - now - {holding.key}:
             return True
     return False
@@ -184,11 +234,16 @@ def _is_lock(serial: SerialExecutions, run: SoloRun, holding: Holding) -> bool:
 _MAX_OPENING_STEPS = 300
 
 
-def _opening(space: StateSpace, worker: str, store_state: int) -> set[str]:
+def _opening(space: StateSpace, worker: str, key: str, store_state: int) -> set[str]:
     """Run a worker until it ends or waits. Return what it changed and reported, and its wait."""
     actions: set[str] = set()
+    has_asked = False
     for step in run_alone(space, worker, store_state, limit=_MAX_OPENING_STEPS, sleep=Sleep.STOP):
         if step.command:  # What it does before its first command cannot depend on a lock.
-            actions.update(key for key, _ in changed_locations(step.transition))
+            actions.update(name for name, _ in changed_locations(step.transition))
             actions.update(event.name for event in step.events if event.name != "note")
+            has_asked |= mentions_key(step.command, key) and is_atomic(step.command)
+        if has_asked:  # Earlier work may be the computation of a cache entry with this key.
+            deeds = Observer().follow(worker, Standing(), step.transition)[1]
+            actions.update(work.target for work, _ in deeds if work.is_lasting and not work.place)
     return actions | {"ends" if step.ended else str(step.node.pending)}

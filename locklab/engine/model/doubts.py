@@ -34,6 +34,7 @@ _CONSEQUENCES = {
     Reason.UNSIMULATED_RESOURCE: {Reason.DATABASE_UNUSED},
     Reason.NO_DATA_CHANGED: {Reason.DATA_NOT_REACHED},
     Reason.SECTION_NOT_ENTERED: {Reason.TOO_FEW_CONTENDERS},
+    Reason.LOCK_NOT_CONTENDED: {Reason.DIFFERENT_LOCKS},
     Reason.SECTION_EMPTY: {Reason.TOO_FEW_CONTENDERS},
 }
 #: The check did not run the program as it runs in production, which can explain any other doubt.
@@ -60,6 +61,9 @@ _SYMPTOMS = {
     Reason.OUTPUT_DIFFERS,
     Reason.LOCK_NOT_CONTENDED,
     Reason.LOCK_GUARDS_NOTHING,
+    Reason.WORK_WHEN_REFUSED,
+    Reason.WORK_AFTER_RELEASE,
+    Reason.DIFFERENT_LOCKS,
 }
 #: An error of a program starts with the worker and then gives the command line.
 _PROGRAM_ERROR = re.compile(r"^Worker [A-Z], ")

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import fnmatch
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from locklab.engine.model import resp
-from locklab.engine.model.commands import Command, Ended, Lost
+from locklab.engine.model.commands import Command, Ended, Lost, Pending
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.events import Event
 from locklab.engine.model.schedule import Move, thread_name
@@ -37,6 +37,7 @@ class Turn:
         thread: the resumed thread, or 0 if a timer fired. The worker's other threads may have run
             too.
         is_first: whether this is the worker's first turn.
+        pending: what the resumed thread does next.
     """
 
     worker: str
@@ -45,6 +46,7 @@ class Turn:
     unblocked: Completion | None = None
     thread: int = 1
     is_first: bool = False
+    pending: Pending | None = field(default=None, compare=False, repr=False)
 
     @property
     def who(self) -> str:

@@ -153,6 +153,10 @@ class Reason(StrEnum):
     LEASE_OUTLASTED = auto()
     UNGUARDED_WORK = auto()
     LOCK_GUARDS_NOTHING = auto()
+    WORK_WHEN_REFUSED = auto()
+    WORK_AFTER_RELEASE = auto()
+    DIFFERENT_LOCKS = auto()
+    REFUSAL_RECORDED = auto()
     ITEM_SKIPPED = auto()
     OTHER_LEASE = auto()
 
@@ -410,18 +414,38 @@ _MESSAGES = {
         '"correct-lock:*orders*" or correct_lock.on("*orders*").'
     ),
     Reason.LOCK_NOT_CONTENDED: (
-        "The lock kept nobody out, because no worker asked for {key} while another held it.\n"
+        "The workers do not share a lock: none asked for {key} while another held it.\n"
         "Use the same key in all workers that must not overlap."
     ),
+    Reason.DIFFERENT_LOCKS: (
+        "Workers can overlap, because they hold different keys or share a semaphore. Worker "
+        "{worker} does this while another holds {key}: {work}.\n"
+        "Build the key only from the data that they share, without a time or a random value. For "
+        "a lock per item, give them the same item. For a semaphore, check at-most."
+    ),
     Reason.UNGUARDED_WORK: (
-        "Worker {worker} {work} while another worker holds {key}. When the workers run one at a "
-        "time, they hold the lock for this work.\n"
-        "Stop, or retry later, when the lock was not acquired."
+        "Worker {worker} did not get {key}, but went on as if it had: {work}.\n"
+        "If that is the work, stop when the lock is busy. Otherwise, show where the work is: print "
+        '"labkit: effect NAME" in it.'
+    ),
+    Reason.WORK_WHEN_REFUSED: (
+        "Worker {worker} did not get {key}, and then did something that no holder does: {work}.\n"
+        "If that is part of the work, do it only under the lock. If it just reports that the lock "
+        "is busy, switch it off for this check."
+    ),
+    Reason.WORK_AFTER_RELEASE: (
+        "The holder of {key} only reads, prints or sleeps, and does this after the release: "
+        "{work}.\n"
+        "If that is the work, hold the lock until it has finished. Otherwise, show where the work "
+        'is: print "labkit: effect NAME" in it.'
     ),
     Reason.LOCK_GUARDS_NOTHING: (
-        "{key} is released before its holder sends another command.\n"
-        'Hold it during the work. If that work uses neither Redis nor SQL, print "labkit: effect '
-        'NAME" in it.'
+        "No work is visible under {key}.\n"
+        'Print "labkit: effect NAME" where the work happens. If the worker found nothing to do, '
+        "add the initial data that it needs."
+    ),
+    Reason.REFUSAL_RECORDED: (
+        "A worker that did not get the lock still wrote to {data}, so {difference}."
     ),
     Reason.ITEM_SKIPPED: (
         "Worker {worker} got one lock but not {key}, so it may have done only part of its work: "
@@ -521,6 +545,10 @@ _ADVICE = {
     Reason.OUTPUT_DIFFERS: (
         "If the output is the result, add {} to see the steps of this race. If it is only a log, "
         "add {}."
+    ),
+    Reason.REFUSAL_RECORDED: (
+        "If that write is part of the work, move it under the lock. If it only records the "
+        "attempt, add {}."
     ),
     Reason.ORDER_UNKNOWN: "If it does, add {}. If the workers are independent, add {}.",
     Reason.START_TOO_LATE: "Set the time at which your program should run, such as {}.",

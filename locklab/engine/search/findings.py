@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
 from dataclasses import dataclass, field, replace
+from typing import NamedTuple
 
 from locklab.engine.model.transitions import Transition
 from locklab.engine.model.verdict import Doubt
@@ -52,6 +53,26 @@ class FinalStates:
         return tuple(sorted(set(patterns).difference(*matched))) if matched else ()
 
 
+class Refusal(NamedTuple):
+    """What a worker did after it had asked for a lock in vain.
+
+    Attributes:
+        is_disturbed: whether a fault or a long stall may have changed that.
+        instead: what it did that it never does in a serial run.
+        left_out: the data that was therefore not compared.
+    """
+
+    worker: str
+    key: str
+    is_disturbed: bool
+    has_waited: bool
+    has_worked: bool
+    has_acquired: bool
+    instead: tuple[str, ...]
+    ending: str
+    left_out: tuple[str, ...]
+
+
 @dataclass(frozen=True)
 class Findings:
     """The findings of one search.
@@ -71,6 +92,7 @@ class Findings:
     warnings: set[str] = field(default_factory=set)
     uncompared: set[str] = field(default_factory=set)
     guesses: set[str] = field(default_factory=set)
+    refusals: set[Refusal] = field(default_factory=set)
     final: FinalStates = field(default_factory=FinalStates)
     omitted_workers: set[str] = field(default_factory=set)
     excused_workers: set[str] = field(default_factory=set)
@@ -80,7 +102,7 @@ class Findings:
 
     def for_other_space(self) -> Findings:
         """Share only what was left out, since a pass rests on all searches of these stores."""
-        return Findings(self.warnings, self.uncompared, self.guesses)
+        return Findings(self.warnings, self.uncompared, self.guesses, self.refusals)
 
     def for_probe(self) -> Findings:
         """Also share `final`, so that a doubt beyond the bounds counts against this search."""

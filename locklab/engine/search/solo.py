@@ -127,7 +127,9 @@ class SoloStep:
         if self.move is not None:
             return self.space.transition(self.before, self.move)
         node, contents = self.node, stores.contents(state)
-        first = Turn(node.worker, node.turn_events(), node.ended, is_first=True)
+        first = Turn(
+            node.worker, node.turn_events(), node.ended, is_first=True, pending=node.pending
+        )
         turns = () if self.is_resumed else (first,)
         return Transition(
             PASS_TIME,

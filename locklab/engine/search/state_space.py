@@ -744,6 +744,7 @@ class StateSpace:
                     node.unblocked,
                     node.thread,
                     node.parent is None,
+                    node.pending_actions[max(node.thread - 1, 0)],
                 )
             )
             node = node.parent

@@ -23,6 +23,7 @@ from locklab.engine.invariants.name_guesses import explain_guess
 from locklab.engine.invariants.serial.agreement import record_agreement
 from locklab.engine.invariants.serial.comparison.differences import Difference
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
+from locklab.engine.invariants.serial.comparison.records import Record
 from locklab.engine.invariants.serial.expired_sessions import find_replaced_session
 from locklab.engine.invariants.serial.options import Options
 from locklab.engine.invariants.serial.outcome.history import History
@@ -140,7 +141,7 @@ class Judge:
     """The final-state check of one search. Its public members are caches for the rules."""
 
     def __init__(self, definition: SerialCheck, space: StateSpace) -> None:
-        self._space, self._ignored = space, definition.ignored
+        self.space, self._ignored = space, definition.ignored
         self._serial = functools.cache(self._run_serially)
         self._always_idle = space.allows_pauses and not space.has_external_worker
         self.check_for = functools.cache(definition.make_check)
@@ -151,23 +152,33 @@ class Judge:
             for serial in map(self._serial, (self._always_idle, True))
         )
 
-    def __call__(self, memory: Any, state: State, *own_rules: Rule) -> Finding:
-        """Judge a final state. The invariant's `own_rules` come last."""
-        case = apply_rules(RULES, self._compare(memory, state))
+    @property
+    def queue(self) -> list[Record]:
+        """The rows and keys from which the workers take their jobs."""
+        return self._serial(self._always_idle).queue
+
+    def __call__(
+        self, memory: Any, state: State, *own_rules: Rule, options: Options | None = None
+    ) -> Finding:
+        """Judge a final state. The `own_rules` come last, and `options` add to the user's."""
+        case = apply_rules(RULES, self._compare(memory, state, options or Options()))
         _record(case)
         return apply_rules(COVERAGE_RULES + own_rules, case).finding
 
-    def _compare(self, memory: Any, state: State) -> Case:
+    def _compare(self, memory: Any, state: State, options: Options) -> Case:
         """Give the first verdict.
 
         Serial runs with idle time cost many runs of an external program, so they are used only
         for schedules in which time has passed. Until their deadlines have been discovered, they are
         used only if no serial run without idle time matches.
         """
-        stores = self._space.store_states
+        stores = self.space.store_states
         may_idle = self._always_idle or stores.now_ms(state[STORE_STATE]) > 0
         late = memory.late if isinstance(memory, History) else None
-        options = Options(self._ignored, late if late and late.are_certain(self._space) else None)
+        options = options._replace(
+            ignored=self._ignored + options.ignored,
+            late=late if late and late.are_certain(self.space) else None,
+        )
         if may_idle and not options.late and stores.obvious_deadlines and stores.discovered is None:
             case = Case(self, self._serial(False), memory, state).compared(options)
             if case.verdict is HOLDS:
@@ -175,9 +186,9 @@ class Judge:
         return Case(self, self._serial(may_idle), memory, state).compared(options)
 
     def _run_serially(self, may_idle: bool) -> SerialExecutions:
-        serial = SerialExecutions(self._space, may_idle=may_idle, ignored=self._ignored)
+        serial = SerialExecutions(self.space, may_idle=may_idle, ignored=self._ignored)
         self.check_for(serial)  # This tells `serial` which outputs its experiments must cover.
-        self._space.findings.final.matched_patterns.append(serial.comparison.ignored.matched)
+        self.space.findings.final.matched_patterns.append(serial.comparison.ignored.matched)
         return serial
 
 

@@ -24,12 +24,18 @@ class Options(NamedTuple):
         late: the workers that started after a pause in the schedule being checked, if any.
         may_stall: whether slow runs count, which cost further runs of a program.
         any_job_order: whether queued jobs may run in any order, even if the queue is not ignored.
+        refused: the workers that a lock turned away. Only `correct_lock` sets this and the rest.
+        unjudged: the workers whose result may differ, because the user accepts that risk.
+        may_repeat: whether such a worker may also repeat an effect.
     """
 
     ignored: tuple[str, ...] = ()
     late: LateArrivals | None = None
     may_stall: bool = False
     any_job_order: bool = False
+    refused: frozenset[str] = frozenset()
+    unjudged: frozenset[str] = frozenset()
+    may_repeat: bool = False
 
 
 def shared_property(compute: Callable[[Any], _T]) -> functools.cached_property[_T]:

@@ -78,7 +78,8 @@ _T = TypeVar("_T")
 class SoloRun:
     """One worker's part of a serial execution. `steps` omits the time steps.
 
-    `start` is the store state in which it began, if it ran in one piece.
+    If it ran in one piece, `start` is the store state in which it began, and `timeline` also has
+    its start and the time steps.
     """
 
     worker: str
@@ -87,6 +88,7 @@ class SoloRun:
     events: tuple[Event, ...]
     steps: tuple[Transition, ...]
     start: int | None = None
+    timeline: tuple[Transition, ...] = ()
 
 
 #: The last run of each sequence of workers with which a serial order begins.
@@ -413,8 +415,8 @@ class SerialExecutions:
         claim = claim or Claim((), root)
         tracker = IdTracker(ids)
         steps = list(claim.steps)
-        events = list(space.reply_tree.nodes[root].turn_events())
-        events += (event for step in steps for turn in step.turns for event in turn.events)
+        start = next(solo.run_alone(space, worker, store_state, limit=0, sleep=solo.Sleep.STOP))
+        timeline = [start.transition, *steps]
 
         def stall(current: int) -> int:
             if resume_in is not None and stall_at == len(steps):
@@ -433,7 +435,7 @@ class SerialExecutions:
             local=claim.local,
             before_command=stall,
         ):
-            events += step.events
+            timeline.append(step.transition)
             if step.command:
                 steps.append(transition := step.transition)
                 before, after = changed_values(transition)
@@ -442,7 +444,10 @@ class SerialExecutions:
                 tracker.observe(transition, before, after, is_ignored)
         if (ended := step.ended) is None:
             return None
-        return SoloRun(worker, step.store_state, ended, tuple(events), tuple(steps), store_state)
+        events = tuple(event for each in timeline for turn in each.turns for event in turn.events)
+        return SoloRun(
+            worker, step.store_state, ended, events, tuple(steps), store_state, tuple(timeline)
+        )
 
     @shared_property
     def locks(self) -> set[Location]:

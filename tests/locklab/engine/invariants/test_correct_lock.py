@@ -112,7 +112,7 @@ BROKEN = {
     "EVAL released k": locked(token="constant"),
     "EXPIRE renewed k": locked(work=lambda me, token: (me.redis.expire("k", 10), count(me))),
     "for 12 s without renewing k, whose TTL is 10 s": renewing(12),
-    'did not get "k" after waiting': goes_on_after_waiting,
+    "did not get k after waiting": goes_on_after_waiting,
     "timed out": locked(acquire_or_go_on),
     "check again under the lock": reads_first,
     'B locked "k:B"': own_key,
@@ -128,7 +128,7 @@ def report(result, **options):
 def test_a_correct_lock_holds_and_says_what_remains(name):
     text = report(explore(CORRECT[name], check=correct_lock))
     assert text.startswith("PASSED"), text
-    assert "no mistake was found in k," in text and "duration was not measured" in text
+    assert "k keeps the workers apart" in text and "duration was not measured" in text
 
 
 @pytest.mark.parametrize("mistake", BROKEN)
@@ -187,31 +187,6 @@ def test_a_wait_for_a_second_lock_must_fit_in_the_first_one():
 
     doubts = explore(worker, check=correct_lock, pauses=0).doubts
     assert Reason.LEASE_OUTLASTED in [doubt.reason for doubt in doubts]
-
-
-def ignores_the_refusal(me):
-    acquire(me, token := me.token())
-    me.redis.incr("n")
-    release(me, token)
-
-
-def releases_at_once(me):
-    if acquire(me, token := me.token()):
-        release(me, token)
-    me.redis.incr("n")
-
-
-@pytest.mark.parametrize(
-    "worker, reason",
-    [
-        (ignores_the_refusal, Reason.UNGUARDED_WORK),
-        (releases_at_once, Reason.LOCK_GUARDS_NOTHING),
-        (goes_on_after_waiting, Reason.WAIT_UNFINISHED),
-    ],
-)
-def test_a_serial_result_alone_is_not_enough(worker, reason, monkeypatch):
-    monkeypatch.setattr("locklab.engine.lock_search.MAX_POLLS", 20)
-    assert explore(worker, check=correct_lock, pauses=0).cause.reason is reason
 
 
 def test_other_invariants_keep_their_own_bounds_and_verdict():
@@ -327,13 +302,3 @@ def test_a_lock_that_is_left_to_expire_is_named():
     cooldown = locked(release=lambda me, token: None)
     assert "Never released: k is left to expire" in report(explore(cooldown, check=correct_lock))
     assert "Never released" not in report(explore(locked(), check=correct_lock))
-
-
-def test_an_unguarded_side_effect_is_named():
-    def worker(me):
-        acquire(me, token := me.token())
-        me.redis.get("n")
-        me.event("effect", key="send mail")
-        release(me, token)
-
-    assert 'a side effect ("send mail") while' in report(explore(worker, check=correct_lock))

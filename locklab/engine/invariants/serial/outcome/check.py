@@ -225,7 +225,7 @@ def _outputs_of(run: SoloRun) -> dict[str, str]:
 
 def _as_outputs(effects: tuple[SideEffect, ...]) -> dict[str, str]:
     counts = Counter(str(effect.operation) for effect in effects)
-    return {f"effect {operation}": _times(count) for operation, count in counts.items()}
+    return {f"effect {operation}": times(count) for operation, count in counts.items()}
 
 
 def _describe_effects(actual: tuple[SideEffect, ...], expected: tuple[SideEffect, ...]) -> str:
@@ -237,12 +237,12 @@ def _describe_effects(actual: tuple[SideEffect, ...], expected: tuple[SideEffect
         )
     operation = min(ours - theirs or theirs - ours or ours)
     return (
-        f'the effect "{operation}" happened {_times(ours[operation])}, but would happen '
-        f"{_times(theirs[operation])} {SERIALLY}"
+        f'the effect "{operation}" happened {times(ours[operation])}, but would happen '
+        f"{times(theirs[operation])} {SERIALLY}"
     )
 
 
-def _times(count: int) -> str:
+def times(count: int) -> str:
     return {1: "once", 2: "twice"}.get(count, f"{count} times")
 
 

@@ -1,0 +1,241 @@
+"""Judge a final state for `correct_lock`: its data, and how often the guarded work was done.
+
+Serial runs rarely have a refused worker, so the comparison makes allowances for one. None of them
+applies to data that a holder uses, except for the queue to which a job was returned.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+from typing import NamedTuple
+
+from locklab.engine.invariants.effects import SideEffect, add_effects
+from locklab.engine.invariants.lock_conduct import Conduct
+from locklab.engine.invariants.lock_mistakes import Acceptance, Flaw, Mistake, Risk
+from locklab.engine.invariants.lock_section import place_shape
+from locklab.engine.invariants.lock_work import Work, key_name
+from locklab.engine.invariants.locks import Locks
+from locklab.engine.invariants.serial.comparison.ignored import pattern_for
+from locklab.engine.invariants.serial.judge import (
+    HOLDS,
+    UNDECIDED,
+    VIOLATED,
+    Case,
+    Finding,
+    Judge,
+    Rule,
+)
+from locklab.engine.invariants.serial.options import Options
+from locklab.engine.invariants.serial.outcome.check import OutcomeCheck, times
+from locklab.engine.invariants.serial.outcome.endings import SERIALLY, Ending, FinalState
+from locklab.engine.invariants.serial.outcome.evidence import Evidence
+from locklab.engine.invariants.serial.outcome.excuses import EVERY_WORKER, Ruling, judge
+from locklab.engine.invariants.serial.outcome.history import History
+from locklab.engine.invariants.serial.serializability import SerialResult, matching_results
+from locklab.engine.model.commands import STUCK
+from locklab.engine.model.redaction import describe_ending
+from locklab.engine.model.shapes import without_generated
+from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.search.findings import Refusal
+from locklab.engine.search.state_space import STORE_STATE, WORKERS, State
+
+
+class LockOutcome(OutcomeCheck):
+    """Also accepts a schedule in which the holder did the work that a refused worker skipped."""
+
+    def _check(self, final: FinalState) -> Finding:
+        finding, options = super()._check(final), self._serial.options
+        if finding is None or not (options.refused or options.unjudged):
+            return finding
+        for worker, ended in final.endings.items():
+            if ended.how == STUCK or judge(Evidence(self._baseline, final, worker), EVERY_WORKER):
+                return finding
+        results = matching_results(final.history.changes, self._serial, final.store_state)
+        complete = (result for omitted, result in results if not omitted)
+        return None if any(self._is_covered(final, each) for each in complete) else finding
+
+    def _is_covered(self, final: FinalState, result: SerialResult) -> bool:
+        """Whether each effect happened at least once, and no worker wrongly claims a success."""
+        options, actual = self._serial.options, final.history.effects
+        expected = add_effects((), (event for run in result.runs for event in run.events))
+        if _operations(actual) != _operations(expected):
+            return False
+        if len(actual) > len(expected) and not options.may_repeat:
+            return False
+        judged = {
+            worker: ended
+            for worker, ended in final.endings.items()
+            if worker not in options.unjudged
+            if worker not in options.refused
+            or self._baseline.classify(worker, ended) is Ending.SUCCEEDED
+        }
+        rest = FinalState(final.store_state, final.history._replace(effects=expected), judged)
+        return not (
+            any(self._objections(True, rest, frozenset(), result))
+            or self._reservation(rest, frozenset(), result)
+        )
+
+
+def _operations(effects: Iterable[SideEffect]) -> set[str]:
+    return {without_generated(str(effect.operation)) for effect in effects}
+
+
+class Hearing(NamedTuple):
+    """One final state in which no lease has expired."""
+
+    locks: Locks
+    accepted: tuple[Acceptance, ...]
+    conduct: Mapping[str, Conduct]
+
+    def finding(self, judge: Judge, history: History, state: State, *rules: Rule) -> Finding:
+        risky = frozenset(worker for worker, own in self.conduct.items() if own.took_risk)
+        stale = {
+            worker
+            for worker, key in self._idle()
+            if any(each.covers(Risk.STALE_VALUE, key) for each in self.accepted)
+        }
+        options = Options(
+            ignored=tuple(sorted(set(self._left_out(judge)))),
+            refused=frozenset(worker for worker, _ in self._idle() if self._was_refused(worker)),
+            unjudged=risky | stale,
+            may_repeat=bool(risky),
+        )
+        judge.space.findings.refusals.update(self._refusals(judge, history, state, options))
+        return judge(
+            history,
+            state,
+            *rules,
+            Rule(self._own_records, VIOLATED, UNDECIDED),
+            Rule(self._stale_value, VIOLATED | UNDECIDED, VIOLATED | UNDECIDED),
+            Rule(self._suspicion, HOLDS | UNDECIDED | VIOLATED, UNDECIDED),
+            Rule(self._repeated_work, HOLDS | UNDECIDED, VIOLATED),
+            options=options,
+        )
+
+    def _idle(self) -> Iterator[tuple[str, str]]:
+        """Yield each worker that asked for a lock but did no guarded work, with that lock."""
+        for worker, own in self.conduct.items():
+            if not own.has_worked and (key := own.busy or min(own.standing.had, default="")):
+                yield worker, key
+
+    def _was_refused(self, worker: str) -> bool:
+        own = self.conduct[worker]
+        return bool(own.busy and own.standing.refused)
+
+    def _left_out(self, judge: Judge) -> Iterator[str]:
+        """Yield the data that only refused workers use, and the queue if one returned its job."""
+        touched = {name for each in self.locks.sections.values() for name in each.touched}
+        for work in (work for own in self.conduct.values() for work in own.instead if work.place):
+            if work.is_enqueue:
+                yield from (work.place, *map(pattern_for, judge.queue))
+            elif place_shape(work) not in touched:
+                yield work.place
+
+    def _refusals(
+        self, judge: Judge, history: History, state: State, options: Options
+    ) -> Iterator[Refusal]:
+        now_ms = judge.space.store_states.now_ms(state[STORE_STATE])
+        has_stalled = now_ms > self.locks.shortest_ttl_ms and not self.locks.renewed
+        for node in (judge.space.reply_tree.nodes[local] for local in state[WORKERS:]):
+            own = self.conduct.get(node.worker)
+            if own and own.busy and node.ended:
+                yield Refusal(
+                    node.worker,
+                    own.busy,
+                    has_stalled or history.conflicts_of(node.worker).faulted,
+                    own.has_waited,
+                    own.has_worked,
+                    not own.standing.refused,
+                    tuple(sorted({work.label for work in own.instead})),
+                    describe_ending(node.ended),
+                    options.ignored,
+                )
+
+    def _own_records(self, case: Case) -> Case | None:
+        """A refused worker has written to data that no worker reads, such as a table of runs."""
+        options, sections = case.serial.options, self.locks.sections
+        read = {name for section in sections.values() for name in section.read}
+        unread = {
+            work.place
+            for worker in options.refused
+            for work in (*self.conduct[worker].instead, *(w for w, _ in sections[worker].outside))
+            if work.place and place_shape(work) not in read
+        }
+        patterns = tuple(sorted(unread.difference(options.ignored)))
+        lenient = options._replace(ignored=options.ignored + patterns)
+        if not patterns or case.compared(lenient).verdict is VIOLATED:
+            return None
+        details = {"data": ", ".join(patterns), "difference": case.violation}
+        doubt = Doubt(Reason.REFUSAL_RECORDED, details, retry_with={"ignore": patterns})
+        return case.with_finding(doubt)
+
+    def _stale_value(self, case: Case) -> Case | None:
+        """Offer the option, if only the results of the workers that did no work differ."""
+        idle, options = dict(self._idle()), case.serial.options
+        lenient = options._replace(unjudged=options.unjudged.union(idle))
+        if lenient == options or case.compared(lenient).verdict is not HOLDS:
+            return None
+        offer, finding = (
+            Acceptance.for_key(Risk.STALE_VALUE, min(idle.values())).offer,
+            case.finding,
+        )
+        if isinstance(finding, Doubt):
+            return case.with_finding(replace(finding, hint=offer))
+        text = f"{finding}. {offer.removesuffix('.')}"
+        return case.with_finding(
+            Ruling.of(text, finding.row) if isinstance(finding, Ruling) else text
+        )
+
+    def _suspicion(self, case: Case) -> Case | None:
+        """A refused worker's own message differs from every serial run, but damages no data."""
+        for worker, own in self.conduct.items():
+            if own.suspicion and (
+                case.verdict is not VIOLATED
+                or (own.suspicion.reason is Reason.WORK_WHEN_REFUSED and _data_matches(case))
+            ):
+                return case.with_finding(own.suspicion.doubt(worker))
+        return None
+
+    def _repeated_work(self, case: Case) -> Case | None:
+        """Holders of one lock have done something more often than in any serial run."""
+        if any(conflicts.faulted for _, conflicts in case.memory.conflicts):
+            return None  # A worker may rightly have retried.
+        for key in sorted(self.locks.keys):
+            holders = {name: own for name, own in self.conduct.items() if key in own.standing.had}
+            done = [(worker, work) for worker, own in holders.items() for work in own.counted]
+            if len(dict(done)) < 2:
+                continue
+            most, actual = self._most(case), _tally(work for _, work in done)
+            for worker, work in sorted(done, key=lambda each: not holders[each[0]].busy):
+                if name := next(
+                    (n for n in (work.shape, work.target) if actual[n] > most[n] > 0), ""
+                ):
+                    return case.with_finding(
+                        self._repeat(worker, key, work, actual[name], most[name])
+                    )
+        return None
+
+    def _most(self, case: Case) -> Counter[str]:
+        serial, most = case.serial, Counter[str]()
+        for result in serial.results(serial.worker_names, case.elapsed_ms):
+            runs = map(self.locks.observer.work_in, result.runs)
+            most |= _tally(work for run in runs for work in run.elements())
+        return most
+
+    def _repeat(self, worker: str, key: str, work: Work, actual: int, most: int) -> Mistake:
+        counts = f"{work.label} happened {times(actual)}, but only {times(most)} {SERIALLY}"
+        if key in self.locks.with_lasting_work:
+            text = f"the next holder of {key_name(key)} did the work again: {counts}"
+            return Mistake.of(text, Flaw.NO_SECOND_CHECK, worker, key)
+        text = f"{key_name(key)} was released before the work: {counts}"
+        return Mistake.of(text, Flaw.RELEASED_EARLY, worker, key)
+
+
+def _tally(done: Iterable[Work]) -> Counter[str]:
+    return Counter(name for work in done for name in (work.shape, work.target))
+
+
+def _data_matches(case: Case) -> bool:
+    return any(matching_results(case.memory.changes, case.serial, case.store_state))

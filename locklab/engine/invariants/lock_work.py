@@ -1,0 +1,229 @@
+"""Describe what a worker does in a step, in a form that can be recognized in another run.
+
+Some work is *lasting*, so doing it without the lock is a violation. Reading, printing and sleeping
+may be the work too, but a refused worker can have good reasons for them.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from enum import StrEnum, auto
+from typing import NamedTuple
+
+from locklab.engine.invariants.effects import SideEffect
+from locklab.engine.invariants.name_guesses import is_bookkeeping, is_log, is_queue, is_session
+from locklab.engine.invariants.ownership import decode_name, mentions_key
+from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.serial.comparison.records import Kind, Record, records_of
+from locklab.engine.invariants.serial.net_changes import changed_values, has_written, is_probe
+from locklab.engine.invariants.serial.outcome.conflicts import Request
+from locklab.engine.model import resp, shapes
+from locklab.engine.model.commands import Command, Waiting
+from locklab.engine.model.contents import differences
+from locklab.engine.model.events import Event, Output
+from locklab.engine.model.formatting import apply_display_names, shortened
+from locklab.engine.model.store import DATABASE_SEPARATOR
+from locklab.engine.model.transitions import Transition, Turn
+from locklab.engine.model.value_guesses import UUID
+
+_LABEL_LENGTH = 70
+_TOKEN = re.compile(rf"{UUID}|\b(token-)?[A-Z]-\d+\b")
+_HTTP = "HTTP"
+
+
+class Activity(StrEnum):
+    WRITE = auto()
+    FETCH = auto()  # a request with a safe method, such as GET
+    REQUEST = auto()  # any other request
+    EFFECT = auto()  # an `effect` marker
+    EMAIL = auto()
+    FILE = auto()
+    SECTION = auto()  # an `enter` marker
+    READ = auto()
+    PRINT = auto()
+    SLEEP = auto()
+
+
+_PASSING = Activity.READ, Activity.PRINT, Activity.SLEEP
+_OUTPUTS = {Output.EMAIL: Activity.EMAIL, Output.FILE: Activity.FILE, Output.TEXT: Activity.PRINT}
+
+
+class Work(NamedTuple):
+    """One action, at three levels of detail.
+
+    Attributes:
+        label: its name in a report, such as "POST API_URL/orders/7".
+        target: what it acts on, such as "POST API_URL/orders/0".
+        shape: all of it but numbers, times and tokens. Work with the same shape is the same work.
+        place: the pattern of the table or key that it writes.
+        is_routine: whether that seems to be a session, a queue or a log, or a read found nothing.
+        is_enqueue: whether it seems to add a job to a queue.
+        uses_lock: whether the same command names a lock, as a release that wakes a waiter does.
+        message: what its receiver gets, without times, unless an idempotency key protects it.
+    """
+
+    activity: Activity
+    label: str
+    target: str
+    shape: str
+    place: str = ""
+    is_routine: bool = False
+    is_enqueue: bool = False
+    uses_lock: bool = False
+    message: str = ""
+
+    @classmethod
+    def of(cls, activity: Activity, label: str, target: str = "", detail: str = "") -> Work:
+        target = shape_of(target or label)
+        name = shortened(apply_display_names(label), _LABEL_LENGTH)
+        return cls(activity, name, target, f"{target} {shape_of(detail)}")
+
+    @property
+    def is_lasting(self) -> bool:
+        return self.activity not in _PASSING
+
+    @property
+    def is_call(self) -> bool:
+        return self.activity in (Activity.FETCH, Activity.REQUEST)
+
+    @property
+    def is_message(self) -> bool:
+        """Whether it changes something for a receiver outside the program."""
+        return self.activity in (Activity.REQUEST, Activity.EFFECT, Activity.EMAIL)
+
+
+def shape_of(text: str) -> str:
+    """Mask what may differ between two runs of the same code.
+
+    >>> shape_of("report:17 by token-B-2 at 2026-01-01 08:00:00")
+    'report:0 by 0 at 0'
+    """
+    text = _TOKEN.sub("0", apply_display_names(text))
+    return shapes.DECIMAL.sub("0", shapes.without_numbers(shapes.without_times(text, "0")))
+
+
+def key_name(key: str) -> str:
+    """Return a key as the program spells it, without its database."""
+    return apply_display_names(key.partition(DATABASE_SEPARATOR)[0])
+
+
+def names_in(command: Command) -> set[str]:
+    """Return the shapes of the tables or keys that a command may read or write."""
+    if command.statement:
+        return set(map(shape_of, command.statement.access.tables))
+    return {shape_of(decode_name(word)) for argv in command.argvs for word in argv[1:]}
+
+
+def work_in_turn(turn: Turn) -> Iterator[Work]:
+    """Yield what a worker does between a reply or an awakening and its next command."""
+    yield from filter(None, map(work_of_event, turn.events))
+    if isinstance(wait := turn.pending, Waiting) and wait.ms and not wait.command:
+        label = f"sleeps for {wait.ms / 1000:g} s"
+        yield Work(Activity.SLEEP, label, "sleeps", label)
+
+
+def work_of_event(event: Event) -> Work | None:
+    if event.name == "enter":
+        return Work.of(Activity.SECTION, "enters the critical section")
+    if event.name == "effect" and not event.implied:  # Its command stands for an implied one.
+        work = Work.of(Activity.EFFECT, f'effect "{event["key"]}"', "effect", str(event["key"]))
+        return work._replace(message=_message(event))
+    if event.output:
+        work = Work.of(_OUTPUTS[event.output], event["text"], event.output.name, event["text"])
+        return work._replace(message=event["text"]) if work.is_message else work
+    return Work.of(Activity.PRINT, f'prints "{event["text"]}"') if event.printed else None
+
+
+def _message(event: Event | None) -> str:
+    effect = event and SideEffect.of(event)
+    if not effect or effect.idempotency_key:
+        return ""
+    return shapes.without_generated(str(effect.operation))
+
+
+class CommandReader(NamedTuple):
+    """Finds the work in commands. Changing one of the `locks` is none."""
+
+    locks: frozenset[str] = frozenset()
+    ignored: tuple[str, ...] = ()
+
+    def work_in(self, command: Command, reply: bytes, step: Transition) -> list[Work]:
+        if reply.startswith(b"-"):
+            return []
+        if command.statement:
+            return self._in_statement(command, reply)
+        if command.store != "redis":
+            return [_call(command, step)]
+        if is_probe(step):
+            return []
+        uses_lock = any(mentions_key(command, key) for key in self.locks)
+        writes = self._redis_writes(command, step) if command == step.command else []
+        if writes or uses_lock:
+            return [each._replace(uses_lock=uses_lock) for each in writes]
+        return _read(command.name, key_name(Request.of(command).target), "", reply)
+
+    def _in_statement(self, command: Command, reply: bytes) -> list[Work]:
+        assert command.statement
+        access, detail = command.statement.access, shapes.timeless(command)
+        if not access.tables_written:
+            return _read(command.name, " and ".join(sorted(access.tables)), detail, reply)
+        writes = []
+        for table in sorted(access.tables_written) if has_written(reply) else ():
+            record = Record(Kind.ROW, f"{command.store}.{table}", "", ())
+            label, adds = f"{command.name} {table}", command.name == "INSERT"
+            writes.append(self._write(label, detail, record, adds))
+        return writes
+
+    def _redis_writes(self, command: Command, step: Transition) -> list[Work]:
+        written = step.overwritten_keys.union(*differences(step.before, step.after))
+        before, after = changed_values(step)
+        grown = {
+            each[0] for each in after if len(str(after[each])) > len(str(before.get(each, "")))
+        }
+        writes = []
+        for key in sorted(written - self.locks):
+            entry = step.after.get(key) or step.before.get(key)
+            if entry and (record := next(records_of(key, entry, omit=()), None)):
+                # Workers may add different items to a collection, but they replace a whole string.
+                detail = "" if record.kind is Kind.VALUE else shapes.timeless(command)
+                label = f"{_verb(command, key)} {key_name(key)}"
+                whole = Record(record.kind, "", key, record.cells, entry.expires_at_ms, (key, ""))
+                writes.append(self._write(label, detail, whole, key in grown))
+        return writes
+
+    def _write(self, label: str, detail: str, record: Record, adds: bool) -> Work:
+        """An entry in a log, or in ignored data, counts no more than a printed line."""
+        is_minor = is_log(record) or Ignored(self.ignored, set()).covers(record)
+        work = Work.of(Activity.PRINT if is_minor else Activity.WRITE, label, label, detail)
+        return work._replace(
+            place=pattern_for(record),
+            is_routine=is_bookkeeping(record) or is_session(record) or "sessions" in record.words,
+            is_enqueue=adds and is_queue(record) and "failed" not in record.words,
+        )
+
+
+def _verb(command: Command, key: str) -> str:
+    """Return the name of the command for this key, which may be part of a transaction."""
+    name = key.partition(DATABASE_SEPARATOR)[0]
+    verbs = (argv[0] for argv in command.argvs if name in map(decode_name, argv[1:]))
+    return decode_name(next(verbs, command.argvs[-1][0])).upper()
+
+
+def _read(verb: str, name: str, detail: str, reply: bytes) -> list[Work]:
+    """A read that finds nothing shows only that a worker looked for work."""
+    work = Work.of(Activity.READ, f"{verb} {name}", detail=detail)
+    return [work._replace(is_routine=not resp.decode(reply))] if name else []
+
+
+def _call(command: Command, step: Transition) -> Work:
+    """Describe a request to an HTTP stub, or to one of the workbook's simulated resources."""
+    if command.name == _HTTP:
+        _, method, target, _, body = map(decode_name, command.argvs[0])
+        label = f"{method} {command.store}{target.partition('?')[0].rstrip('/')}"
+        activity = Activity.REQUEST if command.effect else Activity.FETCH
+        work = Work.of(activity, label, label, f"{target} {body}")
+        return work._replace(message=_message(command.effect))
+    changes = command.effect or any(differences(step.before, step.after))
+    activity = Activity.WRITE if changes else Activity.READ
+    return Work.of(activity, f"{command.name} {command.store}", detail=str(command))

@@ -1,0 +1,249 @@
+"""The review of a lock in a report: what it guards, and the answer to each question."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+
+from locklab.engine.invariants.lock_mistakes import Acceptance, Flaw, Mistake, Risk
+from locklab.engine.invariants.lock_work import Work, key_name
+from locklab.engine.invariants.locks import Locks
+from locklab.engine.model.redaction import quoted
+from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.search.findings import Refusal
+
+_LISTED_MAX = 6
+_OK, _ACCEPTED, _FAILED, _UNDECIDED, _UNCHECKED = (
+    "ok",
+    "accepted",
+    "FAILED",
+    "undecided",
+    "not checked",
+)
+_UNGUARDED = "No work without the lock, even if the wait runs out"
+_SAME_DATA = "Same data and results as when the workers run one at a time"
+#: Each question with the mistakes, risks and doubts that belong to it.
+_QUESTIONS: dict[str, set[Flaw | Risk | Reason]] = {
+    "Acquired in one command, with a TTL": {Flaw.NOT_ATOMIC, Flaw.NO_TTL},
+    "Released and renewed only by its owner": {
+        Flaw.FOREIGN_RELEASE,
+        Flaw.FOREIGN_RENEWAL,
+        Risk.PLAIN_RELEASE,
+    },
+    _UNGUARDED: {
+        Flaw.OUTLASTED,
+        Flaw.IGNORED_REFUSAL,
+        Flaw.WORK_AFTER_WAIT,
+        Flaw.WORK_AFTER_ERROR,
+        Flaw.RELEASED_EARLY,
+        Risk.WORK_AFTER_WAIT,
+        Risk.WORK_AFTER_ERROR,
+        Reason.UNGUARDED_WORK,
+        Reason.WORK_WHEN_REFUSED,
+        Reason.WORK_AFTER_RELEASE,
+        Reason.LOCK_GUARDS_NOTHING,
+        Reason.DIFFERENT_LOCKS,
+        Reason.LEASE_OUTLASTED,
+        Reason.WAIT_UNFINISHED,
+    },
+    "No work repeated by a worker that should have checked again": {Flaw.NO_SECOND_CHECK},
+    _SAME_DATA: {
+        Risk.STALE_VALUE,
+        Reason.OUTCOME_DIFFERS,
+        Reason.OUTPUT_DIFFERS,
+        Reason.BOOKKEEPING_DIFFERS,
+        Reason.JOB_ORDER_DIFFERS,
+        Reason.REFUSAL_RECORDED,
+        Reason.WORK_MISSING,
+        Reason.UNEXPLAINED_STOP,
+        Reason.ITEM_SKIPPED,
+        Reason.OTHER_LEASE,
+    },
+}
+
+
+@dataclass(frozen=True, slots=True)
+class CheckedLocks:
+    """What `correct_lock` has seen.
+
+    Attributes:
+        waits: for how many ms each worker waits for a busy lock, where that is known.
+        is_complete: whether its own search has finished.
+        rule: the description of the invariant.
+    """
+
+    keys: frozenset[str]
+    fail_open: bool
+    locks: Locks = field(default_factory=Locks, compare=False, repr=False)
+    accepted: tuple[Acceptance, ...] = ()
+    refusals: frozenset[Refusal] = frozenset()
+    waits: Mapping[str, int | None] = field(default_factory=dict)
+    is_complete: bool = False
+    rule: str = ""
+
+    @property
+    def headline(self) -> str:
+        """What a pass means."""
+        names = sorted(map(key_name, self.keys))
+        subject, its = (
+            (f"{_listed(names)} keep", "the shortest")
+            if names[1:]
+            else (f"{names[0]} keeps", "its")
+        )
+        renewed = " between two renewals" if self.locks.renewed else ""
+        risks = ", and apart from the accepted risk" if self._applied or self.fail_open else ""
+        return (
+            f"{subject} the workers apart, as long as the work{renewed} takes less than {its} TTL "
+            f"of {self._shortest_ttl}{risks}."
+        )
+
+    @property
+    def _shortest_ttl(self) -> str:
+        return _seconds(self.locks.shortest_ttl_ms)
+
+    @property
+    def _applied(self) -> list[Acceptance]:
+        return [each for each in self.accepted if any(each.covers(each.risk, k) for k in self.keys)]
+
+    def describe_pass(self) -> Iterator[str]:
+        """Yield the paragraphs that follow the headline."""
+        if repeated := self.locks.repeated:
+            yield (
+                f"Warning: the next holder repeats {_labels(repeated)}, because a lock prevents "
+                "only an overlap. If that must happen once, record it as done or send an "
+                "idempotency key, and check one-effect-per-key."
+            )
+        yield self.review(None, (), is_finished=True)
+        yield from (f"Accepted risk: {each.consequence} ({each})." for each in self._applied)
+        yield from self._remarks()
+        calls = [work for work in self._under() if work.is_call]
+        timeout = f" Give {_labels(calls)} a timeout well below {self._shortest_ttl}." * bool(calls)
+        yield (
+            f"Remaining risk: the work's real duration was not measured.{timeout} A stall or a "
+            "failover can still cause an overlap, so use this lock only where that is tolerable."
+        )
+
+    def _remarks(self) -> Iterator[str]:
+        if left_out := sorted({name for each in self.refusals for name in each.left_out}):
+            yield (
+                f"Left out: {', '.join(left_out)}, where a worker was refused. Requeued jobs, and "
+                "data that no holder uses, are not compared then."
+            )
+        for key in sorted(self.locks.left_to_expire):
+            yield (
+                f"Never released: {key_name(key)} is left to expire. That is fine for a cooldown. "
+                "Otherwise, release it so that the next worker can start sooner."
+            )
+        if not self.locks.with_lasting_work:
+            yield (
+                "Warning: the holder only reads, prints or sleeps. If it should do more, add the "
+                "initial data that it needs."
+            )
+
+    def review(self, violation: str | None, doubts: Iterable[Doubt], *, is_finished: bool) -> str:
+        """Return the facts and the answers as two tables, between empty lines."""
+        facts = {
+            "Lock": _listed([self._with_ttl(key) for key in sorted(self.keys)]),
+            "Under the lock": _labels(self._under()) or "nothing that the checker can see",
+            "Outside it": _labels(self._outside()) or "nothing",
+        }
+        rows = list(facts.items())
+        if self.is_complete:
+            rows += (
+                ("" if n else "When it is busy", text) for n, text in enumerate(self._stories())
+            )
+        answers = self.answers(violation, doubts, is_finished=is_finished)
+        rows += (
+            ("Unused option", f"{each} matches no lock")
+            for each in self.accepted
+            if each not in self._applied
+        )
+        verdicts = [(answer, question) for question, answer in answers.items()]
+        return "\n".join(["", *_aligned(rows), "", *_aligned(verdicts), ""])
+
+    def answers(
+        self, violation: str | None, doubts: Iterable[Doubt], *, is_finished: bool
+    ) -> dict[str, str]:
+        """A doubt that belongs to no question, such as a failing worker, leaves them all open."""
+        reasons = {doubt.reason for doubt in doubts}
+        risks = {each.risk for each in self._applied}
+        has_ground = self.is_complete and not reasons.difference(*_QUESTIONS.values())
+        flaw = violation.flaw if isinstance(violation, Mistake) else None
+        answers = {}
+        for question, topics in _QUESTIONS.items():
+            is_data = question == _SAME_DATA
+            if flaw in topics or (violation and is_data and not flaw):
+                answer = _FAILED
+            elif reasons & topics:
+                answer = _UNDECIDED
+            elif not has_ground or (is_data and not is_finished):
+                answer = _UNCHECKED
+            else:
+                answer = _ACCEPTED if risks & topics else _OK
+            timeout = " or Redis times out" * (question == _UNGUARDED and not self.fail_open)
+            answers[question + timeout] = answer
+        return answers | (
+            {"No work without it if Redis times out": _UNCHECKED} if self.fail_open else {}
+        )
+
+    def _with_ttl(self, key: str) -> str:
+        ttl_ms = self.locks.ttls_ms.get(key)
+        return f"{key_name(key)} ({f'TTL {_seconds(ttl_ms)}' if ttl_ms else 'no TTL'})"
+
+    def _under(self) -> list[Work]:
+        return [work for each in self.locks.sections.values() for work, _ in each.under]
+
+    def _outside(self) -> list[Work]:
+        return [work for each in self.locks.sections.values() for work, _ in each.outside]
+
+    def _stories(self) -> Iterator[str]:
+        """Say what the workers did when they found the lock busy."""
+        workers: dict[str, set[str]] = {}
+        for each in sorted(self.refusals):
+            if each.key in self.keys and not each.is_disturbed:
+                workers.setdefault(self._story(each), set()).add(each.worker)
+        yield from [f"{' or '.join(sorted(names))} {text}." for text, names in workers.items()][
+            :_LISTED_MAX
+        ]
+
+    def _story(self, refusal: Refusal) -> str:
+        limit_ms = None if refusal.has_acquired else self.waits.get(refusal.worker)
+        wait = f"waited for up to {_seconds(limit_ms)}" if limit_ms else "waited"
+        parts = [wait] * refusal.has_waited + ["got the lock"] * refusal.has_acquired
+        if refusal.has_worked:
+            parts.append("did the work" if refusal.has_acquired else "worked without the lock")
+        else:
+            parts.append("skipped the work")
+        if refusal.instead:
+            parts.append(f"ran {_listed(list(refusal.instead))}")
+        if not refusal.has_worked and refusal.ending != "finished":
+            parts.append(refusal.ending)
+        return ", and ".join(filter(None, [", ".join(parts[:-1]), parts[-1]]))
+
+
+def _labels(done: Iterable[Work]) -> str:
+    """List work in its order. A long list leaves out the reading, printing and sleeping first."""
+    by_label = {_label(work): work for work in done}
+    kept = sorted(by_label, key=lambda label: not by_label[label].is_lasting)[:_LISTED_MAX]
+    return _listed(sorted(by_label, key=lambda label: label not in kept))
+
+
+def _label(work: Work) -> str:
+    """A printed line may contain a secret."""
+    line = re.fullmatch(r'prints "(.*?)"?', work.label)
+    return f'prints "{quoted(line[1])}"' if line else work.label
+
+
+def _listed(names: list[str]) -> str:
+    rest = len(names) - _LISTED_MAX
+    return ", ".join(names[:_LISTED_MAX]) + (f", and {rest} more" if rest > 0 else "")
+
+
+def _aligned(rows: list[tuple[str, str]]) -> list[str]:
+    width = max(len(label) for label, _ in rows)
+    return [f"  {label:<{width}}  {text}" for label, text in rows]
+
+
+def _seconds(ms: int) -> str:
+    return f"{ms / 1000:g} s"

@@ -1,0 +1,317 @@
+"""`correct_lock` checks the overlap itself, even where it damages no data."""
+
+import random
+import time
+import uuid
+
+import pytest
+import redis
+
+from locklab import LabkitError, correct_lock, correct_lock_fail_open, explore, replay, serializable
+from locklab.engine.invariants.lock_mistakes import Flaw
+from locklab.engine.model.verdict import Reason, Verdict
+from locklab.stores import sqlite
+
+pytestmark = pytest.mark.slow(portable=True)
+
+RELEASE = 'return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1]) or 0'
+
+
+def acquire(me, key="k"):
+    return me.redis.set(key, me.name, nx=True, ex=60)
+
+
+def release(me, key="k"):
+    me.redis.eval(RELEASE, 1, key, me.name)
+
+
+def wait(me):
+    return acquire(me) or time.sleep(1) or acquire(me)
+
+
+def fill(me):
+    me.redis.set("report", "total", ex=600)
+
+
+def fill_with_time(me):
+    me.redis.set("report", f"{time.time()} {uuid.uuid4()}", ex=600)
+
+
+def send(me):
+    time.sleep(2)
+    me.event("effect", key="sync")
+
+
+def enter(me):
+    with me.critical_section():
+        time.sleep(2)
+
+
+def count(me):
+    me.redis.set("n", int(me.redis.get("n") or 0) + 1)
+
+
+def nothing(me):
+    pass
+
+
+def correct(work, refused=nothing, after=nothing, acquire=acquire):
+    def worker(me):
+        if not acquire(me):
+            return refused(me)
+        work(me)
+        release(me)
+        after(me)
+
+    return worker
+
+
+def acquire_or_go_on(me):
+    try:
+        return acquire(me)
+    except redis.RedisError:
+        return True
+
+
+BROKEN = {
+    Flaw.IGNORED_REFUSAL: lambda work: correct(work, refused=work),
+    Flaw.WORK_AFTER_WAIT: lambda work: correct(work, refused=work, acquire=wait),
+    Flaw.WORK_AFTER_ERROR: lambda work: correct(work, acquire=acquire_or_go_on),
+    Flaw.RELEASED_EARLY: lambda work: correct(nothing, after=work),
+}
+LASTING = fill, fill_with_time, send, enter
+
+
+def check(worker, *risks, **options):
+    return explore(worker, check=correct_lock.accepting(*risks), pauses=0, **options)
+
+
+def passes(worker, *risks, **options):
+    result = check(worker, *risks, **options)
+    assert result.verdict is Verdict.HOLDS, result
+    return " ".join(str(result).split())
+
+
+def flaw_in(worker, *risks, **options):
+    result = check(worker, *risks, **options)
+    assert result.counterexample, result
+    return result.counterexample.reason.flaw
+
+
+def unless_cached(worker):
+    return lambda me: None if me.redis.get("report") else worker(me)
+
+
+@pytest.mark.parametrize("work", LASTING)
+def test_a_correct_lock_holds_around_any_work(work):
+    assert "less than its TTL of 60 s" in passes(correct(work))
+
+
+@pytest.mark.parametrize("work", LASTING)
+@pytest.mark.parametrize("flaw", BROKEN)
+def test_work_without_the_lock_is_a_violation_that_replays(flaw, work):
+    found = check(worker := BROKEN[flaw](work)).counterexample
+    assert found.reason.flaw is flaw
+    assert replay(worker, found.schedule, check=correct_lock).broken == found.reason
+
+
+def test_work_is_recognized_despite_times_and_random_values():
+    def work(me):
+        me.event("effect", key=f"sync {time.time()} {uuid.uuid4()}")
+
+    def jittered(me):
+        return acquire(me) or time.sleep(random.random()) or acquire(me)
+
+    assert flaw_in(correct(work, refused=work, acquire=jittered)) is Flaw.WORK_AFTER_WAIT
+
+
+@pytest.mark.parametrize("work", [fill, fill_with_time])
+def test_a_waiter_must_check_again(work):
+    assert flaw_in(unless_cached(correct(work, acquire=wait))) is Flaw.NO_SECOND_CHECK
+    text = passes(unless_cached(correct(unless_cached(work), acquire=wait)))
+    assert "Under the lock GET report, SET report Outside it GET report" in text
+    assert "waited, got the lock, and skipped the work" in text
+
+
+def test_a_marker_may_enclose_the_second_check():
+    def work(me):
+        with me.critical_section():
+            unless_cached(fill)(me)
+
+    passes(unless_cached(correct(work, acquire=wait)))
+
+
+@pytest.mark.parametrize(
+    "work", [lambda me: time.sleep(3), lambda me: print("built"), lambda me: me.redis.get("n")]
+)
+def test_reading_printing_or_sleeping_must_be_skipped_by_a_refused_worker(work):
+    def setup(lab):
+        lab.redis.set("n", 1)
+
+    assert "only reads, prints or sleeps" in passes(correct(work), setup=setup)
+    assert check(correct(work, refused=work), setup=setup).cause.reason is Reason.UNGUARDED_WORK
+    assert check(correct(work, after=send), setup=setup).cause.reason is Reason.WORK_AFTER_RELEASE
+
+
+@pytest.mark.parametrize("work", [nothing, lambda me: me.redis.smembers("pending")])
+def test_without_visible_work_the_report_gives_the_marker(work):
+    result = check(correct(work))
+    assert result.cause.reason is Reason.LOCK_GUARDS_NOTHING
+    assert "labkit: effect NAME" in str(result)
+
+
+def test_work_on_both_sides_of_the_lock_hides_no_overlap():
+    def page(number):
+        return lambda me: me.redis.set(f"page:{number}", "x")
+
+    def worker(refused):
+        return lambda me: page(1)(me) and correct(page(2), refused)(me)
+
+    passes(worker(nothing))
+    assert check(worker(page(2))).cause.reason is Reason.UNGUARDED_WORK
+
+
+def test_a_lock_that_is_left_to_expire_guards_what_a_refused_worker_skips():
+    def worker(me):
+        if acquire(me):
+            fill(me)
+        me.redis.incr("visits")
+
+    assert "Under the lock SET report Outside it INCRBY visits" in passes(worker)
+    ignoring = explore(lambda me: (acquire(me), fill(me)), check=correct_lock.on("k"), pauses=0)
+    assert ignoring.counterexample.reason.flaw is Flaw.IGNORED_REFUSAL
+
+
+def test_data_that_only_a_refused_worker_uses_is_left_out_and_listed():
+    assert "Left out: skipped," in passes(correct(count, lambda me: me.redis.incr("skipped")))
+    assert check(correct(count, lambda me: me.redis.delete("n"))).counterexample
+
+
+def test_a_refused_job_must_return_to_its_queue():
+    def run(requeues):
+        def worker(me):
+            job = me.redis.lpop("queue")
+            correct(count, lambda me: requeues and me.redis.rpush("queue", job))(me)
+
+        return explore(
+            worker,
+            setup=lambda lab: lab.redis.rpush("queue", "x", "y"),
+            check=correct_lock_fail_open,
+            pauses=0,
+        )
+
+    assert run(True).verdict is Verdict.HOLDS
+    assert run(False).verdict is not Verdict.HOLDS
+
+
+def test_a_record_of_each_attempt_is_undecided_until_it_is_ignored():
+    def setup(lab):
+        lab.shared.db = sqlite("CREATE TABLE runs (status TEXT)")
+
+    def record(status):
+        return lambda me: me.shared.db.execute(f"INSERT INTO runs VALUES ('{status}')") and None
+
+    worker = correct(count, record("skipped"), after=record("done"))
+    assert check(worker, setup=setup).cause.retry_with == {"ignore": ("runs",)}
+    ignoring = explore(worker, setup=setup, check=correct_lock.ignoring("runs"), pauses=0)
+    assert ignoring.verdict is Verdict.HOLDS
+
+
+def test_a_refused_workers_own_message_is_undecided():
+    worker = correct(send, lambda me: me.event("effect", key="alert"))
+    assert check(worker).cause.reason is Reason.WORK_WHEN_REFUSED
+
+
+def test_a_refused_worker_may_not_claim_work_that_no_one_did():
+    def worker(operation):
+        return lambda me: correct(lambda me: me.event("effect", key=operation(me)))(me) or "done"
+
+    passes(worker(lambda me: "sync"))
+    assert check(worker(lambda me: f"pay {me.name}")).verdict is not Verdict.HOLDS
+
+
+def test_different_keys_without_damage_are_undecided():
+    def slots(me):
+        if slot := next((key for key in ("slot:a", "slot:b") if acquire(me, key)), None):
+            fill(me)
+            release(me, slot)
+
+    def shared_then_own(me):
+        correct(lambda me: me.redis.set("started", 1))(me)
+        if acquire(me, me.name):
+            fill(me)
+            release(me, me.name)
+
+    for worker in slots, shared_then_own:
+        assert check(worker).cause.reason is Reason.DIFFERENT_LOCKS
+
+
+@pytest.mark.parametrize("value", ["", 0])
+def test_a_locks_value_may_be_empty_or_zero(value):
+    def worker(releases):
+        def run(me):
+            if me.redis.set("k", value, nx=True, ex=60):
+                fill(me)
+                return releases and me.redis.delete("k") and None
+
+        return run
+
+    assert flaw_in(worker(True)) is Flaw.FOREIGN_RELEASE
+    passes(worker(True), "plain-release:k")
+    passes(worker(None))
+
+
+def test_without_a_lock_the_likely_keys_are_named():
+    result = check(lambda me: me.redis.setnx("unique:7", 1) and fill(me))
+    assert "unique:7 has no TTL and is not released" in str(result).splitlines()[0]
+
+
+def test_a_repeat_by_the_next_holder_is_named_unless_the_receiver_discards_it():
+    assert 'next holder repeats effect "sync"' in passes(correct(send))
+    safe = correct(lambda me: me.event("effect", key="sync", idempotency_key="7"))
+    assert "one-effect-per-key" not in passes(safe)
+
+
+def test_an_unfinished_question_is_not_checked():
+    result = check(correct(fill), states_max=5)
+    assert str(result).count("not checked") == 5 and "  ok  " not in str(result)
+
+
+@pytest.mark.parametrize("flaw", [Flaw.WORK_AFTER_WAIT, Flaw.WORK_AFTER_ERROR])
+def test_an_accepted_risk_applies_to_its_key_and_excuses_no_damage(flaw):
+    worker = unless_cached(BROKEN[flaw](unless_cached(lambda me: send(me) or fill(me))))
+    failure = check(worker)
+    risk = str(failure.counterexample.reason.acceptance)
+    assert f".accepting('{risk}')" in str(failure)
+    assert f"({risk})" in passes(worker, risk)
+    assert flaw_in(worker, f"{risk}:other") is flaw
+    assert flaw_in(BROKEN[Flaw.IGNORED_REFUSAL](send), risk) is Flaw.IGNORED_REFUSAL
+    assert "n is 1 at the end" in check(BROKEN[flaw](count), risk).counterexample.reason
+
+
+def test_an_accepted_plain_release_does_not_cover_a_refused_worker():
+    def worker(me):
+        if acquire(me):
+            fill(me)
+        me.redis.delete("k")
+
+    assert flaw_in(worker, "plain-release:k") is Flaw.FOREIGN_RELEASE
+
+
+def test_serving_a_stale_value_holds_with_the_option_that_the_report_prints():
+    def worker(me):
+        value = me.redis.get("report") or "old"
+        if value == "old":
+            correct(unless_cached(fill))(me)
+        return value
+
+    assert ".accepting('stale-value:k')" in str(check(worker))
+    passes(worker, "stale-value:k")
+
+
+@pytest.mark.parametrize("risk", ["stale-value", "stale:k", ":k", None])
+def test_a_bad_risk_is_refused_with_the_choices(risk):
+    with pytest.raises(LabkitError, match="The risks are work-after-wait"):
+        correct_lock.accepting(risk)
+    with pytest.raises(LabkitError, match="Only correct_lock"):
+        serializable.accepting(risk)
