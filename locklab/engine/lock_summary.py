@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from locklab.engine.invariants.lock_mistakes import Acceptance, Flaw, Mistake, Risk
-from locklab.engine.invariants.lock_work import Work, key_name
+from locklab.engine.invariants.lock_work import Activity, Work, key_name
 from locklab.engine.invariants.locks import Locks
 from locklab.engine.model.redaction import quoted
 from locklab.engine.model.verdict import Doubt, Reason
@@ -125,6 +125,12 @@ class CheckedLocks:
         )
 
     def _remarks(self) -> Iterator[str]:
+        sections = self.locks.sections.values()
+        later = (
+            work for key in sorted(self.keys) for each in sections for work in each.work_after(key)
+        )
+        if unguarded := _labels(work for work in later if work.activity is not Activity.WRITE):
+            yield f"Not protected: workers can overlap in what follows the release: {unguarded}."
         if left_out := sorted({name for each in self.refusals for name in each.left_out}):
             yield (
                 f"Left out: {', '.join(left_out)}, where a worker was refused. Requeued jobs, and "
@@ -223,8 +229,10 @@ class CheckedLocks:
 
 
 def _labels(done: Iterable[Work]) -> str:
-    """List work in its order. A long list leaves out the reading, printing and sleeping first."""
+    """List work in its order. Lasting work displaces printing, and in a long list all else."""
     by_label = {_label(work): work for work in done}
+    if any(work.is_lasting for work in by_label.values()):
+        by_label = {name: work for name, work in by_label.items() if not name.startswith("prints")}
     kept = sorted(by_label, key=lambda label: not by_label[label].is_lasting)[:_LISTED_MAX]
     return _listed(sorted(by_label, key=lambda label: label not in kept))
 

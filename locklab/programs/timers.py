@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable
 
 from locklab.engine.model.commands import (
+    AWAITS_REPLY,
     Lost,
     Reply,
     Waiting,
@@ -118,7 +119,8 @@ class Timers:
         if wait.is_absolute:
             self._history.absolute_sleeps_ms.add(ms)
         until_ms = self.now_ms + ms
-        self._suspend(Waiting(ms, "sleeps"))
+        is_timeout = self._reply_was_lost and wait.kind not in (clock.SLEEP, clock.EVENT_LOOP)
+        self._suspend(Waiting(ms, AWAITS_REPLY if is_timeout else "sleeps"))
         self._timer_fired = True
         if wait.kind == clock.EVENT_LOOP and self.now_ms < until_ms:
             self._run.clock.set(until_ms)

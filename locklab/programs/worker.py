@@ -408,7 +408,7 @@ def emit_events(me: Me, action: Action) -> Any:
 def _perform(me: Me, action: Action) -> Reply:
     """Perform the program's pending sleep or command in the simulation, and return the reply."""
     if isinstance(action.pending, Waiting):
-        me.process.sleep((action.pending.ms or 0) / 1000)
+        me.process.sleep((action.pending.ms or 0) / 1000, action.pending.why)
         return None
     assert isinstance(action.pending, Command)
     return me.process.ask(action.pending)

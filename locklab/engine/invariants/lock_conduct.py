@@ -11,6 +11,7 @@ from locklab.engine.invariants.lock_work import Activity, Work, key_name
 from locklab.engine.invariants.locks import Locks
 from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.model.commands import Waiting
+from locklab.engine.model.schedule import LATE_START
 from locklab.engine.model.transitions import Transition
 from locklab.engine.model.verdict import Doubt, Reason
 
@@ -44,6 +45,7 @@ class Conduct(NamedTuple):
         unlocked: the shapes of what it did without a lock, and also does under one.
         instead: what it did when it was refused, and never does in a serial run.
         took_risk: whether it has worked without the lock, as the user accepts.
+        late_ms: when it started, if that was late and it has not asked for a lock.
     """
 
     standing: Standing = Standing()
@@ -55,6 +57,7 @@ class Conduct(NamedTuple):
     unlocked: tuple[str, ...] = ()
     instead: frozenset[Work] = frozenset()
     took_risk: bool = False
+    late_ms: int = 0
     suspicion: Suspicion | None = None
 
     def suspecting(self, reason: Reason, key: str, work: Work) -> Conduct:
@@ -82,7 +85,9 @@ class Supervisor(NamedTuple):
 
     def after(self, own: Conduct, step: Transition) -> Conduct | Mistake:
         standing, deeds = self.locks.observer.follow(self.worker, own.standing, step)
-        own = own._replace(standing=standing)
+        starts_late = step.move.kind == LATE_START and step.move.worker == self.worker
+        late_ms = step.at_ms if starts_late else own.late_ms
+        own = own._replace(standing=standing, late_ms=late_ms if standing == Standing() else 0)
         if standing.refused and not own.has_worked:
             waits = own.has_waited or self._waits(own, step)
             own = own._replace(busy=standing.refused, has_waited=waits)

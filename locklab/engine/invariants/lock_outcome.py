@@ -104,7 +104,7 @@ class Hearing(NamedTuple):
         )
         judge.space.findings.refusals.update(self._refusals(judge, history, state, options))
         return judge(
-            history,
+            excusing(history, self._not_due(judge)),
             state,
             *rules,
             Rule(self._own_records, VIOLATED, UNDECIDED),
@@ -120,6 +120,15 @@ class Hearing(NamedTuple):
             if not own.has_worked and (key := own.busy or min(own.standing.had, default="")):
                 yield worker, key
 
+    def _not_due(self, judge: Judge) -> Iterator[str]:
+        """Yield the late workers that would have nothing to do at that time, even alone."""
+        for worker, own in self.conduct.items():
+            if own.late_ms:
+                later = judge.space.store_states.advance_time(judge.serial.start, own.late_ms)
+                run = judge.serial.try_alone(worker, later.store_state)
+                if run and not any(work.is_lasting for work in self.locks.observer.work_in(run)):
+                    yield worker
+
     def _was_refused(self, worker: str) -> bool:
         own = self.conduct[worker]
         return bool(own.busy and own.standing.refused)
@@ -129,7 +138,7 @@ class Hearing(NamedTuple):
         touched = {name for each in self.locks.sections.values() for name in each.touched}
         for work in (work for own in self.conduct.values() for work in own.instead if work.place):
             if work.is_enqueue:
-                yield from (work.place, *map(pattern_for, judge.queue))
+                yield from (work.place, *map(pattern_for, judge.serial.queue))
             elif place_shape(work) not in touched:
                 yield work.place
 
@@ -140,7 +149,7 @@ class Hearing(NamedTuple):
         has_stalled = now_ms > self.locks.shortest_ttl_ms and not self.locks.renewed
         for node in (judge.space.reply_tree.nodes[local] for local in state[WORKERS:]):
             own = self.conduct.get(node.worker)
-            if own and own.busy and node.ended:
+            if own and own.busy and node.ended and not own.suspicion:
                 yield Refusal(
                     node.worker,
                     own.busy,
@@ -231,6 +240,12 @@ class Hearing(NamedTuple):
             return Mistake.of(text, Flaw.NO_SECOND_CHECK, worker, key)
         text = f"{key_name(key)} was released before the work: {counts}"
         return Mistake.of(text, Flaw.RELEASED_EARLY, worker, key)
+
+
+def excusing(history: History, workers: Iterable[str]) -> History:
+    """Let these workers stop without their work, as they may after a fault."""
+    faulted = {worker: history.conflicts_of(worker)._replace(faulted=True) for worker in workers}
+    return history._replace(conflicts=frozenset((dict(history.conflicts) | faulted).items()))
 
 
 def _tally(done: Iterable[Work]) -> Counter[str]:

@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from locklab.engine.invariants.holdings import acquired_keys, held_keys, with_values
 from locklab.engine.invariants.lock_conduct import Conduct, Supervisor
 from locklab.engine.invariants.lock_mistakes import Acceptance, Flaw, Mistake, Risk
-from locklab.engine.invariants.lock_outcome import Hearing
+from locklab.engine.invariants.lock_outcome import Hearing, excusing
 from locklab.engine.invariants.lock_work import work_in_turn
 from locklab.engine.invariants.locks import Locks
 from locklab.engine.invariants.ownership import (
@@ -136,8 +136,8 @@ def watch_locks(
     held = frozenset(lease for lease in (memory.held - gone) | new if lease[0] not in ended)
     history = None if late or memory.history is None else track_history(memory.history, transition)
     acquiring = frozenset(lease for lease in memory.acquiring | new if not _works(lease, step))
-    if history and step.at_ms:
-        history = _excuse(history, ended & {worker for worker, _ in acquiring})
+    if history and step.at_ms:  # Symfony gives up a lock that took too long to acquire.
+        history = excusing(history, ended & {worker for worker, _ in acquiring})
     after = LockMemory(locks, owned, memory.acquired | new, held, lost, history, acquiring)
     if history is None:
         return after, None
@@ -170,12 +170,6 @@ def _outlasted(locks: Locks, late: set[Lease]) -> Iterator[Mistake]:
 def _works(lease: Lease, step: Transition) -> bool:
     worker, key = lease
     return bool(step.move.worker == worker and step.command and not mentions_key(step.command, key))
-
-
-def _excuse(history: History, workers: set[str]) -> History:
-    """Let workers give up a lock that took too long to acquire, as Symfony does."""
-    faulted = {worker: history.conflicts_of(worker)._replace(faulted=True) for worker in workers}
-    return history._replace(conflicts=frozenset((dict(history.conflicts) | faulted).items()))
 
 
 def _acts(worker: str, step: Transition) -> bool:

@@ -19,7 +19,7 @@ from locklab.engine.invariants.serial.comparison.records import Kind, Record, re
 from locklab.engine.invariants.serial.net_changes import changed_values, has_written, is_probe
 from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.model import resp, shapes
-from locklab.engine.model.commands import Command, Waiting
+from locklab.engine.model.commands import AWAITS_REPLY, Command, Waiting
 from locklab.engine.model.contents import differences
 from locklab.engine.model.events import Event, Output
 from locklab.engine.model.formatting import apply_display_names, shortened
@@ -118,7 +118,8 @@ def names_in(command: Command) -> set[str]:
 def work_in_turn(turn: Turn) -> Iterator[Work]:
     """Yield what a worker does between a reply or an awakening and its next command."""
     yield from filter(None, map(work_of_event, turn.events))
-    if isinstance(wait := turn.pending, Waiting) and wait.ms and not wait.command:
+    wait = turn.pending
+    if isinstance(wait, Waiting) and wait.ms and not (wait.command or wait.why == AWAITS_REPLY):
         label = f"sleeps for {wait.ms / 1000:g} s"
         yield Work(Activity.SLEEP, label, "sleeps", label)
 

@@ -89,6 +89,9 @@ BLOCKING = frozenset({"BLPOP", "BRPOP", "BLMOVE", "BRPOPLPUSH", *STREAM_READS})
 READ_STEP_DONE = b"+(has read, and not yet written)\r\n"
 WRITE_STEP: Argv = (b"(writes)",)
 
+#: What a client does from a lost reply until its timeout, as `Waiting.why`.
+AWAITS_REPLY = "waits for a reply"
+
 RETURNED, RAISED, CRASHED, STUCK = "returned", "raised", "crashed", "stuck"
 #: The outcome of a worker whose cause has not happened; see `locklab.engine.model.causes`.
 NOT_STARTED = "did not start"

@@ -28,6 +28,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, Protocol
 from greenlet import getcurrent, greenlet
 
 from locklab.engine.model.commands import (
+    AWAITS_REPLY,
     LOST,
     RAISED,
     RETURNED,
@@ -308,7 +309,7 @@ class Process:
         """Suspend the calling thread until the scheduler delivers the reply to `command`."""
         reply = self._suspend(command)
         if reply is LOST and command.read_timeout_ms:
-            self._suspend(Waiting(command.read_timeout_ms, "waits for a reply"))
+            self._suspend(Waiting(command.read_timeout_ms, AWAITS_REPLY))
         assert isinstance(reply, bytes | Lost), "a command is answered with a reply"
         return reply
 

@@ -17,6 +17,7 @@ from typing import Any
 from greenlet import getcurrent
 
 from locklab.engine.model.commands import (
+    AWAITS_REPLY,
     LOST,
     RETURNED,
     Command,
@@ -192,7 +193,7 @@ async def ask(process: Process, command: Command) -> bytes | Lost:
     loop = _require_worker_loop(process, asyncio.get_running_loop())
     reply = await loop.suspend(command)
     if reply is LOST and command.read_timeout_ms:
-        await loop.suspend(Waiting(command.read_timeout_ms, "waits for a reply"))
+        await loop.suspend(Waiting(command.read_timeout_ms, AWAITS_REPLY))
     assert isinstance(reply, bytes | Lost), "a command is answered with a reply"
     return reply
 

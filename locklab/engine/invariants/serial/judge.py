@@ -23,7 +23,6 @@ from locklab.engine.invariants.name_guesses import explain_guess
 from locklab.engine.invariants.serial.agreement import record_agreement
 from locklab.engine.invariants.serial.comparison.differences import Difference
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
-from locklab.engine.invariants.serial.comparison.records import Record
 from locklab.engine.invariants.serial.expired_sessions import find_replaced_session
 from locklab.engine.invariants.serial.options import Options
 from locklab.engine.invariants.serial.outcome.history import History
@@ -153,9 +152,9 @@ class Judge:
         )
 
     @property
-    def queue(self) -> list[Record]:
-        """The rows and keys from which the workers take their jobs."""
-        return self._serial(self._always_idle).queue
+    def serial(self) -> SerialExecutions:
+        """The serial runs with which a schedule without a pause is compared."""
+        return self._serial(self._always_idle)
 
     def __call__(
         self, memory: Any, state: State, *own_rules: Rule, options: Options | None = None
