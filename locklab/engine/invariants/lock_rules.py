@@ -1,13 +1,7 @@
 """The monitor and the final-state check of `correct_lock`.
 
 The rules on the TTL and on ownership apply to every schedule. The others apply only until a worker
-goes on after its lease has ended, because every lock with a TTL fails then:
-
-    locks           finds the locks in the serial runs
-    lock_work       names what a step does
-    lock_section    learns which of that work a lock guards
-    lock_conduct    finds a worker that does it without the lock
-    lock_outcome    counts it at the end, and compares the data with the serial runs
+goes on after its lease has ended, because every lock with a TTL fails then.
 """
 
 from __future__ import annotations

@@ -19,6 +19,7 @@ These guesses keep to the rule:
     unserved_requests          only the advice           is_login_page
     report.diagnosis           only the explanation      is_queue_name
     report.locks               only the explanation      is_lock_name
+    locks                      only the explanation      is_lock_name
     leftover_jobs              only a note               is_queue, is_queue_name
     dry_run                    only a note               is_bookkeeping
     serial_summary             only the order of a list  is_bookkeeping, is_session
@@ -36,6 +37,13 @@ tables with the modules that import this one.
         provided that other data changes.
     later_work                 undecided -> holds        is_bookkeeping, is_cache
         Work that is not yet due goes unreported if it changes only such data.
+
+The review of a lock shows the result of these, as "Under the lock" and "Left out":
+
+    lock_work                  any verdict               is_log, is_queue
+    lock_work                  any verdict               is_bookkeeping, is_session
+        An entry in a log counts no more than a printed line, and a refused worker may requeue its
+        job. Saving a session or deleting a job after the release is not the lock's work.
 
 Two guesses are about what frameworks do in every request, so reports do not name them:
 

@@ -55,7 +55,7 @@ def typed(monkeypatch, capsys, tmp_path):
 
 @pytest.mark.repeat
 def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, php):
-    lock, worker, repaired = blocks("php")
+    lock, worker, repaired, sale = blocks("php")
     find, check_data, dry_run = commands()
     shown = blocks("text")
     (tmp_path / "RedisLock.php").write_text(lock)
@@ -69,6 +69,7 @@ def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, ph
     )
     held, code = typed(find)
     assert starts_as_shown(held.out, shown[1]) and code == 0, held.out
+    (tmp_path / "worker.php").write_text(re.sub(r"(?s)    if .*?}\n", sale, worker))
     expired, code = typed(check_data)
     assert expired.out.startswith(shown[2]) and code == 1, expired.out
 
@@ -88,7 +89,7 @@ def test_the_commands_of_the_ci_example_pass(typed, tmp_path, php):
     workflow = dict(blocks_of("docs/ci.md"))["yaml"]
     steps = yaml.safe_load(workflow)["jobs"]["every-schedule"]["steps"]
     given = [step["with"] for step in steps if "with" in step]
-    lock, worker, repaired = blocks("php")
+    lock, worker, repaired, _ = blocks("php")
     (tmp_path / "RedisLock.php").write_text(
         lock[: lock.index("    public function rel")] + repaired + "}"
     )
