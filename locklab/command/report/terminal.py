@@ -105,7 +105,7 @@ def as_text(report: Report, style: Style, all_steps: bool = False, is_final: boo
             if failure.lock_command:
                 commands += [style.labelled("Check the lock itself:"), failure.lock_command]
             sections += commands, advice
-    return "\n\n".join("\n".join(section) for section in sections if section)
+    return "\n\n".join("\n".join(section).strip("\n") for section in sections if section)
 
 
 def _caution_lines(caution: Caution, style: Style) -> Iterator[str]:

@@ -62,7 +62,7 @@ class LockOutcome(OutcomeCheck):
         expected = add_effects((), (event for run in result.runs for event in run.events))
         if _operations(actual) != _operations(expected):
             return False
-        if len(actual) > len(expected) and not options.may_repeat:
+        if not options.may_repeat and (len(actual) > len(expected) or self._excess_emails(final)):
             return False
         judged = {
             worker: ended

@@ -137,8 +137,8 @@ class OutcomeCheck(DataCheck):
         if duplicate is None or may_have_expired(self._space, results, elapsed_ms):
             return None
         email, actual, most = duplicate
-        expected = f"be sent at most {_times(most)}" if most else "not be sent"
-        return f"{email} was sent {_times(actual)}, but would {expected} {SERIALLY}"
+        expected = f"be sent at most {times(most)}" if most else "not be sent"
+        return f"{email} was sent {times(actual)}, but would {expected} {SERIALLY}"
 
     def _lost_effects(self, history: History, store_state: int) -> str | None:
         """Describe the violation if the data shows all work as done, but effects are missing."""
