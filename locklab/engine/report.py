@@ -627,10 +627,9 @@ class Exploration:
             legend = f" ({schedule.legend})" if schedule.legend else ""
             label = "Shortest failing schedule" if counterexample.shortest else "Failing schedule"
             yield f"{label}: {schedule or '(no steps)'}{legend}"
-            if isinstance(counterexample.reason, Mistake):
-                yield f"Fix: {counterexample.reason.fix}"
-                if counterexample.reason.acceptance:
-                    yield counterexample.reason.acceptance.offer
+            if isinstance(mistake := counterexample.reason, Mistake):
+                offer = f" {mistake.acceptance.offer}" if mistake.acceptance else ""
+                yield f"Fix: {mistake.fix}{offer}"
         if self.repeated_path:
             yield str(self.repeated_path)
         yield from self.evidence

@@ -218,6 +218,7 @@ class ChildProcess:
             "REDIS_PORT": self._port,
             "REDIS_SOCKET": str(self._socket_path),
             "LABKIT_WORKER": name,
+            "PYTHONUNBUFFERED": "1",  # A buffered marker would seem to follow the lock's release.
         }
         if self.clock is None:
             return address

@@ -28,8 +28,8 @@ from locklab.engine.model.verdict import Doubt, Reason
 from locklab.sql import Statement
 
 _OTHER_INVARIANT_HINT = (
-    "To test that data itself, choose an invariant about it, such as mutual exclusion or a "
-    "check of the final state."
+    "To test that data itself, choose an invariant about it, such as correct-lock for a lock "
+    "around a cache, or a check of the final state."
 )
 
 

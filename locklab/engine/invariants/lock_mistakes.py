@@ -71,7 +71,7 @@ _CONSEQUENCES = {
     Risk.WORK_AFTER_WAIT: "a worker whose wait runs out works without the lock",
     Risk.WORK_AFTER_ERROR: "a worker works without the lock if Redis does not answer",
     Risk.STALE_VALUE: "a worker serves an old value while another one refreshes it",
-    Risk.PLAIN_RELEASE: "a worker that outlasts the TTL releases the next holder's lock",
+    Risk.PLAIN_RELEASE: "a run longer than the TTL releases the next holder's lock",
 }
 
 
@@ -107,7 +107,7 @@ class Acceptance(NamedTuple):
     @property
     def offer(self) -> str:
         """The sentence in which a report suggests it."""
-        return f"If you can tolerate that {self.consequence}, add {option('accept', (str(self),))}."
+        return f"If it is acceptable that {self.consequence}, add {option('accept', (str(self),))}."
 
     def __str__(self) -> str:
         return f"{self.risk}:{self.keys}"

@@ -60,8 +60,6 @@ def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, ph
     shown = blocks("text")
     (tmp_path / "RedisLock.php").write_text(lock)
     (tmp_path / "worker.php").write_text(worker)
-    listed, code = typed(dry_run)
-    assert listed.out.startswith("DRY RUN: no obstacle found.") and code == 2
     broken, code = typed(find)
     assert starts_as_shown(broken.out, shown[0]) and code == 1, broken.out
     (tmp_path / "RedisLock.php").write_text(
@@ -72,6 +70,8 @@ def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, ph
     (tmp_path / "worker.php").write_text(re.sub(r"(?s)    if .*?}\n", sale, worker))
     expired, code = typed(check_data)
     assert expired.out.startswith(shown[2]) and code == 1, expired.out
+    listed, code = typed(dry_run)
+    assert listed.out.startswith("DRY RUN: no obstacle found.") and code == 2
 
 
 def test_the_readme_example_prints_the_documented_failure(typed, monkeypatch, php):
