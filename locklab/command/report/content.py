@@ -17,6 +17,7 @@ from locklab.engine.invariants.serial.outcome.response_summary import (
     compare_responses,
     responses_in,
 )
+from locklab.engine.model import schedule as moves
 from locklab.engine.model.trace import Step, Trace
 from locklab.engine.report import Exploration, RepeatedPath
 
@@ -120,8 +121,10 @@ class Failure:
             if is_relevant or all_steps:
                 yield from steps
             else:
-                workers = " and ".join(sorted({str(step.move) for step in steps}))
-                yield f"... {len(steps)} step{'s' * (len(steps) > 1)} of {workers}"
+                workers = {str(step.move) for step in steps if step.move.kind != moves.TIME}
+                of = f" of {' and '.join(sorted(workers))}" if workers else ""
+                waits = ", as time passes" * any(step.move.kind == moves.TIME for step in steps)
+                yield f"... {len(steps)} step{'s' * (len(steps) > 1)}{of}{waits}"
 
     def source_lines(self, step: Step) -> Iterator[tuple[str, str]]:
         return locations(self.sources.get(step.number, ()))
@@ -167,11 +170,12 @@ class Report:
     #: After a failure, they follow its steps.
     lead: Sequence[str] = ()
 
-    @property
-    def other_facts(self) -> list[str]:
-        """Leave out the engine's general fix, because a failure's summary has a better one."""
-        has_fix = self.failure and self.failure.diagnosis.misuse
-        return [fact for fact in self.facts if not (has_fix and fact.startswith("Fix: "))]
+    def without_repeats(self, lines: Iterable[str]) -> list[str]:
+        """Leave out the engine's fix and offer if the failure's summary has its own."""
+        misuse = self.failure.diagnosis.misuse if self.failure else None
+        if misuse is None:
+            return list(lines)
+        return [line for line in lines if line != misuse.offer and not line.startswith("Fix: ")]
 
     @property
     def title(self) -> str:

@@ -21,6 +21,7 @@ _LEAD_WIDTH = 96
 def as_markdown(report: Report, failure: Failure) -> str:
     trace = failure.trace.redacted()
     excerpt = replace(trace, steps=tuple(filter(failure.is_relevant, trace.steps)))
+    details = report.without_repeats([*report.facts, *report.notes])
     blocks = [
         f"**{_markdown(report.title)}**",
         *map(_markdown, failure.summary),
@@ -30,7 +31,7 @@ def as_markdown(report: Report, failure: Failure) -> str:
         f"<details><summary>All steps ({len(trace.steps)})</summary>",
         code_block("text", "\n".join(step_lines(failure, Style(), all_steps=True))),
         "</details>",
-        "\n".join(f"- {_markdown(line)}" for line in (*report.other_facts, *report.notes)),
+        "\n".join(f"- {_markdown(line)}" for line in details),
         "Replay it:",
         code_block("sh", trace.call),
         "\n".join(f"- {_markdown(line)}" for line in failure.diagnosis.closing_lines),
@@ -41,7 +42,7 @@ def as_markdown(report: Report, failure: Failure) -> str:
 def as_html(report: Report, failure: Failure) -> str:
     trace = failure.trace.redacted()
     state = " open" if len(trace.steps) <= _MAX_OPEN_STEPS else ""
-    notes = "".join(f"<li>{_html(note)}</li>" for note in report.notes)
+    notes = "".join(f"<li>{_html(note)}</li>" for note in report.without_repeats(report.notes))
     return html_page(
         without_secrets(report.title),
         _labelled(failure.summary) if failure.summary else "",
@@ -51,7 +52,7 @@ def as_html(report: Report, failure: Failure) -> str:
         f"<details{state}><summary>Timeline</summary>{timeline(trace, theme='live').svg}</details>",
         "<h2>What was checked</h2>",
         f"<pre>{escape(_lead(report))}</pre>" if report.lead else "",
-        _labelled(report.other_facts),
+        _labelled(report.without_repeats(report.facts)),
         notes and f"<ul>{notes}</ul>",
         f"<h2>Replay it</h2>\n<pre>{escape(trace.call)}</pre>",
         "<h2>Fix it</h2>",
@@ -60,7 +61,7 @@ def as_html(report: Report, failure: Failure) -> str:
 
 
 def _lead(report: Report) -> str:
-    return Style(_LEAD_WIDTH).fit("\n".join(report.lead))
+    return Style(_LEAD_WIDTH).fit("\n".join(report.lead).strip("\n"))
 
 
 def _markdown(text: str) -> str:

@@ -18,7 +18,7 @@ from locklab.engine.invariants.serial.outcome.conflicts import is_refusal
 from locklab.engine.model.contents import differences
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.formatting import apply_display_names
-from locklab.engine.model.trace import Trace
+from locklab.engine.model.trace import Step, Trace
 from locklab.stores.http_stub import HttpRequest
 
 CAUSES = {
@@ -178,22 +178,25 @@ def _checks_and_work(key: str, leases: list[Holding], trace: Trace) -> set[int]:
     """Return the start of each holder's work, and each worker's last read of what work changes."""
     accesses = [each for each in operations(trace) if each.target != key]
     writes = {each.step: each for each in accesses if each.is_write}
-    candidates = [
-        step
-        for step in trace.steps
-        if step.number in writes
-        or (step.transition.command and HttpRequest.of(step.transition.command))
-    ]
     work: set[int] = set()
     shown: set[int] = set()
     for lease in leases:
-        own = [s.number for s in candidates if s.move.worker == lease.worker]
+        own = [s.number for s in trace.steps if _works(lease.worker, s, s.number in writes)]
         held = list(filter(lease.covers, own))
         work.update(held)
         shown.update(held[:_WORK_STEPS_SHOWN])
     changed = {writes[number].target for number in writes.keys() & {*work, len(trace.steps)}}
     checks = {e.worker: e.step for e in accesses if not e.is_write and e.target in changed}
     return shown.union(checks.values())
+
+
+def _works(worker: str, step: Step, is_write: bool) -> bool:
+    """Whether the worker writes data, calls a service, or produces an email or a file."""
+    command = step.transition.command
+    if step.move.worker == worker and command and (is_write or HttpRequest.of(command)):
+        return True
+    turns = (turn for turn in step.transition.turns if turn.worker == worker)
+    return any(event.output and not event.implied for turn in turns for event in turn.events)
 
 
 def misuses(trace: Trace, racing: list[Operation], damage: list[Operation]) -> Iterator[Misuse]:

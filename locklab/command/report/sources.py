@@ -32,6 +32,7 @@ _LIBRARY = re.compile(
 _DATA_LAYER = re.compile(
     r"/(class-wpdb|wp-db|wp-content/db|object-cache)\.php$|/lib(64)?/python[\d.]+t?/(?!\w+-packages)"
     r"|/(illuminate/(database|redis|support|collections)|doctrine/(dbal|orm)|predis)/"
+    r"|/symfony/(component/)?lock/"
     r"|-packages/(redis|valkey|\w*mysql\w*|psycopg\w*|asyncpg|sqlalchemy|django/(db|utils))/",
     re.IGNORECASE,
 )

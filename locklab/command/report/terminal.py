@@ -88,8 +88,8 @@ def _printable(text: str) -> str:
 def as_text(report: Report, style: Style, all_steps: bool = False, is_final: bool = True) -> str:
     """Render a report. Only the final one ends with the replay command and the advice."""
     title = [style.labelled(style.fit(report.title), _STATUS_COLOURS[report.status])]
-    facts = [style.labelled(style.fit(fact)) for fact in report.other_facts]
-    notes = [style.fit(f"- {note}") for note in report.notes]
+    facts = [style.labelled(style.fit(fact)) for fact in report.without_repeats(report.facts)]
+    notes = [style.fit(f"- {note}") for note in report.without_repeats(report.notes)]
     notes = notes and [style.labelled("Notes:"), *notes]
     caution = list(_caution_lines(report.caution, style)) if report.caution else []
     lead = [style.labelled(style.fit(paragraph)) for paragraph in report.lead]

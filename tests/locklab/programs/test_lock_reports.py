@@ -7,6 +7,7 @@ import pytest
 
 from locklab import correct_lock, explore, process, replay, serializable_outcome
 from locklab.__main__ import main
+from locklab.command.report.content import Failure
 from locklab.command.report.diagnosis import diagnose
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import sqlite
@@ -73,8 +74,11 @@ def test_symfonys_own_precautions_are_no_mistake(current_php_on_path, php, sched
 @needs_libraries
 def test_a_swallowed_timeout_is_named(current_php_on_path, php):
     code = "try { $cache->lock('k', 60)->get() or exit; } catch (RedisException) {} $work();"
-    result = explore(php(LARAVEL + code), check=correct_lock)
-    assert "timed out" in diagnose(result.counterexample.trace).lock
+    worker = php(LARAVEL + code)
+    result = explore(worker, check=correct_lock)
+    assert "timed out" in result.counterexample.reason
+    failure = Failure.of(result.counterexample.trace, dict.fromkeys("AB", worker))
+    assert "If get() or block() throws" in failure.diagnosis.lock
 
 
 @pytest.mark.needs("virtual-time")
