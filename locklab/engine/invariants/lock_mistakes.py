@@ -107,7 +107,7 @@ class Acceptance(NamedTuple):
     @property
     def offer(self) -> str:
         """The sentence in which a report suggests it."""
-        return f"If it is acceptable that {self.consequence}, add {option('accept', (str(self),))}."
+        return f"Add {option('accept', (str(self),))} if it is acceptable that {self.consequence}."
 
     def __str__(self) -> str:
         return f"{self.risk}:{self.keys}"
