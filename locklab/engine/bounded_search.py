@@ -75,6 +75,7 @@ class Strategy(NamedTuple):
     may_reduce: bool  # skip the orders of reads and the pauses that make no difference
     reserve_s: float = 0.0  # the time to leave for later searches
     suspect: TimedSchedule | None = None  # a schedule that is likely to fail
+    free_steps: int = 0  # added to the step limit, for a waiter's polls
 
 
 class BoundedSearch:
@@ -107,7 +108,7 @@ class BoundedSearch:
         self._successors: Callable[[State], list[tuple[Move, State]]] = space.successors
         self._reduction: ConstantReads | None = None
         self._reads: KnownReads | None = None  # set by the context-bounded search
-        self._moves_max = bounds.moves_max
+        self._moves_max = bounds.moves_max + strategy.free_steps
         self._early: Schedule | None = None  # the context-bounded search's counterexample
         self._coverage: Coverage | None = None
         self._visited = 0
@@ -196,7 +197,7 @@ class BoundedSearch:
             space,
             partial(checks.final_violation, space),
             bounds.pauses,
-            bounds.moves_max,
+            bounds.moves_max + self._strategy.free_steps,
             bounds.lasting,
             self._strategy.suspect,
         )

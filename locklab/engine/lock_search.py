@@ -6,8 +6,8 @@ It tries every interleaving without a pause, and then each with one disturbance:
     EXPIRY    the holder stalls until its lease has expired
     TIMEOUT   a command that asks for a lock gets no reply
 
-The ordinary search would need 40 pauses for a waiter that polls 40 times. Here the whole wait is
-one edge: "A A B" is followed by "t B t B ... t", and from there every interleaving is tried again.
+A disturbance is one edge, however many steps it has; see `lock_waits`. From its end, every
+interleaving is tried again.
 """
 
 from __future__ import annotations
@@ -19,20 +19,22 @@ import itertools
 from collections.abc import Hashable, Iterable, Iterator
 from typing import NamedTuple
 
+from locklab.engine.confirmation import trace_of
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.checks import Checks
 from locklab.engine.invariants.lock_rules import LockCheck, LockMemory
 from locklab.engine.invariants.lock_work import key_name
 from locklab.engine.invariants.locks import Locks
 from locklab.engine.invariants.ownership import mentions_key
-from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.lock_summary import CheckedLocks
+from locklab.engine.lock_waits import Edge, LockWaits, Oversleep, Path, Wait, busy_locks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.model.verdict import Doubt, Reason, Stop, StopReason
 from locklab.engine.program import Program
 from locklab.engine.progress import Reporter
+from locklab.engine.replay import Execution
 from locklab.engine.report import Bounds
 from locklab.engine.runtime import time_limit
 from locklab.engine.search.state_space import (
@@ -40,17 +42,12 @@ from locklab.engine.search.state_space import (
     PASS_TIME,
     STORE_STATE,
     VIOLATED,
-    WORKERS,
     State,
     StateSpace,
 )
 
-#: A waiter is followed for this many sleeps, which is over a minute for redis-py and Symfony.
-MAX_POLLS = 700
 #: More than the retries of redis-py and phpredis.
 _MAX_TIMEOUTS = 12
-
-_Edge = tuple[tuple[Move, ...], State]
 
 
 class _Disturbance(enum.IntEnum):
@@ -65,7 +62,9 @@ class _Prefix(NamedTuple):
     disturbance: _Disturbance = _Disturbance.NONE
     detours: int = 0  # such as preemptions. Schedules with fewer come first.
     length: int = 0
-    path: tuple[Move, ...] = ()
+    polls: int = 0  # the steps in `length` during which workers only polled for a busy lock
+    path: Path = ()
+    slow_holder: str | None = None  # in a WAIT
     arrived: frozenset[str | None] = frozenset()  # the workers that have asked for a lock
 
 
@@ -75,6 +74,8 @@ class LockSearch:
     Attributes:
         schedule: the counterexample, if there is one.
         stop: the limit that kept the search from finishing.
+        is_complete: whether every schedule was tried, and none failed.
+        polls: the most steps of one schedule that only repeat an attempt to get a busy lock.
     """
 
     def __init__(
@@ -87,21 +88,35 @@ class LockSearch:
         self._locks: Locks = invariant.start.locks
         assert isinstance(invariant.make_final_check, LockCheck)
         self._fail_open = invariant.make_final_check.fail_open
-        self.space = StateSpace(
-            program.workers,
-            monitors=self._checks.monitors,
-            faults=[moves.LOST_REQUEST],
-            stores_of=space,
-        )
+        self._main_space = space
+        self.space = self._new_space()
+        self._waits = LockWaits(self.space, bounds.moves_max)
+        self.is_complete = False
+        self.polls = 0
         self.schedule: Schedule | None = None
         self.stop: Stop | None = None
         self.doubts: list[Doubt] = []
         # The edges are generators, because computing one may cost a run of a program.
-        self._queue: list[tuple[tuple[int, int, int], _Prefix, Iterable[_Edge]]] = []
+        self._queue: list[tuple[tuple[int, int, int], _Prefix, Iterable[Edge]]] = []
         self._order = itertools.count()
         self._is_contended = False
         self._first_asked_ms: dict[Hashable, int] = {}
-        self._patient: set[tuple[int, int | None]] = set()  # see `_wait`
+
+    def _new_space(self) -> StateSpace:
+        space = StateSpace(
+            self.program.workers,
+            monitors=self._checks.monitors,
+            faults=[moves.LOST_REQUEST],
+            stores_of=self._main_space,
+        )
+        space.busy_locks, space.pauses_while_polling = busy_locks, True
+        space.reply_tree.resumes_latest = True
+        return space
+
+    @property
+    def waits(self) -> dict[str, int | None]:
+        """After about how many ms each waiter gives up, or None if it outlasts the lease."""
+        return self._waits.limits_ms
 
     @property
     def missing_lock(self) -> Doubt | None:
@@ -119,8 +134,8 @@ class LockSearch:
             self._locks,
             self._invariant.accepted,
             frozenset(self.space.findings.refusals),
-            getattr(self, "waits", {}),
-            getattr(self, "is_complete", not (self.stop or self._queue or self.schedule)),
+            self.waits,
+            self.is_complete,
             self._checks.description,
         )
 
@@ -137,11 +152,13 @@ class LockSearch:
                     seen.add((state, prefix.disturbance))
                     longer = prefix._replace(path=prefix.path + steps, length=prefix.length + 1)
                     if self._visit(longer, state):
-                        self.schedule = Schedule(longer.path)
+                        self.schedule = self._replayable(longer.path)
                         return
             if len(seen) > self._bounds.states_max:
                 self.stop = Stop(StopReason.STATE_LIMIT, self._bounds.states_max)
                 return
+        self.is_complete = not (self.stop or self._waits.doubt)
+        self.doubts += filter(None, [self._waits.doubt])
         self._add_final_doubts()
 
     def _add_final_doubts(self) -> None:
@@ -154,7 +171,17 @@ class LockSearch:
         if all(doubt.reason is not reason for doubt in self.doubts):
             self.doubts.append(Doubt(reason, details))
 
-    def _push(self, prefix: _Prefix, edges: Iterable[_Edge]) -> None:
+    def _replayable(self, path: Path) -> Schedule:
+        """Turn each `Oversleep` into an ordinary time step, by adding a deadline at its end."""
+        schedule = Schedule(step if isinstance(step, Move) else PASS_TIME for step in path)
+        if times_ms := {step.until_ms for step in path if isinstance(step, Oversleep)}:
+            self.space.store_states.discovered = None
+            self.program.add_deadlines(times_ms, self._main_space)
+            self.space = self._new_space()
+            trace_of(Execution(self.program, self.space), schedule)  # while programs can still run
+        return schedule
+
+    def _push(self, prefix: _Prefix, edges: Iterable[Edge]) -> None:
         """Among equals, the longest schedule comes first, so that a running program can finish."""
         rank = prefix.disturbance, prefix.detours, -next(self._order)
         heapq.heappush(self._queue, (rank, prefix, edges))
@@ -167,12 +194,16 @@ class LockSearch:
                 space.successors(state)
             return True
         memory, runnable = self._memory(state), space.runnable(state)
-        if memory.lost and prefix.disturbance <= _Disturbance.WAIT:
-            cause = "{} can sleep or wait until {} has expired".format(*min(memory.lost))
+        lost = [lease for lease in memory.lost if lease[0] != prefix.slow_holder]
+        if lost and prefix.disturbance <= _Disturbance.WAIT:
+            cause = "{} can sleep or wait until {} has expired".format(*min(lost))
             self._doubt(Reason.LEASE_OUTLASTED, cause=cause)
         if not runnable and space.after(state, PASS_TIME) is None:
             return self._checks.final_violation(space, state) is not None
-        if prefix.length > self._bounds.moves_max:
+        if (polling := space.polling(state)) and space.can_run(state) <= polling:
+            prefix = prefix._replace(polls=prefix.polls + 1)
+            self.polls = max(self.polls, prefix.polls)
+        if prefix.length - prefix.polls > self._bounds.moves_max:
             self.stop = Stop(StopReason.STEP_LIMIT, self._bounds.moves_max)
         else:
             self._expand(prefix, state)
@@ -201,13 +232,28 @@ class LockSearch:
                 following = following._replace(arrived=prefix.arrived | {move.worker})
             self._push(following, self._step(state, move))
         if prefix.disturbance is _Disturbance.NONE:
-            for disturbance, edges in self._disturbances(state, memory):
-                self._push(prefix._replace(disturbance=disturbance), edges)
+            self._disturb(prefix, state, memory)
+
+    def _disturb(self, prefix: _Prefix, state: State, memory: LockMemory) -> None:
+        for disturbance, edges in self._disturbances(state, memory):
+            self._push(prefix._replace(disturbance=disturbance), edges)
+        for wait in self._possible_waits(state, memory):
+            slow = prefix._replace(disturbance=_Disturbance.WAIT, slow_holder=wait.holder)
+            self._push(slow, self._waits.follow(state, wait))
+
+    def _possible_waits(self, state: State, memory: LockMemory) -> Iterator[Wait]:
+        """While the holder sleeps, a waiter that sleeps too goes on without a disturbance."""
+        can_run, spinning = self.space.can_run(state), self.space.spinning(state)
+        for holder, key in sorted(memory.held):
+            for waiter in sorted({*self.space.worker_names} - can_run - {holder}):
+                if holder in can_run or waiter in spinning:
+                    yield Wait(waiter, holder, key)
 
     def _disturbances(
         self, state: State, memory: LockMemory
-    ) -> Iterator[tuple[_Disturbance, Iterable[_Edge]]]:
+    ) -> Iterator[tuple[_Disturbance, Iterable[Edge]]]:
         space = self.space
+        self._is_contended |= bool(space.spinning(state))
         commands = space.runnable(state).items()
         for (move, command), key in itertools.product(commands, sorted(self._locks.keys)):
             if mentions_key(command, key) and (move.worker, key) not in memory.held:
@@ -217,8 +263,6 @@ class LockSearch:
         for holder, key in sorted(memory.held):
             if holder in space.can_run(state):
                 yield _Disturbance.EXPIRY, self._expire(state, holder, key)
-                for waiter in sorted({*space.worker_names} - space.can_run(state)):
-                    yield _Disturbance.WAIT, self._wait(state, waiter, holder, key)
 
     def _is_first_time(self, state: State, worker: str | None, key: str, command: Command) -> bool:
         """Whether the worker makes this request at no earlier time, as it does when it polls."""
@@ -234,11 +278,11 @@ class LockSearch:
     def _holds(self, state: State, holder: str, key: str) -> bool:
         return state[MONITOR_STATE] != VIOLATED and (holder, key) in self._memory(state).held
 
-    def _step(self, state: State, move: Move) -> Iterator[_Edge]:
+    def _step(self, state: State, move: Move) -> Iterator[Edge]:
         if after := self.space.after(state, move):
             yield (move,), after
 
-    def _time_out(self, state: State, move: Move, key: str) -> Iterator[_Edge]:
+    def _time_out(self, state: State, move: Move, key: str) -> Iterator[Edge]:
         """Lose one request, or all retries too, because redis-py hides the first ten timeouts."""
         space, lost = self.space, Move(moves.LOST_REQUEST, move.worker, move.thread)
         path: tuple[Move, ...] = ()
@@ -256,7 +300,7 @@ class LockSearch:
     def _is_intact(self, state: State) -> bool:
         return state[MONITOR_STATE] != VIOLATED and self._memory(state).history is not None
 
-    def _expire(self, state: State, holder: str, key: str) -> Iterator[_Edge]:
+    def _expire(self, state: State, holder: str, key: str) -> Iterator[Edge]:
         """Also stop at the last deadline within the lease, because a key may contain the time."""
         path: tuple[Move, ...] = ()
         may_arrive = len(self.space.can_run(state)) > 1
@@ -265,44 +309,3 @@ class LockSearch:
                 yield path, state
             state, path = later, (*path, PASS_TIME)
         yield path, state
-
-    def _wait(self, state: State, waiter: str, holder: str, key: str) -> Iterator[_Edge]:
-        """Let only the waiter run, and yield each awakening after which it does something new.
-
-        A waiter that outlasts the lease is followed only once, not for every step of the holder.
-        """
-        space, stores = self.space, self.space.store_states
-        index = WORKERS + space.worker_names.index(waiter)
-        situation = state[index], stores.contents(state[STORE_STATE])[key].expires_at_ms
-        path: tuple[Move, ...] = ()
-        kinds: set[tuple[Request, ...]] = set()
-        if situation in self._patient:
-            return
-        for _ in range(MAX_POLLS):
-            if space.reply_tree.wakes_at[state[index]] is None:
-                return
-            woken, path = space.after(state, PASS_TIME) or state, (*path, PASS_TIME)
-            if woken[MONITOR_STATE] != VIOLATED and not self._holds(woken, holder, key):
-                break
-            steps, requests, state = self._until_asleep(woken, waiter)
-            is_last = space.reply_tree.wakes_at[state[index]] is None
-            if is_last or state[MONITOR_STATE] == VIOLATED or (requests and requests not in kinds):
-                yield path, woken
-                kinds.add(requests)
-            path += steps
-        else:
-            self._doubt(Reason.WAIT_UNFINISHED, worker=waiter, key=key, attempts=MAX_POLLS)
-        if len(kinds) <= 1:
-            self._patient.add(situation)
-
-    def _until_asleep(
-        self, state: State, worker: str
-    ) -> tuple[tuple[Move, ...], tuple[Request, ...], State]:
-        steps: list[Move] = []
-        requests: list[Request] = []
-        while worker in self.space.can_run(state) and len(steps) < self._bounds.moves_max:
-            runnable = self.space.runnable(state)
-            steps.append(next(move for move in runnable if move.worker == worker))
-            requests.append(Request.of(runnable[steps[-1]]))
-            state = self.space.after(state, steps[-1]) or state
-        return tuple(steps), tuple(requests), state

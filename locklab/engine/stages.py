@@ -23,6 +23,7 @@ from locklab.engine.confirmation import confirm
 from locklab.engine.invariants.checks import is_built_in
 from locklab.engine.invariants.vacuity import CONTENDED, Evidence
 from locklab.engine.lock_search import LockSearch
+from locklab.engine.lock_waits import busy_locks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitBug, LabkitError
 from locklab.engine.model.verdict import Reason, Stop, StopReason
@@ -103,6 +104,10 @@ class Stages:
             search.run(self._reporter)
             if search.schedule is not None:
                 return False
+        if self._lock_searches and len(self._lock_searches) == len(self._program.checks.all):
+            self._space.busy_locks = busy_locks  # No other invariant needs the rest of a wait.
+            polls = max(search.polls for search in self._lock_searches)
+            self._strategy = self._strategy._replace(free_steps=polls)
         return True
 
     def _with_findings(self, result: Exploration, search: LockSearch) -> Exploration:

@@ -8,6 +8,7 @@ budgets             the pauses and injected faults that a schedule may still use
 solo                runs one worker alone, for serial runs, probes and experiments
 idle_workers        decides when a queue worker that never exits has finished
 polling             runs one worker ahead, to see whether it only repeats a loop
+waiters             recognizes a worker that only repeats its attempt to get a busy lock
 symmetry            symmetry reduction for workers that run the same function
 breadth_first       breadth-first search, schedule counting and shortest counterexamples
 prefetching         runs a new process ahead, so that it need not be started again

@@ -237,6 +237,8 @@ class ReplyTree:
         read_time_sensitive: the workers whose nodes are never reused at another time, because it
             matters when they read the clock. See `deadline_discovery`.
         timed_steps: see `Timing`.
+        resumes_latest: whether the latest run goes on even if its globals cannot be compared. A
+            replay for each step would make a long wait take quadratic time.
         start, crashed: each worker's initial local state, and its local state after a crash.
         runs: how many times a worker has been run from the start.
         reductions: decides whether new nodes may be merged.
@@ -260,6 +262,8 @@ class ReplyTree:
         self.canonical: list[int] = []
         self.read_time_sensitive: Container[str] = ()
         self.timed_steps = timed_steps
+        self.resumes_latest = False
+        self._latest: Node | None = None
         self._representatives: dict[Hashable, Node] = {}  # by `Node.equivalence_key`
         self._ids: dict[tuple[Node, tuple[int | None, ...]], int] = {}
         self._suspended: dict[Node, tuple[Process, Hashable]] = {}  # with globals' fingerprint
@@ -403,7 +407,7 @@ class ReplyTree:
         """
         suspended, saved_globals = self._suspended.pop(node, (None, None))
         if suspended is not None:
-            if self.is_external(node.worker):
+            if self.is_external(node.worker) or (self.resumes_latest and node is self._latest):
                 return suspended
             if saved_globals is not None and saved_globals == try_fingerprint_globals(
                 suspended.function
@@ -436,6 +440,7 @@ class ReplyTree:
 
     def _keep_suspended(self, node: Node, process: Process) -> None:
         """Cache a suspended run so that it can be resumed, evicting the oldest if necessary."""
+        self._latest = node
         if not node.ended:
             self._suspended[node] = process, try_fingerprint_globals(process.function)
         if len(self._suspended) > SUSPENDED_MAX:

@@ -68,6 +68,7 @@ from locklab.engine.search.start_order import StartOrder
 from locklab.engine.search.store_states import Effect, StoreStates, Unblocked
 from locklab.engine.search.symmetry import Symmetry
 from locklab.engine.search.timing import Timing
+from locklab.engine.search.waiters import SKIPPED_PAUSES, NamesBusyLock, Waiters
 
 __all__ = ["StateSpace", "State", "Transition", "Turn"]
 
@@ -176,6 +177,12 @@ class StateSpace:
             store_state,
             stores_of.idle if stores_of else None,
         )
+        #: Enables the rules in `waiters`: finds the locks that are busy for a worker in a state.
+        self.busy_locks: Callable[[StateSpace, State, str], NamesBusyLock | None] | None = (
+            stores_of.busy_locks if stores_of else None
+        )
+        self.pauses_while_polling = False
+        self._waiters = Waiters(self.reply_tree, self._step_alone)
         self.start, self.initial_violation = self._initial_state(store_state)
 
     def _initial_state(self, store_state: int) -> tuple[State, str | None]:
@@ -243,8 +250,8 @@ class StateSpace:
             index += 1
         if self._server_fault_kinds:
             edges += self._server_faults(state)
-        if self._symmetry:
-            edges = self._symmetry.reduce(edges, self._unstarted(state))
+        if self._symmetry or self.busy_locks:
+            edges, can_run = self._reduce(state, edges, can_run)
         unfinished = can_run or not self.has_ended(state)
         if asleep or (unfinished and self._time_steps[head, can_run] is not None):
             later = self._after_time_step(state, can_run, asleep)
@@ -252,6 +259,17 @@ class StateSpace:
                 return [*edges, (PASS_TIME, later)]
         # If every worker has ended or is blocked forever, a further fault would change nothing.
         return edges if can_run else []
+
+    def _reduce(
+        self, state: State, edges: list[tuple[Move, State]], can_run: bool
+    ) -> tuple[list[tuple[Move, State]], bool]:
+        """Leave out symmetric steps and futile retries. Also return whether a worker can run."""
+        if self._symmetry:
+            edges = self._symmetry.reduce(edges, self._unstarted(state))
+        if self.busy_locks and (spinning := self.spinning(state)):
+            edges = [edge for edge in edges if edge[0].kind or edge[0].worker not in spinning]
+            can_run = bool(self.can_run(state))
+        return edges, can_run
 
     def _server_faults(self, state: State) -> Iterator[tuple[Move, State]]:
         """Yield the enabled faults of the Redis server and the states that they lead to."""
@@ -337,6 +355,10 @@ class StateSpace:
 
     def can_run(self, state: State) -> frozenset[str]:
         """Return the workers that can take a step without a fault or the passage of time."""
+        awake = self._awake(state)
+        return awake.difference(self.spinning(state)) if self.busy_locks else awake
+
+    def _awake(self, state: State) -> frozenset[str]:
         return frozenset(
             node.worker
             for node in self._nodes(state)
@@ -347,12 +369,35 @@ class StateSpace:
 
     def runnable(self, state: State) -> dict[Move, Command]:
         """Return the ordinary step of each thread that is about to send a command."""
+        spinning = self.spinning(state) if self.busy_locks else ()
         return {
             Move(moves.RUN, node.worker, thread): pending
             for node in self._nodes(state)
             for thread, pending in enumerate(node.pending_actions, 1)
-            if isinstance(pending, Command)
+            if isinstance(pending, Command) and node.worker not in spinning
         }
+
+    def spinning(self, state: State) -> dict[str, int]:
+        """Map each worker that retries a busy lock without sleeping to its commands per attempt."""
+        return {
+            worker: length
+            for worker, local, is_busy in self._locked_out(state)
+            if (length := self._waiters.spin_length(Position(state[STORE_STATE], local), is_busy))
+        }
+
+    def polling(self, state: State) -> set[str]:
+        """Return the workers that keep sleeping and retrying while a lock is busy."""
+        return {
+            worker
+            for worker, local, is_busy in self._locked_out(state)
+            if self._waiters.is_polling(local, is_busy)
+        }
+
+    def _locked_out(self, state: State) -> Iterator[tuple[str, int, NamesBusyLock]]:
+        if self.busy_locks:
+            for worker, local in zip(self.worker_names, state[WORKERS:], strict=True):
+                if is_busy := self.busy_locks(self, state, worker):
+                    yield worker, local, is_busy
 
     def has_ended(self, state: State) -> bool:
         """Whether all workers have ended."""
@@ -505,6 +550,10 @@ class StateSpace:
             can_run: whether any worker is runnable. If so, the step uses up one pause.
             asleep: whether any worker is in a timed wait. If so, the cache does not apply.
         """
+        if self.busy_locks and can_run and not self.pauses_while_polling and self.polling(state):
+            if self.budgets.spend[state[BUDGET], PASS_TIME] is not None:
+                self.findings.warnings.add(SKIPPED_PAUSES)
+            return None
         after = () if asleep else self._time_steps[state[:WORKERS], can_run]
         if after == ():
             remaining = self.budgets.spend[state[BUDGET], PASS_TIME] if can_run else state[BUDGET]
@@ -541,7 +590,7 @@ class StateSpace:
         stores, wakes_at = self.store_states, self.reply_tree.wakes_at
         deadlines: list[int] = []
         polls: list[int] = []  # of idle workers, which matter only if nothing else is due
-        is_pause = self.has_external_worker and bool(self.can_run(state))
+        is_pause = self.has_external_worker and bool(self._awake(state))
         for local in state[WORKERS:]:
             if (wake_ms := wakes_at[local]) is not None:
                 is_poll = self.has_external_worker and self.idle.may_oversleep(

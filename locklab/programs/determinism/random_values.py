@@ -53,6 +53,9 @@ _UUID_BYTES = 16
 _UUID_TEXT = re.compile(UUID.encode())
 #: A Unix timestamp with at most millisecond precision.
 _COARSE_TIMESTAMP = re.compile(rb"([0-9]{10})(?:\.[0-9]{1,3}|[0-9]{3})?")
+#: PHP prints microtime(true) with four decimals, too few to show the jitter between runs. That is
+#: trusted once a run has sent this many such values without one varying, as it does when it polls.
+_PHP_TIMESTAMP, _STEADY_TIMESTAMPS = re.compile(rb"[0-9]{10}\.[0-9]{4}"), 30
 #: A duration measured by the program, which varies slightly with real time.
 _DURATION, _DURATION_TOLERANCE = re.compile(rb"[0-9]+\.[0-9]+(e-?[0-9]+)?"), 0.05
 #: The output of PHP's uniqid(): seconds and microseconds in hexadecimal. Matches may overlap.
@@ -302,6 +305,7 @@ class ValueMap:
         self._canonical_values = canonical_values
         self._worker = worker
         self._actual_values: dict[bytes, bytes] = {}  # keyed by canonical value
+        self._php_timestamps: set[bytes] = set()
 
     def possibly_random(self, lines: tuple[Argv, ...]) -> set[bytes]:
         """Return the unmapped parts that might vary. Only a second run can show whether they do.
@@ -311,12 +315,24 @@ class ValueMap:
         all_parts = {
             part for line in time_limited(lines) for word in line for part in split_parts(word)
         }
+        all_parts -= self._steady_timestamps(all_parts)
         pid = _number_pattern(self.pid)
         return {self.pid for line in lines if self.pid in line} | {
             part
             for part in time_limited(all_parts - self._actual_values.keys())
             if pid.search(part) or (looks_random(part) and not _is_virtual_timestamp(part))
         }
+
+    def _steady_timestamps(self, parts: set[bytes]) -> set[bytes]:
+        found = {
+            part
+            for part in filter(_PHP_TIMESTAMP.fullmatch, parts)
+            if _is_virtual_timestamp(_to_milliseconds(part))
+        }
+        self._php_timestamps |= found
+        if len(self._php_timestamps) <= _STEADY_TIMESTAMPS:
+            return set()
+        return found if self._php_timestamps.isdisjoint(self._actual_values) else set()
 
     def has_process_id(self, part: bytes) -> bool:
         return _number_pattern(self.pid).search(part) is not None
@@ -466,19 +482,19 @@ def _replacer(values: dict[bytes, bytes]) -> Callable[[bytes], bytes]:
 
     Longer values take precedence, because one of them may contain the process ID.
     """
-    long_values = sorted(
-        (value for value in values if len(value) >= MIN_DIGITS), key=len, reverse=True
-    )
-    patterns = [
-        _number_pattern(value).pattern if _NUMBER.fullmatch(value) else re.escape(value)
-        for value in long_values
-    ]
-    pattern = re.compile(b"|".join(patterns) or rb"(?!)", re.S)
 
     def substitute(text: bytes) -> bytes:
-        if text in values:
-            return values[text]
-        return pattern.sub(lambda match: values[match[0]], text)
+        if text in values or len(text) < MIN_DIGITS:
+            return values.get(text, text)
+        # A program that polls may have thousands of timestamps, too many for one pattern.
+        present = [value for value in values if value in text and len(value) >= MIN_DIGITS]
+        patterns = [
+            _number_pattern(value).pattern if _NUMBER.fullmatch(value) else re.escape(value)
+            for value in sorted(present, key=len, reverse=True)
+        ]
+        if not patterns:
+            return text
+        return re.sub(b"|".join(patterns), lambda match: values[match[0]], text)
 
     return substitute
 

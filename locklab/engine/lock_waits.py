@@ -1,0 +1,270 @@
+"""Follow a worker's whole wait for a lock whose holder is slow, but within its lease.
+
+The ordinary search would need 40 pauses for a waiter that polls 40 times. Here the whole wait is
+one edge: "A A B" is followed by "t B t B ... t", up to the attempt in which B does something new.
+
+A wait may be limited by a count or by the clock. The waiter first makes up to `MAX_ATTEMPTS`
+attempts on time, which reaches either kind. If the lease lasts longer still, it starts again and
+oversleeps, which reaches any limit on the clock in a few attempts. Only a higher count is missed,
+and a warning says so.
+"""
+
+from __future__ import annotations
+
+import functools
+import math
+from collections.abc import Generator, Hashable, Iterator
+from typing import NamedTuple
+
+from locklab.engine.invariants.lock_rules import LockMemory
+from locklab.engine.invariants.ownership import mentions_key
+from locklab.engine.invariants.serial.outcome.conflicts import Request
+from locklab.engine.model import schedule as moves
+from locklab.engine.model.commands import Command, Waiting
+from locklab.engine.model.schedule import Move
+from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.search.reply_tree import Node
+from locklab.engine.search.state_space import (
+    MONITOR_STATE,
+    PASS_TIME,
+    STORE_STATE,
+    VIOLATED,
+    WORKERS,
+    State,
+    StateSpace,
+)
+from locklab.engine.search.waiters import NamesBusyLock, shape_of
+
+MAX_ATTEMPTS = 1_000
+#: Limits are usually round numbers, so an oversleeping waiter wakes after these many seconds.
+_USUAL_LIMITS_S = (1, 2, 3, 5, 10, 15, 20, 30, 45, 60, 90, 120, 150, 180, 240, 300, 600, 900, 1_800)
+
+
+class Oversleep(NamedTuple):
+    """A time step that ends before the next deadline. To replay it, make `until_ms` a deadline."""
+
+    until_ms: int
+
+
+Path = tuple[Move | Oversleep, ...]
+Edge = tuple[Path, State]
+
+
+class Wait(NamedTuple):
+    waiter: str
+    holder: str
+    key: str
+
+
+class _Walk(NamedTuple):
+    """How far a waiter was followed. It is uneventful if all its attempts were alike."""
+
+    waiter: str
+    waited_ms: int
+    is_uneventful: bool
+    is_cut_short: bool = False
+
+
+def busy_locks(space: StateSpace, state: State, worker: str) -> NamesBusyLock | None:
+    """Return a test for the locks that other workers hold, or None if they hold none."""
+    memories = (each for each in space.monitor_states(state) if isinstance(each, LockMemory))
+    keys = frozenset(key for each in memories for holder, key in each.held if holder != worker)
+    return _names_any(keys) if keys else None
+
+
+@functools.lru_cache(maxsize=256)  # `Waiters` memoizes by the identity of the test.
+def _names_any(keys: frozenset[str]) -> NamesBusyLock:
+    return lambda command: any(mentions_key(command, key) for key in keys)
+
+
+class LockWaits:
+    """The waits in a state space whose first monitor is `correct_lock`.
+
+    Attributes:
+        doubt: about a wait that could not be followed to the end of the lease.
+    """
+
+    def __init__(self, space: StateSpace, steps_max: int) -> None:
+        self._space, self._steps_max = space, steps_max
+        self._longest: dict[str, tuple[int, bool]] = {}  # ms, and whether the wait ended then
+        self.doubt: Doubt | None = None
+        self._uneventful: dict[Hashable, _Walk] = {}
+
+    @property
+    def limits_ms(self) -> dict[str, int | None]:
+        """The end of each worker's longest wait, since a cache fill may end another one early."""
+        return {worker: ms if ended else None for worker, (ms, ended) in self._longest.items()}
+
+    def follow(self, state: State, wait: Wait) -> Iterator[Edge]:
+        """Let only the waiter run, and yield the start of each attempt that differs from the rest.
+
+        An uneventful wait is followed on time only once, not for every step of the holder. One
+        that reaches `MAX_ATTEMPTS` also stands for the other workers that run the same program.
+        """
+        if not self._is_waiting(state, wait):
+            return
+        if wait.waiter in self._space.spinning(state):
+            self._space.findings.warnings.add(
+                f"A worker that waits for {wait.key} never sleeps for as much as 1 ms, so it "
+                "floods Redis while the lock is busy. Sleep for about 100 ms after each attempt."
+            )
+        tree, situation = self._space.reply_tree, self._situation(state, wait)
+        program = id(tree.workers[wait.waiter]) if tree.is_external(wait.waiter) else wait.waiter
+        own, shared = (wait, situation), (program, wait.key, situation)
+        longest_ms = self._slept_ms(state, wait) + self._lease_left_ms(state, wait)
+        walk = self._uneventful.get(shared) or self._uneventful.get(own)
+        if walk is None or not (walk.is_cut_short or walk.waited_ms >= longest_ms):
+            walk = yield from self._walk(state, wait)
+            if walk.is_uneventful and walk.is_cut_short:
+                self._uneventful[shared] = walk
+            elif walk.is_uneventful:
+                self._uneventful[own] = walk._replace(waited_ms=longest_ms)
+            if not walk.is_cut_short:
+                return
+        late = yield from self._walk(state, wait, walk.waited_ms)
+        self._record_bounds(wait, walk, late)
+
+    def _record_bounds(self, wait: Wait, walk: _Walk, late: _Walk) -> None:
+        if late.is_cut_short:
+            details = {"worker": wait.waiter, "key": wait.key, "attempts": str(MAX_ATTEMPTS)}
+            self.doubt = Doubt(Reason.WAIT_UNFINISHED, details)
+        elif walk.is_cut_short:
+            self._space.findings.warnings.add(
+                f"{walk.waiter}'s wait for {wait.key} was followed for {MAX_ATTEMPTS:,} attempts. "
+                "Beyond that, only time limits were checked, so if your code gives up after more "
+                "attempts, lower their number for this check."
+            )
+
+    def _walk(
+        self, state: State, wait: Wait, checked_ms: int | None = None
+    ) -> Generator[Edge, None, _Walk]:
+        """Follow a wait. With `checked_ms`, oversleep to beyond that after the first attempt."""
+        began_ms = self._now_ms(state) - self._slept_ms(state, wait)
+        if has_asked := self._has_asked(state, wait):
+            self._longest.setdefault(wait.waiter, (0, False))
+        path: list[Move | Oversleep] = []
+        kinds: set[Hashable] = set()
+        waited_ms = 0
+        for attempt in range(MAX_ATTEMPTS + 1):
+            before, state = state, self._wake(state, wait, path)
+            if attempt and checked_ms is not None and self._is_held(state, wait):
+                until_ms = began_ms + _next_limit_ms(max(waited_ms, checked_ms))
+                state = self._oversleep(state, wait, until_ms, path)
+            if state[MONITOR_STATE] != VIOLATED and not self._is_held(state, wait):
+                return _Walk(wait.waiter, waited_ms, len(kinds) <= 1)
+            woken, waited_ms = state, self._now_ms(state) - began_ms
+            steps, requests, state = self._attempt(woken, wait)
+            kind = requests, self._events(before, state, wait)
+            is_last = not self._is_waiting(state, wait)
+            if is_last or (any(kind) and kind not in kinds):
+                is_blocked = wait.waiter in self._space.spinning(woken)  # for the search
+                yield ((*path, *steps), state) if is_blocked else (tuple(path), woken)
+                kinds.add(kind)
+            if has_asked:
+                self._longest[wait.waiter] = max(self._longest[wait.waiter], (waited_ms, is_last))
+            if is_last:
+                return _Walk(wait.waiter, waited_ms, is_uneventful=False)
+            path += steps
+        return _Walk(wait.waiter, waited_ms, len(kinds) <= 1, is_cut_short=True)
+
+    def _wake(self, state: State, wait: Wait, path: list[Move | Oversleep]) -> State:
+        """Let time pass until the waiter's sleep or the lease ends, and extend `path`."""
+        wakes_at = self._space.reply_tree.wakes_at[self._local(state, wait)]
+        while wakes_at is not None and (later := self._space.after(state, PASS_TIME)):
+            state = later
+            path.append(PASS_TIME)
+            is_awake = self._now_ms(state) >= wakes_at or wait.waiter in self._space.can_run(state)
+            if is_awake or not self._is_held(state, wait):
+                break
+        return state
+
+    def _oversleep(
+        self, state: State, wait: Wait, until_ms: int, path: list[Move | Oversleep]
+    ) -> State:
+        """Use at most half of the remaining lease, to leave time for what the waiter does next."""
+        space, now_ms = self._space, self._now_ms(state)
+        until_ms = min(until_ms, now_ms + math.ceil(self._lease_left_ms(state, wait) / 2))
+        if until_ms <= now_ms:
+            return state
+        if until_ms < (space.deadline(state) or math.inf):
+            path.append(Oversleep(until_ms))
+            return space.advance_to(state, until_ms)
+        path.append(PASS_TIME)
+        return space.after(state, PASS_TIME) or state
+
+    def _attempt(self, state: State, wait: Wait) -> tuple[list[Move], tuple[Request, ...], State]:
+        """Run the waiter until it waits again. Return its steps, its requests and the state."""
+        space, steps, requests = self._space, list[Move](), list[Request]()
+        spins = space.spinning(state).get(wait.waiter, 0)
+        while len(steps) < (spins or self._steps_max):
+            own = (each for each in space.runnable(state) if each.worker == wait.waiter)
+            move = Move(moves.RUN, wait.waiter) if spins else next(own, None)
+            if move is None:
+                break
+            command = self._node(state, wait).pending_actions[move.thread - 1]
+            assert isinstance(command, Command)
+            steps.append(move)
+            requests.append(Request.of(command))
+            state = space.after(state, move) or state
+        return steps, tuple(requests), state
+
+    def _situation(self, state: State, wait: Wait) -> Hashable:
+        """All that the waiter has sent and received by its next attempt, without repetitions."""
+        *_, state = self._attempt(self._wake(state, wait, []), wait)
+        nodes = self._node(state, wait).path()
+        return frozenset((shape_of(each.parent), each.reply) for each in nodes if each.parent)
+
+    def _events(self, before: State, after: State, wait: Wait) -> frozenset[str]:
+        first, node, names = self._node(before, wait), self._node(after, wait), set[str]()
+        while node.step > first.step and node.parent:
+            names.update(event.name for event in node.events)
+            node = node.parent
+        return frozenset(names - {"note"})
+
+    def _since_asking(self, state: State, wait: Wait) -> list[Node]:
+        """Return the waiter's local states since it first named the lock."""
+        nodes = self._node(state, wait).path()
+        for index, node in enumerate(nodes):
+            if isinstance(node.pending, Command) and mentions_key(node.pending, wait.key):
+                return nodes[index:]
+        return []
+
+    def _has_asked(self, state: State, wait: Wait) -> bool:
+        has_acquired = (wait.waiter, wait.key) in self._space.monitor_states(state)[0].acquired
+        return not has_acquired and bool(self._since_asking(state, wait))
+
+    def _slept_ms(self, state: State, wait: Wait) -> int:
+        """Add up the sleeps, because a local state may be shared between different times."""
+        actions = (node.pending for node in self._since_asking(state, wait))
+        total_ms = sum(action.ms or 0 for action in actions if isinstance(action, Waiting))
+        wakes_at = self._space.reply_tree.wakes_at[self._local(state, wait)]
+        return total_ms if wakes_at is None else max(0, total_ms - wakes_at + self._now_ms(state))
+
+    def _is_waiting(self, state: State, wait: Wait) -> bool:
+        is_asleep = self._space.reply_tree.wakes_at[self._local(state, wait)] is not None
+        return state[MONITOR_STATE] != VIOLATED and (
+            is_asleep or wait.waiter in self._space.spinning(state)
+        )
+
+    def _is_held(self, state: State, wait: Wait) -> bool:
+        memories = self._space.monitor_states(state)
+        return bool(memories) and (wait.holder, wait.key) in memories[0].held
+
+    def _lease_left_ms(self, state: State, wait: Wait) -> int:
+        lock = self._space.store_states.contents(state[STORE_STATE])[wait.key]
+        return (lock.expires_at_ms or 0) + 1 - self._now_ms(state)  # it exists in its last ms
+
+    def _now_ms(self, state: State) -> int:
+        return self._space.store_states.now_ms(state[STORE_STATE])
+
+    def _local(self, state: State, wait: Wait) -> int:
+        return state[WORKERS + self._space.worker_names.index(wait.waiter)]
+
+    def _node(self, state: State, wait: Wait) -> Node:
+        return self._space.reply_tree.nodes[self._local(state, wait)]
+
+
+def _next_limit_ms(waited_ms: int) -> int:
+    """Return a time just after the next usual limit, which passes both `>` and `>=`."""
+    limits_ms = (seconds * 1_000 + 1 for seconds in _USUAL_LIMITS_S)
+    return next((ms for ms in limits_ms if ms > waited_ms), 2 * waited_ms)

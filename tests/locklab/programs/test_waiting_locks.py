@@ -1,0 +1,80 @@
+"""`correct-lock` on programs that wait for a lock whose TTL is five minutes."""
+
+import shlex
+import sys
+
+import pytest
+
+from locklab.__main__ import main
+from locklab.programs.determinism.random_values import ValueMap
+
+PHP = """<?php
+$redis = new Redis();
+$redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'), 1.0, null, 0, 2.0);
+$work = fn () => $redis->set('n', $redis->get('n') + 1);
+"""
+SYMFONY = r"""require 'Symfony/Component/Lock/autoload.php';
+$store = new Symfony\Component\Lock\Store\RedisStore($redis);
+$lock = (new Symfony\Component\Lock\LockFactory($store))->createLock('k', 300);
+$lock->acquire(true); $work(); $lock->release();
+"""
+LARAVEL_GOES_ON = r"""require 'Illuminate/autoload.php';
+$connection = new Illuminate\Redis\Connections\PhpRedisConnection($redis);
+$lock = new Illuminate\Cache\PhpRedisLock($connection, 'k', 300);
+try { $lock->block(120); } catch (Exception) {}
+$work(); $lock->release();
+"""
+SPINS = "while (!$redis->set('k', uniqid(), ['nx', 'ex' => 300])); $work(); $redis->del('k');"
+REDIS_PY = """import os, redis
+client = redis.Redis.from_url(os.environ["REDIS_URL"])
+with client.lock("k", timeout=300):
+    client.incr("n")
+"""
+needs_libraries = pytest.mark.needs("current-php", "virtual-time")
+
+
+@pytest.fixture
+def check(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("locklab.engine.lock_waits.MAX_ATTEMPTS", 50)
+
+    def run(source):
+        (tmp_path / "job").write_text(source)
+        command = shlex.join(["php" if source.startswith(PHP) else sys.executable, "job"])
+        main(["explore", command, "--check", "correct-lock", "--pauses", "0"])
+        return capsys.readouterr().out
+
+    return run
+
+
+@pytest.mark.repeat
+@needs_libraries
+@pytest.mark.parametrize("source", [PHP + SYMFONY, REDIS_PY], ids=["Symfony", "redis-py"])
+def test_a_librarys_unlimited_wait_holds(check, source):
+    report = " ".join(check(source).split())
+    assert "PASSED" in report and "followed for 50 attempts" in report
+
+
+@pytest.mark.repeat
+@needs_libraries
+def test_a_limit_that_only_oversleeping_reaches_can_be_replayed(check, capsys):
+    lines = check(PHP + LARAVEL_GOES_ON).splitlines()
+    command = next(line for line in lines if "--replay" in line)
+    assert "--deadline" in command
+    assert main(shlex.split(command[command.index("explore") :])) == 1
+    assert "FAILED" in capsys.readouterr().out
+
+
+@pytest.mark.repeat
+@needs_libraries
+def test_a_waiter_that_never_sleeps_hides_no_mistake(check):
+    assert "DEL released k" in check(PHP + SPINS)
+
+
+def test_the_timestamps_of_polls_need_no_second_run_until_one_varies():
+    values = ValueMap({}, "A", 4242)
+    times = [b"%d.0973" % (1_767_225_600 + second) for second in range(40)]
+    suspects = [values.possibly_random(((each,),)) for each in times]
+    assert suspects[0] and not suspects[-1]
+    values.bind(times[0], b"1767225600.0974")
+    assert values.possibly_random(((times[-1],),))
