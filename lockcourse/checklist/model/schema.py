@@ -143,6 +143,7 @@ class Snippet:
         when: the frameworks or databases that it is for.
         title, lock: replace those of the fix, if they would not fit.
         takes_laravel_lock: if so, it comes with `protectRedisLocks()`.
+        verify, command: how to check it, and the `locklab explore` command that does.
     """
 
     label: str
@@ -152,6 +153,8 @@ class Snippet:
     title: str = ""
     lock: dict[str, str] = field(default_factory=dict)
     takes_laravel_lock: bool = False
+    verify: str = ""
+    command: str = ""
 
 
 @dataclass(frozen=True)

@@ -42,6 +42,8 @@ def lead(result: Recommendation, shown: Shown, view: View) -> View:
         "steps": list(steps),
         "companions": [{"name": part["name"], "text": part["summary"]} for part in parts[1:]],
         "is_snippet": bool(snippet),
+        "verify": snippet.verify if snippet else "",
+        "command": snippet.command if snippet else "",
     }
 
 
@@ -64,6 +66,8 @@ def _diff_lead(diff: Diff, lock: dict[str, str]) -> View:
         "steps": list(change.steps),
         "companions": [],
         "is_snippet": False,
+        "verify": "",
+        "command": "",
     }
 
 

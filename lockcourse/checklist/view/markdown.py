@@ -59,6 +59,7 @@ def appendix(view: View, answers: Iterable[tuple[str, str]], evidence: Iterable[
         _paragraph("tempting", [view["case"]["tempting"]] if view["case"] else []),
         _list("answers", (f"{question} \u2014 {answer}" for question, answer in answers)),
         _paragraph("runner_up", [view["runner_up"]["text"]] if view["runner_up"] else []),
+        _verification(view["lead"]),
     ]
     if change := view["pull_request"]:
         blocks += [
@@ -84,6 +85,10 @@ def brief(description: str, plans: Iterable[str]) -> str:
     return "\n".join([join_blocks([texts["opening"], quoted, texts["request"]]), *plans])
 
 
+def _verification(code: View) -> str:
+    return _paragraph("verify", [code["command"] and f"`{code['command']}`", code["verify"]])
+
+
 def _listing(part: View, stated: list[str]) -> list[str]:
     code, syntax = part["code"], strings()["code_labels"][part["language"]]["syntax"]
     return [
@@ -94,7 +99,7 @@ def _listing(part: View, stated: list[str]) -> list[str]:
         _paragraph("notes", [part["caveat"], part["transaction"], *part["notes"]]),
         fenced(syntax, code["migration"]) or fenced("sql", code["schema"]),
         fenced(syntax, code["source"]),
-        _paragraph("verify", [part["command"] and f"`{part['command']}`", part["verify"]]),
+        _verification(part),
         _paragraph("metrics", ["; ".join(part["metrics"])]),
     ]
 

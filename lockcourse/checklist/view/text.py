@@ -65,7 +65,7 @@ def details_text(view: View) -> str:
         _field("limits", *view["limits"]),
         _field("notes", *view["notes"]),
         _field("runner_up", view["runner_up"]["text"] if view["runner_up"] else ""),
-        *(_verification(one) for one in (change, main) if one),
+        _verification(change or main or view["lead"]),
         *map(_chapter, view["parts"][:1]),
         "" if view["parts"] else view["setup"],  # Otherwise it is part of the complete code.
     )

@@ -93,7 +93,7 @@ class Hearing(NamedTuple):
         risky = frozenset(worker for worker, own in self.conduct.items() if own.took_risk)
         stale = {
             worker
-            for worker, key in self._idle()
+            for worker, key in (*self._idle(), *self._never_asked())
             if any(each.covers(Risk.STALE_VALUE, key) for each in self.accepted)
         }
         options = Options(
@@ -103,7 +103,7 @@ class Hearing(NamedTuple):
             may_repeat=bool(risky),
         )
         judge.space.findings.refusals.update(self._refusals(judge, history, state, options))
-        return judge(
+        finding = judge(
             excusing(history, self._not_due(judge)),
             state,
             *rules,
@@ -113,12 +113,35 @@ class Hearing(NamedTuple):
             Rule(self._repeated_work, HOLDS | UNDECIDED, VIOLATED),
             options=options,
         )
+        return None if self._met_abandoned_lock(finding, options) else finding
+
+    def _met_abandoned_lock(self, finding: Finding, options: Options) -> bool:
+        """Whether a worker left the work to one whose request for the lock timed out.
+
+        Laravel's scheduler, for example, tests its lock by acquiring and releasing it, and then
+        asks again. Schedules without a timeout show whether the refused worker may skip its work.
+        """
+        if not (isinstance(finding, Doubt) and finding.reason is Reason.WORK_MISSING):
+            return False
+        if (worker := str(finding.details["worker"])) not in options.refused:
+            return False
+        own, standings = self.conduct[worker].standing, (c.standing for c in self.conduct.values())
+        return not own.timed_out and any(
+            other.timed_out and other.refused == own.refused for other in standings
+        )
 
     def _idle(self) -> Iterator[tuple[str, str]]:
         """Yield each worker that asked for a lock but did no guarded work, with that lock."""
         for worker, own in self.conduct.items():
             if not own.has_worked and (key := own.busy or min(own.standing.had, default="")):
                 yield worker, key
+
+    def _never_asked(self) -> Iterator[tuple[str, str]]:
+        """Yield each worker that saw no need for the locks of its serial runs, with each lock."""
+        for worker, own in self.conduct.items():
+            if not (own.has_worked or own.busy or own.standing.had):
+                for _, standing in self.locks.sections[worker].under:
+                    yield from ((worker, key) for key in standing.holds)
 
     def _not_due(self, judge: Judge) -> Iterator[str]:
         """Yield the late workers that would have nothing to do at that time, even alone."""
@@ -150,13 +173,17 @@ class Hearing(NamedTuple):
         for node in (judge.space.reply_tree.nodes[local] for local in state[WORKERS:]):
             own = self.conduct.get(node.worker)
             if own and own.busy and node.ended and not own.suspicion:
+                refused, had = own.standing.refused, own.standing.had
+                has_acquired = not refused or (refused != own.busy and own.busy in had)
+                # Otherwise, any work was that of another lock.
+                went_on = has_acquired or own.took_risk or bool(own.standing.other_key)
                 yield Refusal(
                     node.worker,
                     own.busy,
                     has_stalled or history.conflicts_of(node.worker).faulted,
                     own.has_waited,
-                    own.has_worked,
-                    not own.standing.refused,
+                    own.has_worked and went_on,
+                    has_acquired,
                     tuple(sorted({work.label for work in own.instead})),
                     describe_ending(node.ended),
                     options.ignored,

@@ -128,7 +128,7 @@ def watch_locks(
     new = {(step.move.worker or "", key) for key in acquired_keys(step) if is_lock(key)}
     ended = {turn.worker for turn in step.turns if turn.ended}
     held = frozenset(lease for lease in (memory.held - gone) | new if lease[0] not in ended)
-    history = None if late or memory.history is None else track_history(memory.history, transition)
+    history = None if late else _history_after(memory, transition)
     acquiring = frozenset(lease for lease in memory.acquiring | new if not _works(lease, step))
     if history and step.at_ms:  # Symfony gives up a lock that took too long to acquire.
         history = excusing(history, ended & {worker for worker, _ in acquiring})
@@ -159,6 +159,22 @@ def _outlasted(locks: Locks, late: set[Lease]) -> Iterator[Mistake]:
     for overrun in locks.overruns:
         if (overrun.worker, overrun.key) in late:
             yield Mistake.of(str(overrun), Flaw.OUTLASTED, overrun.worker, overrun.key)
+
+
+def _history_after(memory: LockMemory, step: Transition) -> History | None:
+    """Return None once a holder has stalled through a timeout that is as long as its TTL."""
+    if memory.history is None:
+        return None
+    history = track_history(memory.history, step)
+    is_late = history.has_fault and any(_is_used_up(lease, step) for lease in memory.held)
+    return None if is_late else history
+
+
+def _is_used_up(lease: Lease, step: Transition) -> bool:
+    """Redis keeps a key in its last millisecond, when a client already counts it as expired."""
+    worker, key = lease
+    entry = step.before.get(key)
+    return step.move.worker == worker and entry is not None and entry.expires_at_ms == step.at_ms
 
 
 def _works(lease: Lease, step: Transition) -> bool:

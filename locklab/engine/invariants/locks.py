@@ -21,7 +21,7 @@ from typing import NamedTuple
 
 from locklab.engine.invariants.holdings import Holding, holdings, is_atomic, with_values
 from locklab.engine.invariants.lock_section import Observer, Section, Standing
-from locklab.engine.invariants.lock_work import Activity, CommandReader, Work, key_name
+from locklab.engine.invariants.lock_work import Activity, CommandReader, Work, key_name, shape_of
 from locklab.engine.invariants.name_guesses import is_lock_name
 from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.invariants.serial.net_changes import changed_locations, free_values_created
@@ -101,6 +101,18 @@ class Locks:
                 details = {"key": key_name(key), "work": later[0].label}
                 yield Doubt(Reason.WORK_AFTER_RELEASE, details)
         yield from self._unshared()
+        yield from self._only_checked()
+
+    def _only_checked(self) -> Iterator[Doubt]:
+        """Find a worker that sees that a lock is free, and does a holder's work without it."""
+        for (worker, own), holder in product(self.sections.items(), self.sections.values()):
+            for work, _ in own.outside:
+                if work.is_lasting and not work.is_routine and holder.is_guarded(work):
+                    key = key_name(holder.lock_of(work))
+                    if shape_of(key) in own.touched and work.shape not in own.guards:
+                        details = {"worker": worker, "key": key, "work": work.label}
+                        yield Doubt(Reason.UNGUARDED_WORK, details)
+                        return
 
     def _unshared(self) -> Iterator[Doubt]:
         """Find work that several workers do, but each under a key of its own."""

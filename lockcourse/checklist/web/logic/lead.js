@@ -35,6 +35,8 @@ export function lead({ fix, facts, refusal }, shown, view) {
     steps: fix ? [...forStack(fix.steps, facts), ...listing.steps] : [...view.steps],
     companions: companions.map((part) => ({ name: part.name, text: part.summary })),
     is_snippet: Boolean(snippet),
+    verify: snippet?.verify ?? "",
+    command: snippet?.command ?? "",
   };
 }
 
@@ -55,6 +57,8 @@ function diffLead({ change, entry }, lock) {
     steps: change.steps,
     companions: [],
     is_snippet: false,
+    verify: "",
+    command: "",
   };
 }
 

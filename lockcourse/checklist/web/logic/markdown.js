@@ -53,6 +53,8 @@ function answersInWords(answers) {
   return lines.length && `## ${data.strings.labels.answers}\n\n${lines.join("\n")}`;
 }
 
+const verifyParagraph = ({ command, verify }) => paragraph("verify", [command && `\`${command}\``, verify]);
+
 function listingBlocks(part, stated) {
   const { syntax } = data.strings.code_labels[part.language];
   return [
@@ -63,7 +65,7 @@ function listingBlocks(part, stated) {
     paragraph("notes", [part.caveat, part.transaction, ...part.notes]),
     fenced(syntax, part.code.migration) || fenced("sql", part.code.schema),
     fenced(syntax, part.code.source),
-    paragraph("verify", [part.command && `\`${part.command}\``, part.verify]),
+    verifyParagraph(part),
     paragraph("metrics", [part.metrics.join("; ")]),
   ];
 }
@@ -75,6 +77,7 @@ function appendix(view, answers) {
     paragraph("tempting", [view.case?.tempting]),
     answersInWords(answers),
     paragraph("runner_up", [view.runner_up?.text]),
+    verifyParagraph(lead),
     ...(change ? [`## ${lead.title}`, paragraph("notes", view.notes), fenced("diff", change.diff), paragraph("verify", [change.verify])] : []),
     ...listings(view).flatMap((part) => listingBlocks(part, view.steps)),
     fenced("php", view.setup),

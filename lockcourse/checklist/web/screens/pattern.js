@@ -22,7 +22,7 @@ export function completeCode(part, isCompanion = false) {
   ];
 }
 
-// Takes a part or a worked pull request.
+// Takes a part, a worked pull request or the lead of a snippet.
 export function verification({ test, verify, command, pattern }) {
   return [
     [...new Set([test, verify])].map((text) => text && h("p", prose(text))),

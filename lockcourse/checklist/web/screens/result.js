@@ -83,6 +83,7 @@ function patternFolds(app, view) {
     details(app, view, main),
     main && fold("The race, before and after", timeline(main)),
     main && fold("Verify your implementation", view.parts.map(verification)),
+    view.lead.verify && fold("Verify your implementation", verification(view.lead)),
   ];
 }
 

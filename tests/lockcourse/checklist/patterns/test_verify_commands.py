@@ -16,7 +16,12 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import databases, sel
 from tests.tiers import repeat_unless
 
 WORKERS = tomllib.loads(Path(__file__).with_name("verify_workers.toml").read_text("utf-8"))
-PATTERNS = [pattern for pattern in selected_patterns() if load_text(pattern).verify.options]
+#: test_recommended_locks.py runs the commands for Redis locks.
+PATTERNS = [
+    pattern
+    for pattern in selected_patterns()
+    if (options := load_text(pattern).verify.options) and "correct-lock" not in options
+]
 PRELUDE = """
 $n = getenv('LABKIT_WORKER') === 'A' ? 1 : 2;
 $redis = new Redis();
@@ -69,9 +74,7 @@ def test_command_parses_and_selects_the_readers_database(pattern):
 def test_command_gives_the_right_verdict(
     pattern, database, worker, exit_code, tmp_path, monkeypatch
 ):
-    text = load_text(pattern)
-    constants = {"WAIT_SECONDS": 0} if "wait limit to 0" in text.verify.text else {}
-    code = render(pattern, "php", database, constants=constants)
+    code = render(pattern, "php", database)
     monkeypatch.chdir(tmp_path)
     Path("worker.php").write_text(code.source + PRELUDE + WORKERS[pattern][worker])
     Path("schema.sql").write_text(code.schema + WORKERS[pattern].get("seed", ""))

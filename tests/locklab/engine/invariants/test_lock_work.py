@@ -230,6 +230,35 @@ def test_a_refused_worker_may_not_claim_work_that_no_one_did():
     assert check(worker(lambda me: f"pay {me.name}")).verdict is not Verdict.HOLDS
 
 
+def test_a_worker_may_skip_work_after_a_rival_has_only_tested_the_lock():
+    def worker(me):
+        if acquire(me):
+            release(me)
+            return correct(fill)(me) or "done"
+
+    passes(worker)
+
+
+def test_work_under_another_lock_is_not_described_as_unguarded():
+    def worker(me):
+        for key in "ab":
+            if acquire(me, key):
+                me.redis.set(f"report:{key}", "total")
+                release(me, key)
+
+    assert "worked without the lock" not in passes(worker)
+
+
+def test_seeing_that_the_lock_is_free_is_not_holding_it():
+    def worker(me):
+        if me.name == "A":
+            correct(fill)(me)
+        elif not me.redis.exists("k"):
+            fill(me)
+
+    assert check(worker).cause.reason is Reason.UNGUARDED_WORK
+
+
 def test_different_keys_without_damage_are_undecided():
     def slots(me):
         if slot := next((key for key in ("slot:a", "slot:b") if acquire(me, key)), None):
@@ -306,6 +335,20 @@ def test_serving_a_stale_value_holds_with_the_option_that_the_report_prints():
         return value
 
     assert ".accepting('stale-value:k')" in str(check(worker))
+    passes(worker, "stale-value:k")
+
+
+def test_an_accepted_stale_value_may_be_read_just_before_it_is_marked_as_fresh():
+    def worker(me):
+        value = me.redis.get("report")
+        if not me.redis.get("fresh") and acquire(me):
+            unless_cached(fill)(me)
+            me.redis.setnx("fresh", 1)
+            value = me.redis.get("report")
+            release(me)
+        return value or "old"
+
+    assert check(worker).verdict is not Verdict.HOLDS
     passes(worker, "stale-value:k")
 
 

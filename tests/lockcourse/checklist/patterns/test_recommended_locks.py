@@ -1,0 +1,108 @@
+"""Every recommended Redis lock passes the `correct-lock` command that the checklist prints."""
+
+import re
+import shlex
+import tomllib
+from pathlib import Path
+
+import pytest
+
+from lockcourse.checklist.code.folders import base_language, languages
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.texts import load_text
+from lockcourse.checklist.model import catalogue
+from tests.lockcourse.checklist.patterns.harness.catalogue import selected_patterns
+from tests.lockcourse.checklist.pull_requests.application import Application, needs
+from tests.tiers import repeat_unless
+
+WORKERS = tomllib.loads(Path(__file__).with_name("lock_workers.toml").read_text("utf-8"))
+LOCKS = [name for name in selected_patterns() if "correct-lock" in load_text(name).verify.options]
+IN_CI = {("redis_lock", "skip", "php"), ("single_flight/serve_stale", "", "php")}
+STUB = "--http API_URL=reply.json"
+IN_PROCESS = "call(fn () => Artisan::call($name))->name($name)"
+
+
+@pytest.fixture
+def shop(tmp_path):
+    """The example application, with the setup that Laravel's locks need."""
+    application = Application(tmp_path, "cache-stampede")
+    (application.folder / "reply.json").write_text('{"access_token": "new", "expires_in": 3600}')
+    return application
+
+
+def script(source, stack, call):
+    prelude, work = WORKERS["prelude"][stack], WORKERS["work"][base_language(stack)]
+    parts = (source, prelude) if base_language(stack) == "php" else (prelude, source)
+    return "\n".join([*parts, work, call])
+
+
+def verify(shop, text, command, *options):
+    """Run the printed command, with the stub that its text offers."""
+    assert STUB in text
+    printed = shlex.split(f"{command} {STUB}")
+    arguments = [word.replace("python ", "/usr/bin/python3 ") for word in (*printed[2:], *options)]
+    stores = {"CACHE_STORE": "redis", "QUEUE_CONNECTION": "redis"}
+    return shop.explore(*arguments, database=None, env=stores)
+
+
+def verify_listing(shop, pattern, variant, stack, edit=str):
+    language = base_language(stack)
+    suffix = {"php": "php", "python": "py"}[language]
+    calls = WORKERS["calls"][pattern] | WORKERS["calls"].get(f"{pattern} {variant}", {})
+    source = edit(render(pattern, stack, variant=variant).source)
+    for name, lines in ("worker", calls), ("setup", calls.get("setup")):
+        if lines:
+            program = script(source, stack, lines.get(stack, lines[language]))
+            (shop.folder / f"{name}.{suffix}").write_text(program)
+    setup = ["--setup", f"{language} setup.{suffix}"] if "setup" in calls else []
+    printed = load_text(pattern).verify
+    return verify(shop, printed.text, printed.command(language), *setup)
+
+
+def marks(stack, in_ci=False):
+    return [needs("django" if base_language(stack) == "python" else None), *repeat_unless(in_ci)]
+
+
+@pytest.mark.parametrize(
+    ("pattern", "variant", "stack"),
+    [
+        pytest.param(name, variant, stack, marks=marks(stack, (name, variant, stack) in IN_CI))
+        for name in LOCKS
+        for variant in load_text(name).variants
+        for stack in languages(name)
+    ],
+)
+def test_a_listing_holds(shop, pattern, variant, stack):
+    verify_listing(shop, pattern, variant, stack).expect("holds", "API_URL/")
+
+
+@pytest.mark.parametrize(
+    "snippet",
+    [
+        pytest.param(snippet, id=f"{recipe.id}-{n}", marks=marks(*snippet.when["framework"]))
+        for recipe in catalogue().recipes.values()
+        for n, fix in enumerate(recipe.fixes)
+        for snippet in fix.snippets
+        if snippet.command
+    ],
+)
+def test_a_snippet_holds(shop, snippet):
+    if snippet.syntax == "python":
+        call = "build_report = fetch\nreport = sales_report()\nprint('labkit: returned', report)"
+        (shop.folder / "worker.py").write_text(script(snippet.source, "django", call))
+    else:
+        template = WORKERS["console"]["schedule" if "schedule:run" in snippet.command else "job"]
+        source = snippet.source.partition("// Anywhere else")[0]
+        if IN_PROCESS in snippet.verify:
+            source = re.sub(r"command\(('.*?')\)", IN_PROCESS.replace("$name", r"\1"), source)
+        (shop.folder / "routes/console.php").write_text(template.replace("SNIPPET", source))
+    verify(shop, snippet.verify, snippet.command).expect("holds", "API_URL/")
+
+
+@needs()
+def test_the_accepted_risk_does_not_hide_a_missing_second_check(shop):
+    def edit(source):
+        return source.replace("if (!$isFresh)", "if (true)")
+
+    search = verify_listing(shop, "single_flight/serve_stale", "", "php", edit)
+    search.expect("violated", "did the work again")
