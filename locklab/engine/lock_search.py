@@ -27,7 +27,7 @@ from locklab.engine.invariants.lock_work import key_name
 from locklab.engine.invariants.locks import Locks
 from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.lock_summary import CheckedLocks
-from locklab.engine.lock_waits import Edge, LockWaits, Oversleep, Path, Wait, busy_locks
+from locklab.engine.lock_waits import Edge, LockWaits, Path, Wait, busy_locks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command
 from locklab.engine.model.schedule import Move, Schedule
@@ -45,6 +45,7 @@ from locklab.engine.search.state_space import (
     State,
     StateSpace,
 )
+from locklab.engine.search.timed_schedule import Oversleep, TimedSchedule
 
 #: More than the retries of redis-py and phpredis.
 _MAX_TIMEOUTS = 12
@@ -175,9 +176,12 @@ class LockSearch:
         """Turn each `Oversleep` into an ordinary time step, by adding a deadline at its end."""
         schedule = Schedule(step if isinstance(step, Move) else PASS_TIME for step in path)
         if times_ms := {step.until_ms for step in path if isinstance(step, Oversleep)}:
+            timed = TimedSchedule(self.space, path)
             self.space.store_states.discovered = None
             self.program.add_deadlines(times_ms, self._main_space)
             self.space = self._new_space()
+            if followed := timed.follow(self.space):  # Discovery may now find further deadlines.
+                schedule = followed[0]
             trace_of(Execution(self.program, self.space), schedule)  # while programs can still run
         return schedule
 

@@ -33,17 +33,12 @@ from locklab.engine.search.state_space import (
     State,
     StateSpace,
 )
+from locklab.engine.search.timed_schedule import Oversleep
 from locklab.engine.search.waiters import NamesBusyLock, shape_of
 
 MAX_ATTEMPTS = 1_000
 #: Limits are usually round numbers, so an oversleeping waiter wakes after these many seconds.
 _USUAL_LIMITS_S = (1, 2, 3, 5, 10, 15, 20, 30, 45, 60, 90, 120, 150, 180, 240, 300, 600, 900, 1_800)
-
-
-class Oversleep(NamedTuple):
-    """A time step that ends before the next deadline. To replay it, make `until_ms` a deadline."""
-
-    until_ms: int
 
 
 Path = tuple[Move | Oversleep, ...]
@@ -150,7 +145,7 @@ class LockWaits:
             if attempt and checked_ms is not None and self._is_held(state, wait):
                 until_ms = began_ms + _next_limit_ms(max(waited_ms, checked_ms))
                 state = self._oversleep(state, wait, until_ms, path)
-            if state[MONITOR_STATE] != VIOLATED and not self._is_held(state, wait):
+            if state[MONITOR_STATE] != VIOLATED and self._has_expired(state, wait):
                 return _Walk(wait.waiter, waited_ms, len(kinds) <= 1)
             woken, waited_ms = state, self._now_ms(state) - began_ms
             steps, requests, state = self._attempt(woken, wait)
@@ -249,6 +244,16 @@ class LockWaits:
     def _is_held(self, state: State, wait: Wait) -> bool:
         memories = self._space.monitor_states(state)
         return bool(memories) and (wait.holder, wait.key) in memories[0].held
+
+    def _has_expired(self, state: State, wait: Wait) -> bool:
+        """Symfony also stores the expiry, and takes over in the last ms in which the key exists."""
+        if not self._is_held(state, wait):
+            return True
+        if self._lease_left_ms(state, wait) > 1:
+            return False
+        *_, after = self._attempt(state, wait)
+        old, new = (self._space.store_states.contents(each[STORE_STATE]) for each in (state, after))
+        return old[wait.key] != new.get(wait.key)
 
     def _lease_left_ms(self, state: State, wait: Wait) -> int:
         lock = self._space.store_states.contents(state[STORE_STATE])[wait.key]

@@ -3,10 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import NamedTuple
 
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.search.state_space import PASS_TIME, STORE_STATE, State, StateSpace
+
+
+class Oversleep(NamedTuple):
+    """A time step that ends before the next deadline. To replay it, make `until_ms` a deadline."""
+
+    until_ms: int
 
 
 class TimedSchedule:
@@ -16,11 +23,15 @@ class TimedSchedule:
         other_times_ms: the times that it reaches, although the stores have no such deadline.
     """
 
-    def __init__(self, space: StateSpace, schedule: Iterable[Move]) -> None:
+    def __init__(self, space: StateSpace, schedule: Iterable[Move | Oversleep]) -> None:
         self._steps: list[tuple[Move, int]] = []
         self.other_times_ms: set[int] = set()
         state = space.start
         for move in schedule:
+            if isinstance(move, Oversleep):
+                state = space.advance_to(state, move.until_ms)
+                self._steps.append((PASS_TIME, move.until_ms))
+                continue
             before, state = state, space.after(state, move) or state
             at_ms = _now_ms(space, state)
             self._steps.append((move, at_ms))

@@ -18,6 +18,10 @@ $store = new Symfony\Component\Lock\Store\RedisStore($redis);
 $lock = (new Symfony\Component\Lock\LockFactory($store))->createLock('k', 300);
 $lock->acquire(true); $work(); $lock->release();
 """
+SYMFONY_GOES_ON = SYMFONY.replace(
+    "$lock->acquire(true);",
+    "for ($end = time() + 280; !$lock->acquire() && time() < $end;) usleep(100_000);",
+)
 LARAVEL_GOES_ON = r"""require 'Illuminate/autoload.php';
 $connection = new Illuminate\Redis\Connections\PhpRedisConnection($redis);
 $lock = new Illuminate\Cache\PhpRedisLock($connection, 'k', 300);
@@ -57,11 +61,11 @@ def test_a_librarys_unlimited_wait_holds(check, source):
 
 @pytest.mark.repeat
 @needs_libraries
-def test_a_limit_that_only_oversleeping_reaches_can_be_replayed(check, capsys):
-    lines = check(PHP + LARAVEL_GOES_ON).splitlines()
-    command = next(line for line in lines if "--replay" in line)
-    assert "--deadline" in command
-    assert main(shlex.split(command[command.index("explore") :])) == 1
+@pytest.mark.parametrize("code", [LARAVEL_GOES_ON, SYMFONY_GOES_ON], ids=["Laravel", "Symfony"])
+def test_a_limit_that_only_oversleeping_reaches_can_be_replayed(check, code, capsys):
+    command = next(line for line in check(PHP + code).splitlines() if "--replay" in line)
+    options = shlex.split(command[command.index("--deadline") :])
+    assert main(["explore", "php job", "--check", "correct-lock", *options]) == 1
     assert "FAILED" in capsys.readouterr().out
 
 
@@ -69,6 +73,13 @@ def test_a_limit_that_only_oversleeping_reaches_can_be_replayed(check, capsys):
 @needs_libraries
 def test_a_waiter_that_never_sleeps_hides_no_mistake(check):
     assert "DEL released k" in check(PHP + SPINS)
+
+
+@pytest.mark.repeat
+@needs_libraries
+def test_symfony_may_take_over_in_the_last_millisecond_of_a_lease(check):
+    code = SYMFONY.replace("$lock->acquire(true);", "while (!$lock->acquire()) sleep(100);")
+    assert "PASSED" in check(PHP + code)
 
 
 def test_the_timestamps_of_polls_need_no_second_run_until_one_varies():
