@@ -23,6 +23,7 @@ from locklab.engine.confirmation import trace_of
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.checks import Checks
 from locklab.engine.invariants.lock_rules import LockCheck, LockMemory
+from locklab.engine.invariants.lock_section import asks_for
 from locklab.engine.invariants.lock_work import key_name
 from locklab.engine.invariants.locks import Locks
 from locklab.engine.invariants.ownership import mentions_key
@@ -260,7 +261,8 @@ class LockSearch:
         self._is_contended |= bool(space.spinning(state))
         commands = space.runnable(state).items()
         for (move, command), key in itertools.product(commands, sorted(self._locks.keys)):
-            if mentions_key(command, key) and (move.worker, key) not in memory.held:
+            lease = move.worker, key
+            if lease not in memory.held and asks_for(command, key, lease in memory.acquired):
                 self._is_contended |= any(lock.key == key for lock in memory.owned)
                 if not self._fail_open and self._is_first_time(state, move.worker, key, command):
                     yield _Disturbance.TIMEOUT, self._time_out(state, move, key)

@@ -27,7 +27,7 @@ from locklab.engine.invariants.lock_work import (
     work_in_turn,
     work_of_event,
 )
-from locklab.engine.invariants.ownership import mentions_key
+from locklab.engine.invariants.ownership import may_acquire, mentions_key
 from locklab.engine.invariants.serial.net_changes import changed_locations, is_probe
 from locklab.engine.invariants.serial.serializability import SoloRun
 from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command
@@ -117,7 +117,7 @@ class Observer(NamedTuple):
         if new := acquired & self.locks:
             refused = "" if shape_of(own.refused) in map(shape_of, new) else own.refused
             return Standing(own.holds | new, own.had | new, refused, other_key=own.other_key)
-        asked = {key for key in self.locks - own.holds if mentions_key(command, key)}
+        asked = {key for key in self.locks - own.holds if asks_for(command, key, key in own.had)}
         shared = asked & existing & {key for key, _ in changed_locations(step)}
         if others := shared or (acquired - self.known if is_atomic(command) else ()):
             return own._replace(other_key=min(others))
@@ -212,6 +212,11 @@ class Section:
     def visible_work(self, key: str) -> Iterator[Work]:
         """Yield the work by which one could tell that a worker has ignored this lock."""
         return (work for work in self.work_under(key) if work.is_lasting or self.is_guarded(work))
+
+
+def asks_for(command: Command, key: str, has_released: bool) -> bool:
+    """After the release, only another acquisition counts, and not a check that it worked."""
+    return mentions_key(command, key) and (not has_released or may_acquire(command))
 
 
 def place_shape(write: Work) -> str:

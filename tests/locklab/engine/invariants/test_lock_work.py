@@ -217,6 +217,11 @@ def test_a_record_of_each_attempt_is_undecided_until_it_is_ignored():
     assert ignoring.verdict is Verdict.HOLDS
 
 
+def test_a_second_release_is_no_acquisition_that_can_time_out():
+    worker = correct(count, after=lambda me: release(me) or send(me))
+    assert 'follows the release: effect "sync"' in passes(worker)
+
+
 def test_a_refused_workers_own_message_is_undecided():
     worker = correct(send, lambda me: me.event("effect", key="alert"))
     assert check(worker).cause.reason is Reason.WORK_WHEN_REFUSED
