@@ -55,6 +55,7 @@ _QUESTIONS: dict[str, set[Flaw | Risk | Reason]] = {
         Reason.BOOKKEEPING_DIFFERS,
         Reason.JOB_ORDER_DIFFERS,
         Reason.REFUSAL_RECORDED,
+        Reason.FORMATTED_TIME,
         Reason.WORK_MISSING,
         Reason.UNEXPLAINED_STOP,
         Reason.ITEM_SKIPPED,
@@ -195,7 +196,8 @@ class CheckedLocks:
 
     def _with_ttl(self, key: str) -> str:
         ttl_ms = self.locks.ttls_ms.get(key)
-        return f"{key_name(key)} ({f'TTL {_seconds(ttl_ms)}' if ttl_ms else 'no TTL'})"
+        member = f"the field {self.locks.fields[key]} of " if key in self.locks.fields else ""
+        return f"{member}{key_name(key)} ({f'TTL {_seconds(ttl_ms)}' if ttl_ms else 'no TTL'})"
 
     def _under(self) -> list[Work]:
         return [work for each in self.locks.sections.values() for work, _ in each.under]

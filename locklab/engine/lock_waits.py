@@ -54,7 +54,6 @@ class Wait(NamedTuple):
 class _Walk(NamedTuple):
     """How far a waiter was followed. It is uneventful if all its attempts were alike."""
 
-    waiter: str
     waited_ms: int
     is_uneventful: bool
     is_cut_short: bool = False
@@ -125,7 +124,7 @@ class LockWaits:
             self.doubt = Doubt(Reason.WAIT_UNFINISHED, details)
         elif walk.is_cut_short:
             self._space.findings.warnings.add(
-                f"{walk.waiter}'s wait for {wait.key} was followed for {MAX_ATTEMPTS:,} attempts. "
+                f"The wait for {wait.key} was followed for {MAX_ATTEMPTS:,} attempts. "
                 "Beyond that, only time limits were checked, so if your code gives up after more "
                 "attempts, lower their number for this check."
             )
@@ -146,7 +145,7 @@ class LockWaits:
                 until_ms = began_ms + _next_limit_ms(max(waited_ms, checked_ms))
                 state = self._oversleep(state, wait, until_ms, path)
             if state[MONITOR_STATE] != VIOLATED and self._has_expired(state, wait):
-                return _Walk(wait.waiter, waited_ms, len(kinds) <= 1)
+                return _Walk(waited_ms, len(kinds) <= 1)
             woken, waited_ms = state, self._now_ms(state) - began_ms
             steps, requests, state = self._attempt(woken, wait)
             kind = requests, self._events(before, state, wait)
@@ -158,9 +157,9 @@ class LockWaits:
             if has_asked:
                 self._longest[wait.waiter] = max(self._longest[wait.waiter], (waited_ms, is_last))
             if is_last:
-                return _Walk(wait.waiter, waited_ms, is_uneventful=False)
+                return _Walk(waited_ms, is_uneventful=False)
             path += steps
-        return _Walk(wait.waiter, waited_ms, len(kinds) <= 1, is_cut_short=True)
+        return _Walk(waited_ms, len(kinds) <= 1, is_cut_short=True)
 
     def _wake(self, state: State, wait: Wait, path: list[Move | Oversleep]) -> State:
         """Let time pass until the waiter's sleep or the lease ends, and extend `path`."""

@@ -108,6 +108,7 @@ class Hearing(NamedTuple):
             state,
             *rules,
             Rule(self._own_records, VIOLATED, UNDECIDED),
+            Rule(_formatted_time, VIOLATED, UNDECIDED),
             Rule(self._stale_value, VIOLATED | UNDECIDED, VIOLATED | UNDECIDED),
             Rule(self._suspicion, HOLDS | UNDECIDED | VIOLATED, UNDECIDED),
             Rule(self._repeated_work, HOLDS | UNDECIDED, VIOLATED),
@@ -190,22 +191,16 @@ class Hearing(NamedTuple):
                 )
 
     def _own_records(self, case: Case) -> Case | None:
-        """A refused worker has written to data that no worker reads, such as a table of runs."""
-        options, sections = case.serial.options, self.locks.sections
+        """A worker that skipped the work has written data that none reads, such as a metric."""
+        sections = self.locks.sections
         read = {name for section in sections.values() for name in section.read}
         unread = {
             work.place
-            for worker in options.refused
+            for worker, _ in self._idle()
             for work in (*self.conduct[worker].instead, *(w for w, _ in sections[worker].outside))
             if work.place and place_shape(work) not in read
         }
-        patterns = tuple(sorted(unread.difference(options.ignored)))
-        lenient = options._replace(ignored=options.ignored + patterns)
-        if not patterns or case.compared(lenient).verdict is VIOLATED:
-            return None
-        details = {"data": ", ".join(patterns), "difference": case.violation}
-        doubt = Doubt(Reason.REFUSAL_RECORDED, details, retry_with={"ignore": patterns})
-        return case.with_finding(doubt)
+        return _doubt_if_only(unread, Reason.REFUSAL_RECORDED, case)
 
     def _stale_value(self, case: Case) -> Case | None:
         """Offer the option, if only the results of the workers that did no work differ."""
@@ -267,6 +262,29 @@ class Hearing(NamedTuple):
             return Mistake.of(text, Flaw.NO_SECOND_CHECK, worker, key)
         text = f"{key_name(key)} was released before the work: {counts}"
         return Mistake.of(text, Flaw.RELEASED_EARLY, worker, key)
+
+
+def _formatted_time(case: Case) -> Case | None:
+    """A value such as "as of 08:15" differs even between two serial runs, if one starts later."""
+    if not case.elapsed_ms:
+        return None
+    serial, timed = case.serial, set[str]()
+    for order, late in serial.runs_after(case.elapsed_ms).items():
+        if len(order) == 1 and (punctual := serial.run_alone(late.worker, serial.start)):
+            differences = serial.comparison.differences(late.store_state, punctual.store_state)
+            timed.update(pattern_for(each.record) for each in differences if each.cells)
+    return _doubt_if_only(timed, Reason.FORMATTED_TIME, case)
+
+
+def _doubt_if_only(places: set[str], reason: Reason, case: Case) -> Case | None:
+    """Turn a violation into a doubt if it is confined to these tables and keys."""
+    options = case.serial.options
+    patterns = tuple(sorted(places.difference(options.ignored)))
+    lenient = options._replace(ignored=options.ignored + patterns)
+    if not patterns or case.compared(lenient).verdict is VIOLATED:
+        return None
+    details = {"data": ", ".join(patterns), "difference": case.violation}
+    return case.with_finding(Doubt(reason, details, retry_with={"ignore": patterns}))
 
 
 def excusing(history: History, workers: Iterable[str]) -> History:

@@ -23,7 +23,7 @@ from locklab.engine.invariants.holdings import Holding, holdings, is_atomic, wit
 from locklab.engine.invariants.lock_section import Observer, Section, Standing
 from locklab.engine.invariants.lock_work import Activity, CommandReader, Work, key_name, shape_of
 from locklab.engine.invariants.name_guesses import is_lock_name
-from locklab.engine.invariants.ownership import mentions_key
+from locklab.engine.invariants.ownership import Location, mentions_key
 from locklab.engine.invariants.serial.net_changes import changed_locations, free_values_created
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.commands import RAISED
@@ -58,6 +58,7 @@ class Locks:
         hint: what may explain a missing lock: an error, or the keys that are nearly locks.
         others: the throttles, and the locks that the key pattern leaves out.
         left_to_expire: the locks with a TTL that no holder tries to release.
+        fields: for a lock that is a field of a hash, that field.
         renewed: whether a holder sets the TTL again after some time.
         sections: each worker's critical section.
         repeated: the requests, effects and emails that a second holder repeats unchanged.
@@ -69,6 +70,7 @@ class Locks:
     others: frozenset[str] = frozenset()
     left_to_expire: frozenset[str] = frozenset()
     ttls_ms: Mapping[str, int | None] = field(default_factory=dict)
+    fields: Mapping[str, str] = field(default_factory=dict)
     renewed: bool = False
     observer: Observer = field(default_factory=Observer)
     sections: Mapping[str, Section] = field(default_factory=dict)
@@ -166,6 +168,7 @@ def find_locks(space: StateSpace, pattern: str = "*", ignored: tuple[str, ...] =
         others=found - keys,
         left_to_expire=frozenset(each.key for _, each in leases if each.ttl_ms) - revisited,
         ttls_ms={each.key: each.ttl_ms for _, each in leases},
+        fields=dict(pair for run, each in leases for pair in _fields(run.steps[each.start - 1])),
         renewed=any(each.renewed_ms > run.steps[each.start - 1].at_ms for run, each in leases),
         observer=observer,
         sections={
@@ -174,6 +177,10 @@ def find_locks(space: StateSpace, pattern: str = "*", ignored: tuple[str, ...] =
         },
         repeated=tuple(work for pair in pairs for work in _repeated(observer, *pair)),
     )
+
+
+def _fields(step: Transition) -> set[Location]:
+    return changed_locations(step) if step.command and step.command.name == "HSETNX" else set()
 
 
 def _lock_keys(

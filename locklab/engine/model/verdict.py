@@ -157,6 +157,7 @@ class Reason(StrEnum):
     WORK_AFTER_RELEASE = auto()
     DIFFERENT_LOCKS = auto()
     REFUSAL_RECORDED = auto()
+    FORMATTED_TIME = auto()
     ITEM_SKIPPED = auto()
     OTHER_LEASE = auto()
 
@@ -445,7 +446,10 @@ _MESSAGES = {
         "add the initial data that it needs."
     ),
     Reason.REFUSAL_RECORDED: (
-        "A worker that did not get the lock still wrote to {data}, so {difference}."
+        "A worker that skipped the work still wrote to {data}, so {difference}."
+    ),
+    Reason.FORMATTED_TIME: (
+        "The value in {data} depends on the clock, so it could not be compared: {difference}."
     ),
     Reason.ITEM_SKIPPED: (
         "Worker {worker} got one lock but not {key}, so it may have done only part of its work: "
@@ -549,6 +553,9 @@ _ADVICE = {
     Reason.REFUSAL_RECORDED: (
         "If that write is part of the work, move it under the lock. If it only records the "
         "attempt, add {}."
+    ),
+    Reason.FORMATTED_TIME: (
+        "If only a time differs, store it as a Unix time or in ISO 8601, or add {}."
     ),
     Reason.ORDER_UNKNOWN: "If it does, add {}. If the workers are independent, add {}.",
     Reason.START_TOO_LATE: "Set the time at which your program should run, such as {}.",

@@ -217,6 +217,28 @@ def test_a_record_of_each_attempt_is_undecided_until_it_is_ignored():
     assert ignoring.verdict is Verdict.HOLDS
 
 
+def test_a_count_of_cache_misses_is_undecided_until_it_is_ignored():
+    rebuild = correct(unless_cached(fill), acquire=wait)
+    worker = unless_cached(lambda me: me.redis.incr("misses") and rebuild(me))
+    assert check(worker).cause.retry_with == {"ignore": ("misses",)}
+    assert explore(worker, check=correct_lock.ignoring("misses"), pauses=0).verdict is Verdict.HOLDS
+
+
+def test_a_time_in_an_unknown_format_is_no_damage_and_hides_none():
+    def stamp(me):
+        me.redis.set("report", time.strftime("as of %H:%M:%S", time.gmtime(time.time())))
+
+    assert check(correct(stamp, acquire=wait)).cause.reason is Reason.FORMATTED_TIME
+    damaging = BROKEN[Flaw.WORK_AFTER_WAIT](lambda me: stamp(me) or count(me))
+    assert check(damaging, "work-after-wait:k").counterexample
+
+
+def test_a_lock_in_a_hash_is_named_by_its_field():
+    result = check(lambda me: me.redis.hsetnx("all", "k", 1) and me.redis.hdel("all", "k"))
+    assert "left the field k of all without a TTL" in result.counterexample.reason
+    assert "the field k of all (no TTL)" in str(result)
+
+
 def test_a_second_release_is_no_acquisition_that_can_time_out():
     worker = correct(count, after=lambda me: release(me) or send(me))
     assert 'follows the release: effect "sync"' in passes(worker)
