@@ -232,6 +232,7 @@ class Controller:
                 silent_s, interval_s, previous_wait = 0.0, POLL_INTERVALS_S[0], None
             else:
                 self._reject_known_hangs(silent_s if wait is not None else 0.0)
+                _end_poll_for_child(wait)
                 silent_s, previous_wait = silent_s + interval_s, wait
                 interval_s = min(2 * interval_s, max_interval_s)
         if self.connections.reset_unanswered():
@@ -265,7 +266,7 @@ class Controller:
         """
         if wait.kind == clock.EVENT_LOOP:
             return wait == previous_wait and not math.isinf(wait.ms) and self.run.is_idle()
-        return wait.kind == clock.SLEEP and not wait.is_short
+        return wait.kind == clock.SLEEP and not (wait.is_short or _polls_child(wait))
 
     def _reject_known_hangs(self, waited_s: float) -> None:
         """Fail early if the program hangs on a subscription, a wrong SQL protocol or jemalloc."""
@@ -367,6 +368,16 @@ class Controller:
             raise
         except LabkitError as error:
             raise LabkitError(self.report(str(error))) from None
+
+
+def _polls_child(wait: clock.Wait) -> bool:
+    """Symfony's Process sleeps for 1 ms until its child has exited, as often as that takes."""
+    return wait.kind == clock.SLEEP and round(wait.ms) == 1 and bool(clock.find_child(wait.pid))
+
+
+def _end_poll_for_child(wait: clock.Wait | None) -> None:
+    if wait is not None and _polls_child(wait):
+        clock.end_wait(wait)
 
 
 def _is_endless(wait: clock.Wait | None) -> bool:

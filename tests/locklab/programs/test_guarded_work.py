@@ -55,6 +55,13 @@ def test_a_server_that_starts_too_late_may_find_nothing_due(check):
     assert "Never released" in check(code, **API)
 
 
+def test_polling_for_a_child_process_takes_no_virtual_time(check):
+    run = f"""$child = proc_open(['php', '-r', "{FETCH}"], [], $pipes);
+    while (proc_get_status($child)['running']) usleep(1000);"""
+    report = check(f"if ($acquire()) {{ {run} $release(); }}", **API)
+    assert "Under the lock   GET API_URL/rates\n" in report
+
+
 def test_the_option_in_the_report_accepts_the_risk(check):
     code = f"if ($acquire()) {{ {FETCH} $redis->del('k'); }}"
     with pytest.raises(AssertionError, match="--accept plain-release:k") as failure:

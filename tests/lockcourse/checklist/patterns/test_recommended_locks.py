@@ -1,6 +1,5 @@
 """Every recommended Redis lock passes the `correct-lock` command that the checklist prints."""
 
-import re
 import shlex
 import tomllib
 from pathlib import Path
@@ -19,7 +18,6 @@ WORKERS = tomllib.loads(Path(__file__).with_name("lock_workers.toml").read_text(
 LOCKS = [name for name in selected_patterns() if "correct-lock" in load_text(name).verify.options]
 IN_CI = {("redis_lock", "skip", "php"), ("single_flight/serve_stale", "", "php")}
 STUB = "--http API_URL=reply.json"
-IN_PROCESS = "call(fn () => Artisan::call($name))->name($name)"
 
 
 @pytest.fixture
@@ -42,7 +40,8 @@ def verify(shop, text, command, *options):
     printed = shlex.split(f"{command} {STUB}")
     arguments = [word.replace("python ", "/usr/bin/python3 ") for word in (*printed[2:], *options)]
     stores = {"CACHE_STORE": "redis", "QUEUE_CONNECTION": "redis"}
-    return shop.explore(*arguments, database=None, env=stores)
+    # The scheduler must start our wrapper, because the binary cannot find its libraries.
+    return shop.explore(*arguments, database=None, env=stores | {"PHP_BINARY": "php"})
 
 
 def verify_listing(shop, pattern, variant, stack, edit=str):
@@ -93,8 +92,6 @@ def test_a_snippet_holds(shop, snippet):
     else:
         template = WORKERS["console"]["schedule" if "schedule:run" in snippet.command else "job"]
         source = snippet.source.partition("// Anywhere else")[0]
-        if IN_PROCESS in snippet.verify:
-            source = re.sub(r"command\(('.*?')\)", IN_PROCESS.replace("$name", r"\1"), source)
         (shop.folder / "routes/console.php").write_text(template.replace("SNIPPET", source))
     verify(shop, snippet.verify, snippet.command).expect("holds", "API_URL/")
 
