@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
+from itertools import islice
 
 from locklab.engine.invariants.lock_mistakes import Acceptance, Flaw, Mistake, Risk
 from locklab.engine.invariants.lock_work import Activity, Work, key_name
@@ -208,12 +209,15 @@ class CheckedLocks:
     def _stories(self) -> Iterator[str]:
         """Say what the workers did when they found the lock busy."""
         workers: dict[str, set[str]] = {}
-        for each in sorted(self.refusals):
-            if each.key in self.keys and not each.is_disturbed:
-                workers.setdefault(self._story(each), set()).add(each.worker)
-        yield from [f"{' or '.join(sorted(names))} {text}." for text, names in workers.items()][
-            :_LISTED_MAX
-        ]
+        seen = sorted(
+            each for each in self.refusals if each.key in self.keys and not each.is_disturbed
+        )
+        for each in seen:
+            workers.setdefault(self._story(each), set()).add(each.worker)
+        for text, names in islice(workers.items(), _LISTED_MAX):
+            yield f"{' or '.join(sorted(names))} {text}."
+        if not all(each.has_acquired or each.has_worked for each in seen):
+            yield "Make sure that skipped work is retried, or is not needed."
 
     def _story(self, refusal: Refusal) -> str:
         limit_ms = None if refusal.has_acquired else self.waits.get(refusal.worker)

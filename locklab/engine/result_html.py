@@ -39,7 +39,7 @@ def result_html(
         evidence: HTML to show above the trace. It is not escaped.
     """
     label = f"<strong>{status.symbol} {escape(status.word)}:</strong>"
-    body = "<br>".join(escape(line).replace("\n", "<br>") for line in (headline, *lines))
+    body = "<br>".join(map(_paragraph, (headline, *lines)))
     details = ""
     if trace:
         details = (
@@ -55,3 +55,9 @@ def result_html(
         f'border-left:4px solid {status.color};background:{status.color}1a">'
         f'<div style="white-space:pre-wrap">{label} {body}</div>{evidence}{details}</div>'
     )
+
+
+def _paragraph(text: str) -> str:
+    """A paragraph that starts with an empty line is a table, whose columns must stay aligned."""
+    html = escape(text).replace("\n", "<br>")
+    return f'<span style="font-family:monospace">{html}</span>' if text.startswith("\n  ") else html
