@@ -11,7 +11,7 @@ from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import selected_patterns
-from tests.lockcourse.checklist.pull_requests.application import Application, needs
+from tests.lockcourse.checklist.pull_requests.application import PULL_REQUESTS, Application, needs
 from tests.tiers import repeat_unless
 
 WORKERS = tomllib.loads(Path(__file__).with_name("lock_workers.toml").read_text("utf-8"))
@@ -94,6 +94,15 @@ def test_a_snippet_holds(shop, snippet):
         source = snippet.source.partition("// Anywhere else")[0]
         (shop.folder / "routes/console.php").write_text(template.replace("SNIPPET", source))
     verify(shop, snippet.verify, snippet.command).expect("holds", "API_URL/")
+
+
+@pytest.mark.repeat
+@needs("mysql")
+@pytest.mark.parametrize("name", ["cache-stampede", "lock-expires"])
+def test_a_pull_requests_lock_holds(tmp_path, name):
+    check = tomllib.loads((PULL_REQUESTS / name / "text.toml").read_text("utf-8"))["check"]
+    search = Application(tmp_path, name).explore(*check, "--check", "correct-lock", database=None)
+    search.expect("holds", "keeps the workers apart")
 
 
 @needs()
