@@ -45,6 +45,8 @@ class Conduct(NamedTuple):
         unlocked: the shapes of what it did without a lock, and also does under one.
         instead: what it did when it was refused, and never does in a serial run.
         took_risk: whether it has worked without the lock, as the user accepts.
+        risked_messages: how many requests, effects and emails that work had.
+        jobs: how many more jobs it has added to queues than it has taken.
         late_ms: when it started, if that was late and it has not asked for a lock.
     """
 
@@ -57,6 +59,8 @@ class Conduct(NamedTuple):
     unlocked: tuple[str, ...] = ()
     instead: frozenset[Work] = frozenset()
     took_risk: bool = False
+    risked_messages: int = 0
+    jobs: int = 0
     late_ms: int = 0
     suspicion: Suspicion | None = None
 
@@ -87,7 +91,10 @@ class Supervisor(NamedTuple):
         standing, deeds = self.locks.observer.follow(self.worker, own.standing, step)
         starts_late = step.move.kind == LATE_START and step.move.worker == self.worker
         late_ms = step.at_ms if starts_late else own.late_ms
-        own = own._replace(standing=standing, late_ms=late_ms if standing == Standing() else 0)
+        jobs = own.jobs + sum(work.jobs for work, _ in deeds)
+        own = own._replace(
+            standing=standing, jobs=jobs, late_ms=late_ms if standing == Standing() else 0
+        )
         if standing.refused and not own.has_worked:
             waits = own.has_waited or self._waits(own, step)
             own = own._replace(busy=standing.refused, has_waited=waits)
@@ -144,11 +151,13 @@ class Supervisor(NamedTuple):
         key = standing.refused or self._section.lock_of(work)
         if standing.other_key:
             own = own._replace(has_worked=True)
-            return own.suspecting(Reason.DIFFERENT_LOCKS, key, work) if self.has_rival else own
+            may_overlap = self.has_rival or standing.refused
+            return own.suspecting(Reason.DIFFERENT_LOCKS, key, work) if may_overlap else own
         flaw = self._flaw(own, standing)
         risk = _RISKS.get(flaw)
         if risk and any(each.covers(risk, key) for each in self.accepted):
-            return own._replace(has_worked=True, took_risk=True)
+            messages = own.risked_messages + work.is_message
+            return own._replace(has_worked=True, took_risk=True, risked_messages=messages)
         if not (work.is_lasting and standing.refused):
             return own.suspecting(Reason.UNGUARDED_WORK, key, work)
         text = _WITHOUT_LOCK[flaw].format(worker=self.worker, key=key_name(key), work=work.label)
@@ -161,20 +170,26 @@ class Supervisor(NamedTuple):
 
     def _on_both_sides(self, own: Conduct, work: Work) -> Conduct:
         """It does this outside the lock too, as with the pages of a list, but only so often."""
-        if own.unlocked.count(work.shape) < self._section.allowed[work.shape]:
+        was_refused = own.standing.refused and work.shape in self._section.locked_alone
+        if not was_refused and own.unlocked.count(work.shape) < self._section.allowed[work.shape]:
             return own._replace(unlocked=(*own.unlocked, work.shape))
         return own.suspecting(Reason.UNGUARDED_WORK, self._section.lock_of(work), work)
 
     def _after_release(self, own: Conduct, deed: Deed) -> Conduct | Mistake:
         """If a lock guards no lasting work, it was probably meant for what follows it."""
         work, standing = deed
+        if standing.in_section and (work.is_lasting or work.activity is Activity.SLEEP):
+            return self._released_early(min(standing.had), work)
         for key in sorted(standing.had - self.locks.with_lasting_work):
             if any(work.shape == each.shape for each in self._section.work_after(key)):
                 if self._section.work_under(key):
                     return own.counting(work)
-                text = f"{self.worker} released {key_name(key)} before its work: {work.label}"
-                return Mistake.of(text, Flaw.RELEASED_EARLY, self.worker, key)
+                return self._released_early(key, work)
         return own
+
+    def _released_early(self, key: str, work: Work) -> Mistake:
+        text = f"{self.worker} released {key_name(key)} before its work: {work.label}"
+        return Mistake.of(text, Flaw.RELEASED_EARLY, self.worker, key)
 
     def _instead(self, own: Conduct, deed: Deed) -> Conduct:
         """It may be the guarded work in other words, or a message that the lock was busy."""
@@ -183,7 +198,6 @@ class Supervisor(NamedTuple):
             return own
         if all(work.shape != each.shape for each in own.instead):
             own = own._replace(instead=own.instead | {work})
-        is_similar = work.is_lasting and work.target in self._section.targets
-        if is_similar or work.is_message:
+        if self._section.resembles(work) or work.is_message:
             return own.suspecting(Reason.WORK_WHEN_REFUSED, standing.refused, work)
         return own

@@ -15,7 +15,7 @@ from locklab.engine.invariants.effects import SideEffect, add_effects
 from locklab.engine.invariants.lock_conduct import Conduct
 from locklab.engine.invariants.lock_mistakes import Acceptance, Flaw, Mistake, Risk
 from locklab.engine.invariants.lock_section import place_shape
-from locklab.engine.invariants.lock_work import Work, key_name
+from locklab.engine.invariants.lock_work import Activity, Work, key_name, timeless
 from locklab.engine.invariants.locks import Locks
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.judge import (
@@ -34,9 +34,8 @@ from locklab.engine.invariants.serial.outcome.evidence import Evidence
 from locklab.engine.invariants.serial.outcome.excuses import EVERY_WORKER, Ruling, judge
 from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.serializability import SerialResult, matching_results
-from locklab.engine.model.commands import STUCK
+from locklab.engine.model.commands import STUCK, Ended
 from locklab.engine.model.redaction import describe_ending
-from locklab.engine.model.shapes import without_generated
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.findings import Refusal
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, State
@@ -62,14 +61,12 @@ class LockOutcome(OutcomeCheck):
         expected = add_effects((), (event for run in result.runs for event in run.events))
         if _operations(actual) != _operations(expected):
             return False
-        if not options.may_repeat and (len(actual) > len(expected) or self._excess_emails(final)):
+        if len(actual) > len(expected) + options.repeats:
+            return False
+        if not options.repeats and self._excess_emails(final):
             return False
         judged = {
-            worker: ended
-            for worker, ended in final.endings.items()
-            if worker not in options.unjudged
-            if worker not in options.refused
-            or self._baseline.classify(worker, ended) is Ending.SUCCEEDED
+            name: ended for name, ended in final.endings.items() if self._is_judged(name, ended)
         }
         rest = FinalState(final.store_state, final.history._replace(effects=expected), judged)
         return not (
@@ -77,9 +74,16 @@ class LockOutcome(OutcomeCheck):
             or self._reservation(rest, frozenset(), result)
         )
 
+    def _is_judged(self, worker: str, ended: Ended) -> bool:
+        """A refused worker may report anything but a success. No accepted risk covers a failure."""
+        options, ending = self._serial.options, self._baseline.classify(worker, ended)
+        if worker in options.refused and ending is not Ending.SUCCEEDED:
+            return False
+        return worker not in options.unjudged or ending is Ending.FAILED
+
 
 def _operations(effects: Iterable[SideEffect]) -> set[str]:
-    return {without_generated(str(effect.operation)) for effect in effects}
+    return {timeless(str(effect.operation)) for effect in effects}
 
 
 class Hearing(NamedTuple):
@@ -100,7 +104,7 @@ class Hearing(NamedTuple):
             ignored=tuple(sorted(set(self._left_out(judge)))),
             refused=frozenset(worker for worker, _ in self._idle() if self._was_refused(worker)),
             unjudged=risky | stale,
-            may_repeat=bool(risky),
+            repeats=sum(own.risked_messages for own in self.conduct.values()),
         )
         judge.space.findings.refusals.update(self._refusals(judge, history, state, options))
         finding = judge(
@@ -158,13 +162,15 @@ class Hearing(NamedTuple):
         return bool(own.busy and own.standing.refused)
 
     def _left_out(self, judge: Judge) -> Iterator[str]:
-        """Yield the data that only refused workers use, and the queue if one returned its job."""
-        touched = {name for each in self.locks.sections.values() for name in each.touched}
-        for work in (work for own in self.conduct.values() for work in own.instead if work.place):
-            if work.is_enqueue:
-                yield from (work.place, *map(pattern_for, judge.serial.queue))
-            elif place_shape(work) not in touched:
-                yield work.place
+        """Yield what only refused workers add to, and the queue if one returned all its jobs."""
+        used = {name for each in self.locks.sections.values() for name in each.touched}
+        for own in self.conduct.values():
+            read = {place_shape(work) for work in own.instead if work.activity is Activity.READ}
+            for work in own.instead:
+                if work.jobs > 0 and not own.jobs:
+                    yield from (work.place, *map(pattern_for, judge.serial.queue))
+                elif work.place and not work.is_deletion and place_shape(work) not in used | read:
+                    yield work.place
 
     def _refusals(
         self, judge: Judge, history: History, state: State, options: Options

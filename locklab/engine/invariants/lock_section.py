@@ -44,6 +44,7 @@ class Standing(NamedTuple):
         refused: the lock that it last asked for in vain, unless it has got it since.
         timed_out: whether that request got no reply.
         other_key: what it may hold instead: a key that no serial run has, or a share of a lock.
+        in_section: whether it has entered a marked section under a lock, and not left it.
         statement: the SQL statement that it is in the middle of, if that takes two steps.
     """
 
@@ -52,6 +53,7 @@ class Standing(NamedTuple):
     refused: str = ""
     timed_out: bool = False
     other_key: str = ""
+    in_section: bool = False
     statement: Command | None = None
 
 
@@ -83,6 +85,8 @@ class Observer(NamedTuple):
             if turn.worker == worker:
                 if turn.unblocked:
                     own = self._complete(own, *turn.unblocked, step, deeds)
+                for marker in (each for each in turn.events if each.name in ("enter", "leave")):
+                    own = own._replace(in_section=marker.name == "enter" and bool(own.holds))
                 deeds += (Deed(work, own) for work in work_in_turn(turn))
         return own, deeds
 
@@ -138,6 +142,7 @@ class Section:
         under, outside: the deeds of these runs, in order.
         guards: for the shape of each work under a lock, the sets of locks that were held.
         allowed: for each shape, how often one run has it outside the locks.
+        locked_alone: the shapes that its run alone has only under a lock.
         touched, read: the shapes of the tables and keys that it names, and that it reads.
     """
 
@@ -146,6 +151,7 @@ class Section:
         self.outside: list[Deed] = []
         self.allowed = Counter[str]()
         self.guards: dict[str, set[frozenset[str]]] = defaultdict(set)
+        self.locked_alone: set[str] = set()
         self.touched: set[str] = set()
         self.read: set[str] = set()
         for run in runs:
@@ -154,6 +160,8 @@ class Section:
                 self._learn_end(deeds)
             else:
                 self._learn(deeds, (step.command for step in run.steps if step.command))
+            if run is runs[0]:
+                self.locked_alone = {work.shape for work, _ in self.under} - self.allowed.keys()
         for work, standing in self.under:
             self.guards[work.shape].add(standing.holds)
         self.targets = {work.target for work, _ in self.under if work.is_lasting}
@@ -181,10 +189,17 @@ class Section:
         ):
             self.under = skipped
             usual = {work.shape for work, _ in repeated}
+            self.locked_alone -= usual
             self._allow([deed for deed in refused_run if deed.work.shape in usual])
 
     def is_guarded(self, work: Work) -> bool:
         return work.shape in self.guards and not self.allowed[work.shape]
+
+    def resembles(self, work: Work) -> bool:
+        """Whether a holder acts on the same target, or stores something in the same place."""
+        writes = (each for each, _ in self.under if each.activity is Activity.WRITE)
+        places = {place_shape(each) for each in writes if not each.is_deletion}
+        return work.is_lasting and (work.target in self.targets or place_shape(work) in places)
 
     def lacks_lock(self, work: Work, standing: Standing) -> bool:
         """Whether the worker holds no lock, or was refused one that it needs beside the others."""

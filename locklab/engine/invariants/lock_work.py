@@ -12,23 +12,31 @@ from enum import StrEnum, auto
 from typing import NamedTuple
 
 from locklab.engine.invariants.effects import SideEffect
-from locklab.engine.invariants.name_guesses import is_bookkeeping, is_log, is_queue, is_session
-from locklab.engine.invariants.ownership import decode_name, mentions_key
+from locklab.engine.invariants.name_guesses import (
+    is_bookkeeping,
+    is_history,
+    is_log,
+    is_queue,
+    is_session,
+)
+from locklab.engine.invariants.ownership import decode_name, members_of, mentions_key
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.serial.comparison.records import Kind, Record, records_of
-from locklab.engine.invariants.serial.net_changes import changed_values, has_written, is_probe
+from locklab.engine.invariants.serial.net_changes import has_written, is_probe
 from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.model import resp, shapes
 from locklab.engine.model.commands import AWAITS_REPLY, Command, Waiting
 from locklab.engine.model.contents import differences
 from locklab.engine.model.events import Event, Output
 from locklab.engine.model.formatting import apply_display_names, shortened
-from locklab.engine.model.store import DATABASE_SEPARATOR
+from locklab.engine.model.store import DATABASE_SEPARATOR, Key
 from locklab.engine.model.transitions import Transition, Turn
 from locklab.engine.model.value_guesses import UUID
 
 _LABEL_LENGTH = 70
-_TOKEN = re.compile(rf"{UUID}|\b(token-)?[A-Z]-\d+\b")
+_TOKEN = re.compile(r"\btoken-[A-Z]-\d+\b")
+#: Laravel keeps these lists beside its queues.
+_NOT_JOBS = {"failed", "notify"}
 _HTTP = "HTTP"
 
 
@@ -58,8 +66,8 @@ class Work(NamedTuple):
         shape: all of it but numbers, times and tokens. Work with the same shape is the same work.
         place: the pattern of the table or key that it writes.
         is_routine: whether that seems to be a session, a queue or a log, or a read found nothing.
-        is_enqueue: whether it seems to add a job to a queue.
-        uses_lock: whether the same command names a lock, as a release that wakes a waiter does.
+        jobs: how many jobs it seems to add to a queue, or to take if it is negative.
+        uses_lock: whether the command also acquires or releases a lock.
         message: what its receiver gets, without times, unless an idempotency key protects it.
     """
 
@@ -69,7 +77,7 @@ class Work(NamedTuple):
     shape: str
     place: str = ""
     is_routine: bool = False
-    is_enqueue: bool = False
+    jobs: int = 0
     uses_lock: bool = False
     message: str = ""
 
@@ -82,6 +90,10 @@ class Work(NamedTuple):
     @property
     def is_lasting(self) -> bool:
         return self.activity not in _PASSING
+
+    @property
+    def is_deletion(self) -> bool:
+        return self.target.startswith(("DEL", "UNLINK", "GETDEL"))
 
     @property
     def is_call(self) -> bool:
@@ -99,8 +111,12 @@ def shape_of(text: str) -> str:
     >>> shape_of("report:17 by token-B-2 at 2026-01-01 08:00:00")
     'report:0 by 0 at 0'
     """
-    text = _TOKEN.sub("0", apply_display_names(text))
-    return shapes.DECIMAL.sub("0", shapes.without_numbers(shapes.without_times(text, "0")))
+    return shapes.DECIMAL.sub("0", shapes.without_numbers(re.sub(UUID, "0", timeless(text))))
+
+
+def timeless(text: str) -> str:
+    """Mask only times and the program's random values. Any other ID may name another order."""
+    return shapes.without_times(_TOKEN.sub("0", apply_display_names(text)), "0")
 
 
 def key_name(key: str) -> str:
@@ -140,7 +156,7 @@ def _message(event: Event | None) -> str:
     effect = event and SideEffect.of(event)
     if not effect or effect.idempotency_key:
         return ""
-    return shapes.without_generated(str(effect.operation))
+    return timeless(str(effect.operation))
 
 
 class CommandReader(NamedTuple):
@@ -158,9 +174,10 @@ class CommandReader(NamedTuple):
             return [_call(command, step)]
         if is_probe(step):
             return []
-        uses_lock = any(mentions_key(command, key) for key in self.locks)
+        named = [key for key in self.locks if mentions_key(command, key)]
+        uses_lock = any((key in step.before) != (key in step.after) for key in named)
         writes = self._redis_writes(command, step) if command == step.command else []
-        if writes or uses_lock:
+        if writes or named:
             return [each._replace(uses_lock=uses_lock) for each in writes]
         return _read(command.name, key_name(Request.of(command).target), "", reply)
 
@@ -172,16 +189,15 @@ class CommandReader(NamedTuple):
         writes = []
         for table in sorted(access.tables_written) if has_written(reply) else ():
             record = Record(Kind.ROW, f"{command.store}.{table}", "", ())
-            label, adds = f"{command.name} {table}", command.name == "INSERT"
-            writes.append(self._write(label, detail, record, adds))
+            label, growth = (
+                f"{command.name} {table}",
+                {"INSERT": 1, "DELETE": -1}.get(command.name, 0),
+            )
+            writes.append(self._write(label, detail, record, growth))
         return writes
 
     def _redis_writes(self, command: Command, step: Transition) -> list[Work]:
         written = step.overwritten_keys.union(*differences(step.before, step.after))
-        before, after = changed_values(step)
-        grown = {
-            each[0] for each in after if len(str(after[each])) > len(str(before.get(each, "")))
-        }
         writes = []
         for key in sorted(written - self.locks):
             entry = step.after.get(key) or step.before.get(key)
@@ -190,18 +206,27 @@ class CommandReader(NamedTuple):
                 detail = "" if record.kind is Kind.VALUE else shapes.timeless(command)
                 label = f"{_verb(command, key)} {key_name(key)}"
                 whole = Record(record.kind, "", key, record.cells, entry.expires_at_ms, (key, ""))
-                writes.append(self._write(label, detail, whole, key in grown))
+                growth = _size(step.after.get(key)) - _size(step.before.get(key))
+                writes.append(self._write(label, detail, whole, growth))
         return writes
 
-    def _write(self, label: str, detail: str, record: Record, adds: bool) -> Work:
+    def _write(self, label: str, detail: str, record: Record, growth: int) -> Work:
         """An entry in a log, or in ignored data, counts no more than a printed line."""
-        is_minor = is_log(record) or Ignored(self.ignored, set()).covers(record)
+        is_minor = (is_log(record) and not is_history(record)) or Ignored(
+            self.ignored, set()
+        ).covers(record)
         work = Work.of(Activity.PRINT if is_minor else Activity.WRITE, label, label, detail)
         return work._replace(
             place=pattern_for(record),
             is_routine=is_bookkeeping(record) or is_session(record) or "sessions" in record.words,
-            is_enqueue=adds and is_queue(record) and "failed" not in record.words,
+            jobs=growth if is_queue(record) and _NOT_JOBS.isdisjoint(record.words) else 0,
         )
+
+
+def _size(entry: Key | None) -> int:
+    if entry is None:
+        return 0
+    return len(entry.value if isinstance(entry.value, list) else list(members_of(entry.value)))
 
 
 def _verb(command: Command, key: str) -> str:

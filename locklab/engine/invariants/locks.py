@@ -103,15 +103,19 @@ class Locks:
                 details = {"key": key_name(key), "work": later[0].label}
                 yield Doubt(Reason.WORK_AFTER_RELEASE, details)
         yield from self._unshared()
-        yield from self._only_checked()
+        yield from self._bypassed()
 
-    def _only_checked(self) -> Iterator[Doubt]:
-        """Find a worker that sees that a lock is free, and does a holder's work without it."""
+    def _bypassed(self) -> Iterator[Doubt]:
+        """Find a worker that does a holder's work without ever acquiring the lock.
+
+        Other code may write the same data, so a write counts only after a look at the lock.
+        """
         for (worker, own), holder in product(self.sections.items(), self.sections.values()):
             for work, _ in own.outside:
                 if work.is_lasting and not work.is_routine and holder.is_guarded(work):
                     key = key_name(holder.lock_of(work))
-                    if shape_of(key) in own.touched and work.shape not in own.guards:
+                    is_same = work.activity is not Activity.WRITE or shape_of(key) in own.touched
+                    if is_same and work.shape not in own.guards:
                         details = {"worker": worker, "key": key, "work": work.label}
                         yield Doubt(Reason.UNGUARDED_WORK, details)
                         return

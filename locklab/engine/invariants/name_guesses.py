@@ -40,7 +40,7 @@ tables with the modules that import this one.
 
 The review of a lock shows the result of these, as "Under the lock" and "Left out":
 
-    lock_work                  any verdict               is_log, is_queue
+    lock_work                  any verdict               is_log, is_history, is_queue
     lock_work                  any verdict               is_bookkeeping, is_session
         An entry in a log counts no more than a printed line, and a refused worker may requeue its
         job. Saving a session or deleting a job after the release is not the lock's work.
@@ -53,6 +53,7 @@ Two guesses are about what frameworks do in every request, so reports do not nam
         session's contents are still compared, but a request that finds it expired, and gets 401,
         419 or a login page, may be left out of the serial run despite resetting it.
     web.session_files          undecided -> any verdict  SESSION_FILE, NEW_SESSION_FILE
+    isolation.shared_files     any verdict               SESSION_FILE
     unsimulated                only a note               SESSION_FILE
         Such a file is not shared state. Each run gets a copy, which is part of its response. The
         same goes for a file that a preparatory request has named after the value of a cookie.

@@ -60,11 +60,6 @@ def without_numbers(text: str, placeholder: str = "0") -> str:
     return WORD_WITH_DIGIT.sub(placeholder, text)
 
 
-def without_generated(text: str) -> str:
-    """Mask the times, durations and tokens, but not the counts, amounts and IDs."""
-    return IN_PRINTED_LINE.sub(r"\g<kept>", apply_display_names(text))
-
-
 def without_values(text: str) -> str:
     """Mask the numbers and the quoted strings."""
     return without_numbers(_STRING_LITERAL.sub("#", apply_display_names(text)), "#")
@@ -119,7 +114,7 @@ def timeless(action: Pending, *, is_log: bool = False) -> str:
 
 def with_amounts(command: Command) -> str:
     """Return a command with its counts, amounts and IDs, but without times and tokens."""
-    return without_generated(command_text(command))
+    return IN_PRINTED_LINE.sub(r"\g<kept>", apply_display_names(command_text(command)))
 
 
 def _without_assigned_times(command: Command) -> str:

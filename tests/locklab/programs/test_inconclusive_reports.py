@@ -35,9 +35,10 @@ def test_the_most_specific_doubt_leads_with_its_next_step(stop):
     found = replace(found, probe_doubt=vague, other_doubts=(specific,), stop=stop)
     result = render_exploration(found)
     title, lead, *_ = result.text(Style()).split("\n\n")
-    assert title.startswith("UNDECIDED: Worker B sets n while another worker holds lock")
+    assert title.startswith("UNDECIDED: Worker B did not get lock, but went on")
     assert lead.splitlines() == [
-        "Next: Stop, or retry later, when the lock was not acquired.",
+        "Next: If that is the work, stop when the lock is busy. Otherwise, show where the work is: "
+        'print "labkit: effect NAME" in it.',
         "Also: Worker B continued as if it had succeeded, but its work is missing.",
     ]
     assert result.data["doubts"][0]["code"] == "work_missing"

@@ -26,7 +26,7 @@ class Options(NamedTuple):
         any_job_order: whether queued jobs may run in any order, even if the queue is not ignored.
         refused: the workers that a lock turned away. Only `correct_lock` sets this and the rest.
         unjudged: the workers whose result may differ, because the user accepts that risk.
-        may_repeat: whether such a worker may also repeat an effect.
+        repeats: how many effects they may have repeated.
     """
 
     ignored: tuple[str, ...] = ()
@@ -35,7 +35,7 @@ class Options(NamedTuple):
     any_job_order: bool = False
     refused: frozenset[str] = frozenset()
     unjudged: frozenset[str] = frozenset()
-    may_repeat: bool = False
+    repeats: int = 0
 
 
 def shared_property(compute: Callable[[Any], _T]) -> functools.cached_property[_T]:

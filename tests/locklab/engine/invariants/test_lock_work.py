@@ -385,3 +385,78 @@ def test_a_bad_risk_is_refused_with_the_choices(risk):
         correct_lock.accepting(risk)
     with pytest.raises(LabkitError, match="Only correct_lock"):
         serializable.accepting(risk)
+
+
+def drains_the_queue(me):
+    me.redis.lrange("queue", 0, -1)
+    count(me)
+    me.redis.delete("queue")
+
+
+def returns_one_of_two_jobs(me):
+    jobs = me.redis.lpop("queue", 2)
+    correct(count, lambda me: me.redis.rpush("queue", jobs[0]) and None)(me)
+
+
+def claims_its_own_payment(me):
+    order = uuid.uuid5(uuid.NAMESPACE_OID, me.name)
+    correct(lambda me: me.event("effect", key=f"pay {order}"))(me)
+    return "paid"
+
+
+def releases_inside_the_section(me):
+    if acquire(me):
+        with me.critical_section():
+            release(me)
+            fill(me)
+
+
+def works_once_the_lock_is_free(me):
+    acquire(me, "waiting")
+    if not me.redis.exists("k"):
+        fill(me)
+
+
+def locks_only_a_cold_cache(me):
+    (fill if me.redis.get("report") else correct(fill, refused=fill))(me)
+
+
+def record(me):
+    me.redis.hset("history", "last", "run")
+
+
+MUST_NOT_HOLD = {
+    "a new job is deleted": correct(drains_the_queue, lambda me: me.redis.rpush("queue", 5)),
+    "a job is lost": returns_one_of_two_jobs,
+    "orders differ only by UUID": claims_its_own_payment,
+    "a refused worker deletes data": correct(fill, lambda me: me.redis.delete("queue")),
+    "released inside the section": releases_inside_the_section,
+    "an unrelated SET NX": correct(fill, works_once_the_lock_is_free),
+    "another command": correct(fill, lambda me: me.redis.psetex("report", 9000, "total")),
+    "a history may be a ledger": correct(lambda me: fill(me) or record(me), record),
+    "another path has no lock": locks_only_a_cold_cache,
+    "a third worker has no lock": {"A": correct(send), "B": correct(send), "C": send},
+}
+
+
+@pytest.mark.parametrize("name", MUST_NOT_HOLD)
+def test_the_allowances_for_a_refused_worker_hide_no_bug(name):
+    def setup(lab):
+        lab.redis.rpush("queue", 1, 2, 3, 4)
+
+    result = explore(MUST_NOT_HOLD[name], setup=setup, check=correct_lock_fail_open, pauses=0)
+    assert result.verdict in (Verdict.VIOLATED, Verdict.UNDECIDED) and not result.error, result
+
+
+@pytest.mark.parametrize("extra", [send, lambda me: 1 / 0], ids=["effect", "exception"])
+def test_an_accepted_risk_covers_only_the_guarded_work(extra):
+    rebuild = correct(fill, lambda me: fill(me) or extra(me), acquire=wait)
+    result = check(lambda me: send(me) or rebuild(me), "work-after-wait:k")
+    assert result.verdict is not Verdict.HOLDS and not result.error
+
+
+def test_a_write_in_a_script_that_checks_the_owner_is_work():
+    script = RELEASE.replace('"DEL", KEYS[1]', '"INCR", KEYS[2]')
+    assert "Under the lock EVAL n" in passes(
+        correct(lambda me: me.redis.eval(script, 2, "k", "n", me.name))
+    )
