@@ -237,7 +237,7 @@ class Hearing(NamedTuple):
 
     def _repeated_work(self, case: Case) -> Case | None:
         """Holders of one lock have done something more often than in any serial run."""
-        if any(conflicts.faulted for _, conflicts in case.memory.conflicts):
+        if case.memory.has_fault:
             return None  # A worker may rightly have retried.
         for key in sorted(self.locks.keys):
             holders = {name: own for name, own in self.conduct.items() if key in own.standing.had}

@@ -456,7 +456,7 @@ def test_an_accepted_risk_covers_only_the_guarded_work(extra):
 
 
 def test_a_write_in_a_script_that_checks_the_owner_is_work():
-    script = RELEASE.replace('"DEL", KEYS[1]', '"INCR", KEYS[2]')
-    assert "Under the lock EVAL n" in passes(
-        correct(lambda me: me.redis.eval(script, 2, "k", "n", me.name))
-    )
+    script = RELEASE.replace('"DEL", KEYS[1]', '"SET", KEYS[2], 1')
+    worker = correct(lambda me: me.redis.eval(script, 2, "k", "report", me.name), acquire=wait)
+    assert "Under the lock EVAL report" in passes(worker)
+    assert flaw_in(unless_cached(worker)) is Flaw.NO_SECOND_CHECK
