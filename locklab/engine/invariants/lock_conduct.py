@@ -71,7 +71,7 @@ class Conduct(NamedTuple):
         return self._replace(counted=(*self.counted, work))
 
 
-class Supervisor(NamedTuple):
+class WorkerMonitor(NamedTuple):
     """Judges one worker's steps.
 
     Attributes:

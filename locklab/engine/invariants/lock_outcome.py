@@ -86,7 +86,7 @@ def _operations(effects: Iterable[SideEffect]) -> set[str]:
     return {timeless(str(effect.operation)) for effect in effects}
 
 
-class Hearing(NamedTuple):
+class FinishedSchedule(NamedTuple):
     """One final state in which no lease has expired."""
 
     locks: Locks
@@ -214,10 +214,8 @@ class Hearing(NamedTuple):
         lenient = options._replace(unjudged=options.unjudged.union(idle))
         if lenient == options or case.compared(lenient).verdict is not HOLDS:
             return None
-        offer, finding = (
-            Acceptance.for_key(Risk.STALE_VALUE, min(idle.values())).offer,
-            case.finding,
-        )
+        offer = Acceptance.for_key(Risk.STALE_VALUE, min(idle.values())).offer
+        finding = case.finding
         if isinstance(finding, Doubt):
             return case.with_finding(replace(finding, hint=offer))
         text = f"{finding}. {offer.removesuffix('.')}"
@@ -246,12 +244,10 @@ class Hearing(NamedTuple):
                 continue
             most, actual = self._most(case), _tally(work for _, work in done)
             for worker, work in sorted(done, key=lambda each: not holders[each[0]].busy):
-                if name := next(
-                    (n for n in (work.shape, work.target) if actual[n] > most[n] > 0), ""
-                ):
-                    return case.with_finding(
-                        self._repeat(worker, key, work, actual[name], most[name])
-                    )
+                for name in work.shape, work.target:
+                    if actual[name] > most[name] > 0:
+                        mistake = self._repeat(worker, key, work, actual[name], most[name])
+                        return case.with_finding(mistake)
         return None
 
     def _most(self, case: Case) -> Counter[str]:

@@ -13,9 +13,9 @@ from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
 
 from locklab.engine.invariants.holdings import acquired_keys, held_keys, with_values
-from locklab.engine.invariants.lock_conduct import Conduct, Supervisor
+from locklab.engine.invariants.lock_conduct import Conduct, WorkerMonitor
 from locklab.engine.invariants.lock_mistakes import Acceptance, Flaw, Mistake, Risk
-from locklab.engine.invariants.lock_outcome import Hearing, excusing
+from locklab.engine.invariants.lock_outcome import FinishedSchedule, excusing
 from locklab.engine.invariants.lock_work import work_in_turn
 from locklab.engine.invariants.locks import Locks
 from locklab.engine.invariants.ownership import (
@@ -135,21 +135,21 @@ def watch_locks(
     after = LockMemory(locks, owned, memory.acquired | new, held, lost, history, acquiring)
     if history is None:
         return after, None
-    conduct = _supervise(memory, locks, scope.accepted, step)
+    conduct = _watch_workers(memory, locks, scope.accepted, step)
     if isinstance(conduct, Mistake):  # It is none if the other worker's lease has expired.
         return (after._replace(history=None), None) if lost else (memory, conduct)
     return after._replace(parts=memory.parts.after(step, locks), conduct=conduct), None
 
 
-def _supervise(
+def _watch_workers(
     memory: LockMemory, locks: Locks, accepted: tuple[Acceptance, ...], step: Transition
 ) -> tuple[tuple[str, Conduct], ...] | Mistake:
     conduct = dict(memory.conduct)
     active = {step.move.worker, *(turn.worker for turn in step.turns)}
     for worker in sorted(locks.sections.keys() & active):
         has_rival = any(holder != worker for holder, _ in memory.held)
-        supervisor = Supervisor(worker, locks, accepted, has_rival)
-        if isinstance(own := supervisor.after(conduct.get(worker, Conduct()), step), Mistake):
+        monitor = WorkerMonitor(worker, locks, accepted, has_rival)
+        if isinstance(own := monitor.after(conduct.get(worker, Conduct()), step), Mistake):
             return own
         conduct[worker] = own
     return tuple(sorted(conduct.items()))
@@ -247,4 +247,6 @@ class LockCheck(SerialCheck):
             return case.with_finding(memory.parts.doubt(case.violation, locks))
 
         rule = Rule(partial_work, VIOLATED, UNDECIDED)
-        return Hearing(locks, self.accepted, conduct).finding(judge, memory.history, state, rule)
+        return FinishedSchedule(locks, self.accepted, conduct).finding(
+            judge, memory.history, state, rule
+        )

@@ -239,7 +239,7 @@ def _touches(step: Transition, key: str) -> bool:
 def _is_lock(serial: SerialExecutions, run: SoloRun, holding: Holding) -> bool:
     if holding.is_atomic == holding.is_released:
         return holding.is_atomic
-    if not holding.is_released and holding.ttl_ms is None:
+    if not holding.is_released and (holding.ttl_ms is None or _is_guarded_fill(run, holding)):
         return False
     step = run.steps[holding.start - 1]
     before = run.steps[holding.start - 2].store_state if holding.start > 1 else run.start
@@ -251,6 +251,13 @@ def _is_lock(serial: SerialExecutions, run: SoloRun, holding: Holding) -> bool:
         if usual - now - {holding.key}:
             return True
     return False
+
+
+def _is_guarded_fill(run: SoloRun, entry: Holding) -> bool:
+    """Django's `get_or_set()` looks for a key, and then stores it with NX, here under a lock."""
+    locks = (each for each in holdings(run.steps) if each.is_atomic and each.is_released)
+    was_missing = any(_touches(step, entry.key) for step in run.steps[: entry.start - 1])
+    return was_missing and any(lock.covers(entry.start) for lock in locks)
 
 
 #: A worker that takes more steps without sleeping is probably spinning on a lock.

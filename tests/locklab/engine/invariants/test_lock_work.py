@@ -133,6 +133,12 @@ def test_a_waiter_must_check_again(work):
     assert "waited, got the lock, and skipped the work" in text
 
 
+def test_an_entry_that_is_stored_with_nx_is_no_second_lock():
+    get_or_set = unless_cached(lambda me: me.redis.set("report", 1, nx=True, ex=600))
+    worker = unless_cached(correct(lambda me: get_or_set(me) and me.redis.get("report")))
+    assert "Lock k (TTL 60 s) Under the lock GET report, SET report" in passes(worker)
+
+
 def test_a_marker_may_enclose_the_second_check():
     def work(me):
         with me.critical_section():
