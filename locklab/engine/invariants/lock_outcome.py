@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
+from itertools import chain
 from typing import NamedTuple
 
 from locklab.engine.invariants.effects import SideEffect, add_effects
@@ -162,10 +163,11 @@ class FinishedSchedule(NamedTuple):
         return bool(own.busy and own.standing.refused)
 
     def _left_out(self, judge: Judge) -> Iterator[str]:
-        """Yield what only refused workers add to, and the queue if one returned all its jobs."""
+        """Yield a refused worker's private data, and the queue if it returned its job."""
         used = {name for each in self.locks.sections.values() for name in each.touched}
-        for own in self.conduct.values():
-            read = {place_shape(work) for work in own.instead if work.activity is Activity.READ}
+        for worker, own in self.conduct.items():
+            others = (each.instead for name, each in self.conduct.items() if name != worker)
+            read = {place_shape(work) for work in chain(*others) if work.activity is Activity.READ}
             for work in own.instead:
                 if work.jobs > 0 and not own.jobs:
                     yield from (work.place, *map(pattern_for, judge.serial.queue))

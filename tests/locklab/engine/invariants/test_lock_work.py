@@ -190,6 +190,7 @@ def test_a_lock_that_is_left_to_expire_guards_what_a_refused_worker_skips():
 
 def test_data_that_only_a_refused_worker_uses_is_left_out_and_listed():
     assert "Left out: skipped," in passes(correct(count, lambda me: me.redis.incr("skipped")))
+    assert "Left out: n," in passes(correct(fill, count))
     assert check(correct(count, lambda me: me.redis.delete("n"))).counterexample
 
 
@@ -436,6 +437,7 @@ MUST_NOT_HOLD = {
     "a job is lost": returns_one_of_two_jobs,
     "orders differ only by UUID": claims_its_own_payment,
     "a refused worker deletes data": correct(fill, lambda me: me.redis.delete("queue")),
+    "refused workers lose an update": dict.fromkeys("ABC", correct(fill, count)),
     "released inside the section": releases_inside_the_section,
     "an unrelated SET NX": correct(fill, works_once_the_lock_is_free),
     "another command": correct(fill, lambda me: me.redis.psetex("report", 9000, "total")),
