@@ -228,7 +228,7 @@ def test_phpredis_selects_the_database_again_only_since_version_6(output, on_pat
 
 
 def test_the_guides_fixed_lock_refuses_a_held_lock_after_a_timeout(output):
-    lock, _, fix = blocks("php")
+    lock, _, fix, _ = blocks("php")
     fixed = lock[len("<?php") : lock.index("    public function release")] + fix + "}"
     code = """
         $other->set("held", "B");
