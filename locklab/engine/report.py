@@ -582,9 +582,9 @@ class Exploration:
         if self.counterexample is not None:
             return FAILED, f"{self.counterexample.reason.rstrip('.')}."
         if self.verdict == HOLDS:
-            return PASSED, self.locks[
-                0
-            ].headline if self._is_about_lock else "the invariant holds within bounds."
+            if self._is_about_lock:
+                return PASSED, self.locks[0].headline
+            return PASSED, "the invariant holds within bounds."
         if doubt := self._leading_doubt:
             return INCONCLUSIVE, f"{doubt.problem.rstrip('.')}."
         if self.without_pauses:

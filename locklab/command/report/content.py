@@ -175,7 +175,7 @@ class Report:
         misuse = self.failure.diagnosis.misuse if self.failure else None
         if misuse is None:
             return list(lines)
-        return [line for line in lines if line != misuse.offer and not line.startswith("Fix: ")]
+        return [line for line in lines if not line.startswith("Fix: ")]
 
     @property
     def title(self) -> str:

@@ -59,17 +59,27 @@ class DataNeed(ABC):
 
 
 @dataclass(frozen=True)
-class BusinessData(DataNeed):
-    """Require a side effect, or a change that is not locking, bookkeeping or ignored."""
+class AnyData(DataNeed):
+    """Require only that the workers do not fail. `correct_lock` looks for its work itself."""
 
     def compared(self, invariant: KeyScope, evidence: Evidence) -> set[str]:
         return _names(_not_ignored(invariant, evidence.data.writes()))
 
     def _unreached(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
+        if "effect" not in evidence.events and (error := printed_error(evidence.data)):
+            cause = f'each worker prints an error, even when it runs alone: "{error}"'
+            yield _doubt(cause, "Fix it or, if it is expected, use a check of the final state.")
+
+
+@dataclass(frozen=True)
+class BusinessData(AnyData):
+    """Also require a side effect, or a change that is not locking, bookkeeping or ignored."""
+
+    def _unreached(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
+        yield from super()._unreached(invariant, evidence)
         data = evidence.data
         if "effect" in evidence.events:
             return
-        yield from _printed_error(evidence)
         changed = _business(invariant, substantial_writes(data))
         unchanged = evidence.tables - set(map(_table, data.writes()))
         tables = [
@@ -95,24 +105,6 @@ class BusinessData(DataNeed):
         elif not has_rows and data.found.isdisjoint(unchanged):
             empty = (write.record for write in _not_ignored(invariant, tables))
             leave_out(empty, is_bookkeeping, evidence.findings, "no worker had to find a row there")
-
-
-@dataclass(frozen=True)
-class AnyData(DataNeed):
-    """Require only that the workers do not fail. `correct_lock` looks for its work itself."""
-
-    def compared(self, invariant: KeyScope, evidence: Evidence) -> set[str]:
-        return _names(_not_ignored(invariant, evidence.data.writes()))
-
-    def _unreached(self, invariant: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
-        if "effect" not in evidence.events:
-            yield from _printed_error(evidence)
-
-
-def _printed_error(evidence: Evidence) -> Iterator[Doubt]:
-    if error := printed_error(evidence.data):
-        cause = f'each worker prints an error, even when it runs alone: "{error}"'
-        yield _doubt(cause, "Fix it or, if it is expected, use a check of the final state.")
 
 
 @dataclass(frozen=True)

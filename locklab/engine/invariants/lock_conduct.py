@@ -105,7 +105,7 @@ class WorkerMonitor(NamedTuple):
         return own
 
     def _waits(self, own: Conduct, step: Transition) -> bool:
-        """Whether it asks again after a sleep, or blocks until it is notified."""
+        """Whether the worker retries the busy lock after a sleep, or blocks for a notification."""
         if step.move.worker != self.worker or not step.command:
             return False
         waits = (turn.pending for turn in step.turns if turn.worker == self.worker)

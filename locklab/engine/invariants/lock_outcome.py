@@ -124,8 +124,9 @@ class FinishedSchedule(NamedTuple):
     def _met_abandoned_lock(self, finding: Finding, options: Options) -> bool:
         """Whether a worker left the work to one whose request for the lock timed out.
 
-        Laravel's scheduler, for example, tests its lock by acquiring and releasing it, and then
-        asks again. Schedules without a timeout show whether the refused worker may skip its work.
+        Laravel's scheduler, for example, acquires its lock twice: once to test it, and once for the
+        task. If B is refused during A's test and A's second request times out, neither runs it.
+        The schedules without a timeout decide whether B may skip its work.
         """
         if not (isinstance(finding, Doubt) and finding.reason is Reason.WORK_MISSING):
             return False

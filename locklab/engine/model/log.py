@@ -26,7 +26,7 @@ class Email(NamedTuple):
 
     Attributes:
         file: where it was logged, or None if a script printed it.
-        is_mime: whether a mail library wrote it. If not, `body` may include unrelated lines.
+        is_mime: whether it has a MIME-Version header. If not, `body` may include unrelated lines.
     """
 
     subject: str

@@ -1,4 +1,4 @@
-"""Emails are the same if they differ only in what a mail library or the clock adds."""
+"""Two emails are the same if only generated parts differ, such as times and MIME boundaries."""
 
 from email.message import EmailMessage
 from email.policy import default
