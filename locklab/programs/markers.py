@@ -34,11 +34,15 @@ _IDEMPOTENCY_KEY = re.compile(r"\s+idempotency[-_]key=(.*)", re.IGNORECASE)
 _NEAR_MISS = re.compile(
     rf"\W*labkit\b\s*[^\w\s]*\s*(?P<event>{'|'.join(EVENTS)})\b(?P<rest>.*)", re.IGNORECASE
 )
+#: A traceback may quote the statement that prints a marker.
+_SOURCE_CODE = re.compile(rf"""(\w\((\w+, )?f?|\b(echo|print|puts) )["'`]{MARKER_PREFIX}""")
 
 
 def may_be_event(line: str) -> bool:
     """Return whether a line could be a marker, correctly spelled or not."""
-    return MARKER_PREFIX in line or _NEAR_MISS.fullmatch(line) is not None
+    if MARKER_PREFIX in line:
+        return not _SOURCE_CODE.search(line)
+    return _NEAR_MISS.fullmatch(line) is not None
 
 
 def parse_events(lines: Iterable[str]) -> Iterator[MarkerEvent]:

@@ -3,7 +3,7 @@
 import pytest
 
 from locklab import LabkitError
-from locklab.programs.markers import parse_events
+from locklab.programs.markers import may_be_event, parse_events
 from tests.locklab.programs.test_bad_input import message_of
 
 
@@ -72,6 +72,24 @@ def test_a_missing_marker_argument_is_reported(line, message):
     with pytest.raises(LabkitError) as caught:
         list(parse_events([line]))
     assert message in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        'print(f"labkit: effect {order.id}")',
+        "console.log(`labkit: returned ${total}`);",
+        'fwrite(STDERR, "labkit: enter");',
+        'echo "labkit: effect $order->id";',
+    ],
+)
+def test_a_statement_that_a_traceback_quotes_is_no_marker(statement):
+    assert not may_be_event(f"    {statement}")
+
+
+@pytest.mark.parametrize("prefix", ["", "[08:00] local.INFO: ", 'level=info msg="', "run(7) "])
+def test_a_logger_may_put_text_before_a_marker(prefix):
+    assert may_be_event(f"{prefix}labkit: effect sync")
 
 
 def test_a_marker_error_names_the_program(php):
