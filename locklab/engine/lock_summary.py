@@ -56,6 +56,7 @@ _QUESTIONS: dict[str, set[Flaw | Risk | Reason]] = {
         Reason.BOOKKEEPING_DIFFERS,
         Reason.JOB_ORDER_DIFFERS,
         Reason.REFUSAL_RECORDED,
+        Reason.CRASH_WHEN_REFUSED,
         Reason.FORMATTED_TIME,
         Reason.WORK_MISSING,
         Reason.UNEXPLAINED_STOP,
@@ -117,7 +118,7 @@ class CheckedLocks:
                 "idempotency key, and check one-effect-per-key."
             )
         yield self.review(None, (), is_finished=True)
-        yield from (f"Accepted risk: {each.consequence} ({each})." for each in self._applied)
+        yield from map(self._describe_risk, self._applied)
         yield from self._remarks()
         calls = [work for work in self._under() if work.is_call]
         timeout = f" Give {_labels(calls)} a timeout well below {self._shortest_ttl}." * bool(calls)
@@ -125,6 +126,19 @@ class CheckedLocks:
             f"Remaining risk: the work's real duration was not measured.{timeout} A stall or a "
             "failover can still cause an overlap, so use this lock only where that is tolerable."
         )
+
+    def _describe_risk(self, accepted: Acceptance) -> str:
+        """Name what leaves the program, because the comparison of data cannot show that damage."""
+        text = f"Accepted risk: {accepted.consequence} ({accepted})."
+        messages = _labels(
+            work
+            for section in self.locks.sections.values()
+            for work, standing in section.under
+            if work.message and any(accepted.covers(accepted.risk, key) for key in standing.holds)
+        )
+        if messages and accepted.risk in _QUESTIONS[_UNGUARDED]:
+            return f"{text} So {messages} can happen twice. Never accept that for a payment."
+        return text
 
     def _remarks(self) -> Iterator[str]:
         sections = self.locks.sections.values()

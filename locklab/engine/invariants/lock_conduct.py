@@ -137,7 +137,7 @@ class WorkerMonitor(NamedTuple):
 
     def _with_lock(self, own: Conduct, work: Work) -> Conduct:
         section = self._section
-        if work.uses_lock or section.allowed[work.shape]:
+        if work.uses_lock or section.is_also_outside(work):
             return own
         # A marker may also enclose the second check, so entering is not yet the work.
         if work.is_lasting and work.target in section.targets:

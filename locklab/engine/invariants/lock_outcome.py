@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from itertools import chain
 from typing import NamedTuple
 
@@ -18,6 +19,7 @@ from locklab.engine.invariants.lock_mistakes import Acceptance, Flaw, Mistake, R
 from locklab.engine.invariants.lock_section import place_shape
 from locklab.engine.invariants.lock_work import Activity, Work, key_name, timeless
 from locklab.engine.invariants.locks import Locks
+from locklab.engine.invariants.name_guesses import is_programming_error
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.judge import (
     HOLDS,
@@ -40,6 +42,8 @@ from locklab.engine.model.redaction import describe_ending
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.findings import Refusal
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, State
+
+Tally = Counter[tuple[int, str]]  # by `Work.names`
 
 
 class LockOutcome(OutcomeCheck):
@@ -107,7 +111,8 @@ class FinishedSchedule(NamedTuple):
             unjudged=risky | stale,
             repeats=sum(own.risked_messages for own in self.conduct.values()),
         )
-        judge.space.findings.refusals.update(self._refusals(judge, history, state, options))
+        refusals = list(self._refusals(judge, history, state, options))
+        judge.space.findings.refusals.update(refusals)
         finding = judge(
             excusing(history, self._not_due(judge)),
             state,
@@ -117,6 +122,7 @@ class FinishedSchedule(NamedTuple):
             Rule(self._stale_value, VIOLATED | UNDECIDED, VIOLATED | UNDECIDED),
             Rule(self._suspicion, HOLDS | UNDECIDED | VIOLATED, UNDECIDED),
             Rule(self._repeated_work, HOLDS | UNDECIDED, VIOLATED),
+            Rule(partial(_crash, refusals), HOLDS, UNDECIDED),
             options=options,
         )
         return None if self._met_abandoned_lock(finding, options) else finding
@@ -171,7 +177,8 @@ class FinishedSchedule(NamedTuple):
             read = {place_shape(work) for work in chain(*others) if work.activity is Activity.READ}
             for work in own.instead:
                 if work.jobs > 0 and not own.jobs:
-                    yield from (work.place, *map(pattern_for, judge.serial.queue))
+                    if place_shape(work) in used:  # Otherwise, no worker would find the job there.
+                        yield from (work.place, *map(pattern_for, judge.serial.queue))
                 elif work.place and not work.is_deletion and place_shape(work) not in used | read:
                     yield work.place
 
@@ -247,14 +254,14 @@ class FinishedSchedule(NamedTuple):
                 continue
             most, actual = self._most(case), _tally(work for _, work in done)
             for worker, work in sorted(done, key=lambda each: not holders[each[0]].busy):
-                for name in work.shape, work.target:
+                for name in work.names:
                     if actual[name] > most[name] > 0:
                         mistake = self._repeat(worker, key, work, actual[name], most[name])
                         return case.with_finding(mistake)
         return None
 
-    def _most(self, case: Case) -> Counter[str]:
-        serial, most = case.serial, Counter[str]()
+    def _most(self, case: Case) -> Tally:
+        serial, most = case.serial, Tally()
         for result in serial.results(serial.worker_names, case.elapsed_ms):
             runs = map(self.locks.observer.work_in, result.runs)
             most |= _tally(work for run in runs for work in run.elements())
@@ -267,6 +274,15 @@ class FinishedSchedule(NamedTuple):
             return Mistake.of(text, Flaw.NO_SECOND_CHECK, worker, key)
         text = f"{key_name(key)} was released before the work: {counts}"
         return Mistake.of(text, Flaw.RELEASED_EARLY, worker, key)
+
+
+def _crash(refusals: Iterable[Refusal], case: Case) -> Case | None:
+    """A refused worker may throw on purpose, but a TypeError suggests that it lacked a value."""
+    for each in refusals:
+        if is_programming_error(each.ending) and not (each.is_disturbed or each.has_acquired):
+            details = {"worker": each.worker, "key": key_name(each.key), "ending": each.ending}
+            return case.with_finding(Doubt(Reason.CRASH_WHEN_REFUSED, details))
+    return None
 
 
 def _formatted_time(case: Case) -> Case | None:
@@ -298,8 +314,8 @@ def excusing(history: History, workers: Iterable[str]) -> History:
     return history._replace(conflicts=frozenset((dict(history.conflicts) | faulted).items()))
 
 
-def _tally(done: Iterable[Work]) -> Counter[str]:
-    return Counter(name for work in done for name in (work.shape, work.target))
+def _tally(done: Iterable[Work]) -> Tally:
+    return Counter(name for work in done for name in work.names)
 
 
 def _data_matches(case: Case) -> bool:

@@ -195,6 +195,10 @@ class Section:
     def is_guarded(self, work: Work) -> bool:
         return work.shape in self.guards and not self.allowed[work.shape]
 
+    def is_also_outside(self, work: Work) -> bool:
+        """Whether it does exactly this without a lock too, as with a check that it repeats."""
+        return any(each.instance == work.instance for each, _ in self.outside)
+
     def resembles(self, work: Work) -> bool:
         """Whether a holder acts on the same target, or stores something in the same place."""
         writes = (each for each, _ in self.under if each.activity is Activity.WRITE)

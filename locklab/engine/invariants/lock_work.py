@@ -58,12 +58,13 @@ _OUTPUTS = {Output.EMAIL: Activity.EMAIL, Output.FILE: Activity.FILE, Output.TEX
 
 
 class Work(NamedTuple):
-    """One action, at three levels of detail.
+    """One action, at four levels of detail.
 
     Attributes:
         label: its name in a report, such as "POST API_URL/orders/7".
         target: what it acts on, such as "POST API_URL/orders/0".
         shape: all of it but numbers, times and tokens. Work with the same shape is the same work.
+        instance: all of it but times and tokens, which tells page 1 from page 2.
         place: the pattern of the table or key that it writes.
         is_routine: whether that seems to be a session, a queue or a log, or a read found nothing.
         jobs: how many jobs it seems to add to a queue, or to take if it is negative.
@@ -75,6 +76,7 @@ class Work(NamedTuple):
     label: str
     target: str
     shape: str
+    instance: str
     place: str = ""
     is_routine: bool = False
     jobs: int = 0
@@ -85,7 +87,13 @@ class Work(NamedTuple):
     def of(cls, activity: Activity, label: str, target: str = "", detail: str = "") -> Work:
         target = shape_of(target or label)
         name = shortened(apply_display_names(label), _LABEL_LENGTH)
-        return cls(activity, name, target, f"{target} {shape_of(detail)}")
+        instance = timeless(f"{label} {detail}")
+        return cls(activity, name, target, f"{target} {shape_of(detail)}", instance)
+
+    @property
+    def names(self) -> tuple[tuple[int, str], ...]:
+        """The keys under which it is counted, starting with the most specific one."""
+        return tuple(enumerate((self.instance, self.shape, self.target)))
 
     @property
     def is_lasting(self) -> bool:
@@ -137,7 +145,7 @@ def work_in_turn(turn: Turn) -> Iterator[Work]:
     wait = turn.pending
     if isinstance(wait, Waiting) and wait.ms and not (wait.command or wait.why == AWAITS_REPLY):
         label = f"sleeps for {wait.ms / 1000:g} s"
-        yield Work(Activity.SLEEP, label, "sleeps", label)
+        yield Work(Activity.SLEEP, label, "sleeps", label, label)
 
 
 def work_of_event(event: Event) -> Work | None:

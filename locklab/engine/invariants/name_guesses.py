@@ -14,6 +14,7 @@ These guesses keep to the rule:
     job_turns                  violated -> undecided     is_queue
     incidental                 holds -> undecided        is_cache, is_session
     incidental                 holds -> undecided        is_error_message, is_failed_status
+    lock_outcome               holds -> undecided        is_programming_error
     business_data              holds -> undecided        is_bookkeeping, is_failed_job
     unserved_requests          any verdict -> an error   is_log, is_cache, is_session
     unserved_requests          only the advice           is_login_page
@@ -97,6 +98,10 @@ _LOCK_NAME = re.compile(f"(?i)(?<![a-z])({'|'.join(sorted(LEASE_NAMES))})")
 _EXPIRY_COLUMN = re.compile("expir|until")
 _ERROR_MESSAGE = re.compile(
     r"\w(Exception|Error): |SQLSTATE\[|\bERROR[:\]]|(?i:^(\w+ )?(error|exception|failed): +[a-z])"
+)
+#: Laravel and Symfony turn PHP's warnings into an ErrorException.
+_PROGRAMMING_ERROR = re.compile(
+    r"\b(Type|Attribute|Key|Index|Name|UnboundLocal|Reference|NoMethod)Error\b|\bErrorException\b"
 )
 _FAILED_STATUS = re.compile(r"fail(ed|ure)?|error(ed)?", re.IGNORECASE)
 _LOGIN_PAGE = re.compile(r"[^?]*\b(log|sign)[-_]?in\b", re.IGNORECASE)
@@ -211,6 +216,11 @@ def is_lease_row(row: Record) -> bool:
 def is_error_message(text: str) -> bool:
     """Whether a printed line or a stored value reads like an error message."""
     return bool(_ERROR_MESSAGE.search(text))
+
+
+def is_programming_error(text: str) -> bool:
+    """Whether a text names an exception that programs rarely throw on purpose."""
+    return bool(_PROGRAMMING_ERROR.search(text))
 
 
 def is_failed_status(text: str) -> bool:

@@ -154,6 +154,7 @@ class Reason(StrEnum):
     UNGUARDED_WORK = auto()
     LOCK_GUARDS_NOTHING = auto()
     WORK_WHEN_REFUSED = auto()
+    CRASH_WHEN_REFUSED = auto()
     WORK_AFTER_RELEASE = auto()
     DIFFERENT_LOCKS = auto()
     REFUSAL_RECORDED = auto()
@@ -433,6 +434,11 @@ _MESSAGES = {
         "Worker {worker} did not get {key}, and then did something that no holder does: {work}.\n"
         "If that is part of the work, do it only under the lock. If it just reports that the lock "
         "is busy, switch it off for this check."
+    ),
+    Reason.CRASH_WHEN_REFUSED: (
+        "Worker {worker} did not get {key}, and then {ending}. That exception suggests a bug, such "
+        "as using a value that the holder has not stored yet.\n"
+        "Wait for the value, use a default, or throw an exception that says that the lock is busy."
     ),
     Reason.WORK_AFTER_RELEASE: (
         "The holder of {key} only reads, prints or sleeps, and does this after the release: "

@@ -62,6 +62,13 @@ def test_polling_for_a_child_process_takes_no_virtual_time(check):
     assert "Under the lock   GET API_URL/rates\n" in report
 
 
+@pytest.mark.repeat
+def test_a_refused_worker_that_crashes_on_a_cold_cache_is_undecided(check):
+    fill = "if ($acquire()) { $redis->setex('rates', 600, '[1]'); $release(); }"
+    with pytest.raises(AssertionError, match=r"did not get k, and then failed \(TypeError\)"):
+        check(fill + "count(json_decode($redis->get('rates')));")
+
+
 def test_the_option_in_the_report_accepts_the_risk(check):
     code = f"if ($acquire()) {{ {FETCH} $redis->del('k'); }}"
     with pytest.raises(AssertionError, match="--accept plain-release:k") as failure:

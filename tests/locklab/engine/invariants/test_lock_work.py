@@ -177,6 +177,34 @@ def test_work_on_both_sides_of_the_lock_hides_no_overlap():
     assert check(worker(page(2))).cause.reason is Reason.UNGUARDED_WORK
 
 
+def test_work_on_both_sides_of_the_lock_hides_no_missing_second_check():
+    def page(number):
+        return lambda me: me.redis.set(f"page:{number}", "x") and None
+
+    def unless_built(worker):
+        return lambda me: None if me.redis.get("page:2") else worker(me)
+
+    def worker(work):
+        return unless_built(correct(work, after=page(1), acquire=wait))
+
+    assert flaw_in(worker(page(2))) is Flaw.NO_SECOND_CHECK
+    passes(worker(unless_built(page(2))))
+
+
+@pytest.mark.parametrize("risks", [(), ("stale-value:k",)])
+def test_a_refused_worker_may_raise_that_it_is_busy_but_may_not_crash(risks):
+    def busy(me):
+        raise TimeoutError("The report is being built.")
+
+    def worker(refused):
+        return unless_cached(correct(unless_cached(fill), refused))
+
+    passes(worker(busy), *risks)
+    result = check(worker(lambda me: len(me.redis.get("report")) and None), *risks)
+    assert result.verdict is Verdict.UNDECIDED
+    assert "did not get k, and then failed (TypeError)" in str(result.cause)
+
+
 def test_a_lock_that_is_left_to_expire_guards_what_a_refused_worker_skips():
     def worker(me):
         if acquire(me):
@@ -346,7 +374,7 @@ def test_an_accepted_risk_applies_to_its_key_and_excuses_no_damage(flaw):
     failure = check(worker)
     risk = str(failure.counterexample.reason.acceptance)
     assert f".accepting('{risk}')" in str(failure)
-    assert f"({risk})" in passes(worker, risk)
+    assert f'({risk}). So effect "sync" can happen twice.' in passes(worker, risk)
     assert flaw_in(worker, f"{risk}:other") is flaw
     assert flaw_in(BROKEN[Flaw.IGNORED_REFUSAL](send), risk) is Flaw.IGNORED_REFUSAL
     assert "n is 1 at the end" in check(BROKEN[flaw](count), risk).counterexample.reason
@@ -405,6 +433,11 @@ def returns_one_of_two_jobs(me):
     correct(count, lambda me: me.redis.rpush("queue", jobs[0]) and None)(me)
 
 
+def returns_its_job_to_another_queue(me):
+    job = me.redis.lpop("queue")
+    correct(count, lambda me: me.redis.rpush("queue:typo", job) and None)(me)
+
+
 def claims_its_own_payment(me):
     order = uuid.uuid5(uuid.NAMESPACE_OID, me.name)
     correct(lambda me: me.event("effect", key=f"pay {order}"))(me)
@@ -435,6 +468,7 @@ def record(me):
 MUST_NOT_HOLD = {
     "a new job is deleted": correct(drains_the_queue, lambda me: me.redis.rpush("queue", 5)),
     "a job is lost": returns_one_of_two_jobs,
+    "a job is returned to another queue": returns_its_job_to_another_queue,
     "orders differ only by UUID": claims_its_own_payment,
     "a refused worker deletes data": correct(fill, lambda me: me.redis.delete("queue")),
     "refused workers lose an update": dict.fromkeys("ABC", correct(fill, count)),
