@@ -199,7 +199,8 @@ def test_outputs_are_legible_on_a_phone(visit):
     output = page.locator(".saved pre", has_text="SIGSTOP")
     expect(output).to_have_css("white-space", "pre")
     expect(output).to_have_attribute("tabindex", "0")
-    table = visit("notebooks/10-decide.html").locator(".table-wrapper").first
+    page = visit("notebooks/10-decide.html")
+    table = page.locator(".table-wrapper", has_text="What the loser does").first
     expect(table).to_have_attribute("tabindex", "0")
     assert "Scroll sideways" in table.evaluate("box => getComputedStyle(box, '::before').content")
 
