@@ -122,7 +122,7 @@ def watch_locks(
     is_forced = not step.command or any(lease[0] == step.move.worker for lease in memory.lost)
     lost = memory.lost | {lease for lease in gone if is_forced and lease[0] != step.move.worker}
     late = {lease for lease in lost if _acts(lease[0], step)}
-    for mistake in chain(_mistakes(memory, owned, step, is_lock), _outlasted(locks, late)):
+    for mistake in chain(_mistakes(memory, locks, owned, step, is_lock), _outlasted(locks, late)):
         if not mistake.is_among(scope.accepted):
             return memory, mistake
     new = {(step.move.worker or "", key) for key in acquired_keys(step) if is_lock(key)}
@@ -194,6 +194,7 @@ def _acts(worker: str, step: Transition) -> bool:
 
 def _mistakes(
     memory: LockMemory,
+    locks: Locks,
     owned: frozenset[OwnedLock],
     step: Transition,
     is_lock: Callable[[str], bool],
@@ -203,27 +204,26 @@ def _mistakes(
         return
     command = f"{worker}'s {step.command.name}"
     if lock := wrongly_released(memory.owned, step, is_lock):
-        text = f"{command} released {_name(lock, step)}, which {lock.owner} held"
+        text = f"{command} released {_name(lock, locks)}, which {lock.owner} held"
         risk = Risk.PLAIN_RELEASE if (worker, lock.key) in memory.lost else None
         yield Mistake.of(text, Flaw.FOREIGN_RELEASE, worker, lock.key, risk)
     if lock := wrongly_renewed(memory.owned, owned, step, is_lock):
         if (worker, lock.key) in memory.acquired or "EXPIRE" in step.command.name:
-            text = f"{command} renewed {_name(lock, step)}, which {lock.owner} held by then"
+            text = f"{command} renewed {_name(lock, locks)}, which {lock.owner} held by then"
             yield Mistake.of(text, Flaw.FOREIGN_RENEWAL, worker, lock.key)
         else:
-            text = f"the acquisition is not atomic: {command} changed {_name(lock, step)}"
+            text = f"the acquisition is not atomic: {command} changed {_name(lock, locks)}"
             yield Mistake.of(f"{text}, which {lock.owner} held", Flaw.NOT_ATOMIC, worker, lock.key)
     for lock in sorted(owned):
         if step.after[lock.key].expires_at_ms is None:
-            name = _name(lock, step)
+            name = _name(lock, locks)
             text = f"{command} left {name} without a TTL, so a crash now would keep it forever"
             yield Mistake.of(text, Flaw.NO_TTL, worker, lock.key)
 
 
-def _name(lock: OwnedLock, step: Transition) -> str:
+def _name(lock: OwnedLock, locks: Locks) -> str:
     """Name a field that is a lock by itself, because its hash may hold much else."""
-    is_field = step.command and step.command.name in ("HSETNX", "HDEL")
-    return f"the field {lock.member} of {lock.key}" if is_field else lock.key
+    return f"the field {lock.member} of {lock.key}" if lock.key in locks.fields else lock.key
 
 
 @dataclass(frozen=True)
