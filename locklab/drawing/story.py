@@ -182,7 +182,7 @@ class Story:
     """The events of a trace, grouped by lane.
 
     Args:
-        lock: a glob pattern for the keys that are locks.
+        lock: a glob pattern for the keys that are locks, besides those that the search has found.
 
     Attributes:
         marks, sections: each worker's marks and critical sections.
@@ -219,7 +219,7 @@ class Story:
         self._find_critical_sections()
         self.idle = {worker: list(self._idle(worker)) for worker in trace.worker_names}
         keys = self._keys()
-        locks = [key for key in keys if fnmatch.fnmatchcase(key, lock)]
+        locks = [key for key in keys if key in trace.lock_keys or fnmatch.fnmatchcase(key, lock)]
         self.leases = {key: list(self._leases(key)) for key in locks}
         self.writes = {
             key: list(filter(None, (write_to(step, key) for step in trace.steps)))

@@ -15,7 +15,7 @@ from locklab.engine.model.redaction import without_secrets
 
 #: A longer timeline starts folded, so that it does not bury the advice.
 _MAX_OPEN_STEPS = 16
-_LEAD_WIDTH = 96
+_LEAD_WIDTH = 92  # A longer line would wrap again in the page's <pre>.
 
 
 def as_markdown(report: Report, failure: Failure) -> str:

@@ -8,6 +8,7 @@ import pytest
 import redis
 
 from locklab import LabkitError, correct_lock, correct_lock_fail_open, explore, replay, serializable
+from locklab.drawing.story import Story
 from locklab.engine.invariants.lock_mistakes import Flaw
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import sqlite
@@ -272,6 +273,11 @@ def test_a_lock_in_a_hash_is_named_by_its_field():
     result = check(lambda me: me.redis.hsetnx("all", "k", 1) and me.redis.hdel("all", "k"))
     assert "left the field k of all without a TTL" in result.counterexample.reason
     assert "the field k of all (no TTL)" in str(result)
+
+
+def test_the_timeline_draws_a_lock_whatever_its_name():
+    trace = check(correct(fill, refused=fill)).counterexample.trace
+    assert list(Story(trace, "*lock*").leases) == ["k"]
 
 
 def test_a_second_release_is_no_acquisition_that_can_time_out():
