@@ -39,13 +39,12 @@ from typing import Any
 
 from lockcourse.bugs.case import Case, Workers
 from lockcourse.site.positions import Positions
-from locklab.drawing.labels import step_label
+from locklab.drawing.labels import DEFAULT_LOCKS, step_label
 from locklab.drawing.stepper import challenge, page
 from locklab.drawing.stepper.bounded_space import BoundedSpace, Edges, Node
 from locklab.drawing.stepper.model import Stepper, limit_reached
 from locklab.drawing.stepper.options import Option, options, visible_options
 from locklab.drawing.story import command_keys, step_effects, write_to
-from locklab.drawing.vocabulary import LOCK_KEYS
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command, Ended
 from locklab.engine.model.lazy import InternTable
@@ -244,7 +243,7 @@ class _GraphEncoder:
                     COMMAND if isinstance(pending, Command) else WAITING,
                     str(pending),
                     sorted(command_keys(pending)) if isinstance(pending, Command) else (),
-                    step_label(pending, "", self._contents(node), LOCK_KEYS),
+                    step_label(pending, "", self._contents(node), DEFAULT_LOCKS),
                 )
                 for worker, pending in self._space.pending(node[0]).items()
                 if not isinstance(pending, Ended)

@@ -7,14 +7,15 @@ timeline.js has a port only of `shorten_tokens`.
 from __future__ import annotations
 
 import re
-from fnmatch import fnmatchcase
+from dataclasses import dataclass
 
 from locklab.drawing.columns import Phrase
 from locklab.drawing.sql_labels import sql_label
-from locklab.drawing.vocabulary import CRASHES, CRASHES_BEFORE, LONG_TOKEN
+from locklab.drawing.vocabulary import CRASHES, CRASHES_BEFORE, LOCK_KEYS, LONG_TOKEN
 from locklab.engine.model.commands import Command, Waiting
 from locklab.engine.model.contents import scan
-from locklab.engine.model.store import Contents
+from locklab.engine.model.store import Contents, in_database
+from locklab.engine.model.transitions import matches
 
 Label = tuple[Phrase, ...]
 
@@ -60,19 +61,34 @@ _CHANGES = (
 _SUCCESSES = ("1 (set)", "1 key", "1 row", "deleted", "renewed")
 
 
-def step_label(command: Command | Waiting, reply: str, contents: Contents, lock: str) -> Label:
+@dataclass(frozen=True)
+class LockKeys:
+    """The keys that are drawn as locks: those that match a glob pattern, or that a search found."""
+
+    pattern: str = LOCK_KEYS
+    recognized: frozenset[str] = frozenset()
+
+    def __contains__(self, key: str) -> bool:
+        return key in self.recognized or matches(key, self.pattern)
+
+
+DEFAULT_LOCKS = LockKeys()
+
+
+def step_label(
+    command: Command | Waiting, reply: str, contents: Contents, locks: LockKeys
+) -> Label:
     """Say what a command does.
 
     Args:
         reply: the reply in words, or "" if the command has not run.
         contents: the stored data before the command.
-        lock: a glob pattern for the keys that are locks.
     """
     lines: list[str] = []
     if isinstance(command, Command) and command.statement:
         lines = sql_label(command, contents)
     elif isinstance(command, Command):
-        lines = _key_label(command, reply, contents, lock)
+        lines = _key_label(command, reply, contents, locks)
     if not lines:
         return ((shorten_tokens(str(command)), "code"),)
     return tuple((shorten_tokens(line), "label") for line in lines)
@@ -116,7 +132,7 @@ def shorten_tokens(text: str) -> str:
     return re.sub(LONG_TOKEN, r"\1…", text)
 
 
-def _key_label(command: Command, reply: str, contents: Contents, lock: str) -> list[str]:
+def _key_label(command: Command, reply: str, contents: Contents, locks: LockKeys) -> list[str]:
     text = str(command).removeprefix(f"{command.store}: ")
     server = [f"on {command.store}"] if text != str(command) else []
     for forms in (_LOCK_FORMS, _FORMS):
@@ -124,8 +140,9 @@ def _key_label(command: Command, reply: str, contents: Contents, lock: str) -> l
             if not (match := re.fullmatch(pattern, text, re.IGNORECASE)):
                 continue
             fields = match.groupdict()
-            if "key" in fields and fnmatchcase(fields["key"], lock):
-                fields["key"] = _lock_name(fields["key"], contents, lock)
+            if "key" in fields and (key := in_database(command.db, fields["key"])) in locks:
+                if _is_only_lock(key, contents, locks):
+                    fields["key"] = "the lock"
             elif forms is _LOCK_FORMS:
                 continue
             failed = reply in _NOT_ACQUIRED or reply.startswith("(")
@@ -135,8 +152,8 @@ def _key_label(command: Command, reply: str, contents: Contents, lock: str) -> l
     return []
 
 
-def _lock_name(key: str, contents: Contents, lock: str) -> str:
+def _is_only_lock(key: str, contents: Contents, locks: LockKeys) -> bool:
     """A lock needs its name only while another lock exists."""
     names = (name for name, _ in scan(contents, lambda page: False))
     others = (name for name in names if key not in (name, name.partition(".")[2]))
-    return key if any(fnmatchcase(name, lock) for name in others) else "the lock"
+    return not any(name in locks for name in others)

@@ -11,6 +11,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from locklab.drawing.labels import shorten_tokens
 from locklab.drawing.story import Span
 from locklab.drawing.svg import (
     box,
@@ -22,6 +23,7 @@ from locklab.drawing.svg import (
     style,
     text,
     wrap,
+    wrap_end,
 )
 from locklab.drawing.vocabulary import (
     COLUMN_MAX,
@@ -154,18 +156,20 @@ class Sheet:
 
     def lane_name(self, name: str, y: float) -> None:
         """Label a lane in the left margin, wrapping and shrinking long names to fit."""
-        name = self.redact(name)
-        lines, x, class_ = wrap(name, LABEL_WIDTH - 14, 13), LABEL_WIDTH - 8, "code end"
+        name = shorten_tokens(self.redact(name))
+        lines = wrap(name, LABEL_WIDTH - 14, 13)
+        x, class_ = LABEL_WIDTH - 8, "code end"
         split = name.find(".") + 1
         longest = max(map(len, re.split("(?<=[.:/_])| ", name)))
-        if (split and len(lines) > 1) or longest * 13 * MONO_EM > LABEL_WIDTH - 14:
+        if len(lines) > (1 if split else 2) or longest * 13 * MONO_EM > LABEL_WIDTH - 14:
             available = LABEL_WIDTH - 6
             size, font = (11, "small") if longest * 11 * MONO_EM <= available else (9, "tiny")
             store = wrap(name[:split], available, size, lines=1)
-            lines = (*store, *wrap(name[split:], available, size, lines=3 - len(store)))
+            lines = (*store, *wrap_end(name[split:], available, size, lines=3 - len(store)))
             x, class_ = LABEL_WIDTH - 4, f"code {font} end"
+        spacing = 13 if len(lines) < 3 else 11  # Leaves a gap to the next lane's name.
         for index, line in enumerate(lines):
-            self.draw_text(line, x, y + 4.5 + (index - (len(lines) - 1) / 2) * 13, class_)
+            self.draw_text(line, x, y + 4.5 + (index - (len(lines) - 1) / 2) * spacing, class_)
 
     def paragraph(self, label: str, class_: str, size: int, indent: int = MARGIN) -> None:
         """Draw wrapped text. Code is a command that must still run, so it is never redacted."""

@@ -7,7 +7,6 @@ at 1. timeline.js has a port of `Story`, which must give the same results.
 
 from __future__ import annotations
 
-import fnmatch
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -16,7 +15,15 @@ from locklab.drawing import vocabulary
 from locklab.drawing.accesses import DataAccess, data_accesses
 from locklab.drawing.assignments import SqlEvent, connection_of, sql_events
 from locklab.drawing.captions import describe_reply, duration
-from locklab.drawing.labels import Label, crash_label, shorten_tokens, step_label, step_result
+from locklab.drawing.labels import (
+    DEFAULT_LOCKS,
+    Label,
+    LockKeys,
+    crash_label,
+    shorten_tokens,
+    step_label,
+    step_result,
+)
 from locklab.drawing.row_locks import Interval, LockEvent, RowLocks, lock_events
 from locklab.drawing.statements import wrote_rows
 from locklab.drawing.vocabulary import DELETED_BY, ENDINGS, NO_TTL, NONE, PAUSE, TIMED, WAITS
@@ -24,7 +31,7 @@ from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import REDIS_READS, RETURNED, Command, Ended, Waiting
 from locklab.engine.model.contents import differences
-from locklab.engine.model.store import Contents
+from locklab.engine.model.store import Contents, in_database
 from locklab.engine.model.trace import Step, Trace, describe_delay
 from locklab.engine.model.transitions import Turn
 from locklab.engine.search.state_space import Transition
@@ -160,12 +167,12 @@ class StepEffects:
     accesses: tuple[DataAccess, ...] = ()
 
 
-def step_effects(step: Step, lock: str = vocabulary.LOCK_KEYS) -> StepEffects:
+def step_effects(step: Step, locks: LockKeys = DEFAULT_LOCKS) -> StepEffects:
     turns, before, after = step.transition.turns, step.transition.before, step.transition.after
     changed = {key for side in differences(before, after) for key in side}
     keys = tuple(sorted(changed | command_keys(step.transition.command)))
     return StepEffects(
-        marks=tuple((worker, _labelled(mark, step, lock)) for worker, mark in _marks(step)),
+        marks=tuple((worker, _labelled(mark, step, locks)) for worker, mark in _marks(step)),
         ended=tuple(turn.worker for turn in turns if turn.ended is not None),
         sections=tuple(_section_events(step.transition)),
         wait_states={turn.worker: _wait_state(step.transition, turn) for turn in turns},
@@ -203,10 +210,11 @@ class Story:
         self.sections: dict[str, list[Span]] = {worker: [] for worker in trace.worker_names}
         self.ended: dict[str, int] = {}
         self.overlaps: list[Span] = []
-        self.effects = [step_effects(step, lock) for step in trace.steps]
+        locks = LockKeys(lock, trace.lock_keys)
+        self.effects = [step_effects(step, locks) for step in trace.steps]
         contents = trace.steps[-1].transition.after if trace.steps else trace.start
         self.next_labels = {
-            worker: step_label(pending, "", contents, lock)
+            worker: step_label(pending, "", contents, locks)
             for worker, pending in trace.pending.items()
             if not isinstance(pending, Ended)
         }
@@ -219,15 +227,14 @@ class Story:
         self._find_critical_sections()
         self.idle = {worker: list(self._idle(worker)) for worker in trace.worker_names}
         keys = self._keys()
-        locks = [key for key in keys if key in trace.lock_keys or fnmatch.fnmatchcase(key, lock)]
-        self.leases = {key: list(self._leases(key)) for key in locks}
+        self.leases = {key: list(self._leases(key)) for key in keys if key in locks}
         self.writes = {
             key: list(filter(None, (write_to(step, key) for step in trace.steps)))
             for key in keys
             if key not in locks
         }
         for step, assignment in self._committed_assignments():
-            if not fnmatch.fnmatchcase(assignment.key, lock):
+            if assignment.key not in locks:
                 self._add_if_unchanged(step, assignment)
         self.initial_values = {key: _text(trace.start, key) for key in self.writes}
         database = RowLocks((effects.locks, effects.ended) for effects in self.effects)
@@ -404,10 +411,10 @@ def _marks(step: Step) -> Iterator[tuple[str, Mark]]:
         )
 
 
-def _labelled(mark: Mark, step: Step, lock: str) -> Mark:
+def _labelled(mark: Mark, step: Step, locks: LockKeys) -> Mark:
     command, label = step.transition.command, Label()
     if command is not None and mark.command == step.command:
-        label = step_label(command, mark.reply, step.transition.before, lock)
+        label = step_label(command, mark.reply, step.transition.before, locks)
     elif mark.command:
         label = ((mark.command, "label"),)
     if mark.fault == moves.CRASH:
@@ -484,13 +491,15 @@ def _section_events(transition: Transition) -> Iterator[tuple[str, str]]:
 
 def command_keys(command: Command | None) -> set[str]:
     """Return a Redis command's keys: the KEYS of a script, otherwise the first argument."""
+    if command is None or command.store != "redis":
+        return set()
     keys: set[bytes] = set()
-    for argv in command.argvs if command and command.store == "redis" else ():
+    for argv in command.argvs:
         if argv[0].upper() in (b"EVAL", b"EVALSHA") and argv[2].isdigit():
             keys.update(argv[3 : 3 + int(argv[2])])
         elif len(argv) > 1 and argv[0].upper() not in (b"PING", b"MULTI", b"EXEC"):
             keys.add(argv[1])
-    return {key.decode("utf-8", "backslashreplace") for key in keys}
+    return {in_database(command.db, key.decode("utf-8", "backslashreplace")) for key in keys}
 
 
 def _sets_key(transition: Transition, key: str) -> bool:

@@ -91,6 +91,18 @@ def wrap(
     return tuple(wrapped)
 
 
+def wrap_end(name: str, width: float, size: float, lines: int) -> tuple[str, ...]:
+    """Wrap a name, dropping its first parts if necessary, because many keys share a prefix.
+
+    >>> wrap_end("laravel_database_cache:report:sales", 74, 11, lines=2)
+    ('…report:', 'sales')
+    """
+    name = name[-int(width) * lines :]  # More than could ever fit, but it bounds the loop.
+    while len(wrapped := wrap(name, width, size, lines=lines + 1)) > lines:
+        name = re.sub(r"(?s)^…?([^:/_ -]*[:/_ -](?=.)|.)", "…", name)
+    return wrapped
+
+
 def _break_lines(content: str, characters: int, lines: int) -> list[str]:
     """Break at spaces, and within overlong words after a colon, slash or underscore."""
     pieces: list[str] = []

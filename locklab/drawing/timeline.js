@@ -40,6 +40,12 @@ function wrap(content, width, size, lines = 3, em = MONO_EM) {
   return wrapped;
 }
 
+function wrapEnd(name, width, size, lines) {
+  let rest = name.slice(-width * lines);
+  while (wrap(rest, width, size, lines + 1).length > lines) rest = rest.replace(/^…?([^:/_ -]*[:/_ -](?=.)|.)/s, "…");
+  return wrap(rest, width, size, lines + 1);
+}
+
 const splitWords = (text) => text.split(/\s+/).filter(Boolean);
 
 function breakLines(content, characters, lines) {
@@ -503,17 +509,19 @@ class Timeline {
     return extent;
   }
 
-  laneName(name, y) {
+  laneName(key, y) {
+    const name = shortenTokens(key.replace(/^db\.(?=\S+ )/, ""));
     let lines = wrap(name, LABEL_WIDTH - 14, 13), x = LABEL_WIDTH - 8, kind = "code end";
     const split = name.indexOf(".") + 1;
     const longest = Math.max(...name.replace(/[.:/_]/g, "$& ").split(" ").map((part) => part.length));
-    if ((split && lines.length > 1) || longest * 13 * MONO_EM > LABEL_WIDTH - 14) {
+    if (lines.length > (split ? 1 : 2) || longest * 13 * MONO_EM > LABEL_WIDTH - 14) {
       const available = LABEL_WIDTH - 6, [size, font] = longest * 11 * MONO_EM <= available ? [11, "small"] : [9, "tiny"];
       const store = wrap(name.slice(0, split), available, size, 1);
-      lines = [...store, ...wrap(name.slice(split), available, size, 3 - store.length)];
+      lines = [...store, ...wrapEnd(name.slice(split), available, size, 3 - store.length)];
       [x, kind] = [LABEL_WIDTH - 4, `code ${font} end`];
     }
-    lines.forEach((line, index) => this.drawText(line, x, y + 4.5 + (index - (lines.length - 1) / 2) * 13, kind));
+    const spacing = lines.length < 3 ? 13 : 11;
+    lines.forEach((line, index) => this.drawText(line, x, y + 4.5 + (index - (lines.length - 1) / 2) * spacing, kind));
   }
 
   paragraph(words, kind, size, indent = MARGIN) {
@@ -787,7 +795,7 @@ class Timeline {
   /* Draw the lane of a key or row: its writes and, for a row, its lock. */
   value(key) {
     const padding = this.story.rowLocks.has(key) ? 5 : 0, y = this.y + 10 + padding;
-    this.laneName(key.replace(/^db\.(?=\S+ )/, ""), y);
+    this.laneName(key, y);
     this.horizontalLine(0, null, y, "guide");
     const firstX = this.rowLocks(key, y), writes = this.story.writes.find(([name]) => name === key)?.[1];
     if (!writes) {

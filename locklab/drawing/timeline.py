@@ -40,6 +40,7 @@ from locklab.drawing.vocabulary import (
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.redaction import without_secrets
+from locklab.engine.model.store import DATABASE_SEPARATOR
 from locklab.engine.model.trace import Trace
 
 
@@ -405,9 +406,17 @@ class Timeline(Sheet):
 
     # -- locks and values -------------------------------------------------------------------------
 
+    def _short_name(self, key: str) -> str:
+        """Leave out the database, unless the same Redis key is drawn for several of them."""
+        name = key.partition(DATABASE_SEPARATOR)[0]
+        keys = (*self.story.leases, *self.story.writes)
+        if sum(other.partition(DATABASE_SEPARATOR)[0] == name for other in keys) > 1:
+            return key
+        return re.sub(r"^db\.(?=\S+ )", "", name)  # "db.customers 1" is a row
+
     def _lock(self, key: str, leases: list[Span]) -> None:
         y = self.y + 14
-        self.lane_name(key, y)
+        self.lane_name(self._short_name(key), y)
         self.horizontal_line(lanes.START, None, y, "guide")
         for span in leases:
             self._lease(span, y)
@@ -457,7 +466,7 @@ class Timeline(Sheet):
         """Draw the lane of a key or row: its writes and, for a row, its lock."""
         padding = 5 * (key in self.story.row_locks)
         y = self.y + 10 + padding
-        self.lane_name(re.sub(r"^db\.(?=\S+ )", "", key), y)  # "db.customers 1" is a row
+        self.lane_name(self._short_name(key), y)
         self.horizontal_line(lanes.START, None, y, "guide")
         first_x = self._row_locks(key, y)
         if key not in self.story.writes:

@@ -98,6 +98,14 @@ def nasty(me):
         me.redis.incr("<n>&\x01")
 
 
+def prefixed_keys(me):
+    """Laravel's keys differ only after a long prefix."""
+    me.redis.set("laravel-database-laravel-cache-illuminate:cache:flexible:lock:sales", 1, nx=True)
+    me.redis.set("laravel-database-laravel-cache-illuminate:cache:flexible:created:sales", 1)
+    me.redis.set("laravel_database_cache:report:sales:current", 1)
+    me.redis.set(f"laravel_cache:framework/schedule-{'3f9a' * 10}", 1)
+
+
 def late_payment(name):
     """A list that grows: first by a request that arrives late."""
     case = named(name)
@@ -123,6 +131,7 @@ TRACES = {
     "token": lambda: replay(owner_token, "A A B t t A A", setup=shop),
     "pause": lambda: simulate(owner_token, setup=shop, pause=("A", 1, 0.2)),
     "nasty": lambda: replay(nasty, "A B A B"),
+    "prefixed": lambda: replay(prefixed_keys, "A A A A", workers="A"),
     "three": lambda: replay(
         look_then_take,
         "A B C A B C",

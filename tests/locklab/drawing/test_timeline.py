@@ -10,6 +10,7 @@ from lockcourse.bugs import named
 from locklab import replay
 from locklab.drawing.svg import COLOURS, HATCHES, THEMES, wrap
 from locklab.drawing.timeline import timeline
+from locklab.drawing.vocabulary import LABEL_WIDTH
 from tests.labkit.traces import TRACES
 
 pytestmark = pytest.mark.slow(portable=True)
@@ -78,7 +79,7 @@ def _boxes(root):
     for text in root.iter(f"{SVG}text"):
         classes = set(text.get("class", "").split())
         size = 18 if "move" in classes else 15 if classes & {"name", "head"} else 13
-        size = 11 if "small" in classes else size
+        size = 11 if "small" in classes else 9 if "tiny" in classes else size
         width = len(text.text) * size * (0.602 if classes & MONO else 0.5)
         x, y = float(text.get("x")), float(text.get("y"))
         left = x - width * (0 if "start" in classes else 1 if "end" in classes else 0.5)
@@ -92,6 +93,48 @@ def test_labels_stay_inside_the_viewbox(trace):
 
 
 # -- Symbols and labels ----------------------------------------------------------------------------
+
+
+def lane_names(picture):
+    lines = (e.text for e in with_class(picture, "code", "end") if float(e.get("x")) < LABEL_WIDTH)
+    return "".join(lines).replace(" ", "")
+
+
+def test_a_long_lane_name_keeps_its_end():
+    names = lane_names(drawn("prefixed"))
+    for end in ("lock:sales", "created:sales", "sales:current", "schedule-3f9a…"):
+        assert end in names
+
+
+def test_the_picture_is_the_same_in_any_redis_database():
+    """Laravel keeps its cache in database 1."""
+
+    def picture(database):
+        def setup(lab):
+            lab.redis.select(database)
+            lab.redis.set("n", 5)
+
+        def worker(me):
+            me.redis.select(database)
+            me.redis.set("lock", me.name, nx=True, ex=60)
+            me.redis.set("n", me.redis.get("n"))
+            me.redis.delete("lock")
+
+        trace = replay(worker, "A A A A", workers="A", setup=setup)
+        return words(ET.fromstring(timeline(trace).svg))
+
+    assert "deletes the lock" in " ".join(picture(0))
+    assert picture(1) == picture(0)
+
+
+def test_a_lane_names_its_database_if_another_has_the_same_key():
+    def worker(me):
+        for database in (0, 1):
+            me.redis.select(database)
+            me.redis.set("n", 1)
+
+    picture = ET.fromstring(timeline(replay(worker, "A A", workers="A")).svg)
+    assert lane_names(picture) == "n" + "nindatabase1"
 
 
 def test_an_overlap_is_outlined_and_labeled():

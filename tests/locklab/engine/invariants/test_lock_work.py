@@ -277,7 +277,9 @@ def test_a_lock_in_a_hash_is_named_by_its_field():
 
 def test_the_timeline_draws_a_lock_whatever_its_name():
     trace = check(correct(fill, refused=fill)).counterexample.trace
-    assert list(Story(trace, "*lock*").leases) == ["k"]
+    story = Story(trace, "*lock*")
+    assert list(story.leases) == ["k"]
+    assert (("acquires the lock", "label"),) in [mark.label for mark in story.marks["A"]]
 
 
 def test_a_second_release_is_no_acquisition_that_can_time_out():
