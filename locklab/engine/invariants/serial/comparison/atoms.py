@@ -6,6 +6,7 @@ import functools
 from collections.abc import Container
 from typing import NamedTuple
 
+from locklab.engine.model.store import DATABASE_SEPARATOR
 from locklab.engine.model.timestamps import DAY_S, Timestamp, find_timestamps
 from locklab.engine.model.value_guesses import ATOM
 
@@ -65,6 +66,8 @@ def split(text: str) -> Parts:
     """
     atoms, end = [], 0
     for match in ATOM.finditer(text):
+        if text.endswith(DATABASE_SEPARATOR, 0, match.start()):
+            continue  # The number of a key's Redis database is the same in every run.
         atoms.append(Atom(text[end : match.start()], match.lastgroup or "", match[0]))
         end = match.end()
     return Parts(tuple(atoms), text[end:])

@@ -208,6 +208,14 @@ def test_harmless_differences(worker, options):
     assert not result.unmatched_patterns
 
 
+def test_the_number_of_a_redis_database_is_not_taken_for_an_id():
+    def worker(me):
+        me.redis.select(1)
+        numbered_from_a_row(me)
+
+    assert run(worker).verdict == Verdict.HOLDS
+
+
 @pytest.mark.parametrize(
     ("worker", "options", "message"),
     [
