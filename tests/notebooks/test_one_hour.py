@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import redis
 
-from labkit import explore, mariadb, only_the_owner_releases, replay
+from labkit import correct_lock, explore, mariadb, only_the_owner_releases, replay
 from lockcourse.browser.definitions import needed
 from locklab.engine.report import HOLDS, VIOLATED
 from tests.notebooks.contents import NOTEBOOKS, prose, sources
@@ -28,6 +28,19 @@ def test_the_lock_runs_when_pasted_into_a_script():
     result = subprocess.run([sys.executable, "-c", LOCK], capture_output=True, text=True)
     assert re.findall("True|False", result.stdout) == PRINTED, result.stderr
     assert "labkit" not in LOCK
+
+
+@pytest.mark.slow(portable=True)
+def test_the_lock_passes_the_checkers_lock_rules():
+    cell = {}
+    exec(LOCK, cell)
+
+    def worker(me):
+        if token := cell["acquire"](me.redis, "lock:report", 10):
+            me.redis.set("report", "total")
+            cell["release"](me.redis, "lock:report", token)
+
+    assert explore(worker, check=correct_lock).verdict == HOLDS
 
 
 def test_the_lock_and_redis_pys_own_work_on_a_real_server(redis_server, capsys):

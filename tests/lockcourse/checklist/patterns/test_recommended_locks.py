@@ -1,6 +1,7 @@
 """Every recommended Redis lock passes the `correct-lock` command that the checklist prints."""
 
 import shlex
+import textwrap
 import tomllib
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import selected_patterns
 from tests.lockcourse.checklist.pull_requests.application import PULL_REQUESTS, Application, needs
+from tests.notebooks.listings import listing
 from tests.tiers import repeat_unless
 
 WORKERS = tomllib.loads(Path(__file__).with_name("lock_workers.toml").read_text("utf-8"))
@@ -37,6 +39,10 @@ def script(source, stack, call):
 def verify(shop, text, command, *options):
     """Run the printed command, with the stub that its text offers."""
     assert STUB in text
+    return explore_with_stub(shop, command, *options)
+
+
+def explore_with_stub(shop, command, *options):
     printed = shlex.split(f"{command} {STUB}")
     arguments = [word.replace("python ", "/usr/bin/python3 ") for word in (*printed[2:], *options)]
     stores = {"CACHE_STORE": "redis", "QUEUE_CONNECTION": "redis"}
@@ -94,6 +100,66 @@ def test_a_snippet_holds(shop, snippet):
         source = snippet.source.partition("// Anywhere else")[0]
         (shop.folder / "routes/console.php").write_text(template.replace("SNIPPET", source))
     verify(shop, snippet.verify, snippet.command).expect("holds", "API_URL/")
+
+
+def filled_in(recipe, syntax, comment, work):
+    """Return the recipe's first snippet that has this comment, with the work in its place."""
+    snippets = (each for fix in catalogue().recipes[recipe].fixes for each in fix.snippets)
+    source = next(s.source for s in snippets if s.syntax == syntax and comment in s.source)
+    return source.replace(comment, work)
+
+
+def verify_call(shop, stack, call, *options):
+    """Check code that is shown without a command."""
+    language = base_language(stack)
+    (shop.folder / "worker").write_text(script("<?php" if language == "php" else "", stack, call))
+    command = f"locklab explore '{language} worker' --check correct-lock"
+    return explore_with_stub(shop, command, *options)
+
+
+@pytest.mark.repeat
+@needs()
+def test_the_one_hour_notebooks_laravel_lock_holds(shop):
+    call = "$rebuildReport = $work->build(...);" + listing("one", "Cache::lock(")
+    verify_call(shop, "laravel", call).expect("holds", "API_URL/")
+
+
+@pytest.mark.repeat
+@needs()
+def test_the_corrected_release_holds_in_laravel(shop):
+    body = filled_in("lock_has_no_effect", "php", "// Do your work here.", "$work->build();")
+    verify_call(shop, "laravel", f"$id = 1; {body}").expect("holds", "API_URL/")
+
+
+@pytest.mark.repeat
+@needs("django")
+def test_the_corrected_release_holds_in_python(shop):
+    body = filled_in("lock_has_no_effect", "python", "# Do your work here.", "work.build()")
+    call = f"def sync(pk):\n{textwrap.indent(body, '    ')}\nsync(1)"
+    verify_call(shop, "python", call).expect("holds", "API_URL/")
+
+
+@pytest.mark.repeat
+@needs("mysql")
+def test_the_lock_around_a_transaction_holds(shop):
+    work = "fetch(); $order->quantity++; $order->save();"
+    body = filled_in("lock_has_no_effect", "php", "// Check and change the order here.", work)
+    call = f"use App\\Models\\Order; $id = 1; {body}"
+    options = ["--dialect", "mysql", "--setup", "php artisan migrate --seed"]
+    verify_call(shop, "laravel", call, *options).expect("holds", "UPDATE orders")
+
+
+@pytest.mark.repeat
+@needs()
+def test_two_runs_of_a_debounced_job_do_not_overlap(shop):
+    comment = "// Load the data here, from the primary database, and do your work."
+    work = "cache()->put('report', file_get_contents(getenv('API_URL') . '/sales'));"
+    job = filled_in("job_queued_many_times", "php", comment, work).partition("// After each")[0]
+    console = WORKERS["console"]["debounced_job"].replace("SNIPPET", job)
+    (shop.folder / "routes/console.php").write_text(console)
+    command = "locklab explore 'php artisan queue:work --once' --check correct-lock --pauses 0"
+    search = explore_with_stub(shop, command, "--setup", "php artisan db:seed TwoJobsSeeder")
+    search.expect("holds", "API_URL/")
 
 
 @pytest.mark.repeat

@@ -148,10 +148,13 @@ def search_dashboard(application, *options):
 
 
 @pytest.mark.repeat
-def test_one_request_rebuilds_a_stale_report(tmp_path):
+@pytest.mark.parametrize(
+    "check", ["one-effect-per-key", "correct-lock --accept stale-value:*sales-report"]
+)
+def test_one_request_rebuilds_a_stale_report(check, tmp_path):
     application = Application(tmp_path, "cache-stampede")
     (application.folder / "stale.php").write_text(STALE_REPORT, "utf-8")
-    options = ["--setup", "php stale.php", "--check", "one-effect-per-key"]
+    options = ["--setup", "php stale.php", "--check", *check.split()]
     search_dashboard(application, *options).expect("holds")
 
 
