@@ -3,6 +3,7 @@
 import json
 import random
 import re
+from dataclasses import replace
 from urllib.parse import urlsplit
 
 import pytest
@@ -16,6 +17,7 @@ from locklab.drawing.stepper.page import rows, store_rows
 from locklab.drawing.timeline import timeline
 from locklab.engine.model.schedule import Schedule
 from tests.browser.helpers import complaints
+from tests.labkit.traces import prefixed_keys
 
 pytestmark = pytest.mark.browser
 PUBLISHED = "https://somebody.example/locks"
@@ -205,6 +207,14 @@ def test_the_page_matches_the_python_stepper_after_every_step(name, scripts):
         for made, seen in enumerate(walked):
             stepper.set_schedule(" ".join(way[:made]))
             assert_same(stepper, seen)
+
+
+def test_the_page_shortens_long_lane_names_as_python_does(scripts):
+    case = replace(faults.named("take-then-expire"), buggy=prefixed_keys, workers="A")
+    stepper = stepper_of(case)
+    stepper.set_schedule("A A A A")
+    walk = json.dumps([build_graph(case), list("AAAA"), LOOKS])
+    assert_same(stepper, json.loads(scripts.evaluate("(text) => walkThrough(text)", walk))[-1])
 
 
 def test_a_link_restores_its_schedule_or_explains_why_it_is_invalid(visit):
