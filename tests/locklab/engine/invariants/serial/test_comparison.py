@@ -208,6 +208,10 @@ def test_harmless_differences(worker, options):
     assert not result.unmatched_patterns
 
 
+def test_a_time_is_not_taken_for_the_number_of_a_redis_database():
+    assert split("saved in database 1767225600").template == "saved in database #"
+
+
 def test_the_number_of_a_redis_database_is_not_taken_for_an_id():
     def worker(me):
         me.redis.select(1)
