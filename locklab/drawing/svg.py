@@ -94,8 +94,8 @@ def wrap(
 def wrap_end(name: str, width: float, size: float, lines: int) -> tuple[str, ...]:
     """Wrap a name, dropping its first parts if necessary, because many keys share a prefix.
 
-    >>> wrap_end("laravel_database_cache:report:sales", 74, 11, lines=2)
-    ('…report:', 'sales')
+    >>> wrap_end("laravel_database_cache:report:sales", 74, 11, lines=3)
+    ('…cache:', 'report:', 'sales')
     """
     name = name[-int(width) * lines :]  # More than could ever fit, but it bounds the loop.
     while len(wrapped := wrap(name, width, size, lines=lines + 1)) > lines:

@@ -279,7 +279,8 @@ def test_the_timeline_draws_a_lock_whatever_its_name():
     trace = check(correct(fill, refused=fill)).counterexample.trace
     story = Story(trace, "*lock*")
     assert list(story.leases) == ["k"]
-    assert (("acquires the lock", "label"),) in [mark.label for mark in story.marks["A"]]
+    first_steps = {marks[0].label[0][0] for marks in story.marks.values()}
+    assert first_steps == {"acquires the lock", "tries the lock"}
 
 
 def test_a_second_release_is_no_acquisition_that_can_time_out():
