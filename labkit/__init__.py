@@ -63,6 +63,7 @@ if TYPE_CHECKING:
     from lockcourse.bugs.lease_picture import lease_picture as lease_picture
     from lockcourse.bugs.redis_py import traps as traps
     from lockcourse.bugs.workers import account as account
+    from lockcourse.crowd.picture import many_requests as many_requests
     from lockcourse.shop import never_oversold as never_oversold
     from lockcourse.stress import stress_test as stress_test
     from locklab.command.assertion import assert_holds as assert_holds
@@ -130,6 +131,7 @@ _EXPORTS = locklab.EXPORTS | {
     "contention_chart": "labkit.contention.chart",
     "contention_sliders": "labkit.contention.sliders",
     "contention_picture": "lockcourse.bugs.contention_picture",
+    "many_requests": "lockcourse.crowd.picture",
     "ttl_chooser": "labkit.ttl.chooser",
     "Folded": "labkit.fold",
     "Glossary": "lockcompat.notebooks.glossary",

@@ -4,6 +4,7 @@ Learning:
     exercises  the graders, one module per chapter
     questions  the prediction questions
     shop       the running example's data and invariants
+    crowd      the picture of many requests that go through one function
     stress     random testing in virtual time, for comparison with an exhaustive search
 
 Reference:

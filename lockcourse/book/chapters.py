@@ -37,6 +37,7 @@ WEB_VERSIONS: dict[str, Callable[..., Widget]] = {
     "choose_database": lambda place: Widget(""),  # a browser has only PostgreSQL
     "contention_picture": contention.contention_picture,
     "lease_sliders": lease.lease_sliders,
+    "many_requests": outputs.many_requests,
     "merge_or_not": quiz.merge_or_not,
     "practice": practice.practice,
     "predict": prediction.predict,
@@ -44,6 +45,8 @@ WEB_VERSIONS: dict[str, Callable[..., Widget]] = {
     "timeline": outputs.timeline,
     "ttl_chooser": ttl.ttl_chooser,
 }
+#: Those that the browser can also draw, from code that the reader has edited.
+_PICTURES = ("many_requests", "timeline")
 #: The IDs of released exercises that have been removed. Readers can still see their answers.
 FORMER_EXERCISES = {"00-start-here": ["three-for-two"], "02-acquire-and-release": ["write-lock"]}
 _LAST_GRADER_CALL = re.compile(r"(?m)\n+(exercises\.[^`]*)(?=\n```$)")
@@ -118,7 +121,7 @@ class _Page:
         if runnable.find_exercise(cell.source):
             return self._runnable(cell, Parts("", cell.source, ""), "")
         # A widget is computed in advance, so editing the code above it would have no effect.
-        is_experiment = cell.outputs and (figure is None or cell.function == "timeline")
+        is_experiment = cell.outputs and (figure is None or cell.function in _PICTURES)
         can_run = not cell.needs and not obstacle(cell.source, list(self.sources.values()))
         if is_experiment and parts.visible and can_run:
             return self._runnable(cell, parts, figure or outputs.saved(cell))

@@ -2,6 +2,8 @@
 
 import ast
 import re
+from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from pygments import highlight
@@ -11,9 +13,10 @@ from pygments.lexers import get_lexer_by_name
 from lockcourse.book.cells import CodeCell
 from lockcourse.book.widgets import Place, Widget
 from lockcourse.book.widgets.figure import responsive
+from lockcourse.crowd import picture as crowd
 from locklab.drawing import timeline as drawing
+from locklab.drawing.sheet import Picture
 from locklab.drawing.svg import escape
-from locklab.engine.model.trace import Trace
 
 #: In pixels. The text column is slightly narrower, but this fits most schedules into one row.
 _COLUMN_WIDTH = 780
@@ -21,14 +24,18 @@ _COLUMN_WIDTH = 780
 _RECORDING_LABEL = re.compile(r"\A<p><b>Recorded result\.</b>.*?</p>")
 
 
-def timeline(place: Place, trace: Trace, **options: Any) -> Widget:
-    """Draw a timeline in the page's colours."""
+def _picture(draw: Callable[..., Picture], place: Place, *arguments: Any, **options: Any) -> Widget:
+    """Draw a picture in the page's colours."""
 
-    def draw(width: int) -> str:
-        return drawing.timeline(trace, theme="live", width=width, **options).svg
+    def svg(width: int) -> str:
+        return draw(*arguments, theme="live", width=width, **options).svg
 
-    html = f'<div class="widget timeline">{responsive(draw, _COLUMN_WIDTH)}</div>'
+    html = f'<div class="widget timeline">{responsive(svg, _COLUMN_WIDTH)}</div>'
     return Widget(html, ("widgets.css",))
+
+
+timeline = partial(_picture, drawing.timeline)
+many_requests = partial(_picture, crowd.many_requests)
 
 
 def listing(source: str) -> str:

@@ -29,6 +29,7 @@ _MODULES = (
     "labkit.contention",
     "labkit.database_setting",
     "lockcourse.bugs.contention_picture",
+    "lockcourse.crowd.picture",
     "lockcourse.stress",
     "sqlglot.dialects.postgres",
     "sqlglot.dialects.sqlite",

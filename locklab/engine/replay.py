@@ -365,9 +365,10 @@ def earliest(
         nonlocal pause_end_ms
         space, state, enabled = execution.space, execution.state, execution.enabled()
         now_ms = space.store_states.now_ms(state[STORE_STATE])
-        steps_taken = sum(step.move.worker == paused_worker for step in execution.steps)
-        if pause_end_ms is None and steps_taken >= after_step:
-            pause_end_ms = now_ms + round(seconds * 1000)
+        if pause_end_ms is None:
+            steps_taken = sum(step.move.worker == paused_worker for step in execution.steps)
+            if steps_taken >= after_step:
+                pause_end_ms = now_ms + round(seconds * 1000)
         paused = pause_end_ms is not None and now_ms < pause_end_ms
         for move in enabled:
             if move.kind == moves.RUN and not (paused and move.worker == paused_worker):

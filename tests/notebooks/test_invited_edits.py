@@ -20,6 +20,7 @@ RESULTS = {
     "05": "FAILED.*spent 60 of 100, but 70 is left",
     "05b": "Lock ordering: violated",
     "06": "FAILED.*sold 2 items",
+    "06b": "Short TTL: 4 builds.*20 returned",
     "07": "FAILED.*charged 2 times",
     "08": "FAILED.*sold 2 items",
     "09": "FAILED.*spent 60 of 100, but 70 is left",

@@ -1,0 +1,184 @@
+"""Draw a panel for each function, with a row for each request, on a common time axis."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from itertools import count
+from math import ceil
+
+from lockcourse.crowd.run import Handler, Request, Run, Status, send_requests
+from locklab.drawing.sheet import Picture, Sheet
+from locklab.drawing.svg import element, number, path, wrap
+from locklab.drawing.vocabulary import PAGE_WIDTH, SANS_EM
+from locklab.engine.model.errors import LabkitError
+from locklab.engine.program import Setup
+
+_PADDING = 18
+_PANEL_WIDTH_MIN, _PANEL_WIDTH_MAX = 250, 490
+_TEXT_LINE = 18
+#: Rows share this height, within the limits for one row.
+_ROWS_HEIGHT, _ROW_MIN, _ROW_MAX = 200, 10, 22
+_MAX_TICKS = 5
+
+
+def many_requests(
+    handlers: Handler | Mapping[str, Handler],
+    *,
+    requests: int = 20,
+    per_second: float = 8,
+    setup: Setup | Mapping[str, Setup] | None = None,
+    work: str = "build",
+    theme: str = "card",
+    width: int = PAGE_WIDTH,
+) -> Picture:
+    """Send requests through a function, and draw when each one waits, works, returns or fails.
+
+    >>> def report(me):
+    ...     if not me.redis.get("report"):
+    ...         me.work(1)
+    ...         me.redis.set("report", "sales")
+    ...     return "sales"
+    >>> many_requests(report)
+    report: 8 builds, 8 s of work. Average 0.4 s, slowest 1 s. 20 returned 'sales'.
+
+    Args:
+        handlers: a worker function, or several by title. Each gets its own stores and panel.
+        requests: how many requests arrive, up to 26.
+        per_second: their rate of arrival.
+        setup: called as `setup(lab)` to store the initial data. A mapping gives some of the
+            titles a setup of their own.
+        work: the noun for one call of `me.work`.
+        theme, width: as for `timeline`.
+    """
+    if not isinstance(handlers, Mapping):
+        handlers = {getattr(handlers, "__name__", "Requests"): handlers}
+    if not handlers:
+        raise LabkitError('many_requests() needs a function, as in {"No lock": get_report}.')
+    setups = setup if isinstance(setup, Mapping) else dict.fromkeys(handlers, setup)
+    if unknown := [title for title in setups if title not in handlers]:
+        raise LabkitError(f"setup has the title {unknown[0]!r}. Use one of {list(handlers)}.")
+    runs = {
+        str(title): send_requests(handler, requests, per_second, setups.get(title))
+        for title, handler in handlers.items()
+    }
+    description = "\n".join(_describe(title, run, work) for title, run in runs.items())
+    sheet = _Panels(runs, work, width)
+    sheet.draw()
+    return Picture(sheet.svg("What each request does", description, theme), description)
+
+
+def _describe(title: str, run: Run, noun: str) -> str:
+    parts = [*run.totals(noun), *(line.rstrip(".") for _, line in run.outcomes())]
+    if run.expiries_ms:
+        parts.append(f"Expired locks: {len(run.expiries_ms)}")
+    return f"{title}: {'. '.join(parts)}. {run.warning}".rstrip()
+
+
+def _ticks_ms(end_ms: int) -> range:
+    """Return round times from zero to `end_ms`.
+
+    >>> list(_ticks_ms(8_100))
+    [0, 2000, 4000, 6000, 8000]
+    """
+    intervals = (digit * 10**power for power in count() for digit in (1, 2, 5))
+    return range(0, end_ms + 1, next(ms for ms in intervals if end_ms <= ms * _MAX_TICKS))
+
+
+class _Panels(Sheet):
+    """Draws the panels side by side, in as many rows as the width requires.
+
+    Attributes:
+        end_ms: the end of every panel's time axis.
+        left: the x coordinate of time zero in the current panel.
+        axis_width: the width of one panel without its padding.
+    """
+
+    def __init__(self, runs: Mapping[str, Run], noun: str, width: int) -> None:
+        super().__init__(1, ("A",))  # All work is drawn in worker A's colour.
+        self.runs, self.noun = runs, noun
+        rows = ceil(len(runs) / max(1, width // _PANEL_WIDTH_MIN))
+        self.per_row = ceil(len(runs) / rows)
+        self.column = min(_PANEL_WIDTH_MAX, width // self.per_row)
+        self.width = self.per_row * self.column
+        self.end_ms = max(100, *(each.end_ms for run in runs.values() for each in run.requests))
+        self.left, self.axis_width = _PADDING, self.column - 2 * _PADDING
+
+    def draw(self) -> None:
+        titles = list(self.runs)
+        for first in range(0, len(titles), self.per_row):
+            # Each part starts at the same height in all panels, however their text has wrapped.
+            for draw_part in (self._heading, self._chart, self._outcomes):
+                top = bottom = self.y
+                for index, title in enumerate(titles[first : first + self.per_row]):
+                    self.left, self.y = _PADDING + index * self.column, top
+                    draw_part(title)
+                    bottom = max(bottom, self.y)
+                self.y = bottom + 8
+        self._legend()
+
+    def _x_at(self, ms: int) -> float:
+        return self.left + self.axis_width * ms / self.end_ms
+
+    def _text(self, content: str, class_: str, size: int = 13, indent: int = 0) -> None:
+        for line in wrap(content, self.axis_width - indent, size, lines=7, em=SANS_EM):
+            self.draw_text(line, self.left + indent, self.y + 13, f"{class_} start")
+            self.y += _TEXT_LINE
+
+    def _heading(self, title: str) -> None:
+        run = self.runs[title]
+        self._text(title, "head", 17)
+        self.y += 3
+        for line in run.totals(self.noun):
+            self._text(line, "label damage" if run.warning else "label")
+
+    def _chart(self, title: str) -> None:
+        run = self.runs[title]
+        row_height = min(_ROW_MAX, max(_ROW_MIN, _ROWS_HEIGHT // len(run.requests)))
+        height = row_height * len(run.requests) + 4
+        for ms in _ticks_ms(self.end_ms):
+            self.under.append(_stroke(self._x_at(ms), self.y, f"v{height}", "guide"))
+            self.draw_text(f"{ms / 1000:g} s", self._x_at(ms), self.y + height + 14, "quiet")
+        for ms in run.expiries_ms:
+            self.front.append(_stroke(self._x_at(ms), self.y, f"v{height}", "arrow later"))
+        for index, request in enumerate(run.requests):
+            self._row(request, self.y + 2 + (index + 0.5) * row_height)
+        self.y += height + 14
+
+    def _row(self, request: Request, y: float) -> None:
+        start, end = self._x_at(request.arrival_ms), self._x_at(request.end_ms)
+        self.back.append(_stroke(start, y, f"H{number(end)}", "thin w"))
+        for span in request.work:
+            left, right = map(self._x_at, span)
+            # The gap separates one attempt from the next.
+            self.back.append(self.rect(left, y - 4, max(1, right - left - 1.5), 8, "full wA"))
+        self.front.append(_marker(request.status, end, y))
+
+    def _outcomes(self, title: str) -> None:
+        run = self.runs[title]
+        for status, line in run.outcomes():
+            self.front.append(_marker(status, self.left + 4, self.y + 8.5))
+            self._text(line, "label" if status is Status.ANSWERED else "label damage", indent=15)
+        self._text(run.warning, "label damage")
+
+    def _legend(self) -> None:
+        x, y = _PADDING, self.y + 10
+        self.back.append(self.rect(x, y - 4, 24, 8, "full wA"))
+        self.draw_text("working", x + 30, y + 4, "quiet start")
+        self.back.append(_stroke(x + 100, y, "h24", "thin w"))
+        self.draw_text("waiting", x + 130, y + 4, "quiet start")
+        if any(run.expiries_ms for run in self.runs.values()):
+            self.back.append(_stroke(x + 200, y - 8, "v17", "arrow later"))
+            self.draw_text("the lock expires", x + 208, y + 4, "quiet start")
+        self.y += 26
+
+
+def _stroke(x: float, y: float, commands: str, class_: str) -> str:
+    return path(f"M{number(x)} {number(y)}{commands}", class_)
+
+
+def _marker(status: Status, x: float, y: float) -> str:
+    """Return the end of a row: a dot, a cross, or an arrow for a request that would go on."""
+    if status is Status.ANSWERED:
+        return element("circle", cx=x, cy=y, r=3.5, class_="alarm")
+    shape = "l7 7m0-7l-7 7" if status is Status.FAILED else "l7 3.5l-7 3.5"
+    return _stroke(x - 3.5, y - 3.5, shape, "frame")
