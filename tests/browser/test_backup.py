@@ -101,6 +101,13 @@ def test_the_file_that_a_release_exported_restores_its_storage(start, commit):
     assert stored(page).keys() == release["storage"].keys() | release["job"]["storage"].keys()
 
 
+@pytest.mark.parametrize("commit", recorded("reviews"))
+def test_the_file_that_a_release_exported_restores_its_lock_review(start, commit):
+    review, page = recorded("reviews")[commit]["website"]["six-questions"], start({})
+    assert import_(page, review["export"]).startswith("Added ")
+    assert stored(page) == review["storage"]
+
+
 def test_an_import_keeps_the_browsers_work_and_offers_the_files(start):
     own = {QUIZ: "1", "locklab:checklist": "name=Mine", "lock-lab-draft": ""}
     draft = {"text": "mine", "starter": "s", "earlier": ["old"], "later_field": 1}

@@ -1,13 +1,13 @@
 """What an earlier release saved in a browser, or in a link, opens whole. See tests/lockcompat."""
 
 import json
-from urllib.parse import urlencode
+from urllib.parse import parse_qsl, urlencode
 
 import pytest
 
 from tests.lockcompat.recordings import covering, free_text, merged, recorded
 
-WEBSITE, RECIPES = recorded("website"), recorded("recipes")
+WEBSITE, RECIPES, REVIEWS = recorded("website"), recorded("recipes"), recorded("reviews")
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 each_commit = pytest.mark.parametrize("commit", WEBSITE)
 
@@ -187,6 +187,58 @@ def test_a_link_opens_with_any_recipe_answer_pattern_or_review(page, book):
     patterns = [{"view": pattern} for pattern in old["patterns"] + old["variants"]]
     assert broken(page, patterns, ".headline") == []
     for answers in covering(old["review"]):
-        link = {"view": "review", "review": ",".join(map(":".join, answers.items()))}
-        checked = "".join(f":has([name={key}][value={answers[key]}]:checked)" for key in answers)
-        assert broken(page, [link], checked) == []
+        assert broken(page, [review_link("review", answers)], checked(answers)) == []
+
+
+def review_link(view, answers):
+    return {"view": view, "review": ",".join(map(":".join, answers.items()))}
+
+
+def checked(answers):
+    """Return a selector for a form in which all these answers are chosen."""
+    return "".join(f":has([name={key}][value={value}]:checked)" for key, value in answers.items())
+
+
+def review_screens(answers):
+    """Return what each screen of a lock review must show, as a selector."""
+    opening = {key: answers[key] for key in ("lock", "symptom", "cost")}
+    return {
+        "opening": checked(opening),
+        "six-questions": checked({key: answers[key] for key in answers if key not in opening}),
+        "result": f".review .answer-list li:nth-child({len(answers)})",
+    }
+
+
+def downloaded_review(page):
+    with page.expect_download() as download:
+        page.locator("button", has_text="lock-review.json").dispatch_event("click")
+    return json.loads(download.value.path().read_text("utf-8"))["answers"]
+
+
+@pytest.mark.parametrize("commit", REVIEWS)
+def test_a_lock_review_opens_from_its_links_and_its_file(commit, page, book, tmp_path):
+    old, file = REVIEWS[commit], tmp_path / "lock-review.json"
+    page.add_init_script(HIDE)
+    page.goto((book / "decide.html").as_uri())
+    for answers in covering(old["choices"]):
+        screens = review_screens(answers)
+        assert broken(page, [review_link("review", answers)], screens["opening"]) == []
+        assert broken(page, [review_link("six", answers)], screens["six-questions"]) == []
+        assert broken(page, [review_link("gaps", answers)], ".review") == []
+    for saved in old["website"].values():
+        for screen, address in saved["links"].items():
+            link = parse_qsl(address.removeprefix("decide.html#"))
+            assert broken(page, [link], review_screens(saved["value"])[screen]) == []
+    for saved in [*old["terminal"].values(), *old["website"].values()]:
+        assert broken(page, [{}], "[type=file]") == []
+        file.write_text(saved["files"][file.name], "utf-8")
+        page.locator("#page [type=file]").set_input_files(file)
+        assert downloaded_review(page) == saved["value"]
+
+
+@pytest.mark.parametrize("commit", REVIEWS)
+def test_a_chapter_remembers_a_lock_review(commit, page, book):
+    for saved in REVIEWS[commit]["website"].values():
+        open_with(page, book, "notebooks/10-decide.html", saved["storage"])
+        page.locator("lab-checklist").scroll_into_view_if_needed()
+        assert downloaded_review(page) == saved["value"]

@@ -10,6 +10,7 @@ from typing import Any
 
 import interfaces
 import python_api
+import record_reviews
 import record_saved
 from recordings import notebooks
 
@@ -94,7 +95,9 @@ def main(destination: Path) -> None:
     write(destination / "links.json", record_saved.finished_links())
     with tempfile.TemporaryDirectory() as scratch:
         write(destination / "files.json", record_saved.files(root, Path(scratch)))
-        write(destination / "website.json", record_saved.website(Path(scratch)))
+        site = Path(scratch, "site")
+        write(destination / "website.json", record_saved.website(site))
+        write(destination / "reviews.json", record_reviews.reviews(site, Path(scratch)))
     with tempfile.TemporaryDirectory() as scratch:
         write(destination / "interfaces.json", external_interfaces(root, Path(scratch)))
 

@@ -161,13 +161,13 @@ def practice(language: str, folder: Path) -> dict[str, Any]:
     return saved(rounds, folder)
 
 
-def website(scratch: Path) -> dict[str, Any]:
+def website(site: Path) -> dict[str, Any]:
     """Build the website, and return its pages and what a reader can save in them."""
     from lockcourse.book.build import build
     from locklab.command.checkup import chromium
     from tests.browser.conftest import QUIET
 
-    site, storage = scratch / "site", {}
+    storage = {}
     build(site, "F04")
     with sync_playwright() as playwright:
         page = playwright.chromium.launch(executable_path=chromium(), args=QUIET).new_page()

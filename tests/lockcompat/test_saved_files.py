@@ -1,19 +1,22 @@
 """The files that an earlier commit saved open whole. The advice in a record may change."""
 
 import json
+from pathlib import Path
 
 import pytest
 
 import labkit
-from lockcourse.checklist import load, record
+from lockcourse.checklist import check_file, load, record, terminal
 from lockcourse.checklist.dialogue.saved_stack import load_stack, stack_file
+from lockcourse.checklist.failures.result import review_view
 from lockcourse.checklist.model.case import case_of
-from lockcourse.checklist.saved import load_file
+from lockcourse.checklist.saved import CHANGED, UNCHANGED, load_file
 from lockcourse.workbook import progress
 from lockcourse.workbook.files import MODE_VARIABLE
 from tests.lockcompat.recordings import covering, free_text, merged, recorded
 
 FILES, RECIPES, WEBSITE = recorded("files"), recorded("recipes"), recorded("website")
+REVIEWS = recorded("reviews")
 each_commit = pytest.mark.parametrize("commit", FILES)
 
 
@@ -114,3 +117,28 @@ def test_every_answer_of_every_recipe_opens():
 def test_every_pattern_can_still_be_ruled_out(commit):
     old = WEBSITE[commit]["job"]["records"][0]
     reopen(old | {"answers": old["answers"] | {"rejected_patterns": RECIPES[commit]["patterns"]}})
+
+
+@pytest.mark.parametrize(
+    "saved",
+    [
+        pytest.param(saved, id=f"{commit}-{place}-{kind}")
+        for commit, recording in REVIEWS.items()
+        for place in ("terminal", "website")
+        for kind, saved in recording[place].items()
+    ],
+)
+def test_a_lock_review_opens_and_can_be_saved_again(saved, restore):
+    answers, replies = restore(saved), ["s", "again", "q"]
+    assert check_file("lock-review.json")[0] in (UNCHANGED, CHANGED)
+    assert terminal.reopen("lock-review.md", lambda _: replies.pop(0)) == 0
+    assert json.loads(Path("again.json").read_text("utf-8"))["answers"] == answers
+
+
+@pytest.mark.parametrize("commit", REVIEWS)
+def test_every_answer_of_a_lock_review_opens(commit):
+    old = json.loads(REVIEWS[commit]["terminal"]["symptom"]["files"]["lock-review.json"])
+    for answers in covering(REVIEWS[commit]["choices"]):
+        assert load(json.dumps(old | {"answers": answers})).review["answers"] == answers
+        assert review_view(answers)["sections"]
+        assert review_view(answers | {"symptom": "none"})["lock"]
