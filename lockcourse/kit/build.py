@@ -1,6 +1,6 @@
 """Write the trainer's kit from the stored notebooks.
 
-Outputs are read from the notebooks. Only the predictions and the challenges run code.
+Outputs are read from the notebooks. Only the predictions and `figures` run code.
 """
 
 import html
@@ -72,7 +72,9 @@ def _files(notebooks: Path) -> Iterator[tuple[str, str]]:
     chapters = {chapter.number: chapter for chapter in workbook if chapter.number not in _NO_DECK}
     practice = next(chapter for chapter in workbook if chapter.number == PRACTICE)
     docs = notebooks.parent / "docs"
-    yield from _decks(environment, chapters, practice, LibraryNotes(docs / "library-notes.md"))
+    hour = next(chapter for chapter in workbook if chapter.number == ONE_HOUR)
+    library = LibraryNotes(docs / "library-notes.md")
+    yield from _decks(environment, chapters, practice=practice, hour=hour, library=library)
     yield "checklist.html", checklist_page()
     for chapter in workbook:
         yield f"solved/{chapter.path.name}", manual.redirect_links(nbformat.writes(solved(chapter)))
@@ -94,19 +96,18 @@ def _files(notebooks: Path) -> Iterator[tuple[str, str]]:
 def _decks(
     environment: jinja2.Environment,
     chapters: Mapping[str, Chapter],
-    practice: Chapter,
-    library: LibraryNotes,
+    **sources: Chapter | LibraryNotes,
 ) -> Iterator[tuple[str, str]]:
     """Render each chapter's deck, each agenda's deck and run sheet, and their shared script.
 
-    An outline can also quote `practice` and `library`, which have no deck, as in `library.php()`.
+    An outline can also quote the `sources`, which have no deck, as in `library.php()`.
     """
     template = environment.get_template
 
     def macros_for(source: Chapter | LibraryNotes) -> dict[str, Any]:
         return vars(template("macros.jinja").make_module({"chapter": source}))
 
-    others = {"practice": macros_for(practice), "library": macros_for(library)}
+    others = {name: macros_for(source) for name, source in sources.items()}
 
     def outline(name: str, chapter: Chapter) -> list[tuple[str, list[Slide]]]:
         macros = macros_for(chapter) | others

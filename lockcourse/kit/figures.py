@@ -11,6 +11,7 @@ from lockcourse.book.widgets import Place, Widget
 from lockcourse.bugs.case import Workers
 from lockcourse.bugs.lease import Run, lease_run
 from lockcourse.bugs.lease_picture import lease_picture
+from lockcourse.crowd import picture as crowd
 from lockcourse.kit.chapter import Chapter
 from lockcourse.site.front import verdict
 from lockcourse.workbook import progress
@@ -22,6 +23,7 @@ TTLS_MS = range(300, 1_201, 300)
 PAUSES_MS = range(0, 1_201, 200)
 _PICTURE_WIDTH = 760
 _STEPPER = "be_the_scheduler"
+_MANY_REQUESTS = "many_requests"
 
 
 class LeasePosition(NamedTuple):
@@ -51,6 +53,22 @@ def stepper(chapter: Chapter, quote: str) -> str:
         return Widget(ChapterStepper(place, *arguments, **settings).element(tag="slide-stepper"))
 
     return evaluate(chapter.path.stem, cells, {_STEPPER: on_slide})[cells[-1].id].html
+
+
+def many_requests(chapter: Chapter, quote: str) -> str:
+    """Draw the picture whose cell contains `quote` as SVG.
+
+    The stored picture is too wide to enlarge, and does not follow the deck's colours.
+    """
+    cells = list(map(CodeCell, chapter.cells_up_to(_MANY_REQUESTS, quote)))
+
+    def on_slide(place: Place, *arguments: Any, **settings: Any) -> Widget:
+        if place.cell_id != cells[-1].id:
+            return Widget("")
+        settings.update(theme="live", width=_PICTURE_WIDTH)
+        return Widget(crowd.many_requests(*arguments, **settings).svg)
+
+    return evaluate(chapter.path.stem, cells, {_MANY_REQUESTS: on_slide})[cells[-1].id].html
 
 
 def challenges(chapter: Chapter) -> list[Solution]:

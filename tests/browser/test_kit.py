@@ -81,11 +81,13 @@ def test_the_short_workshop_can_be_presented_and_printed(offline_page, kit):
     check_pages(page, kit)
     check_answer_key(page, kit)
     open_deck(page, kit, "90-minutes")
-    assert page.evaluate("Reveal.getTotalSlides()") <= 26
+    assert page.evaluate("Reveal.getTotalSlides()") <= 27
     check_prediction(page)
     check_stepper(page)
-    check_sliders(page)
+    check_saved_work(page)
     check_language_switch(page)
+    open_deck(page, kit, "03")
+    check_sliders(page)
 
 
 @pytest.mark.repeat
@@ -187,6 +189,12 @@ def check_stepper(page):
     page.keyboard.press("Space")  # after a click, it belongs to the deck again
     expect_current(slide, False)
     expect(slide.locator(".ll-status")).to_contain_text("Step 2")
+
+
+def check_saved_work(page):
+    picture = show_slide(page, ".requests").locator(".requests svg")
+    expect(picture).to_be_visible()
+    expect(picture).to_contain_text(re.compile("No lock: 16 builds.*With a lock: 1 build,"))
 
 
 def check_sliders(page):

@@ -11,11 +11,18 @@ from tests.project.source import ROOT
 
 AGENDAS = {agenda.id: agenda for agenda in agendas.load()}
 OWN_OPERATION = ["own-invariant", "own-checklist", "own-review", "own-record"]
+LONG = ["half-day", "full-day"]
+SECTION = re.compile(r"(?m)^=== (\S+)$")
 each_agenda = pytest.mark.parametrize("agenda", AGENDAS.values(), ids=AGENDAS)
+each_long_agenda = pytest.mark.parametrize("agenda", [AGENDAS[name] for name in LONG], ids=LONG)
 
 
 def ids(agenda):
     return [activity.id for activity in agenda.activities]
+
+
+def required_ids(agenda):
+    return [activity.id for activity in agenda.activities if not activity.optional]
 
 
 @each_agenda
@@ -38,8 +45,7 @@ def test_the_last_part_is_the_pairs_own_operation(agenda):
 @each_agenda
 def test_the_whole_arc_remains_if_the_optional_activities_are_skipped(agenda):
     arc = ["race", "correct-lock", "lease-challenge", "conditional-update", "checklist-demo"]
-    required = [activity.id for activity in agenda.activities if not activity.optional]
-    assert [name for name in required if name in arc] == arc
+    assert [name for name in required_ids(agenda) if name in arc] == arc
 
 
 @each_agenda
@@ -47,6 +53,31 @@ def test_the_room_chooses_only_among_patterns_that_it_has_seen(agenda):
     before = agenda.activities[: ids(agenda).index("patterns")]
     shown = {activity.id for activity in before if not activity.optional}
     assert {"conditional-update", "pessimistic", "unique"} <= shown
+
+
+@each_agenda
+def test_every_workshop_shows_a_lock_that_saves_work(agenda):
+    assert "lock-saves-work" in required_ids(agenda)
+
+
+@each_long_agenda
+def test_a_long_workshop_teaches_when_a_lock_is_right(agenda):
+    outline = (ROOT / "lockcourse/kit/outlines/06b.jinja").read_text("utf-8")
+    chapter = [name for name in SECTION.findall(outline) if name != CHAPTER_ONLY]
+    assert "summary-exercise" in chapter
+    assert [name for name in required_ids(agenda) if name in chapter] == chapter
+
+
+@each_long_agenda
+def test_a_long_workshop_has_ten_minutes_of_buffer_before_the_checklist(agenda):
+    before = agenda.activities[ids(agenda).index("checklist-demo") - 1]
+    assert before.kind == "buffer" and before.minutes >= 10
+
+
+def test_the_timetable_of_the_hour_has_no_gap_or_overlap():
+    guide = (ROOT / "docs/trainers-guide.md").read_text("utf-8")
+    starts, ends = zip(*re.findall(r"(?m)^\| (\d+)\N{EN DASH}(\d+) \|", guide), strict=True)
+    assert (*starts, "60") == ("0", *ends)
 
 
 def test_the_full_day_is_the_half_day_plus_modules():
@@ -57,7 +88,7 @@ def test_the_full_day_is_the_half_day_plus_modules():
 
 def test_each_activity_has_one_section_in_the_outlines():
     outlines = (path.read_text("utf-8") for path in ROOT.glob("lockcourse/kit/outlines/*.jinja"))
-    names = [name for text in outlines for name in re.findall(r"(?m)^=== (\S+)$", text)]
+    names = [name for text in outlines for name in SECTION.findall(text)]
     used = {name for agenda in AGENDAS.values() for name in ids(agenda)}
     assert sorted(name for name in names if name != CHAPTER_ONLY) == sorted(used)
 
