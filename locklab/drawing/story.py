@@ -31,9 +31,9 @@ from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import REDIS_READS, RETURNED, Command, Ended, Waiting
 from locklab.engine.model.contents import differences
-from locklab.engine.model.store import Contents, in_database
+from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Step, Trace, describe_delay
-from locklab.engine.model.transitions import Turn
+from locklab.engine.model.transitions import Turn, key_of
 from locklab.engine.search.state_space import Transition
 
 #: Kinds of mark. REFUSED: rejected, or without effect. UNSENT: blocked, delayed or lost. WAKE: the
@@ -493,13 +493,13 @@ def command_keys(command: Command | None) -> set[str]:
     """Return a Redis command's keys: the KEYS of a script, otherwise the first argument."""
     if command is None or command.store != "redis":
         return set()
-    keys: set[bytes] = set()
+    keys: set[str] = set()
     for argv in command.argvs:
         if argv[0].upper() in (b"EVAL", b"EVALSHA") and argv[2].isdigit():
-            keys.update(argv[3 : 3 + int(argv[2])])
+            keys.update(key_of(command, (argv[0], key)) for key in argv[3 : 3 + int(argv[2])])
         elif len(argv) > 1 and argv[0].upper() not in (b"PING", b"MULTI", b"EXEC"):
-            keys.add(argv[1])
-    return {in_database(command.db, key.decode("utf-8", "backslashreplace")) for key in keys}
+            keys.add(key_of(command, argv))
+    return keys
 
 
 def _sets_key(transition: Transition, key: str) -> bool:

@@ -40,7 +40,7 @@ from locklab.drawing.vocabulary import (
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.redaction import without_secrets
-from locklab.engine.model.store import DATABASE_SEPARATOR
+from locklab.engine.model.store import without_database
 from locklab.engine.model.trace import Trace
 
 
@@ -408,9 +408,9 @@ class Timeline(Sheet):
 
     def _short_name(self, key: str) -> str:
         """Leave out the database, unless the same Redis key is drawn for several of them."""
-        name = key.partition(DATABASE_SEPARATOR)[0]
+        name = without_database(key)
         keys = (*self.story.leases, *self.story.writes)
-        if sum(other.partition(DATABASE_SEPARATOR)[0] == name for other in keys) > 1:
+        if sum(without_database(other) == name for other in keys) > 1:
             return key
         return re.sub(r"^db\.(?=\S+ )", "", name)  # "db.customers 1" is a row
 

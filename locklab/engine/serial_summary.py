@@ -98,7 +98,7 @@ def _rank(record: Record) -> tuple[bool, tuple[str, str]]:
 
 
 def _name(record: Record) -> str:
-    return record.table.partition(".")[2] or masked(record.name)
+    return record.table.partition(".")[2] or masked(record.qualified_name)
 
 
 def _updates(record: Record, old: Record | None) -> Iterator[str]:

@@ -18,7 +18,7 @@ from locklab.command.report.sources import innermost_middleware
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.option_names import option
-from locklab.engine.model.store import DATABASE_SEPARATOR
+from locklab.engine.model.store import without_database
 from locklab.engine.model.trace import Trace
 from locklab.programs.call_stacks import Stack
 
@@ -61,7 +61,7 @@ class Middleware:
         if not (passed_on and damaged <= own):
             return None
         # A wildcard for the hash in a key would cover the application's cache too.
-        names = {apply_display_names(key).partition(DATABASE_SEPARATOR)[0] for key in own}
+        names = {without_database(apply_display_names(key)) for key in own}
         shown = sent.intersection(each.step for each in accesses if each.target in damaged)
         return cls(
             Path(first.file).stem,

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.option_names import option
-from locklab.engine.model.store import DATABASE_SEPARATOR
+from locklab.engine.model.store import without_database
 from locklab.engine.model.transitions import matches
 
 #: A time, a hash or a token.
@@ -94,7 +94,7 @@ class Acceptance(NamedTuple):
     @classmethod
     def for_key(cls, risk: Risk, key: str) -> Acceptance:
         """Build a pattern that also fits in a run with other times and tokens."""
-        name = glob.escape(key.partition(DATABASE_SEPARATOR)[0])
+        name = glob.escape(without_database(key))
         return cls(risk, _GENERATED.sub("*", name))
 
     def covers(self, risk: Risk, key: str) -> bool:

@@ -29,7 +29,7 @@ from locklab.engine.model.commands import AWAITS_REPLY, Command, Waiting
 from locklab.engine.model.contents import differences
 from locklab.engine.model.events import Event, Output
 from locklab.engine.model.formatting import apply_display_names, shortened
-from locklab.engine.model.store import DATABASE_SEPARATOR, Key
+from locklab.engine.model.store import Key, without_database
 from locklab.engine.model.transitions import Transition, Turn
 from locklab.engine.model.value_guesses import UUID
 
@@ -129,7 +129,7 @@ def timeless(text: str) -> str:
 
 def key_name(key: str) -> str:
     """Return a key as the program spells it, without its database."""
-    return apply_display_names(key.partition(DATABASE_SEPARATOR)[0])
+    return apply_display_names(without_database(key))
 
 
 def names_in(command: Command) -> set[str]:
@@ -239,7 +239,7 @@ def _size(entry: Key | None) -> int:
 
 def _verb(command: Command, key: str) -> str:
     """Return the name of the command for this key, which may be part of a transaction."""
-    name = key.partition(DATABASE_SEPARATOR)[0]
+    name = without_database(key)
     verbs = (argv[0] for argv in command.argvs if name in map(decode_name, argv[1:]))
     return decode_name(next(verbs, command.argvs[-1][0])).upper()
 

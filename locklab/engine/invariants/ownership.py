@@ -20,7 +20,7 @@ from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.formatting import format_value
-from locklab.engine.model.store import DATABASE_SEPARATOR, Contents, Stream
+from locklab.engine.model.store import Contents, Stream, without_database
 from locklab.engine.model.transitions import Transition, renewed_keys
 
 Location = tuple[str, str]  # a key and its field or member, which is "" for a whole key
@@ -173,7 +173,7 @@ def delivered_replies(transition: Transition) -> Iterator[tuple[str, Command, by
 
 
 def mentions_key(command: Command, key: str) -> bool:
-    name = key.partition(DATABASE_SEPARATOR)[0]
+    name = without_database(key)
     return any(decode_name(word) == name for argv in command.argvs for word in argv)
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
@@ -89,12 +90,25 @@ class Stream:
 
 Contents = Mapping[str, Key]
 
-DATABASE_SEPARATOR = " in database "
+_DATABASE_SEPARATOR = " in database "
+#: A longer number is part of the key's own name, such as a Unix time.
+_DATABASE_NUMBER = re.compile("[1-9][0-9]{0,7}")
 
 
 def in_database(number: int, key: str) -> str:
     """Qualify a key name with its database number, unless that is 0."""
-    return f"{key}{DATABASE_SEPARATOR}{number}" if number else key
+    return f"{key}{_DATABASE_SEPARATOR}{number}" if number else key
+
+
+def split_database(key: str) -> tuple[int, str]:
+    """Undo `in_database`. A key of database 0 that ends like a qualified one is taken for one."""
+    name, separator, number = key.rpartition(_DATABASE_SEPARATOR)
+    return (int(number), name) if separator and _DATABASE_NUMBER.fullmatch(number) else (0, key)
+
+
+def without_database(key: str) -> str:
+    """Return a key's name as the program spells it."""
+    return split_database(key)[1]
 
 
 class StoreSnapshot(Protocol):

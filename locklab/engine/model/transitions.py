@@ -16,7 +16,7 @@ from locklab.engine.model.commands import Command, Ended, Lost, Pending
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.events import Event
 from locklab.engine.model.schedule import Move, thread_name
-from locklab.engine.model.store import DATABASE_SEPARATOR, Contents, in_database
+from locklab.engine.model.store import Contents, in_database, without_database
 
 _EXPIRE_COMMANDS = {b"EXPIRE", b"PEXPIRE", b"EXPIREAT", b"PEXPIREAT"}
 
@@ -99,7 +99,7 @@ class Transition:
 
 def matches(key: str, pattern: str) -> bool:
     """Whether a key name matches a glob pattern, ignoring its database number."""
-    return fnmatch.fnmatchcase(key.partition(DATABASE_SEPARATOR)[0], pattern)
+    return fnmatch.fnmatchcase(without_database(key), pattern)
 
 
 def written_keys(transition: Transition) -> Iterator[str]:

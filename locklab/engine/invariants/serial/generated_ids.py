@@ -28,14 +28,14 @@ _NULL_PARAMETER = b"n"
 class Position(NamedTuple):
     """Where a number occurs: a name template such as "order:#:item:#", and the index of the "#"."""
 
-    table: str
+    namespace: str
     template: str
     atom: int
 
     @property
     def domain(self) -> str:
         """The text before the number, which tells order 1 from invoice 1."""
-        return "#".join([self.table, *self.template.split("#")[: self.atom + 1]])
+        return "#".join([self.namespace, *self.template.split("#")[: self.atom + 1]])
 
 
 def numbers_in(record: Record) -> Iterator[tuple[Position, str]]:
@@ -43,7 +43,7 @@ def numbers_in(record: Record) -> Iterator[tuple[Position, str]]:
     parts = split(record.name)
     for index, atom in enumerate(parts.atoms):
         if atom.kind == NUMBER:
-            yield Position(record.table, parts.template, index), atom.digits
+            yield Position(record.namespace, parts.template, index), atom.digits
 
 
 def cells_of(key: Key) -> dict[str, str]:

@@ -6,7 +6,6 @@ import functools
 from collections.abc import Container
 from typing import NamedTuple
 
-from locklab.engine.model.store import DATABASE_SEPARATOR
 from locklab.engine.model.timestamps import DAY_S, Timestamp, find_timestamps
 from locklab.engine.model.value_guesses import ATOM
 
@@ -15,8 +14,6 @@ DAY_MS = DAY_S * 1_000
 
 #: Every Unix time near a supported start time has at least this many digits.
 _MIN_TIMESTAMP_LENGTH = 9
-#: Redis has 16 databases by default.
-_MAX_DATABASE_DIGITS = 2
 
 
 class Atom(NamedTuple):
@@ -68,9 +65,6 @@ def split(text: str) -> Parts:
     """
     atoms, end = [], 0
     for match in ATOM.finditer(text):
-        is_short = len(match[0]) <= _MAX_DATABASE_DIGITS
-        if is_short and text.endswith(DATABASE_SEPARATOR, 0, match.start()):
-            continue  # The number of a key's Redis database is the same in every run.
         atoms.append(Atom(text[end : match.start()], match.lastgroup or "", match[0]))
         end = match.end()
     return Parts(tuple(atoms), text[end:])

@@ -116,7 +116,8 @@ class Bookkeeping:
     @staticmethod
     def _entries(item: Item) -> Counter[object]:
         if item.record.kind is Kind.LIST:
-            return Counter((item.name.shape, term.shape) for term in item.cells.values())
+            key = item.record.namespace, item.name.shape
+            return Counter((key, term.shape) for term in item.cells.values())
         return Counter([item.whole.shape])
 
     def _is_cache_fill(self, difference: Difference) -> bool:

@@ -42,7 +42,7 @@ class Difference:
 
     @property
     def subject(self) -> str:
-        table, name = self.record.table, shortened(self.record.name, _MAX_WIDTH)
+        table, name = self.record.table, shortened(self.record.qualified_name, _MAX_WIDTH)
         if not table:
             return name
         return f"row {name} of {table}" if name else f"a row of {table}"
@@ -119,9 +119,9 @@ def explain(extra: list[Item], missing: list[Item], renaming: Renaming) -> Itera
     """Turn unmatched items into differences, pairing those that can have the same name."""
     groups: defaultdict[Hashable, list[Item]] = defaultdict(list)
     for item in missing:
-        groups[item.record.kind, item.record.table, item.name.shape].append(item)
+        groups[item.record.kind, item.record.namespace, item.name.shape].append(item)
     for item in extra:
-        group = groups[item.record.kind, item.record.table, item.name.shape]
+        group = groups[item.record.kind, item.record.namespace, item.name.shape]
         candidates = [
             (_differing_cells(item, other, renaming), index)
             for index, other in enumerate(group)

@@ -14,7 +14,7 @@ from collections.abc import Iterable
 from locklab.engine.invariants.serial.comparison.atoms import NUMBER, split
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
 from locklab.engine.model.response import SESSION
-from locklab.engine.model.store import DATABASE_SEPARATOR
+from locklab.engine.model.store import without_database
 from locklab.engine.model.transitions import matches
 
 
@@ -64,7 +64,7 @@ def pattern_for(record: Record) -> str:
     """Return the narrowest pattern that excludes a record's table or key in every run."""
     if record.table:
         return glob.escape(record.table.partition(".")[2])
-    atoms, suffix = split(glob.escape(record.container.partition(DATABASE_SEPARATOR)[0]))
+    atoms, suffix = split(glob.escape(without_database(record.container)))
     parts = (
         atom.prefix + (atom.text if atom.kind == NUMBER and not atom.timestamp else "*")
         for atom in atoms

@@ -42,7 +42,7 @@ class Item(NamedTuple):
         terms = name, *cells.values()
         persistent = record.expires_at_ms is None
         whole = Term(
-            (record.kind, record.table, persistent, *(term.shape for term in terms)),
+            (record.kind, record.namespace, persistent, *(term.shape for term in terms)),
             tuple(symbol for term in terms for symbol in term.symbols),
             tuple(time for term in terms for time in term.times),
         )

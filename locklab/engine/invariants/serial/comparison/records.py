@@ -13,7 +13,7 @@ from locklab.engine.invariants.ownership import FREE_VALUES, Location
 from locklab.engine.invariants.serial.net_changes import values_by_location
 from locklab.engine.model.contents import differences
 from locklab.engine.model.formatting import apply_display_names, format_value
-from locklab.engine.model.store import Contents, Key, Stream
+from locklab.engine.model.store import Contents, Key, Stream, in_database, split_database
 
 _DIGEST_SIZES = 16, 20, 32, 64  # in bytes: UUID or MD5, SHA-1, SHA-256 and SHA-512
 
@@ -41,6 +41,7 @@ class Record:
         table: a row's table, such as "db.orders". Empty for other kinds.
         name: a row's primary key (empty if it has none), or the key followed by the member.
         cells: the columns outside the primary key, the items of a list, or the only value.
+        database: a key's Redis database. It is not in `name`, where it could pass for an ID.
     """
 
     kind: Kind
@@ -49,6 +50,17 @@ class Record:
     cells: tuple[Cell, ...]
     expires_at_ms: int | None = None
     location: Location = field(default=("", ""), compare=False)
+    database: int = 0
+
+    @property
+    def namespace(self) -> str:
+        """Identifies the table or Redis database, to tell records with the same name apart."""
+        return in_database(self.database, self.table)
+
+    @property
+    def qualified_name(self) -> str:
+        """The name as a report shows it, with the key's database unless that is 0."""
+        return _name(*self.location) if self.database else self.name
 
     @property
     def container(self) -> str:
@@ -96,14 +108,20 @@ def records_of(name: str, key: Key, omit: Container[bytes] = FREE_VALUES) -> Ite
             yield Record(Kind.ROW, table, primary_key, cells, None, location)
         else:
             is_list = isinstance(key.value, list | Stream)
+            database, key_name = split_database(location[0])
             yield Record(
                 Kind.LIST if is_list else Kind.MEMBER if location[1] else Kind.VALUE,
                 "",
-                apply_display_names(" ".join(filter(None, location))),
+                _name(key_name, location[1]),
                 tuple(Cell("", _text(item)) for item in (value if is_list else [value])),
                 key.expires_at_ms,
                 location,
+                database,
             )
+
+
+def _name(key: str, member: str) -> str:
+    return apply_display_names(" ".join(filter(None, (key, member))))
 
 
 def _column_text(value: Any) -> str | None:

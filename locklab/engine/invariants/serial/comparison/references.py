@@ -135,7 +135,7 @@ class References:
         cells = [(None, record.name), *record.cells]
         parts = [split(text or "") for _, text in cells]
         name = record.name if record.location[0] in self._initial and record.table else ""
-        family = record.table, name or parts[0].template
+        family = record.namespace, name or parts[0].template
         templates = "\0".join(part.template for part in parts)
         for cell, ((column, _), part) in enumerate(zip(cells, parts, strict=True)):
             for index, atom in enumerate(part.atoms):

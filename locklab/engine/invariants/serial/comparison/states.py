@@ -495,7 +495,9 @@ def _tokens(records: Iterable[Record]) -> set[str]:
 
 def _unix_times(record: Record) -> Iterator[tuple[Place, _Field, str]]:
     """Yield the numbers in a record that could be Unix times."""
-    group = record.table if record.kind is Kind.ROW else record.table + split(record.name).template
+    group = record.namespace + (
+        "" if record.kind is Kind.ROW else ":" + split(record.name).template
+    )
     texts: list[tuple[str | None, str | None]] = [(None, record.name), *record.cells]
     for cell, (column, text) in enumerate(texts):
         for index, atom in enumerate(split(text or "").atoms):

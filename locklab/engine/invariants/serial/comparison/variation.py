@@ -13,7 +13,7 @@ from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.generated_ids import cells_of
 from locklab.engine.model.commands import Command, SqlText
 from locklab.engine.model.external import external_programs
-from locklab.engine.model.store import DATABASE_SEPARATOR, Key
+from locklab.engine.model.store import Key, without_database
 from locklab.engine.runtime.handles import Me
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.search.store_states import StoreStates
@@ -28,7 +28,7 @@ def skip_ids(stores: StoreStates, store_state: int, counters: Mapping[Location, 
     offsets, initial = itertools.cycle(_OFFSETS), stores.contents(store_state)
     for (key, field), command in sorted(counters.items()):
         if command.store == "redis":
-            name = key.partition(DATABASE_SEPARATOR)[0].encode()
+            name = without_database(key).encode()
             argv = (b"HINCRBY", name, field.encode()) if field else (b"INCRBY", name)
             increment = replace(command, argvs=((*argv, b"%d" % next(offsets)),), session="lab")
         elif command.statement and field and key in initial:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 
 from locklab.engine.invariants.serial.comparison.atoms import split
 from locklab.engine.model.formatting import apply_display_names
+from locklab.engine.model.store import split_database
 from locklab.engine.model.transitions import key_of
 
 if TYPE_CHECKING:
@@ -26,15 +27,17 @@ def find_versioned_keys(serial: SerialExecutions) -> list[set[str]]:
 
     When that worker runs again, it must look up the same key, as it would not for a new record.
     """
-    fills: defaultdict[tuple[str, str], dict[str, SoloRun]] = defaultdict(dict)
+    fills: defaultdict[tuple[str, int, str], dict[str, SoloRun]] = defaultdict(dict)
     for result in serial.results(serial.worker_names, 0):
         for run in result.runs:
             for name in _missed_keys(run):
                 if name in serial.contents(run.store_state):
-                    fills[run.worker, split(apply_display_names(name)).template][name] = run
+                    database, key = split_database(name)
+                    template = split(apply_display_names(key)).template
+                    fills[run.worker, database, template][name] = run
     return [
         set(runs)
-        for (worker, _), runs in fills.items()
+        for (worker, _, _), runs in fills.items()
         if len(runs) > 1
         and all(_uses(serial.try_alone(worker, runs[name].store_state), name) for name in runs)
     ]

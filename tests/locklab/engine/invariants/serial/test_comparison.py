@@ -15,9 +15,10 @@ from locklab.command.explore_options import FLAGS
 from locklab.command.invariants import with_ignored
 from locklab.engine.invariants.serial.comparison.atoms import split
 from locklab.engine.invariants.serial.comparison.matching import Item, Renaming, Term, unmatched
-from locklab.engine.invariants.serial.comparison.records import output
+from locklab.engine.invariants.serial.comparison.records import output, records_of
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.option_names import using_flags
+from locklab.engine.model.store import Key, in_database, without_database
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import mariadb, sqlite
 
@@ -208,8 +209,30 @@ def test_harmless_differences(worker, options):
     assert not result.unmatched_patterns
 
 
-def test_a_time_is_not_taken_for_the_number_of_a_redis_database():
-    assert split("saved in database 1767225600").template == "saved in database #"
+@pytest.mark.parametrize("number", [0, 1, 100])
+@pytest.mark.parametrize("name", ["todo", "saved in database 1767225600", "a in database 7 b"])
+def test_a_record_keeps_its_redis_database_apart_from_its_name(number, name):
+    key = in_database(number, name)
+    (record,) = records_of(key, Key("", {b"field": b"value"}, None))
+    assert (record.database, record.name) == (number, f"{name} field")
+    assert (record.qualified_name, without_database(key)) == (f"{key} field", name)
+
+
+def test_an_id_in_a_value_is_not_taken_for_the_number_of_a_redis_database():
+    def worker(me):
+        me.redis.rpush("todo", f"{me.name} saved in database {new_order(me)}")
+
+    assert run(worker).verdict == Verdict.HOLDS
+
+
+def test_keys_with_one_name_in_two_redis_databases_are_not_interchangeable():
+    def worker(me):
+        place = me.redis.incr("arrivals")
+        me.redis.set("last", me.name)
+        me.redis.select(place)
+        me.redis.set("owner", me.name)
+
+    assert run(worker).verdict == Verdict.VIOLATED
 
 
 def test_the_number_of_a_redis_database_is_not_taken_for_an_id():
