@@ -2,23 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from itertools import count
+from collections.abc import Iterator, Mapping
+from itertools import count, cycle
 from math import ceil
 
-from lockcourse.crowd.run import Handler, Request, Run, Status, send_requests
+from lockcourse.crowd.run import Handler, Outcome, Request, Run, Status, send_requests
 from locklab.drawing.sheet import Picture, Sheet
-from locklab.drawing.svg import element, number, path, wrap
-from locklab.drawing.vocabulary import PAGE_WIDTH, SANS_EM
+from locklab.drawing.svg import number, path, wrap
+from locklab.drawing.vocabulary import SANS_EM
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.program import Setup
 
-_PADDING = 18
+#: This is legible in the website's column. A notebook enlarges it.
+_WIDTH = 800
+_PADDING = 22
 _PANEL_WIDTH_MIN, _PANEL_WIDTH_MAX = 250, 490
 _TEXT_LINE = 18
 #: Rows share this height, within the limits for one row.
 _ROWS_HEIGHT, _ROW_MIN, _ROW_MAX = 200, 10, 22
 _MAX_TICKS = 5
+_CIRCLE = "m-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0-7 0"
+#: The path and CSS class at the end of a row. Different results get a dot, a ring and a diamond.
+#: A failure gets a cross, and a request that would go on gets an arrow.
+_MARKERS = {
+    Status.ANSWERED: [(_CIRCLE, "alarm"), (_CIRCLE, "open thin w"), ("m0-5l5 5-5 5-5-5z", "alarm")],
+    Status.FAILED: [("m-3.5-3.5l7 7m0-7l-7 7", "frame")],
+    Status.UNFINISHED: [("m-3.5-3.5l7 3.5-7 3.5", "frame")],
+}
 
 
 def many_requests(
@@ -29,7 +39,7 @@ def many_requests(
     setup: Setup | Mapping[str, Setup] | None = None,
     work: str = "build",
     theme: str = "card",
-    width: int = PAGE_WIDTH,
+    width: int = _WIDTH,
 ) -> Picture:
     """Send requests through a function, and draw when each one waits, works, returns or fails.
 
@@ -39,7 +49,7 @@ def many_requests(
     ...         me.redis.set("report", "sales")
     ...     return "sales"
     >>> many_requests(report)
-    report: 8 builds, 8 s of work. Average 0.4 s, slowest 1 s. 20 returned 'sales'.
+    report: 8 builds, 8 s of work. Time taken: 0.4 s on average, 1 s at most. 20 returned 'sales'.
 
     Args:
         handlers: a worker function, or several by title. Each gets its own stores and panel.
@@ -68,7 +78,7 @@ def many_requests(
 
 
 def _describe(title: str, run: Run, noun: str) -> str:
-    parts = [*run.totals(noun), *(line.rstrip(".") for _, line in run.outcomes())]
+    parts = [*run.totals(noun), *map(str, run.outcomes())]
     if run.expiries_ms:
         parts.append(f"Expired locks: {len(run.expiries_ms)}")
     return f"{title}: {'. '.join(parts)}. {run.warning}".rstrip()
@@ -140,8 +150,11 @@ class _Panels(Sheet):
             self.draw_text(f"{ms / 1000:g} s", self._x_at(ms), self.y + height + 14, "quiet")
         for ms in run.expiries_ms:
             self.front.append(_stroke(self._x_at(ms), self.y, f"v{height}", "arrow later"))
-        for index, request in enumerate(run.requests):
-            self._row(request, self.y + 2 + (index + 0.5) * row_height)
+        for outcome, marker in _with_markers(run):
+            for request in outcome.requests:
+                y = self.y + 2 + (run.requests.index(request) + 0.5) * row_height
+                self._row(request, y)
+                self.front.append(_stroke(self._x_at(request.end_ms), y, *marker))
         self.y += height + 14
 
     def _row(self, request: Request, y: float) -> None:
@@ -151,16 +164,18 @@ class _Panels(Sheet):
             left, right = map(self._x_at, span)
             # The gap separates one attempt from the next.
             self.back.append(self.rect(left, y - 4, max(1, right - left - 1.5), 8, "full wA"))
-        self.front.append(_marker(request.status, end, y))
 
     def _outcomes(self, title: str) -> None:
         run = self.runs[title]
-        for status, line in run.outcomes():
-            self.front.append(_marker(status, self.left + 4, self.y + 8.5))
-            self._text(line, "label" if status is Status.ANSWERED else "label damage", indent=15)
+        for outcome, marker in _with_markers(run):
+            self.front.append(_stroke(self.left + 4, self.y + 8.5, *marker))
+            class_ = "label" if outcome.status is Status.ANSWERED else "label damage"
+            self._text(str(outcome), class_, indent=15)
         self._text(run.warning, "label damage")
 
     def _legend(self) -> None:
+        self.left = _PADDING
+        self._text("Each row is one request or job.", "quiet", 12)
         x, y = _PADDING, self.y + 10
         self.back.append(self.rect(x, y - 4, 24, 8, "full wA"))
         self.draw_text("working", x + 30, y + 4, "quiet start")
@@ -176,9 +191,7 @@ def _stroke(x: float, y: float, commands: str, class_: str) -> str:
     return path(f"M{number(x)} {number(y)}{commands}", class_)
 
 
-def _marker(status: Status, x: float, y: float) -> str:
-    """Return the end of a row: a dot, a cross, or an arrow for a request that would go on."""
-    if status is Status.ANSWERED:
-        return element("circle", cx=x, cy=y, r=3.5, class_="alarm")
-    shape = "l7 7m0-7l-7 7" if status is Status.FAILED else "l7 3.5l-7 3.5"
-    return _stroke(x - 3.5, y - 3.5, shape, "frame")
+def _with_markers(run: Run) -> Iterator[tuple[Outcome, tuple[str, str]]]:
+    markers = {status: cycle(shapes) for status, shapes in _MARKERS.items()}
+    for outcome in run.outcomes():
+        yield outcome, next(markers[outcome.status])

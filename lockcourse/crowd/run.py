@@ -7,7 +7,7 @@ however many requests are working.
 from __future__ import annotations
 
 import inspect
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from enum import Enum
@@ -28,12 +28,12 @@ from locklab.engine.runtime.handles import Me
 
 Handler = Callable[[Me], Any]
 
-#: Enough for 20 requests to take turns at two seconds of work, polling at redis-py's default rate.
-MAX_STEPS = 8_000
+#: Enough for 16 requests to take turns at two seconds of work, polling at redis-py's default rate.
+MAX_STEPS = 4_000
 #: A trace omits what a worker does before its first step, so even the first request sleeps first.
 _LEAD_MS = 1
 #: More different results or errors than this are counted together.
-_MAX_DETAILS = 3
+_MAX_GROUPS = 3
 
 
 class Status(Enum):
@@ -47,7 +47,7 @@ class Span(NamedTuple):
     end_ms: int
 
 
-@dataclass
+@dataclass(eq=False)
 class Request:
     """One row of the picture. Between its arrival and its end, a request either works or waits.
 
@@ -61,6 +61,17 @@ class Request:
     work: list[Span] = field(default_factory=list)
     status: Status = Status.UNFINISHED
     detail: str = ""
+
+
+class Outcome(NamedTuple):
+    """Requests that ended alike, as in "12 failed with LockError"."""
+
+    status: Status
+    detail: str
+    requests: list[Request]
+
+    def __str__(self) -> str:
+        return f"{len(self.requests)} {self.status.value} {self.detail}".rstrip(". ")
 
 
 @dataclass(frozen=True)
@@ -85,18 +96,26 @@ class Run:
             return [f"INCOMPLETE: {work} so far"]
         durations = [request.end_ms - request.arrival_ms for request in self.requests]
         average = sum(durations) / len(durations)
-        return [work, f"Average {seconds(average)}, slowest {seconds(max(durations))}"]
+        return [
+            work,
+            f"Time taken: {seconds(average)} on average, {seconds(max(durations))} at most",
+        ]
 
-    def outcomes(self) -> list[tuple[Status, str]]:
-        """Count the requests that ended alike, as in "12 failed with LockError"."""
-        lines = []
+    def outcomes(self) -> list[Outcome]:
+        """Group the requests that ended alike."""
+        outcomes = []
         for status in Status:
-            details = Counter(each.detail for each in self.requests if each.status is status)
-            if len(details) > _MAX_DETAILS:
-                details = Counter({f"{next(iter(details))}, among others": details.total()})
-            for detail, count in details.items():
-                lines.append((status, f"{count} {status.value} {detail}".rstrip()))
-        return lines
+            requests = [request for request in self.requests if request.status is status]
+            groups = defaultdict[str, list[Request]](list)
+            for request in requests:
+                groups[request.detail].append(request)
+            if len(groups) > _MAX_GROUPS:
+                noun = "values" if status is Status.ANSWERED else "errors"
+                detail = f"various {noun}, such as {requests[0].detail}"
+                outcomes.append(Outcome(status, detail, requests))
+            else:
+                outcomes += [Outcome(status, *group) for group in groups.items()]
+        return outcomes
 
 
 def seconds(ms: float) -> str:

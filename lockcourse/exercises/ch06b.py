@@ -48,6 +48,7 @@ _COPIES = {
     "O": _Copy(delay_s=HOUR_S),
     "P": _Copy(hour=12),
     "Q": _Copy(hour=24),
+    "W": _Copy(hour=40 * 24 + 13),
 }
 
 
@@ -89,6 +90,22 @@ def _keys_expire(lab: Lab) -> str | None:
         if ttl_s > MAX_TTL_S:
             return f"{key} has a TTL of {ttl_s:,} seconds"
     return None
+
+
+def _track_renewals(rule: Invariant, renewed: frozenset[str], step: Transition) -> Any:
+    """Find a key that A creates, N renews an hour later, and W still uses weeks later."""
+    if step.move.worker == "N":
+        renewed |= {
+            name
+            for name, key in step.before.items()
+            if name in step.after and step.after[name].expires_at_ms != key.expires_at_ms
+        }
+    if step.move.worker == "W" and (reused := renewed.intersection(step.after)):
+        return renewed, f"every hour's job renews {min(reused)}, so it never expires"
+    return renewed, None
+
+
+_not_renewed_forever = Invariant("No key is renewed forever", _track_renewals)
 
 
 @tracked("hourly-summary")
@@ -136,6 +153,9 @@ def _grade(job: WorkerFactory) -> Mark:
             bounds(workers="ANL"),
         ),
         Criterion(
+            "Worker L is late, but no other copy has sent its summary.", bounds(workers="NL")
+        ),
+        Criterion(
             "Worker O is an hour late, so it starts together with the next hour's job, N. "
             "Each must send its own summary.",
             bounds(workers="NO"),
@@ -148,6 +168,10 @@ def _grade(job: WorkerFactory) -> Mark:
         Criterion(
             "Every key must expire within a week, even if its worker crashes.",
             bounds(workers="A", check=_keys_expire, faults="!"),
+        ),
+        Criterion(
+            "Every key must expire within a week. Put the scheduled time into its name.",
+            bounds(workers="ANW", check=_not_renewed_forever),
         ),
     ]
     return mark_job(

@@ -156,6 +156,13 @@ def test_firefox_grades_alike(tab, book_url, notebook):
     assert [url for url in tab.requests if not url.startswith((book_url, "data:", "blob:"))] == []
 
 
+def test_an_edit_redraws_the_picture_of_many_requests(visit):
+    cell = Cell(visit("notebooks/06b-when-a-lock-is-right.html"), '[data-cell="short-lease"]')
+    expect(cell.output).to_contain_text("Short TTL: 2 builds")
+    cell.run(cell.code.text_content().replace("ttl=1.5", "ttl=0.5"))
+    expect(cell.output.get_by_role("img")).to_contain_text("Short TTL: 4 builds")
+
+
 @pytest.mark.repeat
 def test_running_stopping_and_reading_the_results(visit):
     """One test, because each start of Python costs seconds."""

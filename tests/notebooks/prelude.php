@@ -47,6 +47,7 @@ function bootLaravel(array $redis = [], array $database = [], string $client = '
             'connections' => ['shop' => $database + ['driver' => $driver, 'database' => ':memory:']],
             'redis' => [
                 'client' => $client,
+                'default' => $redis + ['host' => $redisHost, 'port' => (int) $redisPort],
                 'locks' => $redis + ['host' => $redisHost, 'port' => (int) $redisPort],
             ],
         ],

@@ -4,6 +4,7 @@ import ast
 import re
 import subprocess
 import sys
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -13,13 +14,13 @@ from labkit import correct_lock, explore, mariadb, only_the_owner_releases, repl
 from lockcourse.browser.definitions import needed
 from locklab.engine.report import HOLDS, VIOLATED
 from tests.notebooks.contents import NOTEBOOKS, prose, sources
-from tests.notebooks.listings import listing
 from tests.notebooks.test_execution import chapter_on_mysql, run_cell
 
 __all__ = ["chapter_on_mysql"]
 
 (HOUR,) = (path for path in NOTEBOOKS if path.stem == "one-hour")
 (LOCK,) = (code for code in sources(HOUR, "code") if "def acquire(" in code)
+(STAMPEDE,) = (code for code in sources(HOUR, "code") if "redis.lock(" in code)
 PRINTED = ["True", "False", "False", "True"]
 
 
@@ -47,11 +48,12 @@ def test_the_lock_and_redis_pys_own_work_on_a_real_server(redis_server, capsys):
     with redis.Redis.from_url(redis_server.url) as client:
         exec(LOCK.replace("FakeRedis(decode_responses=True)", "real"), {"real": client})
         assert re.findall("True|False", capsys.readouterr().out) == PRINTED
-        lock = eval(
-            re.search(r"`(client\.lock.*?)`", prose(HOUR))[1], {"client": client, "key": "k"}
-        )
-        with lock:
-            assert 0 < client.ttl("k") <= 60 and lock.blocking_timeout == 2
+        cell = {"many_requests": dict}
+        exec(STAMPEDE, cell)
+        ttls = []
+        me = SimpleNamespace(redis=client, work=lambda _: ttls.append(client.pttl("lock:report")))
+        assert cell["get_report_with_lock"](me) and cell["get_report_with_lock"](me)
+        assert len(ttls) == 1 and 0 < ttls[0] <= 4_000
 
 
 @pytest.mark.needs("postgresql", "mysql")
@@ -85,19 +87,6 @@ def test_fencing_can_reject_the_holder_but_loses_no_money() -> None:
     trace = replay(hour["buy_with_fence"], schedule, setup=hour["with_fence"], check=check)
     assert trace.broken is None
     assert "A returned True" in str(trace) and "B returned False" in str(trace)
-
-
-@pytest.mark.needs("current-php")
-def test_laravels_lock_skips_a_second_worker_and_is_released(php):
-    result = php(
-        "bootLaravel(); $runs = 0; $attempt = function ($rebuildReport) {",
-        listing("one", "Cache::lock("),
-        """};
-        $work = function () use (&$runs) { $runs++; };
-        $attempt(function () use ($work, $attempt) { $work(); $attempt($work); });
-        echo json_encode([$runs, $redis->exists('lock:report')]);""",
-    )
-    assert result == [1, 0]
 
 
 def test_the_six_questions_are_those_of_chapter_10():

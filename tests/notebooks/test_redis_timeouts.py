@@ -52,6 +52,8 @@ DRIVERS = {
         "lock",
         "if (acquireWithRetry($redis, 'lock', 0)) $work();",
     ),
+    "06b-remember": Driver("06b", "remember(", "lock:report", client="Laravel"),
+    "06b-flexible": Driver("06b", "flexible(", "lock:sales", client="Laravel"),
     "acquireOrRecover": Driver(
         "notes",
         "function acquireOrRecover",
@@ -82,7 +84,7 @@ $observer->select($number);
 [$id, $price, $batches] = [1, 0, [1]];
 
 // Notes whose lock is in the selected database while the listing is in its critical section.
-$work = $checkout = $import = $rebuildReport = function () use ($observer, $key, &$holders) {
+$work = $checkout = $import = $buildReport = function () use ($observer, $key, &$holders) {
     $holders[] = $observer->exists($key) ? ($GLOBALS['held'] ? 'another worker' : 'us') : 'nobody';
     return 0;
 };
@@ -133,9 +135,9 @@ def cases():
     for name, driver in DRIVERS.items():
         marks = pytest.mark.needs("current-php")
         if driver.client == "Laravel":
-            # Laravel 10 has no CommandFailed event, so it needs Predis. Nor has it refresh().
+            # Laravel 10 has no CommandFailed event, so it needs Predis. It lacks two methods.
             yield pytest.param(driver, php_of("testing"), id=name, marks=marks)
-            program = php_of("testing") if name == "03-Laravel" else None
+            program = php_of("testing") if name in ("03-Laravel", "06b-flexible") else None
             predis = driver._replace(client="Predis")
             yield pytest.param(predis, program, id=f"{name}-Predis", marks=marks)
             continue

@@ -299,6 +299,10 @@ def _quote(word: str) -> str:
 
 def _script_label(source: str) -> str:
     """Label a Lua script with its leading comment, or else with the start of its source."""
+    from redis.lock import Lock  # slow to import, and not needed without a script
+
+    if source == Lock.LUA_RELEASE_SCRIPT:  # It has no comment, and starts like redis-py's renewal.
+        return "<release>"
     if source.startswith("#!"):
         source = source.partition("\n")[2]
     comment = _SCRIPT_NAME.match(source)

@@ -1,16 +1,21 @@
-"""The PHP starters and solutions of chapters 02, 06 and 07, and variations on them."""
+"""The PHP starters and solutions of chapters 02, 06, 06b and 07, and variations on them."""
 
 import re
 from pathlib import Path
 
 import pytest
 
-from lockcourse.exercises import ch02, ch06, ch07
+from lockcourse.exercises import ch02, ch06, ch06b, ch07
 
 pytestmark = pytest.mark.needs("php")
 
 STARTERS = Path(__file__).parents[3] / "notebooks" / "php"
-GRADERS = {"02-export": ch02.export_lock, "06-restock": ch06.restock, "07-refund": ch07.refund}
+GRADERS = {
+    "02-export": ch02.export_lock,
+    "06-restock": ch06.restock,
+    "06b-summary": ch06b.hourly_summary,
+    "07-refund": ch07.refund,
+}
 MYSQL = pytest.param("mysql", marks=pytest.mark.needs("mysql"))
 MARIADB = pytest.param("mariadb", marks=[pytest.mark.needs("mariadb"), pytest.mark.repeat])
 
@@ -32,7 +37,12 @@ def assert_graded(mark, feedback):
 
 @pytest.mark.parametrize(
     ("exercise", "feedback"),
-    [("02-export", "no TTL"), ("06-restock", "lock is busy"), ("07-refund", "customer got 0")],
+    [
+        ("02-export", "no TTL"),
+        ("06-restock", "lock is busy"),
+        ("06b-summary", "sent twice"),
+        ("07-refund", "customer got 0"),
+    ],
 )
 def test_the_starter_fails(exercise, feedback):
     assert_graded(GRADERS[exercise](STARTERS / f"{exercise}.php"), feedback)
@@ -42,6 +52,7 @@ def test_the_starter_fails(exercise, feedback):
     "exercise",
     [
         "02-export",
+        "06b-summary",
         pytest.param("06-restock", marks=pytest.mark.repeat),
         pytest.param("07-refund", marks=pytest.mark.repeat),
     ],

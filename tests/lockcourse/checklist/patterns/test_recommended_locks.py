@@ -13,7 +13,6 @@ from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from tests.lockcourse.checklist.patterns.harness.catalogue import selected_patterns
 from tests.lockcourse.checklist.pull_requests.application import PULL_REQUESTS, Application, needs
-from tests.notebooks.listings import listing
 from tests.tiers import repeat_unless
 
 WORKERS = tomllib.loads(Path(__file__).with_name("lock_workers.toml").read_text("utf-8"))
@@ -115,13 +114,6 @@ def verify_call(shop, stack, call, *options):
     (shop.folder / "worker").write_text(script("<?php" if language == "php" else "", stack, call))
     command = f"locklab explore '{language} worker' --check correct-lock"
     return explore_with_stub(shop, command, *options)
-
-
-@pytest.mark.repeat
-@needs()
-def test_the_one_hour_notebooks_laravel_lock_holds(shop):
-    call = "$rebuildReport = $work->build(...);" + listing("one", "Cache::lock(")
-    verify_call(shop, "laravel", call).expect("holds", "API_URL/")
 
 
 @pytest.mark.repeat

@@ -1,0 +1,94 @@
+"""Run the Laravel locks of chapter 06b and of the hour on a real server, and under the checker."""
+
+import pytest
+
+from tests.lockcourse.checklist.patterns.test_recommended_locks import (
+    script,
+    shop,
+    verify_call,
+)
+from tests.lockcourse.checklist.pull_requests.application import needs
+from tests.notebooks.listings import listing
+from tests.requirements import php_of
+
+__all__ = ["shop"]
+
+pytestmark = needs()
+
+
+def request(code):
+    return f"""$buildReport = fetch(...); {code}
+        echo 'labkit: returned ', $report, PHP_EOL;
+        Illuminate\\Support\\defer()->invoke();"""
+
+
+@pytest.mark.parametrize(
+    ("chapter", "quote"), [("one", "remember("), ("06b", "remember("), ("06b", "flexible(")]
+)
+def test_a_waiting_request_gets_the_holders_report(php, chapter, quote):
+    result = php(
+        r"""bootLaravel();
+        $request = function ($buildReport) {""",
+        listing(chapter, quote),
+        r"""return $report; };
+        $holder = new Fiber(fn () => $request(fn () => Fiber::suspend()));
+        $holder->start();
+        \Illuminate\Support\Sleep::whenFakingSleep(fn () => $holder->resume('first build'));
+        echo json_encode($request(fn () => 'second build'));""",
+        program=php_of("testing") if quote == "flexible(" else None,
+    )
+    assert result == "first build"
+
+
+@pytest.mark.repeat
+@pytest.mark.parametrize(
+    ("chapter", "quote", "pauses"),
+    # If the old report expires in a pause between has() and flexible(), that build has no lock.
+    [("one", "remember(", "1"), ("06b", "remember(", "1"), ("06b", "flexible(", "0")],
+)
+def test_a_cold_cache_is_built_once(shop, chapter, quote, pauses):
+    search = verify_call(shop, "laravel", request(listing(chapter, quote)), "--pauses", pauses)
+    search.expect("holds", "API_URL/")
+
+
+@pytest.mark.repeat
+def test_without_the_second_check_it_is_built_twice(shop):
+    code = listing("06b", "remember(").replace(
+        "Cache::remember('report', 300, $buildReport)",
+        "tap($buildReport(), fn ($new) => Cache::put('report', $new, 300))",
+    )
+    verify_call(shop, "laravel", request(code), "--pauses", "0").expect("violated", "API_URL/")
+
+
+@pytest.mark.repeat
+def test_an_old_report_is_served_while_one_request_rebuilds_it(shop):
+    code = listing("06b", "flexible(")
+    earlier = "Illuminate\\Support\\Carbon::setTestNow(now()->subHour());"
+    setup = script("<?php", "laravel", f"{earlier} $buildReport = fn () => 'old'; {code}")
+    (shop.folder / "setup.php").write_text(setup)
+    risk = "stale-value:shop_cacheilluminate:cache:flexible:lock:sales"
+    options = ["--setup", "php setup.php", "--accept", risk, "--pauses", "0"]
+    verify_call(shop, "laravel", request(code), *options).expect("holds", "API_URL/")
+
+
+@pytest.mark.parametrize(
+    ("method", "emails", "minutes"), [("onOneServer", 1, [60]), ("withoutOverlapping", 2, [])]
+)
+def test_only_a_kept_key_stops_a_server_that_starts_a_second_later(php, method, emails, minutes):
+    result = php(
+        r"""bootLaravel();
+        $sent = 0;
+        $emailReport = function () use (&$sent) { $sent++; };
+        foreach (['00', '01'] as $second) {
+            \Illuminate\Support\Carbon::setTestNow("2026-03-01 06:00:$second");
+            $schedule = new \Illuminate\Console\Scheduling\Schedule();""",
+        listing("06b", "onOneServer").replace("->onOneServer", f"->{method}"),
+        """ [$event] = $schedule->events();
+            if (!$event->onOneServer || $schedule->serverShouldRun($event, now())) {
+                $event->run(app());
+            }
+        }
+        $minutes = array_map(fn ($key) => ceil($redis->ttl($key) / 60), $redis->keys('*0600'));
+        echo json_encode([$sent, $minutes]);""",
+    )
+    assert result == [emails, minutes]
