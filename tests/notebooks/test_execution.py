@@ -14,7 +14,7 @@ from types import ModuleType
 
 import pytest
 
-from labkit import explore, mariadb, postgres
+from labkit import explore, many_requests, mariadb, postgres
 from labkit.predicting import PREDICTIONS
 from labkit.recorded import MODE_VARIABLE, LabelledOutput
 from lockcourse.exercises.marking import Mark
@@ -129,6 +129,9 @@ def test_chapter_05_has_the_same_verdicts_on_mysql(chapter_on_mysql):
         for server in postgres, mariadb:
             result = explore(worker, setup=chapter.database(server, tables), check=check, pauses=0)
             assert result.verdict == expected, (worker.__name__, server.__name__)
+    designs = {"Optimistic": chapter.sell_optimistic, "Pessimistic": chapter.sell_pessimistic}
+    on_mysql = chapter.sale | {"setup": chapter.database(mariadb, chapter.STOCK)}
+    assert many_requests(designs, **on_mysql).alt == many_requests(designs, **chapter.sale).alt
 
 
 @pytest.mark.repeat

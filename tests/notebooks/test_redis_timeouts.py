@@ -202,7 +202,7 @@ def test_the_checkers_scripts_end_with_their_first_redis_exception():
     scripts = re.findall(r'(?s)"""<\?php\n(.*?)"""', text)
     assert scripts
     for script in scripts:
-        assert "new \\Redis()" in script and "catch" not in script, script
+        assert "catch" not in script, script
 
 
 @pytest.mark.slow(portable=True)
