@@ -3,7 +3,10 @@
 // The grader shows what you echo. $db is PDO, and Laravel is not loaded.
 // The table is refunds(id, order_id, state).
 
-/** Pays a refund of 10. Returns 'ack', or 'requeue' to run again later. */
+/**
+ * Pays a refund of 10. Returns 'ack', or 'requeue' to run again later.
+ * The queue limits the attempts, and keeps the failed job for a person to check.
+ */
 function refund(\PDO $db, string $providerUrl, int $orderId, int $refundId): string
 {
     $claim = $db->prepare("UPDATE refunds SET state = 'done' WHERE id = ? AND state = 'pending'");

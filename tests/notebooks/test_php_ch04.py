@@ -66,6 +66,22 @@ def test_an_old_snapshot_in_the_callers_transaction_loses_no_update(run, buy):
     assert run(old_snapshot, buy, "$db->commit();") == [True, 40]
 
 
+def test_the_laravel_listing_reconnects_after_the_server_closed_an_idle_connection(run):
+    closed = r"""
+    parse_str(strtr(substr($dsn, strlen('mysql:')), ';', '&'), $address);
+    $login = ['database' => $address['dbname'], 'username' => $address['user']];
+    bootLaravel(database: $login + $address);
+    $db->exec('KILL ' . \Illuminate\Support\Facades\DB::scalar('SELECT CONNECTION_ID()'));
+    $calculate = fn ($credit) => $credit - 30;
+    """
+    without_reconnecting = r"""
+    try { $bought = updateCredit(\Illuminate\Support\Facades\DB::getPdo(), $id, $calculate); }
+    catch (PDOException) { $bought = 'failed'; }
+    """
+    assert run(closed, without_reconnecting) == ["failed", 100]
+    assert run(closed, listing("notes", "DB::getPdo")) == [True, 70]
+
+
 def test_an_unknown_customer_is_an_error(run):
     code = """
     try { updateCredit($db, 2, fn () => 0); }

@@ -14,7 +14,7 @@ def schema(table):
 
 
 def outbox():
-    return listing("07", "interface PaymentProvider") + listing("notes", "function relay")
+    return listing("notes", "function relay")
 
 
 @pytest.mark.parametrize(
@@ -45,29 +45,29 @@ def test_pay_with_key_retries_only_unknown_outcomes_with_one_key_per_order(php, 
 
 
 @pytest.mark.needs("php", "mariadb")
-def test_relay_retries_only_recent_unknown_outcomes_with_the_same_key(php, real):
+def test_relay_retries_only_recent_unconfirmed_requests_with_the_same_key(php, real):
     code = """
-        $provider = new class implements PaymentProvider {
+        $warehouse = new class implements Warehouse {
             public array $calls = [];
-            public function charge(int $orderId, int $amount, string $key): Outcome {
+            public function ship(int $orderId, int $amount, string $key): bool {
                 $this->calls[$key][] = $amount;
                 if ($orderId === 1 && count($this->calls[$key]) === 1) {
                     throw new RuntimeException('timeout');
                 }
-                return $orderId === 2 ? Outcome::Declined : Outcome::Paid;
+                return $orderId !== 2; // false, as from successful() after an HTTP 500
             }
         };
         foreach ([1, 2, 3] as $id) placeOrder($db, $id, 30);
-        // PayPal is about to forget this key.
+        // The warehouse is about to forget this key.
         $db->exec('UPDATE outbox SET created_at = NOW() - INTERVAL 170 MINUTE WHERE order_id = 3');
-        for ($run = 0; $run < 3; $run++) relay($db, $provider);
+        for ($run = 0; $run < 3; $run++) relay($db, $warehouse);
         $states = $db->query('SELECT state FROM outbox ORDER BY id')->fetchAll(PDO::FETCH_COLUMN);
-        echo json_encode([$provider->calls, $states]);
+        echo json_encode([$warehouse->calls, $states]);
     """
     database = real("MariaDB", *schema("outbox"))
     calls, states = php(outbox(), code, dsn=database.dsn)
-    assert calls == {"charge-1-0": [30, 30], "charge-2-0": [30]}
-    assert states == ["paid", "declined", "pending"]
+    assert calls == {"ship-1": [30, 30], "ship-2": [30, 30, 30]}
+    assert states == ["done", "pending", "pending"]
 
 
 @pytest.mark.needs("php", "mariadb")
@@ -75,58 +75,16 @@ def test_a_slow_relay_run_skips_keys_that_have_become_too_old(php, real):
     code = """
         $now = \\time();
         foreach ([1, 2] as $id) placeOrder($db, $id, 30);
-        relay($db, new class implements PaymentProvider {
-            public function charge(int $orderId, int $amount, string $key): Outcome {
+        relay($db, new class implements Warehouse {
+            public function ship(int $orderId, int $amount, string $key): bool {
                 $GLOBALS['now'] += 86_400;
-                return Outcome::Paid;
+                return true;
             }
         });
-        echo $db->query("SELECT COUNT(*) FROM outbox WHERE state = 'paid'")->fetchColumn();
+        echo $db->query("SELECT COUNT(*) FROM outbox WHERE state = 'done'")->fetchColumn();
     """
     relay = "function time() { return $GLOBALS['now']; }" + outbox()
     assert php(relay, code, dsn=real("MariaDB", *schema("outbox")).dsn) == 1
-
-
-@pytest.mark.needs("php", "mariadb")
-@pytest.mark.parametrize(
-    ("reply", "state"),
-    [
-        ("return false;", "pending"),  # as from successful() after an HTTP 500
-        ("return true;", "pending"),  # or after an HTTP 200 that says "processing"
-        (
-            "$this->db->exec(\"UPDATE outbox SET state = 'paid'\"); return Outcome::Declined;",
-            "paid",
-        ),
-    ],
-    ids=["false", "true", "declined after another relay's payment"],
-)
-def test_relay_records_only_a_definite_outcome_and_never_hides_a_payment(php, real, reply, state):
-    code = f"""
-        placeOrder($db, 1, 30);
-        relay($db, new class($db) implements PaymentProvider {{
-            public function __construct(private PDO $db) {{}}
-            public function charge(int $orderId, int $amount, string $key): Outcome {{ {reply} }}
-        }});
-        echo json_encode($db->query('SELECT state FROM outbox')->fetchColumn());
-    """
-    database = real("MariaDB", *schema("outbox"))
-    assert php(outbox(), code, dsn=database.dsn) == state
-
-
-@pytest.mark.needs("php", "mariadb")
-def test_an_id_that_counts_the_declines_allows_a_new_attempt_only_after_one(php, real):
-    code = """
-        $tryAnotherCard = fn () => $db->exec("INSERT IGNORE INTO outbox (id, order_id, amount)
-            SELECT CONCAT('charge-42-', COUNT(*)), 42, 30 FROM outbox WHERE state = 'declined'");
-        placeOrder($db, 42, 30);
-        foreach (['pending', 'declined', 'pending', 'paid'] as $state) {
-            $db->exec("UPDATE outbox SET state = '$state' WHERE state = 'pending'");
-            $inserted[] = $tryAnotherCard();
-        }
-        echo json_encode($inserted);
-    """
-    database = real("MariaDB", *schema("outbox"))
-    assert php(outbox(), code, dsn=database.dsn) == [0, 1, 0, 0]
 
 
 @pytest.mark.needs("php", "mariadb")
