@@ -14,6 +14,7 @@ from lockcourse.bugs.lease_picture import lease_picture as lease_picture
 from locklab.drawing.sheet import Picture
 from locklab.drawing.svg import escape, svg_image
 from locklab.engine.model.errors import LabkitError
+from locklab.locks import SHORTEST_TTL_MS
 
 
 class Sliders(StoredWidget):
@@ -86,9 +87,11 @@ def lease_sliders(**initial: Any) -> Sliders:
     """Show the lease sliders. Pass `ttl_ms`, `pause_ms`, `work_ms` or `workers` to preset them."""
     run = lease_run(**initial)
     sliders = {
-        "ttl_ms": slider("TTL (ms)", run.ttl_ms, 0, max(2_000, run.ttl_ms)),
+        "ttl_ms": slider("TTL (ms)", run.ttl_ms, SHORTEST_TTL_MS, max(2_000, run.ttl_ms)),
         "pause_ms": slider("A's pause (ms)", run.pause_ms, 0, max(2_000, run.pause_ms)),
         "work_ms": slider("work (ms)", run.work_ms, 50, max(1_000, run.work_ms)),
         "workers": slider("workers", len(run.sections), 1, 4, step=1),
     }
-    return Sliders("lease", sliders, lease_run, lease_picture)
+    widget = Sliders("lease", sliders, lease_run, lease_picture)
+    widget.add_class("ll-lease")  # workbook.js fits it into the window
+    return widget

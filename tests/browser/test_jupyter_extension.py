@@ -9,6 +9,7 @@ from lockcourse.workbook.regenerate import METADATA
 from lockcourse.workbook.spoilers import END, fold_answers
 from tests.browser.conftest import CELLS, READY, RUN_ALL, SECONDS, TOKEN
 from tests.notebooks.rules import WIDGET_VIEW
+from tests.project.source import ROOT
 
 pytestmark = pytest.mark.browser
 
@@ -109,6 +110,54 @@ def test_shift_enter_shows_the_text_below_a_tall_output_before_moving_on(page, o
     page.keyboard.press("Shift+Enter")
     expect(conclusion).to_be_in_viewport()
     expect(page.locator(".jp-Cell:focus")).to_contain_text("The conclusion.")
+
+
+@pytest.fixture
+def run_from_the_hour(page, open_chapter):
+    """Join the hour's setup and these cells into one folded cell, and run it with Shift+Enter."""
+
+    def run(*ids):
+        hour = nbformat.read(ROOT / "notebooks" / "one-hour.ipynb", 4)
+        source = "\n".join(cell.source for cell in hour.cells if cell.id in ("setup", *ids))
+        code = new_code_cell(source, metadata={"jupyter": {"source_hidden": True}})
+        open_chapter(new_markdown_cell("A paragraph.\n\n" * 9), code, new_markdown_cell(PROSE))
+        page.get_by_role("paragraph").first.click()
+        for _ in range(2):
+            page.keyboard.press("Shift+Enter")
+        expect(page.locator(".jp-OutputArea svg[role=img]")).to_be_in_viewport(ratio=0.99)
+
+    return run
+
+
+@pytest.mark.repeat
+def test_shift_enter_shows_tall_code_before_running_it(page, open_chapter):
+    code = new_code_cell("# labkit\n" * 20 + "middle = 6\n" + "#\n" * 12 + "print('It is', 6 * 7)")
+    open_chapter(new_markdown_cell("A paragraph.\n\n" * 12), code, new_markdown_cell(PROSE))
+    page.get_by_role("paragraph").first.click()
+    page.keyboard.press("Shift+Enter")
+    expect(page.locator(".jp-CodeCell")).to_be_focused()
+    page.keyboard.press("Shift+Enter")
+    expect(page.get_by_text("middle = 6")).to_be_in_viewport()
+    expect(page.locator(".jp-CodeCell")).to_be_focused()
+    page.keyboard.press("Shift+Enter")
+    expect(page.get_by_text("It is 42")).to_be_in_viewport()
+
+
+@pytest.mark.repeat
+def test_the_decisive_step_of_a_won_challenge_is_in_view(page, run_from_the_hour):
+    run_from_the_hour("no-lock", "naive-lock", "challenge-naive")
+    page.get_by_label("Schedule", exact=True).fill("A B " * 5)
+    page.keyboard.press("Enter")
+    page.get_by_text("That took 10 steps").wait_for()
+    expect(page.locator("svg text", has_text="overwrites A's write")).to_be_in_viewport(ratio=0.99)
+
+
+@pytest.mark.repeat
+def test_the_lease_sliders_stay_in_view_with_four_workers(page, run_from_the_hour):
+    run_from_the_hour("sliders")
+    page.get_by_role("slider").nth(3).press("End")
+    page.locator("p", has_text="4 workers each added").wait_for()
+    expect(page.locator(".ll-lease")).to_be_in_viewport(ratio=0.98)
 
 
 @pytest.mark.repeat

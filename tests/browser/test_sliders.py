@@ -52,9 +52,9 @@ def test_the_sliders_respond_to_the_keyboard(open_notebook, tmp_path):
         ttl.press("ArrowRight")
         page.locator("p", has_text=f"would stay blocked for {ttl_ms:,} ms").wait_for()
     page.locator("p", has_text="No write is stale").wait_for()
-    ttl.press("Home")  # to 0
-    page.locator("p", has_text="before the server's reply arrives").wait_for()
-    opened.screenshot("sliders-impossible")
+    ttl.press("Home")
+    page.locator("p", has_text="would stay blocked for 50 ms").wait_for()
+    opened.screenshot("sliders-shortest")
     assert opened.page_errors == [] and opened.requests_elsewhere() == []
 
 

@@ -40,7 +40,15 @@ def test_releasing_a_slider_updates_the_picture_and_summary(sliders):
     assert sliders.run == lease_run(ttl_ms=1_000, pause_ms=600, work_ms=200, workers=2)
 
 
+@pytest.mark.parametrize("end", ["min", "max"])
+def test_both_ends_of_every_slider_are_valid(sliders, end):
+    for slider in sliders.sliders.values():
+        slider.value = getattr(slider, end)
+        assert "<svg" in shown(sliders)
+
+
 def test_a_ttl_below_the_round_trip_shows_a_recoverable_error(sliders):
+    sliders.sliders["ttl_ms"].min = 0
     sliders.sliders["ttl_ms"].value = 0
     assert "Invalid setting." in shown(sliders) and "server&#x27;s reply" in shown(sliders)
     sliders.sliders["ttl_ms"].value = 50

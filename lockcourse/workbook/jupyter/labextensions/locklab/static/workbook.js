@@ -12,6 +12,8 @@
   const WORKBOOK = "ll-workbook";
   /** The heading under which spoilers.py folds an answer. */
   const ANSWER_HEADING = "### Show the answer";
+  /** The widgets that get taller as the reader uses them. */
+  const GROWING = ".ll-stepper, .ll-lease";
   const MARGIN_PX = 8;
   /** The part of the window that one press scrolls, so that no line is cut in half both times. */
   const PAGE = 0.9;
@@ -20,6 +22,8 @@
     .${WORKBOOK} .jp-WindowedPanel-outer { overflow-anchor: none; }
     /* Otherwise a laptop's screen cuts off the last step of a timeline. */
     .${WORKBOOK} .jp-RenderedSVG img { max-width: 100%; }
+    /* Fit four workers into the window, beside Jupyter's bars, the sliders and the caption. */
+    .${WORKBOOK} .ll-lease svg { max-height: max(340px, 100vh - 370px); }
   `;
   /** Jupyter's own scroll to the next cell can come this long after a quick cell's output. */
   const SETTLE_MS = 1000;
@@ -74,13 +78,17 @@
 
   // -- Shift+Enter --------------------------------------------------------------------------------
 
-  /** Scroll as little as possible to show an output, or its top if it is taller than the window. */
+  /**
+   * Scroll as little as possible to show an output, or its top if it is taller than the window.
+   * A widget that will grow goes to the top now, because scrolling later would move its controls.
+   */
   function reveal(output, scroller) {
     const box = output.getBoundingClientRect();
     const view = scroller.getBoundingClientRect();
     if (!box.height) return;
     const hiddenBelow = Math.max(0, box.bottom - view.bottom);
-    scroller.scrollTop += Math.min(hiddenBelow, box.top - view.top - MARGIN_PX);
+    const toTop = box.top - view.top - MARGIN_PX;
+    scroller.scrollTop += output.querySelector(GROWING) ? toTop : Math.min(hiddenBelow, toTop);
   }
 
   /** Keep the output of the cell that was just run in view, until the reader does anything else. */
@@ -109,12 +117,12 @@
   }
 
   /**
-   * Scroll on if the selected cell's text ends below the window, and return whether it did.
+   * Scroll on if the selected cell's text or code ends below the window, and return whether it did.
    * That is usual after `followOutput`, and Jupyter would move past the text without showing it.
    */
   function revealUnreadText({ activeCell, outerNode: scroller }) {
-    if (activeCell?.model.type !== "markdown" || !activeCell.rendered) return false;
-    const box = activeCell.node.getBoundingClientRect();
+    if (!activeCell?.inputArea || activeCell.inputHidden) return false;
+    const box = activeCell.inputArea.node.getBoundingClientRect();
     const view = scroller.getBoundingClientRect();
     const hiddenBelow = box.bottom - view.bottom;
     if (hiddenBelow < MARGIN_PX) return false;
@@ -143,7 +151,8 @@
   function improveShiftEnter({ commands, shell }) {
     const onKey = (event) => {
       const isShiftEnter = event.key === "Enter" && event.shiftKey && !event.ctrlKey && !event.metaKey;
-      if (!isShiftEnter || !event.target.matches(`.${WORKBOOK} .jp-MarkdownCell`)) return;
+      // While the reader edits a cell, the target is its editor, so the cell runs at once.
+      if (!isShiftEnter || !event.target.matches(`.${WORKBOOK} .jp-Cell`)) return;
       const notebook = shell.currentWidget.content;
       if (revealUnreadText(notebook) || passFoldedAnswer(notebook, commands)) {
         event.preventDefault();
