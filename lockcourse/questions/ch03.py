@@ -52,10 +52,10 @@ def _check_can_lose_update() -> bool:
 
 
 def _import_with_hanging_batch(me: Me) -> int:
-    """Return how many of the two batches the worker writes."""
+    """Return how many of its first two batches the worker writes."""
     token, written = me.token(), 0
     me.redis.set("lock:import", token, nx=True, ex=10)
-    for seconds in (15, 6):
+    for seconds in (15, 3):
         if not me.redis.eval(_RENEW, 1, "lock:import", token, 10_000):
             break
         me.work(seconds)
@@ -75,8 +75,7 @@ def _batches_written() -> int:
 
 QUESTIONS = {
     "03-renewal": Question(
-        "Now A's first batch takes 15 seconds instead of 6. "
-        "How many of its two batches does A write?",
+        "Now A's first batch takes 15 seconds. How many batches does A write?",
         [
             Choice(
                 0,
@@ -92,7 +91,7 @@ QUESTIONS = {
             ),
             Choice(
                 2,
-                "Both",
+                "More than one",
                 "A renewal cannot bring back an expired lease. The script no longer finds "
                 "A's token and returns 0.",
             ),

@@ -3,7 +3,8 @@
 A short TTL expires during slow runs, and a long one blocks other workers after a crash. This module
 estimates both costs for a range of TTLs. It recommends the longest TTL that the allowed recovery
 time permits, because a sample can miss a rare pause. It adds renewal unless that TTL covers twice
-the longest run, or an enforced time limit. The estimates assume independent, typical runs.
+the longest run, or an enforced time limit. For work that cannot renew, it recommends timeouts
+instead. The estimates assume independent, typical runs.
 
 The checklist in `lockcourse.checklist` shares the `ttl` formula and `CLOCK_ERROR`.
 """
@@ -63,6 +64,7 @@ class _Inputs:
     arrivals_per_s: float | None
     recover_ms: float
     harm: bool
+    can_renew: bool
 
     @property
     def checklist_inputs(self) -> dict[str, float]:
@@ -164,6 +166,8 @@ def advise(
     ttl_ms = f"{settings['ttl_ms']:,.0f} ms"
     if _needs_renewal(settings):
         summary = f"Recommended: TTL {ttl_ms}, renewed every {settings['renew_every_ms']:,.0f} ms"
+    elif _is_tight(settings):
+        summary = f"Recommended: TTL {ttl_ms}, with timeouts on the work"
     else:
         summary = f"Recommended: TTL {ttl_ms}, without renewal"
     summary += ". The storage must also reject stale writes." if inputs.harm else "."
@@ -173,6 +177,11 @@ def advise(
         *_caveats(inputs, quantiles),
     )
     return summary, tuple(reasons), tuple(_design_changes(inputs, settings))
+
+
+def _is_tight(settings: Mapping[str, float]) -> bool:
+    """Whether the allowed recovery time leaves too little room for a slow run."""
+    return settings["full_run_ttl_ms"] > settings["ttl_ms"]
 
 
 def _needs_renewal(settings: Mapping[str, float]) -> bool:
@@ -196,17 +205,19 @@ def _explain_formula(settings: Mapping[str, float]) -> str:
 
 def _explain_recovery(inputs: _Inputs, settings: Mapping[str, float]) -> Iterator[str]:
     allowed = f"You allow {inputs.recover_ms:,.0f} ms"
-    if _needs_renewal(settings):
+    if _is_tight(settings):
         yield f"After a crash, that would block other workers for too long. {allowed}."
+    else:
+        yield (
+            f"{allowed} for recovery after a crash. Use that limit as the TTL, because your "
+            "measurements can miss a rare pause."
+        )
+    if _needs_renewal(settings):
         yield (
             "Use that limit as the TTL and renew the lease. The holder should stop working "
             f"{settings['stop_after_ms']:,.0f} ms after sending its last successful renewal."
         )
         return
-    yield (
-        f"{allowed} for recovery after a crash. Use that limit as the TTL, because your "
-        "measurements can miss a rare pause."
-    )
     yield (
         f"The holder should stop working {settings['holder_deadline_ms']:,.0f} ms after "
         "sending the acquire command, even if it has not finished."
@@ -244,6 +255,12 @@ def _design_changes(inputs: _Inputs, settings: Mapping[str, float]) -> Iterator[
             "A paused process cannot renew, so the lease can still expire. Stop working as "
             "soon as a renewal fails."
         )
+    elif _is_tight(settings):
+        yield (
+            "This work cannot renew its lease, so give its calls timeouts that add up to less "
+            f"than {settings['holder_deadline_ms']:,.0f} ms. If normal runs need longer, shorten "
+            "the work or accept a longer wait after a crash."
+        )
     ratio = settings["work_max_ms"] / settings["work_p50_ms"]
     if ratio >= LONG_TAIL and "hard_cap_ms" not in settings:
         yield (
@@ -280,7 +297,8 @@ class TtlChoice:
     Attributes:
         rows: the candidate TTLs that were compared.
         ttl_ms: the recommended TTL, which is the longest acceptable wait after a crash.
-        renew_every_ms: the renewal interval, or None if the TTL is well above the longest run.
+        renew_every_ms: the renewal interval, or None if the TTL is well above the longest run
+            or the work cannot renew.
         recommendation: a short summary.
         reasons: how the TTL was derived.
         changes: suggested design changes for problems that no TTL can solve.
@@ -403,6 +421,7 @@ def choose_ttl(
     runs_per_day: float,
     recover_ms: float,
     harm: bool = True,
+    can_renew: bool = True,
     arrivals_per_s: float | None = None,
     hard_cap_ms: float | None = None,
     pause_ms: float = 0,
@@ -417,6 +436,7 @@ def choose_ttl(
         runs_per_day: how often the protected work runs.
         recover_ms: the longest acceptable time for a crashed holder to block other workers.
         harm: True if overlapping runs cause damage, False if they only waste work.
+        can_renew: False if the work has no batches between which it could renew its lease.
         arrivals_per_s: the rate of attempts to acquire the lock. Defaults to the daily average rate
             of runs.
         hard_cap_ms: an enforced time limit that aborts a run.
@@ -436,6 +456,8 @@ def choose_ttl(
             f"harm={harm!r}: use True if overlapping runs damage data, or False if they only "
             "waste work."
         )
+    if not isinstance(can_renew, bool):
+        raise LabkitError(f"can_renew={can_renew!r}: expected True or False.")
     quantiles = tuple(quantile(durations.ordered, q) for q in QUANTILES)
     numbers = {
         "work_p50_ms": quantiles[0].value,
@@ -458,6 +480,7 @@ def choose_ttl(
         None if arrivals_per_s is None else _validate_number("arrivals_per_s", arrivals_per_s),
         _validate_number("recover_ms", recover_ms),
         harm,
+        can_renew,
     )
     extra_ttls = [inputs.validate_ttl("ttls_ms", value) for value in ttls_ms]
     settings = _settings(inputs)
@@ -482,7 +505,7 @@ def _settings(inputs: _Inputs) -> dict[str, float]:
     settings["full_run_ttl_ms"] = max(ttl(settings), SHORTEST_TTL_MS)
     settings["ttl_ms"] = inputs.validate_ttl("recover_ms", inputs.recover_ms)
     deadline = math.floor(settings["ttl_ms"] * (1 - CLOCK_ERROR) - settings["final_write_p99_ms"])
-    if settings["full_run_ttl_ms"] > settings["ttl_ms"]:
+    if inputs.can_renew and _is_tight(settings):
         settings["renew_every_ms"] = max(1, math.floor(settings["ttl_ms"] / 3))
         settings["stop_after_ms"] = deadline
     else:

@@ -22,6 +22,7 @@ FIELDS: dict[str, tuple[str, Any]] = {
     "redis_p999_ms": ("Redis round trip, p99.9 (ms)", "5"),
     "final_write_p99_ms": ("Final write, p99 (ms)", "10"),
     "harm": ("Overlapping runs", True),
+    "can_renew": ("The work", True),
 }
 #: The (label, value) options of each dropdown.
 CHOICES: dict[str, tuple[tuple[str, Any], ...]] = {
@@ -34,6 +35,7 @@ CHOICES: dict[str, tuple[tuple[str, Any], ...]] = {
         ("damage data or cost money (correctness)", True),
         ("only waste work (efficiency)", False),
     ),
+    "can_renew": (("can renew its lease between batches", True), ("cannot renew its lease", False)),
 }
 _NUMBERS = ("runs_per_day", "recover_ms", "redis_p999_ms", "final_write_p99_ms")
 # Cache the parsed durations, so that editing a numeric field does not parse them again.
@@ -117,7 +119,8 @@ class Chooser:
             if durations.warnings != self._confirmed:
                 self.warnings = durations.warnings
             if not self.warnings:
-                self.choice = choose_ttl(durations.confirmed(), harm=self.fields["harm"], **numbers)
+                work = {name: self.fields[name] for name in ("harm", "can_renew")}
+                self.choice = choose_ttl(durations.confirmed(), **work, **numbers)
                 self._numbers = numbers
         except LabkitError as error:
             self.error = str(error)

@@ -97,3 +97,12 @@ def test_invalid_initial_input_is_reported():
     assert repr(widget).startswith('TTL chooser: Line 1, "soon"')
     assert "Invalid input." in shown(widget)
     assert widget.children[1].selected_index == 0
+
+
+def test_work_that_cannot_renew_gets_timeouts_if_the_ttl_is_tight(chooser):
+    chooser.controls["can_renew"].value = False
+    assert chooser.chooser.choice.renew_every_ms is None
+    assert "TTL 5,000 ms, with timeouts" in shown(chooser)
+    assert "renew the lease" not in shown(chooser).lower()
+    chooser.controls["recover_ms"].value = "60000"
+    assert "TTL 60,000 ms, without renewal" in shown(chooser)
