@@ -16,8 +16,8 @@ Modules:
     advice, decided   the result for a set of answers, and `decide`
     evidence          runs the bug and the fix through the model checker
     records, saved    write and open decision records
-    search, review    the search box, and the six questions about an existing lock
-    failures          why a lock fails, and the result of its review
+    search            the search box
+    review            why an existing lock fails, and the six questions about it
     search_terms      turns a text into the word stems that the search compares
     mechanisms        the groups in which the catalogue lists the patterns
     draft, terminal   a checklist being filled in, and its terminal interface

@@ -11,9 +11,9 @@ from typing import Any
 
 from lockcompat.checklist.result import Decision
 from lockcourse.checklist.advice import Advice
-from lockcourse.checklist.failures.result import RECORD_HEADER, check_review, review_record
 from lockcourse.checklist.migration.vocabulary import check
 from lockcourse.checklist.model import MODEL_VERSION, catalogue
+from lockcourse.checklist.review.result import RECORD_HEADER, check_review, review_record
 from lockcourse.checklist.view.document import (
     FORMAT,
     FREE_TEXT_FIELDS,

@@ -108,7 +108,7 @@ class _AliasFinder:
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        new = new_name(name) if name.startswith(("labkit.", "locklab.")) else None
+        new = new_name(name) if name.startswith(("labkit.", "lockcourse.", "locklab.")) else None
         if new is None and (
             name in BECAME_PACKAGE or name in MOVED_NAMES or name in RENAMED_MEMBERS
         ):

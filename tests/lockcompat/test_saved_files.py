@@ -8,8 +8,8 @@ import pytest
 import labkit
 from lockcourse.checklist import check_file, load, record, terminal
 from lockcourse.checklist.dialogue.saved_stack import load_stack, stack_file
-from lockcourse.checklist.failures.result import review_view
 from lockcourse.checklist.model.case import case_of
+from lockcourse.checklist.review.result import review_view
 from lockcourse.checklist.saved import CHANGED, UNCHANGED, load_file
 from lockcourse.workbook import progress
 from lockcourse.workbook.files import MODE_VARIABLE

@@ -2,11 +2,13 @@
 
 from collections.abc import Mapping
 
-from lockcourse.checklist import review
 from lockcourse.checklist.dialogue.prompts import DONT_KNOW, Command, Prompts
-from lockcourse.checklist.failures import documents
-from lockcourse.checklist.failures.loading import opening
-from lockcourse.checklist.failures.result import (
+from lockcourse.checklist.model import catalogue
+from lockcourse.checklist.model.schema import NO_RECIPE, RECIPE, UNKNOWN
+from lockcourse.checklist.review import documents
+from lockcourse.checklist.review.gaps import Question, form
+from lockcourse.checklist.review.loading import opening
+from lockcourse.checklist.review.result import (
     View,
     has_symptom,
     lock_of,
@@ -14,8 +16,6 @@ from lockcourse.checklist.failures.result import (
     review_view,
     settled,
 )
-from lockcourse.checklist.model import catalogue
-from lockcourse.checklist.model.schema import NO_RECIPE, RECIPE, UNKNOWN
 from lockcourse.checklist.view.markdown import brief
 from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.view.text import printable
@@ -60,7 +60,7 @@ def _interview(prompts: Prompts, from_library: bool) -> dict[str, str]:
     first = opening_questions() if from_library else []
     answers: dict[str, str] = {}
     while True:
-        questions = first if has_symptom(answers) else first + review.form().questions
+        questions = first if has_symptom(answers) else first + form().questions
         if len(answers) == len(questions):
             return answers
         question = questions[len(answers)]
@@ -78,7 +78,7 @@ def _interview(prompts: Prompts, from_library: bool) -> dict[str, str]:
             answers[question.id] = answer
 
 
-def _ask(prompts: Prompts, question: review.Question, answers: Mapping[str, str]) -> str:
+def _ask(prompts: Prompts, question: Question, answers: Mapping[str, str]) -> str:
     if question.id in opening().questions:
         return prompts.choose(question.question, question.choices)
     why = lock_of(answers).settles.get(question.id, {}).get("why", "")

@@ -7,7 +7,7 @@ from lockcourse.checklist.dialogue.prompts import NONE, Command, Prompts, option
 from lockcourse.checklist.mechanisms import pattern_groups
 from lockcourse.checklist.model import UNKNOWN, catalogue
 from lockcourse.checklist.model.schema import NO_RECIPE, RECIPE
-from lockcourse.checklist.review import asks_about_a_lock
+from lockcourse.checklist.review.gaps import asks_about_a_lock
 from lockcourse.checklist.search import problems_of, recipes_of, search
 from lockcourse.checklist.view.result import pattern_view
 from lockcourse.checklist.view.strings import strings

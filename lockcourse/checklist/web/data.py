@@ -14,13 +14,13 @@ from lockcourse.checklist.code.folders import FRAMEWORKS, LANGUAGES, base_langua
 from lockcourse.checklist.code.renaming import identifiers
 from lockcourse.checklist.code.rendering import SOURCE_FIELDS, Code, laravel_lock_setup, render
 from lockcourse.checklist.code.texts import TRANSACTION_CONTRACTS, load_text
-from lockcourse.checklist.failures.result import review_data
 from lockcourse.checklist.mechanisms import pattern_groups
 from lockcourse.checklist.migration import translation_table
 from lockcourse.checklist.migration.numbers import HIGH_LOAD, SHORT_MS, Z99
 from lockcourse.checklist.migration.vocabulary import LOWER_UPPER_PAIRS, vocabulary
 from lockcourse.checklist.model import MODEL_VERSION, catalogue
 from lockcourse.checklist.pull_requests import PullRequest, pull_requests
+from lockcourse.checklist.review.result import review_data
 from lockcourse.checklist.saved import MAX_ANSWERS, MAX_BYTES, MAX_DEPTH, REPAIRS
 from lockcourse.checklist.search import search_data
 from lockcourse.checklist.view.document import CLOSING_FIELDS, FIELDS, FORMAT, FREE_TEXT_FIELDS

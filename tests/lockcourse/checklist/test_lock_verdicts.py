@@ -9,7 +9,7 @@ from lockcourse.checklist.code.folders import code_ids
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import UNKNOWN, catalogue
 from lockcourse.checklist.records import record
-from lockcourse.checklist.review import asks_about_a_lock, form, review, verdict
+from lockcourse.checklist.review.gaps import asks_about_a_lock, form, review, verdict
 from lockcourse.checklist.view.lock_verdict import lock_verdict
 from tests.lockcourse.checklist.test_terminal import DEADLOCK, LARAVEL, converse
 

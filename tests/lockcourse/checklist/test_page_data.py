@@ -14,13 +14,13 @@ from prometheus_client import CollectorRegistry
 from lockcourse.checklist import Page
 from lockcourse.checklist.advice import Advice
 from lockcourse.checklist.draft import Draft
-from lockcourse.checklist.failures.documents import review_markdown
-from lockcourse.checklist.failures.result import opening_questions, review_record, review_view
 from lockcourse.checklist.migration import migrate
 from lockcourse.checklist.migration.vocabulary import check, vocabulary
 from lockcourse.checklist.model import UNKNOWN, catalogue, deny, next_questions, recommend
 from lockcourse.checklist.model.case import case_of
-from lockcourse.checklist.review import asks_about_a_lock, form, review, verdict
+from lockcourse.checklist.review.documents import review_markdown
+from lockcourse.checklist.review.gaps import asks_about_a_lock, form, review, verdict
+from lockcourse.checklist.review.result import opening_questions, review_record, review_view
 from lockcourse.checklist.search import search
 from lockcourse.checklist.view.document import link
 from lockcourse.checklist.view.markdown import brief, plan, pull_request

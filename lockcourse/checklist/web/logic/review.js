@@ -1,4 +1,4 @@
-// A port of review.py, failures/result.py and failures/documents.py. An invalid answer from a link counts as unknown.
+// A port of the review package.
 import { holds } from "./case.js";
 import { UNKNOWN, data, isEmpty, isObject, own, pick } from "./data.js";
 import { lockVerdict } from "./lead.js";

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 import redis
 
-from lockcourse.checklist.failures.loading import lock
+from lockcourse.checklist.review.loading import lock
 from locklab.servers import Server
 from tests.faulty_proxy import FaultyProxy
 

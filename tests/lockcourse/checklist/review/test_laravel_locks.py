@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from lockcourse.checklist.failures.loading import FOLDER, lock
+from lockcourse.checklist.review.loading import FOLDER, lock
 from locklab.servers import running
 from tests.lockcourse.checklist.pull_requests.application import Application
 from tests.tiers import repeat_unless

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 
 from lockcourse.checklist import check_file, terminal
-from lockcourse.checklist.failures import manual
-from lockcourse.checklist.failures.documents import review_text
-from lockcourse.checklist.failures.loading import causes, opening
-from lockcourse.checklist.failures.result import review_view
 from lockcourse.checklist.model import catalogue
-from lockcourse.checklist.review import asks_about_a_lock, form
+from lockcourse.checklist.review import manual
+from lockcourse.checklist.review.documents import review_text
+from lockcourse.checklist.review.gaps import asks_about_a_lock, form
+from lockcourse.checklist.review.loading import causes, opening
+from lockcourse.checklist.review.result import review_view
 from tests.lockcourse.checklist.test_terminal import converse
 from tests.project.source import ROOT
 

@@ -14,7 +14,7 @@ import pytest
 import redis
 from redis.exceptions import LockError, LockNotOwnedError
 
-from lockcourse.checklist.failures.loading import Cause, lock
+from lockcourse.checklist.review.loading import Cause, lock
 from locklab.servers import Server
 from tests.faulty_proxy import FaultyProxy
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from lockcourse.checklist.model import AnswerError, catalogue
-from lockcourse.checklist.review import form, review
+from lockcourse.checklist.review.gaps import form, review
 from lockcourse.site.sheet import QUESTIONS
 
 SOUND = {

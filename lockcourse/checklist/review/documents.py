@@ -4,14 +4,14 @@ import json
 import textwrap
 from collections.abc import Mapping
 
-from lockcourse.checklist import review
-from lockcourse.checklist.failures.loading import opening
-from lockcourse.checklist.failures.result import (
+from lockcourse.checklist.records import Record
+from lockcourse.checklist.review.gaps import form
+from lockcourse.checklist.review.loading import opening
+from lockcourse.checklist.review.result import (
     View,
     review_record,
     review_view,
 )
-from lockcourse.checklist.records import Record
 from lockcourse.checklist.view.markdown import fenced, join_blocks
 from lockcourse.checklist.view.text import lock_text, wrapped
 
@@ -22,7 +22,7 @@ def review_text(view: View) -> str:
     """Everything but the less likely causes."""
     sections = [section_text(view, key) for key in view["sections"] if key != "other"]
     paragraphs = [lock_text(view["lock"]), wrapped(view["right"], "")]
-    paragraphs += sections or [wrapped(review.form().no_gaps)]
+    paragraphs += sections or [wrapped(form().no_gaps)]
     return join_blocks([*paragraphs, wrapped(_setup_note(), "")]).rstrip()
 
 
@@ -53,7 +53,7 @@ def review_markdown(view: View) -> str:
         "# {headline}\n\n{why} {existing}".format(**view["lock"]),
         "\n".join(f"- {question} \u2014 {answer}" for question, answer in view["answers"]),
         view["right"],
-        "" if view["sections"] else review.form().no_gaps,
+        "" if view["sections"] else form().no_gaps,
     ]
     for key, findings in view["sections"].items():
         blocks.append(f"## {opening().texts[key]}")

@@ -1,4 +1,4 @@
-"""Reviews an existing lock with the six questions of chapter 10. The form is in review.toml."""
+"""Reviews an existing lock with the six questions of chapter 10. The form is in gaps.toml."""
 
 import re
 import tomllib
@@ -7,10 +7,10 @@ from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path
 
-from lockcourse.checklist.failures.loading import causes
 from lockcourse.checklist.model.schema import UNKNOWN, Condition
 from lockcourse.checklist.model.selection import possible
 from lockcourse.checklist.model.validation import AnswerError, Problem
+from lockcourse.checklist.review.loading import causes
 from lockcourse.checklist.view.lock_verdict import lock_verdict
 
 PRIORITIES = ("high", "medium", "low")
@@ -39,7 +39,7 @@ class Gap:
     chapter: str
     when: Condition
     confirmed: bool = True
-    cause: str = ""  #: the entry of failures/causes.toml that supplies its fix
+    cause: str = ""  #: the entry of causes.toml that supplies its fix
 
 
 @dataclass(frozen=True)

@@ -8,9 +8,9 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any
 
-from lockcourse.checklist import review
-from lockcourse.checklist.failures.loading import Cause, Lock, opening
 from lockcourse.checklist.model.schema import UNKNOWN
+from lockcourse.checklist.review.gaps import PRIORITIES, Gap, Question, form, review, verdict
+from lockcourse.checklist.review.loading import Cause, Lock, opening
 from lockcourse.checklist.view.lock_verdict import lock_verdict
 from locklab.engine.model.errors import LabkitError
 
@@ -20,7 +20,7 @@ LIKELY_CAUSES = 4
 RECORD_HEADER = {"format": "lock lab review", "model": 1}
 
 
-def opening_questions() -> list[review.Question]:
+def opening_questions() -> list[Question]:
     """Which lock people use, what they see, and what an overlap costs."""
     model = opening()
     choices = {
@@ -31,7 +31,7 @@ def opening_questions() -> list[review.Question]:
         "symptom": {key: symptom.label for key, symptom in model.symptoms.items()},
         "cost": {key: cost.label for key, cost in model.costs.items()},
     }
-    return [review.Question(key, text, choices[key]) for key, text in model.questions.items()]
+    return [Question(key, text, choices[key]) for key, text in model.questions.items()]
 
 
 def lock_of(answers: Mapping[str, str]) -> Lock:
@@ -56,17 +56,17 @@ def review_view(answers: Mapping[str, str]) -> View:
     model, lock, questions = opening(), lock_of(answers), opening_questions()
     if has_symptom(answers):
         cost = model.costs[answers.get("cost", UNKNOWN)]
-        verdict, recipes = lock_verdict(cost.lock), cost.recipes
+        judged, recipes = lock_verdict(cost.lock), cost.recipes
         sections = _causes(lock, answers["symptom"])
     else:
-        questions += review.form().questions
+        questions += form().questions
         answers = {**settled(answers), **answers}
-        six = {one.id: answers.get(one.id, UNKNOWN) for one in review.form().questions}
-        verdict, sections = review.verdict(six), _gaps(lock, six)
-        is_enough = verdict["verdict"] != "not_enough"
+        six = {one.id: answers.get(one.id, UNKNOWN) for one in form().questions}
+        judged, sections = verdict(six), _gaps(lock, six)
+        is_enough = judged["verdict"] != "not_enough"
         recipes = [] if is_enough else model.costs[six["invariant"]].recipes
     return {
-        "lock": verdict,
+        "lock": judged,
         "right": lock.right if "lock" in answers else "",
         "sections": {key: findings for key, findings in sections.items() if findings},
         "recipes": recipes,
@@ -93,7 +93,7 @@ def check_review(record: View) -> None:
     if record.get("model") != RECORD_HEADER["model"] or not isinstance(record.get("answers"), dict):
         raise LabkitError(f'This review needs "model": 1 and an "answers" object. {advice}')
     choices = {one.id: [*one.choices] for one in opening_questions()}
-    choices |= {one.id: [*one.choices, UNKNOWN] for one in review.form().questions}
+    choices |= {one.id: [*one.choices, UNKNOWN] for one in form().questions}
     for key, value in record["answers"].items():
         if value not in choices.get(key, []):
             raise LabkitError(f"This review has an unknown answer to {key!r:.40}. {advice}")
@@ -103,9 +103,9 @@ def review_data() -> View:
     """Everything that the page needs for a review."""
     return {
         **asdict(opening()),
-        **asdict(review.form()),
+        **asdict(form()),
         "opening": [asdict(question) for question in opening_questions()],
-        "priorities": review.PRIORITIES,
+        "priorities": PRIORITIES,
         "likely_causes": LIKELY_CAUSES,
         "record": RECORD_HEADER,
     }
@@ -121,22 +121,22 @@ def _causes(lock: Lock, symptom: str) -> dict[str, list[View]]:
 
 def _gaps(lock: Lock, answers: Mapping[str, str]) -> dict[str, list[View]]:
     """A confirmed gap gets a fix. A possible one only makes its unknown answers worth finding."""
-    gaps = review.review(answers)
+    gaps = review(answers)
     open_questions = {key for gap in gaps for key in gap.when if answers[key] == UNKNOWN}
     return {
         "gaps": [_gap(gap, lock.causes.get(gap.cause)) for gap in gaps if gap.confirmed],
         "unknown": [
             {"id": one.id, "title": one.question, "tell": _how_to_find_out(one, lock)}
-            for one in review.form().questions
+            for one in form().questions
             if one.id in open_questions
         ],
     }
 
 
-def _gap(gap: review.Gap, cause: Cause | None) -> View:
+def _gap(gap: Gap, cause: Cause | None) -> View:
     own_fix = {"fix": cause.fix, "code": cause.code, "syntax": cause.syntax} if cause else {}
     return asdict(gap) | own_fix
 
 
-def _how_to_find_out(question: review.Question, lock: Lock) -> str:
+def _how_to_find_out(question: Question, lock: Lock) -> str:
     return f"{lock.settles.get(question.id, {}).get('why', '')} {question.find_out}".strip()

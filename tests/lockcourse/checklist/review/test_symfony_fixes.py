@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from lockcourse.checklist.failures.loading import lock
+from lockcourse.checklist.review.loading import lock
 from locklab.servers import Server
 from tests.faulty_proxy import FaultyProxy
 from tests.php_stacks import current_php

@@ -2,9 +2,9 @@
 
 from dataclasses import asdict
 
-from lockcourse.checklist.failures.documents import finding_markdown
-from lockcourse.checklist.failures.loading import Cause, causes, opening
-from lockcourse.checklist.failures.result import LIKELY_CAUSES
+from lockcourse.checklist.review.documents import finding_markdown
+from lockcourse.checklist.review.loading import Cause, causes, opening
+from lockcourse.checklist.review.result import LIKELY_CAUSES
 from lockcourse.checklist.view.markdown import join_blocks
 
 _INTRODUCTION = """\
