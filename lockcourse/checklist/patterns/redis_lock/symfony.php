@@ -1,6 +1,7 @@
 <?php
 
 use Symfony\Component\Lock\LockFactory;
+use Symfony\Component\Lock\Store\RedisStore;
 // if requeue
 use Symfony\Component\Messenger\Exception\RecoverableMessageHandlingException;
 // endif
@@ -8,11 +9,14 @@ use Symfony\Component\Messenger\Exception\RecoverableMessageHandlingException;
 const TTL_SECONDS = 60; // Longer than the slowest build.
 // if wait
 const WAIT_SECONDS = 10; // Longer than the usual work, and below the timeout of the caller.
+// elif requeue
+const RETRY_SECONDS = 15;
 // endif
 
 /** Returns true once the report is up to date. */
-function buildReport(LockFactory $locks, object $reports, int $reportId): bool
+function buildReport(\Predis\Client $redis, object $reports, int $reportId): bool
 {
+    $locks = new LockFactory(new RedisStore($redis, TTL_SECONDS));
     $lock = $locks->createLock("lock:report:$reportId", TTL_SECONDS, autoRelease: false);
     // if wait
     $deadline = microtime(true) + WAIT_SECONDS; // acquire(true) would wait without a limit.
@@ -26,7 +30,12 @@ function buildReport(LockFactory $locks, object $reports, int $reportId): bool
     if (!$lock->acquire()) {
         // if requeue
         // Messenger retries after this exception, even beyond max_retries.
-        throw new RecoverableMessageHandlingException('The report is locked.');
+        throw new RecoverableMessageHandlingException(
+            'The report is locked.',
+            // Before Symfony 7.2, delete this argument, and set `max_delay: 15000` in the
+            // transport's retry_strategy. Without either, the delay doubles without a limit.
+            retryDelay: RETRY_SECONDS * 1000,
+        );
         // else
         return false; // Skip this run. The next one catches up.
         // endif

@@ -1,6 +1,7 @@
 <?php
 
 use Symfony\Component\Lock\LockFactory;
+use Symfony\Component\Lock\Store\RedisStore;
 // if requeue
 use Symfony\Component\Messenger\Exception\RecoverableMessageHandlingException;
 // endif
@@ -8,11 +9,14 @@ use Symfony\Component\Messenger\Exception\RecoverableMessageHandlingException;
 const TTL_SECONDS = 60; // Several times the slowest step.
 // if wait
 const WAIT_SECONDS = 10; // Longer than the usual work, and below the timeout of the caller.
+// elif requeue
+const RETRY_SECONDS = 60;
 // endif
 
 /** Returns true once the task is finished. $task stores its progress for all workers to see. */
-function runTask(LockFactory $locks, string $name, object $task): bool
+function runTask(\Predis\Client $redis, string $name, object $task): bool
 {
+    $locks = new LockFactory(new RedisStore($redis, TTL_SECONDS));
     $lock = $locks->createLock("lock:$name", TTL_SECONDS, autoRelease: false);
     // if wait
     $deadline = microtime(true) + WAIT_SECONDS; // acquire(true) would wait without a limit.
@@ -26,7 +30,12 @@ function runTask(LockFactory $locks, string $name, object $task): bool
     if (!$lock->acquire()) {
         // if requeue
         // Messenger retries after this exception, even beyond max_retries.
-        throw new RecoverableMessageHandlingException('The task is locked.');
+        throw new RecoverableMessageHandlingException(
+            'The task is locked.',
+            // Before Symfony 7.2, delete this argument, and set `max_delay: 60000` in the
+            // transport's retry_strategy. Without either, the delay doubles without a limit.
+            retryDelay: RETRY_SECONDS * 1000,
+        );
         // else
         return false; // Skip this run. The next one catches up.
         // endif

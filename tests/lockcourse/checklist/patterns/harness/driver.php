@@ -73,7 +73,7 @@ final class Driver
     public static bool $laravel;
     public static bool $symfony;
     public static ?\Doctrine\ORM\EntityManager $doctrine = null;
-    public static ?\Symfony\Component\Lock\LockFactory $locks = null;
+    public static ?\Predis\Client $predis = null;
     public static bool $gated = false;
     public static ?\PDO $db = null;
     public static \Redis $redis;
@@ -113,9 +113,9 @@ final class Driver
         } elseif (self::$symfony && self::$db) {
             self::$doctrine = entityManager(self::$db);
         }
-        if (str_contains(implode($sources), 'LockFactory $locks')) {
+        if (str_contains(implode($sources), 'Predis\Client $redis')) {
             require_once __DIR__ . '/symfony_lock.php';
-            self::$locks = lockFactory($redis);
+            self::$predis = predisClient($redis);
         }
         self::$gated = true;
         return $session;
@@ -128,7 +128,7 @@ final class Driver
 
     public static function call(string $function, array $arguments): mixed
     {
-        if (self::$locks) {
+        if (self::$predis) {
             return callWithLocks("App\\$function", decode($arguments));
         }
         $first = (new \ReflectionFunction("App\\$function"))->getParameters()[0] ?? null;
@@ -183,7 +183,7 @@ final class Driver
         self::$gated = false;
         try {
             $connections = [self::$redis, ...(self::$laravel ? RedisFacade::connections() ?? [] : [])];
-            $connections = self::$locks ? [GatedPredis::$current] : $connections;
+            $connections = self::$predis ? [self::$predis] : $connections;
             return array_map(fn ($redis) => $redis->echo($text), array_values($connections));
         } finally {
             self::$gated = true;

@@ -1,6 +1,6 @@
 <?php
 
-// Symfony's LockFactory on Predis, as we advise, with commands that wait for the scheduler.
+// The Predis client for Symfony's locks, with commands that wait for the scheduler.
 
 namespace Harness;
 
@@ -14,8 +14,6 @@ require_once 'Symfony/Component/Messenger/autoload.php';
 
 final class GatedPredis extends \Predis\Client
 {
-    public static self $current;
-
     public function executeCommand(CommandInterface $command)
     {
         $words = [$command->getId(), ...array_slice($command->getArguments(), 0, 3)];
@@ -23,28 +21,27 @@ final class GatedPredis extends \Predis\Client
     }
 }
 
-function lockFactory(array $settings): LockFactory
+function predisClient(array $settings): GatedPredis
 {
-    $client = GatedPredis::$current = new GatedPredis(array_filter([
+    $client = new GatedPredis(array_filter([
         'scheme' => isset($settings['path']) ? 'unix' : 'tcp',
         'database' => $settings['db'] ?? 0,
         'read_write_timeout' => $settings['timeout'] ?? 60,
     ] + $settings));
-    // After a crash, the scenarios wait for the listing's TTL, not for the default 300 seconds.
-    $factory = new LockFactory(new RedisStore($client, \App\TTL_SECONDS));
+    $factory = new LockFactory(new RedisStore($client));
     // Load the scripts now, so that every schedule has the same steps.
     $lock = $factory->createLock(uniqid('warm-up'));
     $lock->acquire();
     $lock->release();
     $client->del('symfony_check_support_time');
-    return $factory;
+    return $client;
 }
 
 /** Symfony throws if a pause outlasts the TTL inside acquire() or refresh(). The job is retried. */
 function callWithLocks(callable $function, array $arguments): mixed
 {
     try {
-        return $function(Driver::$locks, ...$arguments);
+        return $function(Driver::$predis, ...$arguments);
     } catch (LockAcquiringException $error) {
         for ($cause = $error; $cause; $cause = $cause->getPrevious()) {
             if ($cause instanceof LockExpiredException) {

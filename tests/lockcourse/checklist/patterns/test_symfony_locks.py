@@ -1,0 +1,140 @@
+"""Symfony's listings, on the client that their steps create. `--php=trixie` runs them on 6.4."""
+
+import json
+import re
+import socket
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import pytest
+import redis
+
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.texts import load_text
+from tests.php_stacks import current_php
+from tests.reruns import rerun
+
+pytestmark = [pytest.mark.needs("current-php", "redis-server")]
+MESSENGER = Path(__file__).parent / "harness/messenger.php"
+CALLS = {
+    "redis_lock": "buildReport($redis, $work, 7)",
+    "renewed_redis_lock": "runTask($redis, 'report:7', $work)",
+    "redis_lock/busy_reply": "runUnlessBusy($redis, 'report:7', $work->build(...))",
+}
+PRELUDE = """
+require 'Predis/autoload.php';
+require 'Symfony/Component/Lock/autoload.php';
+$url = $argv[1];
+$work = new class {
+    public $runs = 0, $fails = false;
+    function isStale() { return true; }
+    function build() { $this->runs++; return !$this->fails; }
+    function isFinished() { return $this->runs && !$this->fails; }
+    function runNextStep() { return $this->build(); }
+};
+"""
+
+
+def run(url: str, pattern: str, code: str, listing: str = "") -> Any:
+    steps = " ".join(step.text for step in load_text(pattern).steps)
+    [client] = re.findall(r"`(new \\Predis.*?)`", steps)
+    listing = (listing or render(pattern, "symfony").source).removeprefix("<?php")
+    program = f"<?php namespace App; {listing} {PRELUDE} $redis = {client}; {code}"
+    command = [str(current_php()), "-ddisplay_errors=stderr", "--", url]
+    return json.loads(subprocess.check_output(command, input=program, text=True))
+
+
+def wait_until(condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + 60
+    while time.monotonic() < deadline:
+        with suppress(redis.ConnectionError):
+            if condition():
+                return
+        time.sleep(0.01)
+    raise TimeoutError("Redis did not reach the expected state.")
+
+
+@pytest.fixture
+def url(tmp_path: Path) -> Iterator[str]:
+    """A server that needs a tenth of a second to load each key, and answers in between."""
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    command = f"""redis-server --bind 127.0.0.1 --port {port} --enable-debug-command local
+        --rdbcompression no --key-load-delay 100000 --loading-process-events-interval-bytes 1024"""
+    address = f"redis://127.0.0.1:{port}"
+    with subprocess.Popen(command.split(), cwd=tmp_path, stdout=subprocess.DEVNULL) as server:
+        try:
+            with redis.Redis.from_url(address) as client:
+                wait_until(client.ping)
+            yield address
+        finally:
+            server.kill()
+
+
+@pytest.fixture
+def loading(url: str) -> Iterator[str]:
+    """The server is loading its data, as after a restart."""
+    with redis.Redis.from_url(url) as client:
+        client.mset({f"key:{number}": "x" * 1024 for number in range(3000)})
+        client.connection_pool.get_connection().send_command("DEBUG", "RELOAD")
+        wait_until(lambda: client.info("persistence")["loading"])
+        yield url
+
+
+def test_no_work_starts_while_redis_is_loading(loading: str) -> None:
+    for pattern, call in CALLS.items():
+        code = rf"""try {{ {call}; }} catch (\Exception $error) {{}}
+            echo json_encode([$work->runs, str_contains($error ?? '', 'LOADING')]);"""
+        assert run(loading, pattern, code) == [0, True], pattern
+
+
+@pytest.mark.repeat
+def test_the_dsn_grants_every_lock_on_symfony_6(loading: str, pytestconfig: pytest.Config) -> None:
+    code = r"""
+        require_once 'Symfony/Component/Cache/autoload.php';
+        use Symfony\Component\Lock\{Exception\LockAcquiringException, Store\StoreFactory};
+        $locks = new LockFactory(StoreFactory::createStore($url . '?class=Predis\Client'));
+        $acquire = fn () => $locks->createLock('order', autoRelease: false)->acquire();
+        try { echo $acquire() + $acquire(); } catch (LockAcquiringException) { echo 0; }"""
+    holders = run(loading, "redis_lock", code)
+    assert holders == (2 if pytestconfig.getoption("php") == "trixie" else 0)
+
+
+@pytest.mark.parametrize("pattern", ["redis_lock", "renewed_redis_lock"])
+@pytest.mark.parametrize("form", ["as shown", "before 7.2", "neither"])
+def test_a_message_waits_twelve_times(
+    url: str, pattern: str, form: str, pytestconfig: pytest.Config
+) -> None:
+    """Its delay has a limit, and the failure transport keeps it if the work then fails."""
+    if form == "as shown" and pytestconfig.getoption("php") == "trixie":
+        pytest.skip("Symfony 6.4 has no retryDelay.")
+    code = render(pattern, "symfony", variant="requeue")
+    listing = code.source if form == "as shown" else re.sub("retryDelay: .*", "", code.source)
+    [max_delay] = re.findall(r"`max_delay: (\d+)`", listing) if form == "before 7.2" else [0]
+    worker = rf"""
+        require '{MESSENGER}';
+        $other = (new LockFactory(new RedisStore($redis)))->createLock('lock:report:7');
+        foreach ([false, true] as $work->fails) {{
+            $tries = $work->runs = 0;
+            $results[] = \Harness\consume(function () use ($redis, $work, $other, &$tries) {{
+                ++$tries <= 12 ? $other->acquire() : $other->release();
+                {CALLS[pattern]};
+            }}, {max_delay}) + ['runs' => $work->runs];
+        }}
+        echo json_encode($results);"""
+    done, failed = run(url, pattern, worker, listing)
+    assert (done["runs"], done["kept"], len(done["delays"])) == (1, 0, 12)
+    assert (failed["runs"], failed["kept"]) == (1, 1)
+    if form == "neither":
+        assert max(done["delays"]) > 1800
+    else:
+        assert max(done["delays"]) == code.constants["RETRY_SECONDS"]
+
+
+@pytest.mark.needs("laravel-10")
+def test_these_also_pass_on_debian_13() -> None:
+    rerun(__file__, "--php=trixie", "-k=not debian_13")
