@@ -79,6 +79,37 @@ def test_django_builds_a_report_once(
 
 
 @pytest.mark.needs("redis")
+@pytest.mark.parametrize(
+    "listing, old_report",
+    [
+        ("single_flight", None),
+        ("single_flight/serve_stale", None),
+        ("single_flight/serve_stale", "old"),
+    ],
+)
+def test_django_raises_the_error_of_a_rebuild_that_outlasts_its_lock(
+    listing: str, old_report: str | None, cache: Any
+) -> None:
+    def fail_late() -> None:
+        code["redis"].set("lock:sales", "successor")
+        raise OSError("The query failed.")
+
+    code: dict[str, Any] = {"build_report": fail_late}
+    exec(snippet_replacing(listing, "django", "postgresql").replace("=25", "=0"), code)
+    if old_report:
+        cache.set("sales", old_report)
+    with pytest.raises(OSError, match="query failed"):
+        code["sales_report"]()
+
+    if old_report:
+        assert code["sales_report"]() == old_report
+    else:
+        with pytest.raises(TimeoutError):
+            code["sales_report"]()
+    assert code["redis"].get("lock:sales") == b"successor"
+
+
+@pytest.mark.needs("redis")
 @django_advice.on("sqlite")
 def test_django_ignores_the_prices_of_a_slow_reader(app: Any, cache: Any) -> None:
     from django.db import transaction
