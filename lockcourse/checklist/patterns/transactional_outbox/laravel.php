@@ -65,7 +65,7 @@ class SendReceipt implements ShouldQueue // Never ShouldBeUnique, which could dr
     public function handle(): void
     {
         // Your work. It must throw if it fails, so end an HTTP call with ->throw().
-        // For a ShouldQueue mailable, use sendNow().
+        // For a ShouldQueue mailable, use sendNow(), or remove that interface on Laravel 10.
         Mail::to($this->email)->send(new Receipt());
     }
 }

@@ -1,11 +1,13 @@
 """Laravel's outbox and mailing jobs in a whole application, set up only as their screens say."""
 
 import re
+import subprocess
 
 import pytest
 
 from lockcourse.checklist.advice import Advice
 from tests.lockcourse.checklist.pull_requests.application import Application, on_each
+from tests.requirements import php_of
 
 pytestmark = pytest.mark.slow
 
@@ -81,3 +83,11 @@ def test_a_failing_email_ends_in_failed_jobs_and_can_be_sent(tmp_path, screen, d
         path.write_text(code["migration"], "utf-8")
     outage = OUTAGE.replace("WORK", work).replace("RETRY", retry)
     app.run(f"require 'listing.php'; {APPLICATION} {example} {outage}", database)
+
+
+@pytest.mark.needs("laravel-10", "current-php")
+@pytest.mark.parametrize("suite, has_send_now", [("trixie", False), ("testing", True)])
+def test_laravel_10_lacks_send_now(suite: str, has_send_now: bool) -> None:
+    code = r"""require 'Illuminate/autoload.php';
+        echo (int) method_exists(Illuminate\Mail\PendingMail::class, 'sendNow');"""
+    assert int(subprocess.check_output([php_of(suite), "-r", code])) == has_send_now

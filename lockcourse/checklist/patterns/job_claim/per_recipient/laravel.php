@@ -41,7 +41,8 @@ class SendReminder implements ShouldQueue // Never ShouldBeUnique, which could d
     public function handle(): void
     {
         // Send one message, and do it last, because any exception repeats the whole job.
-        // For a ShouldQueue mailable, use sendNow(). End an HTTP call with ->throw().
+        // For a ShouldQueue mailable, use sendNow(), or remove that interface on Laravel 10.
+        // End an HTTP call with ->throw().
         Mail::to(User::findOrFail($this->userId))->send(new Reminder());
     }
 }
