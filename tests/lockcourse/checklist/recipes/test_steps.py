@@ -10,7 +10,7 @@ from lockcourse.checklist.code.texts import Conditional, load_text
 from lockcourse.checklist.model import catalogue
 
 SCHEDULES = re.compile(
-    r"(^|[.,:] |and |[Aa]lso )[Ss]chedule (?!is|runs|that)"
+    r"(^|[.,:] |and |[Aa]lso )[Ss]chedule (?!is|runs|that|in UTC)"
     "|on a schedule|scheduled (job|command) that"
 )
 
