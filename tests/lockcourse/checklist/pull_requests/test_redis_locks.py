@@ -143,6 +143,40 @@ def test_the_dashboard_waits_only_for_its_first_report_and_survives_failures(env
     Application(tmp_path, "cache-stampede").run(script, None, env)
 
 
+def test_the_step_for_a_placeholder_lets_nobody_wait(env: dict[str, str], tmp_path: Path) -> None:
+    [step] = [one for one in pull_requests()["cache-stampede"].steps if "placeholder" in one]
+    waiting, immediate, is_busy = re.findall("`(.*?)`", step)
+    application = Application(tmp_path, "cache-stampede")
+    application.replace(DASHBOARD, "return $cache->lock", "$report = $cache->lock")
+    application.replace(
+        DASHBOARD, waiting, f"{immediate}; return $report {is_busy} ? [0] : $report"
+    )
+    script = r"""
+        $get = fn () => send('GET', '/api/dashboard')->getContent();
+        Http::fake(function () use ($get, &$meanwhile) {
+            $meanwhile = $get();
+
+            return Http::response([]);
+        });
+        same(['[]', '[0]', '[]', 1], [$get(), $meanwhile, $get(), Http::recorded()->count()]);
+    """
+    application.run(script, None, env)
+
+
+def test_predis_needs_its_own_name_for_the_timeout(env: dict[str, str], tmp_path: Path) -> None:
+    script = r"""
+        require_once 'Predis/autoload.php';
+        $waitForReply = function (string $option) {
+            $config = ['default' => ['url' => getenv('REDIS_URL'), $option => 0.05]];
+            (new Illuminate\Redis\RedisManager(app(), 'predis', $config))->blpop('empty', 0.5);
+        };
+        $waitForReply('read_timeout');
+        $error = thrown(fn () => $waitForReply('read_write_timeout'));
+        same(true, $error instanceof Predis\Connection\ConnectionException);
+    """
+    Application(tmp_path).run(script, None, env)
+
+
 def search_dashboard(application, *options):
     return application.explore(*pull_requests()["cache-stampede"].check, *options, database=None)
 
