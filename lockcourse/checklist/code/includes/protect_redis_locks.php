@@ -15,7 +15,8 @@ function protectRedisLocks(): void
     }
     if (!class_exists(CommandFailed::class) || (int) phpversion('redis') < 6) {
         throw new \LogicException("Safe locks need phpredis 6 and Laravel's CommandFailed event. "
-            . 'Upgrade, or run `composer require predis/predis` and set REDIS_CLIENT=predis.');
+            . 'Upgrade, or run `composer require predis/predis` and set REDIS_CLIENT=predis. '
+            . 'For Predis, also rename any read_timeout to read_write_timeout.');
     }
     // A failed pipeline fires no event, so locks need a connection that nothing else uses.
     $shared = array_column(config('cache.stores'), 'connection');
