@@ -13,7 +13,8 @@ from lockcompat.checklist.result import Decision
 from lockcourse.checklist.advice import Advice
 from lockcourse.checklist.migration.vocabulary import check
 from lockcourse.checklist.model import MODEL_VERSION, catalogue
-from lockcourse.checklist.review.result import RECORD_HEADER, check_review, review_record
+from lockcourse.checklist.review.result import review_record
+from lockcourse.checklist.review.validation import RECORD_HEADER, check_review
 from lockcourse.checklist.view.document import (
     FORMAT,
     FREE_TEXT_FIELDS,
@@ -102,10 +103,14 @@ def _record(source: str) -> dict[str, Any]:
         advice = "Use the .json file that was saved with the record."
         raise LabkitError(f"This is not valid JSON: {error}. {advice}") from None
     if isinstance(data, dict) and data.get("format") == RECORD_HEADER["format"]:
+        _check_limits(data)
         check_review(data)
         return data
     if not isinstance(data, dict) or data.get("format") != FORMAT:
-        raise LabkitError(f'This is not a decision record: "format" must be "{FORMAT}".')
+        raise LabkitError(
+            f'This is not a decision record or a review: "format" must be "{FORMAT}" '
+            f'for a decision, or "{RECORD_HEADER["format"]}" for the review of a lock.'
+        )
     model: Any = data.get("model")
     if type(model) is int and model > MODEL_VERSION:
         raise LabkitError(f"This record uses model {model}. Update Lock Lab to open it.")
@@ -197,7 +202,7 @@ def load_file(path: str | Path) -> Saved:
             siblings = (file.expanduser().with_name(f"{stem}.json") for stem in stems)
             file = next(filter(Path.exists, siblings), file)
     try:
-        source, _ = read_text(file, MAX_BYTES, "A decision record has only a few kilobytes.")
+        source, _ = read_text(file, MAX_BYTES, "A record or review has only a few kilobytes.")
     except LabkitError as error:
         return Saved("", problems=[f"{error} Use the .json file that was saved with the record."])
     return load(source)

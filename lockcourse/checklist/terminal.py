@@ -79,19 +79,30 @@ def run(
     return 1
 
 
-def reopen(path: str, ask: Ask = input, say: Say = print, *, stack_file: Path | None = None) -> int:
+def reopen(
+    path: str,
+    ask: Ask = input,
+    say: Say = print,
+    *,
+    stack_file: Path | None = None,
+    interactive: bool = False,
+) -> int:
     """Continue from a saved record."""
     saved, page = load_file(path), Page(OWN)
     if saved.review:
         with suppress(Command, EOFError, KeyboardInterrupt):
-            page.answers = show_review(Prompts(ask, say), saved.review["answers"])
-        return run(ask, say, page=page, stack_file=stack_file) if page.answers else 0
+            page.answers = show_review(Prompts(ask, say), saved.review["answers"], "", interactive)
+        return (
+            run(ask, say, page=page, stack_file=stack_file, interactive=interactive)
+            if page.answers
+            else 0
+        )
     for problem in saved.problems:
         say(problem)
     if saved.decision is None:
         return UNREADABLE
     page.restore(saved)
-    return run(ask, say, page=page, stack_file=stack_file)
+    return run(ask, say, page=page, stack_file=stack_file, interactive=interactive)
 
 
 def run_command(path: str | None, start: str, date: str) -> int:
@@ -104,7 +115,7 @@ def run_command(path: str | None, start: str, date: str) -> int:
     ask: Ask = read_paste if is_person else _read_piped
     stack_file = saved_stack.stack_file() if is_person else None
     if path:
-        return reopen(path, ask, stack_file=stack_file)
+        return reopen(path, ask, stack_file=stack_file, interactive=is_person)
     return run(ask, date=date, start=start, stack_file=stack_file, interactive=is_person)
 
 

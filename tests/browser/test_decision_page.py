@@ -439,6 +439,27 @@ def test_review_lists_gaps_and_keeps_the_form(visit):
     expect(page.get_by_label("no unique token")).to_be_checked()
 
 
+def test_another_cause_opens_in_place_and_its_design_knows_the_cost(visit):
+    page = visit("view=gaps&review=lock:laravel_lock,symptom:stuck,cost:waste")
+    expect(page.get_by_role("alert")).to_have_count(0)
+    cause = page.locator("details", has_text="The lock expires before the work ends")
+    expect(cause.locator("pre")).to_be_hidden()
+    cause.locator("summary").press("Enter")
+    press(cause, "Get a complete design")
+    expect(page.locator("h1")).to_contain_text("What should a run do")
+
+
+def test_a_damaged_review_is_reported(visit, tmp_path):
+    page = visit("view=gaps&review=lock:laravel_lock,symptom:stuck,cost:waste.")
+    expect(page.get_by_role("alert")).to_contain_text("are not used: cost.")
+    press(page, "Start over")
+    deep = json.loads("[" * 500 + "]" * 500)
+    record = {"format": "lock lab review", "model": 1, "answers": {}, "result": deep}
+    (tmp_path / "deep.json").write_text(json.dumps(record), "utf-8")
+    page.locator("[type=file]").set_input_files(tmp_path / "deep.json")
+    expect(page.get_by_role("alert")).to_contain_text("100 levels deep")
+
+
 def test_a_failed_lock_gets_its_causes_a_record_and_a_design(visit):
     page = visit("recipe=lock_stays_after_crash")
     press(page, "Find the cause in your lock library")

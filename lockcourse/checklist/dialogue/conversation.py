@@ -25,6 +25,7 @@ from lockcourse.checklist.model import UNKNOWN, catalogue
 from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.model.schema import NO_RECIPE, RECIPE, Fact
 from lockcourse.checklist.model.selection import completed
+from lockcourse.checklist.review.result import known_cost
 from lockcourse.checklist.view.markdown import brief, plan
 from lockcourse.checklist.view.rules import replacement
 from lockcourse.checklist.view.strings import strings
@@ -70,7 +71,7 @@ class Conversation:
         self.next_start = ""
         self.saved: list[Draft] = []
         self.descriptions: list[str] = []
-        self.finished = False
+        self.finished = self.has_asked = False
 
     def run(self, start: str) -> bool:
         """Return whether the records were saved or a review was finished."""
@@ -115,6 +116,9 @@ class Conversation:
 
     def _next_question(self, rule: Draft) -> Fact | None:
         """Fill in the stack only where it would be asked, so that the draft's own answers win."""
+        inherited = case_of(rule.decision.migrated).inherited
+        if inherited and not self.interactive and (self.has_asked or rule.questions):
+            return inherited[0]  # A script has a line for this question.
         known = dict(self.remembered)
         for other in reversed(self.rules):
             known |= stack_in(other.decision.migrated)
@@ -134,6 +138,7 @@ class Conversation:
             _open(rule, self.menu.follow(choice))
 
     def _ask(self, rule: Draft, fact: Fact) -> None:
+        self.has_asked = True
         options, case = options_of(fact), rule.decision.recommendation.case
         if fact.id != "problem":
             options |= DONT_KNOW
@@ -270,8 +275,11 @@ class Conversation:
             self.prompts.say("\n" + details_text(rule.decision.view))
 
     def _review_lock(self) -> None:
-        if opening := self.menu.review():
+        cost = known_cost(self.rules[0].decision.migrated) if len(self.rules) == 1 else UNKNOWN
+        if opening := self.menu.review(cost):
             self._add_rule(opening[RECIPE])
+            stack = stack_in(opening)  # The rules of one operation share their stack.
+            self.rules[-1].answers |= {key: opening[key] for key in opening if key not in stack}
 
     def _show_brief(self) -> None:
         plans = [plan(one.decision.view, one.typed, one.decision.answered) for one in self.rules]

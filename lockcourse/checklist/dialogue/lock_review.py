@@ -1,49 +1,54 @@
 """The review of an existing lock: `locklab decide --review`."""
 
 from collections.abc import Mapping
+from contextlib import suppress
 
 from lockcourse.checklist.dialogue.prompts import DONT_KNOW, Command, Prompts
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.model.schema import NO_RECIPE, RECIPE, UNKNOWN
 from lockcourse.checklist.review import documents
-from lockcourse.checklist.review.gaps import Question, form
-from lockcourse.checklist.review.loading import opening
+from lockcourse.checklist.review.loading import Question, form, opening, opening_questions
 from lockcourse.checklist.review.result import (
     View,
+    carried_answers,
     has_symptom,
     lock_of,
-    opening_questions,
     review_view,
     settled,
 )
 from lockcourse.checklist.view.markdown import brief
 from lockcourse.checklist.view.strings import strings
-from lockcourse.checklist.view.text import printable
+from lockcourse.checklist.view.text import printable, wrapped
 from locklab.engine.model.errors import LabkitError
 
 _FROM_LIBRARY = {"library": "Start from our lock library and what we see instead"}
 
 
-def review_lock(prompts: Prompts, interactive: bool, description: str = "") -> dict[str, str]:
+def review_lock(
+    prompts: Prompts, interactive: bool, description: str = "", cost: str = UNKNOWN
+) -> dict[str, str]:
     """Review a lock. Return the answers with which the checklist continues, if it does.
 
     A script gets the six questions and nothing else, unless it asks to start from its library.
+    A person is not asked for a `cost` that they have already given.
     """
-    answers = _interview(prompts, from_library=interactive)
+    answers = _interview(prompts, interactive, cost if interactive else UNKNOWN)
     if "lock" in answers:
-        return show_review(prompts, answers, description)
+        return show_review(prompts, answers, description, interactive)
     prompts.say("\n" + documents.review_text(review_view(answers)))
     return {}
 
 
 def show_review(
-    prompts: Prompts, answers: Mapping[str, str], description: str = ""
+    prompts: Prompts, answers: Mapping[str, str], description: str = "", interactive: bool = False
 ) -> dict[str, str]:
     """Show a review's result and its menu. Return what `review_lock` does."""
     view = review_view(answers)
     prompts.say("\n" + documents.review_text(view))
     while (choice := _next_action(prompts, view)) not in ("q", "b"):
-        if choice == "other":
+        if choice == "other" and interactive:
+            _open_cause(prompts, view)
+        elif choice == "other":
             prompts.say("\n" + documents.section_text(view, "other"))
         elif choice == "copy":
             prompts.say("\n" + brief(printable(description), [documents.review_markdown(view)]))
@@ -51,21 +56,34 @@ def show_review(
             _save(prompts, answers)
         else:
             framework = lock_of(answers).framework
-            return {RECIPE: choice} | ({"stack_framework": framework} if framework else {})
-    return review_lock(prompts, True, description) if choice == "b" else {}
+            # A script relies on the prompts, so it still answers every question.
+            start = carried_answers(answers, choice) if interactive else {RECIPE: choice}
+            return start | ({"stack_framework": framework} if framework else {})
+    if choice == "q":
+        return {}
+    return show_review(prompts, _interview(prompts, from_library=True), description, interactive)
 
 
-def _interview(prompts: Prompts, from_library: bool) -> dict[str, str]:
+def _open_cause(prompts: Prompts, view: View) -> None:
+    causes = {cause["id"]: cause for cause in view["sections"]["other"]}
+    options = {key: documents.cause_line(cause) for key, cause in causes.items()}
+    with suppress(Command, EOFError):
+        choice = prompts.choose("Which cause do you want to open?", options)
+        prompts.say("\n" + documents.finding_text(causes[choice]))
+
+
+def _interview(prompts: Prompts, from_library: bool, cost: str = UNKNOWN) -> dict[str, str]:
     """Ask the questions. `s` gives the result early."""
     first = opening_questions() if from_library else []
     answers: dict[str, str] = {}
+    known = {"cost": cost}  # It is used once, so that going back asks the question.
     while True:
         questions = first if has_symptom(answers) else first + form().questions
         if len(answers) == len(questions):
             return answers
         question = questions[len(answers)]
         try:
-            answer = _ask(prompts, question, answers)
+            answer = _ask(prompts, question, answers, known.pop(question.id, UNKNOWN))
         except Command as command:
             if str(command) == "s":
                 return answers
@@ -78,7 +96,10 @@ def _interview(prompts: Prompts, from_library: bool) -> dict[str, str]:
             answers[question.id] = answer
 
 
-def _ask(prompts: Prompts, question: Question, answers: Mapping[str, str]) -> str:
+def _ask(prompts: Prompts, question: Question, answers: Mapping[str, str], cost: str) -> str:
+    if cost != UNKNOWN:
+        prompts.say("\n" + wrapped(f"{opening().texts['known_cost']} {question.choices[cost]}."))
+        return cost
     if question.id in opening().questions:
         return prompts.choose(question.question, question.choices)
     why = lock_of(answers).settles.get(question.id, {}).get("why", "")
@@ -92,14 +113,20 @@ def _ask(prompts: Prompts, question: Question, answers: Mapping[str, str]) -> st
 def _next_action(prompts: Prompts, view: View) -> str:
     texts = opening().texts
     options = {"q": "Finish", "s": "Save the review", "copy": strings()["brief"]["label"]}
-    if "other" in view["sections"]:
-        options["other"] = "Show the other causes"
+    other = {"other": "Show the other causes"} if "other" in view["sections"] else {}
+    if "likely" in view["sections"]:
+        options |= other
+    # Options that a script may choose by number come first, so that their numbers stay the same.
+    last = {key for cost in opening().costs.values() for key in cost.more_recipes}
     of_causes = [one["recipe"] for one in view["sections"].get("likely", []) if one["recipe"]]
-    recipes = {key: catalogue().recipes[key].symptom for key in view["recipes"] + of_causes}
-    recipes[NO_RECIPE] = texts["another"]
-    headings = {next(iter(recipes)): f"{texts['design']}:"}
+    keys = sorted([*view["recipes"], *of_causes, NO_RECIPE], key=lambda key: key in last)
+    for key in keys:
+        options[key] = texts["another"] if key == NO_RECIPE else catalogue().recipes[key].symptom
+    headings = {keys[0]: f"{texts['design']}:"}
+    if "other" not in options:
+        headings["other"] = "Or keep looking:"
     try:
-        return prompts.choose("What next?", options | recipes, headings=headings)
+        return prompts.choose("What next?", options | other, headings=headings)
     except Command as command:
         return str(command)
     except EOFError:  # The review itself is finished.

@@ -16,7 +16,9 @@ from lockcourse.checklist.view.text import code_text, pattern_text
 #: The released options that follow the families. Their numbers must not change.
 ENTRY_POINTS = {"browse": "Browse the patterns", "review": "Review a lock I already have"}
 _SITUATIONS = {"situations": "Browse the situations by group"}
-_DESCRIBE = "Describe what goes wrong, or paste the error message. You can also choose:"
+_DESCRIBE = (
+    "Describe what goes wrong or what you are building, or paste an error. You can also choose:"
+)
 _HIT_PREFIXES = {"recipe": "", "pattern": "Pattern: ", "problem": "General problem: "}
 
 #: The answers with which an interview begins. Empty if the user has chosen nothing.
@@ -63,9 +65,9 @@ class StartMenu:
             self.query = ""
             return {}
 
-    def review(self) -> Opening:
+    def review(self, cost: str = UNKNOWN) -> Opening:
         """Review a lock, which can lead on to a situation."""
-        return review_lock(self.prompts, self.interactive, self.description)
+        return review_lock(self.prompts, self.interactive, self.description, cost)
 
     def situations_of(self, problem: str) -> Opening:
         """Offer a problem's recipes before its general questions. Going back chooses nothing."""

@@ -28,6 +28,7 @@ class Case:
         unknown: the questions answered with "I don't know".
         fixes: the recipe's fixes for these answers, best first.
         chosen: the answer that counts for each question on the path.
+        inherited: the questions that need no answer, because an earlier recipe asked the same.
     """
 
     recipe: Recipe | None = None
@@ -38,6 +39,7 @@ class Case:
     unknown: tuple[Fact, ...] = ()
     fixes: tuple[Fix, ...] = ()
     chosen: dict[str, str] = field(default_factory=dict)
+    inherited: tuple[Fact, ...] = ()
 
     @property
     def facts(self) -> dict[str, str]:
@@ -50,36 +52,63 @@ def case_of(answers: Answers) -> Case:
     return _follow(answers.get(RECIPE, ""), answers, ())
 
 
-def _follow(key: str, answers: Answers, visited: tuple[str, ...]) -> Case:
+def _follow(key: str, answers: Answers, visited: tuple[str, ...], cost: str = "") -> Case:
+    """`cost` is the value of `double_run` that the user has chosen so far, if any."""
     recipe = catalogue().recipes.get(key)
     if recipe is None:
         return Case()
     stated, chosen = dict(recipe.states), dict[str, str]()
-    unanswered, unknown = [], []
+    unanswered, unknown, inherited = list[Fact](), list[Fact](), list[Fact]()
     for question in recipe.questions:
         if not _holds(question.when, chosen):
             continue
         fact = _without_way_back(question, visited)
-        value = answers.get(fact.id, "")
-        if len(fact.choices) == 1:
-            value = fact.typical
-        elif value == UNKNOWN:
-            unknown.append(fact)
-            value = fact.cautious
-        elif value not in fact.choices:
-            unanswered.append(fact)
-            value = fact.typical
+        given = answers.get(fact.id, "")
+        if not given and not unanswered and (given := _same_cost(question, cost)):
+            inherited.append(fact)
+        value = _counted(fact, given)
+        if value != given and len(fact.choices) > 1:
+            (unknown if given == UNKNOWN else unanswered).append(fact)
         if value in question.redirects:
-            return _follow(question.redirects[value], answers, (*visited, key))
+            return _follow(question.redirects[value], answers, (*visited, key), cost)
         chosen[fact.id] = value
         stated |= question.implies[value]
+        if "double_run" in question.implies[value] and fact not in unanswered:
+            cost = UNKNOWN if fact in unknown else stated["double_run"]
     assumed = {
         name: values
         for name, values in recipe.assumes.items()
         if name not in stated and name not in answers
     }
     fixes = tuple(fix for fix in recipe.fixes if _holds(fix.when, chosen))
-    return Case(recipe, visited, stated, assumed, tuple(unanswered), tuple(unknown), fixes, chosen)
+    return Case(
+        recipe,
+        visited,
+        stated,
+        assumed,
+        tuple(unanswered),
+        tuple(unknown),
+        fixes,
+        chosen,
+        tuple(inherited),
+    )
+
+
+def _counted(fact: Fact, given: str) -> str:
+    """The choice that counts for this answer, which may be missing or "I don't know"."""
+    if len(fact.choices) == 1:
+        return fact.typical
+    if given == UNKNOWN:
+        return fact.cautious
+    return given if given in fact.choices else fact.typical
+
+
+def _same_cost(question: RecipeQuestion, cost: str) -> str:
+    """The choice for this cost, or "". Only a question named `overlap` asks for nothing else."""
+    if not question.fact.id.endswith(".overlap"):
+        return ""
+    choices = {facts.get("double_run"): value for value, facts in question.implies.items()}
+    return UNKNOWN if cost == UNKNOWN else choices.get(cost, "")
 
 
 def _holds(condition: Condition, chosen: dict[str, str]) -> bool:

@@ -3,7 +3,11 @@
 causes.toml      each cause, in words that suit any library
 locks/           one file for each lock, with its own way to tell and its own fix
 questions.toml   the symptoms, which rank the causes, and the costs, which give the verdict
+gaps.toml        the six questions for a lock without a symptom, and the gaps that they reveal
 loading          reads those files
+listings         the code and steps that a cause takes from a pattern or recipe
+validation       checks the answers
+gaps             the verdict and the gaps for the six answers
 result           the result of a review, as data
 documents        that result as text, Markdown and a saved record
 manual           writes docs/why-did-my-lock-fail.md

@@ -5,8 +5,7 @@ import textwrap
 from collections.abc import Mapping
 
 from lockcourse.checklist.records import Record
-from lockcourse.checklist.review.gaps import form
-from lockcourse.checklist.review.loading import opening
+from lockcourse.checklist.review.loading import form, opening
 from lockcourse.checklist.review.result import (
     View,
     review_record,
@@ -19,33 +18,45 @@ _PARTS = ("tell", "risk", "fix")
 
 
 def review_text(view: View) -> str:
-    """Everything but the less likely causes."""
+    """The whole result, with one line for each of the less likely causes."""
     sections = [section_text(view, key) for key in view["sections"] if key != "other"]
     paragraphs = [lock_text(view["lock"]), wrapped(view["right"], "")]
     paragraphs += sections or [wrapped(form().no_gaps)]
+    if others := view["sections"].get("other"):
+        lines = [wrapped(f"- {cause_line(cause)}", "  ") for cause in others]
+        paragraphs.append("\n".join([f"{opening().texts['other']}:", *lines]))
     return join_blocks([*paragraphs, wrapped(_setup_note(), "")]).rstrip()
 
 
+def cause_line(cause: View) -> str:
+    return f"{cause['title']}. {cause['sign']}"
+
+
 def section_text(view: View, key: str) -> str:
+    findings = enumerate(view["sections"][key], start=1)
+    blocks = [f"{number}. {finding_text(finding)}" for number, finding in findings]
+    return "\n\n".join([f"{opening().texts[key]}:", *blocks])
+
+
+def finding_text(finding: View) -> str:
     texts = opening().texts
-    lines = [f"{texts[key]}:"]
-    for number, finding in enumerate(view["sections"][key], start=1):
-        priority = f"[{finding['priority']}] " if "priority" in finding else ""
-        lines += ["", f"{number}. {priority}{finding['title']}"]
-        lines += [
-            wrapped(f"   {texts[part]}: {finding[part]}") for part in _PARTS if part in finding
-        ]
-        if finding.get("code"):
-            lines += ["", textwrap.indent(finding["code"], " " * 6)]
-        if "chapter" in finding:
-            lines.append(f"   Chapter: notebooks/{finding['chapter']}.ipynb")
+    priority = f"[{finding['priority']}] " if "priority" in finding else ""
+    lines = [priority + finding["title"]]
+    lines += [wrapped(f"   {texts[part]}: {finding[part]}") for part in _PARTS if part in finding]
+    if finding.get("code"):
+        lines += ["", textwrap.indent(finding["code"], " " * 6)]
+    if finding.get("steps"):
+        lines += ["", *(wrapped(f"   - {step}", " " * 5) for step in finding["steps"])]
+    if "chapter" in finding:
+        lines.append(f"   Chapter: notebooks/{finding['chapter']}.ipynb")
     return "\n".join(lines)
 
 
 def finding_markdown(finding: View) -> list[str]:
     """The paragraphs and the code below a finding's title."""
     parts = [f"**{opening().texts[part]}:** {finding[part]}" for part in _PARTS if part in finding]
-    return [*parts, fenced(finding.get("syntax", ""), finding.get("code", ""))]
+    steps = "\n".join(f"- {step}" for step in finding.get("steps", []))
+    return [*parts, fenced(finding.get("syntax", ""), finding.get("code", "")), steps]
 
 
 def review_markdown(view: View) -> str:
@@ -53,7 +64,7 @@ def review_markdown(view: View) -> str:
         "# {headline}\n\n{why} {existing}".format(**view["lock"]),
         "\n".join(f"- {question} \u2014 {answer}" for question, answer in view["answers"]),
         view["right"],
-        "" if view["sections"] else form().no_gaps,
+        "" if view["sections"].keys() - {"other"} else form().no_gaps,
     ]
     for key, findings in view["sections"].items():
         blocks.append(f"## {opening().texts[key]}")

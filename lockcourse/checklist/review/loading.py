@@ -1,17 +1,21 @@
-"""Reads the causes, locks, symptoms and costs. An unknown field or cause is an error."""
+"""Reads the causes, locks, symptoms, costs and gaps. An unknown field or cause is an error."""
 
 from dataclasses import dataclass, field, replace
 from functools import cache
+from itertools import chain, zip_longest
 from pathlib import Path
 
 from lockcourse.checklist.model.loading import read
+from lockcourse.checklist.model.schema import Condition
+from lockcourse.checklist.review import listings
 
 FOLDER = Path(__file__).parent
+PRIORITIES = ("high", "medium", "low")
 
 
 @dataclass(frozen=True)
 class Cause:
-    """One reason why a lock fails: a way to `tell`, and the `fix` with its `code`."""
+    """One reason why a lock fails. causes.toml describes the fields."""
 
     id: str
     title: str
@@ -20,6 +24,9 @@ class Cause:
     code: str = ""
     syntax: str = ""
     recipe: str = ""
+    sign: str = ""
+    steps: list[str] = field(default_factory=list)
+    is_shared: bool = False  #: whether its code belongs to a pattern, whose tests run it
 
 
 @dataclass(frozen=True)
@@ -30,7 +37,7 @@ class Lock:
         line: the code by which its users recognize it.
         right: what the library already does right.
         causes: those that can affect it, in its own words.
-        ranking: the likely causes of a symptom, where they differ from the symptom's own.
+        ranking: the likely causes of each symptom. Its file has those that differ from the usual.
         settles: for some of the six questions, the library's `answer` if it has one, and `why`.
         framework: the checklist's name for its framework, if the lock implies one.
     """
@@ -51,6 +58,7 @@ class Symptom:
     label: str
     causes: list[str]
     recipes: list[str] = field(default_factory=list)
+    either: list[str] = field(default_factory=list)
 
 
 @dataclass(frozen=True)
@@ -61,6 +69,7 @@ class Cost:
     invariant: str
     lock: dict[str, str]
     recipes: list[str] = field(default_factory=list)
+    more_recipes: list[str] = field(default_factory=list)
 
 
 @cache
@@ -81,8 +90,33 @@ def lock(name: str) -> Lock:
         fields = dict(entry)
         like = fields.pop("like", "")
         base = lock(like).causes[key] if like else replace(causes()[key], syntax=syntax)
-        own[key] = replace(base, **{name: text.strip() for name, text in fields.items()})
+        if source := fields.pop("listing", None):
+            fields["code"], fields["steps"] = listings.listing(**source)
+            fields["is_shared"] = True
+        if source := fields.pop("snippet", None):
+            fields["code"], fields["steps"] = listings.snippet(**source)
+        if framework := fields.pop("client_setup", ""):
+            fields["steps"] = listings.client_setup(framework)
+        fields["code"] = fields.get("code", base.code).strip()
+        own[key] = replace(base, **fields)
+    table["ranking"] = _ranking(table.get("ranking", {}), own)
     return Lock(causes=own, **table)
+
+
+def _ranking(given: dict[str, list[str]], own: dict[str, Cause]) -> dict[str, list[str]]:
+    """Complete a lock's ranking. A symptom that is `either` of two alternates between theirs."""
+    ranking = dict(given)
+    for name, symptom in _symptoms().items():
+        alternating = chain.from_iterable(zip_longest(*(ranking[one] for one in symptom.either)))
+        usual = dict.fromkeys([*symptom.causes, *alternating])
+        ranking.setdefault(name, [key for key in usual if key in own])
+    return ranking
+
+
+@cache
+def _symptoms() -> dict[str, Symptom]:
+    entries = read(FOLDER / "questions.toml")["symptoms"]
+    return {key: Symptom(**entry) for key, entry in entries.items()}
 
 
 @dataclass(frozen=True)
@@ -94,6 +128,7 @@ class Opening:
     symptoms: dict[str, Symptom]
     costs: dict[str, Cost]
     texts: dict[str, str]
+    harmless: dict[str, str]
 
 
 @cache
@@ -102,7 +137,84 @@ def opening() -> Opening:
     return Opening(
         table["questions"],
         {name: lock(name) for name in table["locks"]},
-        {key: Symptom(**entry) for key, entry in table["symptoms"].items()},
+        _symptoms(),
         {key: Cost(**entry) for key, entry in table["costs"].items()},
         table["texts"],
+        table["harmless"],
     )
+
+
+@dataclass(frozen=True)
+class Question:
+    """A review question. `choices` maps each value to its label."""
+
+    id: str
+    question: str
+    choices: dict[str, str]
+    find_out: str = ""  #: what to do if you do not know the answer
+
+
+@dataclass(frozen=True)
+class Gap:
+    """A weakness of a lock. It is not `confirmed` if it depends on an unknown answer."""
+
+    id: str
+    priority: str
+    title: str
+    risk: str
+    fix: str
+    pattern: str
+    chapter: str
+    when: Condition
+    confirmed: bool = True
+    cause: str = ""  #: the entry of causes.toml that supplies its fix
+
+
+@dataclass(frozen=True)
+class Verdict:
+    """Whether the lock protects the work, if every answer in `when` is known."""
+
+    when: Condition
+    lock: dict[str, str]
+
+
+@dataclass(frozen=True)
+class Form:
+    """The questions, every possible gap, and the text for a review that finds none."""
+
+    questions: list[Question]
+    gaps: list[Gap]
+    no_gaps: str
+    verdicts: list[Verdict]
+    search_words: list[str]
+    search_names: str = ""
+
+
+@cache
+def form() -> Form:
+    """The review form, with its gaps in order of priority."""
+    data = read(FOLDER / "gaps.toml")
+    for entry in data["gaps"]:
+        if "cause" in entry:
+            entry["fix"] = causes()[entry["cause"]].fix
+    gaps = [Gap(**entry) for entry in data["gaps"]]
+    gaps.sort(key=lambda gap: PRIORITIES.index(gap.priority))
+    questions = [Question(**entry) for entry in data["questions"]]
+    verdicts = [Verdict(**entry) for entry in data["verdicts"]]
+    return Form(
+        questions, gaps, data["no_gaps"], verdicts, data["search_words"], data["search_names"]
+    )
+
+
+def opening_questions() -> list[Question]:
+    """Which lock people use, what they see, and what an overlap costs."""
+    model = opening()
+    choices = {
+        "lock": {
+            key: f"{lock.name}: `{lock.line}`" if lock.line else lock.name
+            for key, lock in model.locks.items()
+        },
+        "symptom": {key: symptom.label for key, symptom in model.symptoms.items()},
+        "cost": {key: cost.label for key, cost in model.costs.items()},
+    }
+    return [Question(key, text, choices[key]) for key, text in model.questions.items()]

@@ -8,30 +8,25 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any
 
-from lockcourse.checklist.model.schema import UNKNOWN
-from lockcourse.checklist.review.gaps import PRIORITIES, Gap, Question, form, review, verdict
-from lockcourse.checklist.review.loading import Cause, Lock, opening
+from lockcourse.checklist.model.case import case_of
+from lockcourse.checklist.model.schema import RECIPE, UNKNOWN, Answers
+from lockcourse.checklist.review.gaps import review, verdict
+from lockcourse.checklist.review.loading import (
+    PRIORITIES,
+    Cause,
+    Gap,
+    Lock,
+    Question,
+    form,
+    opening,
+    opening_questions,
+)
+from lockcourse.checklist.review.validation import RECORD_HEADER, validate
 from lockcourse.checklist.view.lock_verdict import lock_verdict
-from locklab.engine.model.errors import LabkitError
 
 View = dict[str, Any]
 NO_SYMPTOM, ANY_LOCK = "none", "other"
 LIKELY_CAUSES = 4
-RECORD_HEADER = {"format": "lock lab review", "model": 1}
-
-
-def opening_questions() -> list[Question]:
-    """Which lock people use, what they see, and what an overlap costs."""
-    model = opening()
-    choices = {
-        "lock": {
-            key: f"{lock.name}: `{lock.line}`" if lock.line else lock.name
-            for key, lock in model.locks.items()
-        },
-        "symptom": {key: symptom.label for key, symptom in model.symptoms.items()},
-        "cost": {key: cost.label for key, cost in model.costs.items()},
-    }
-    return [Question(key, text, choices[key]) for key, text in model.questions.items()]
 
 
 def lock_of(answers: Mapping[str, str]) -> Lock:
@@ -51,20 +46,44 @@ def settled(answers: Mapping[str, str]) -> dict[str, str]:
     return known
 
 
+def known_cost(answers: Answers) -> str:
+    """The cost of an overlap, as far as the answers to the checklist's own questions give it."""
+    case = case_of(answers)
+    facts = {**({} if case.unanswered or case.unknown else case.stated), **answers}
+    if facts.get("double_run") == "wasteful":
+        return "tolerable" if "tolerable" in case.chosen.values() else "waste"
+    if facts.get("double_run") == "wrong" and facts.get("writes", UNKNOWN) != UNKNOWN:
+        return "database" if facts["writes"] == "database" else "external"
+    return UNKNOWN
+
+
+def carried_answers(answers: Mapping[str, str], recipe: str) -> dict[str, str]:
+    """The answers with which a recipe continues a review, so that it need not ask for the cost."""
+    is_harmless = {**settled(answers), **answers}.get("invariant") == "efficiency"
+    known = opening().harmless if is_harmless else {}
+    return {RECIPE: recipe} | {key: known[key] for key in known if key.startswith(f"{recipe}.")}
+
+
 def review_view(answers: Mapping[str, str]) -> View:
     """The verdict, the `sections` of findings, and the `recipes` to continue with."""
+    validate(answers)
     model, lock, questions = opening(), lock_of(answers), opening_questions()
     if has_symptom(answers):
         cost = model.costs[answers.get("cost", UNKNOWN)]
-        judged, recipes = lock_verdict(cost.lock), cost.recipes
+        judged, recipes = lock_verdict(cost.lock), cost.recipes + cost.more_recipes
         sections = _causes(lock, answers["symptom"])
     else:
         questions += form().questions
         answers = {**settled(answers), **answers}
         six = {one.id: answers.get(one.id, UNKNOWN) for one in form().questions}
         judged, sections = verdict(six), _gaps(lock, six)
-        is_enough = judged["verdict"] != "not_enough"
-        recipes = [] if is_enough else model.costs[six["invariant"]].recipes
+        if "lock" in answers:
+            shown = {gap["cause"] for gap in sections["gaps"]}
+            sections["other"] = [asdict(one) for one in lock.causes.values() if one.id not in shown]
+        recipes = []
+        if judged["verdict"] == "not_enough":
+            cost = model.costs[six["invariant"]]
+            recipes = cost.recipes + cost.more_recipes
     return {
         "lock": judged,
         "right": lock.right if "lock" in answers else "",
@@ -87,18 +106,6 @@ def review_record(answers: Mapping[str, str]) -> View:
     return {**RECORD_HEADER, "answers": dict(answers), "result": result}
 
 
-def check_review(record: View) -> None:
-    """Raise a `LabkitError` if a saved review is damaged, or comes from a newer release."""
-    advice = "Update Lock Lab, or restore the file from version control."
-    if record.get("model") != RECORD_HEADER["model"] or not isinstance(record.get("answers"), dict):
-        raise LabkitError(f'This review needs "model": 1 and an "answers" object. {advice}')
-    choices = {one.id: [*one.choices] for one in opening_questions()}
-    choices |= {one.id: [*one.choices, UNKNOWN] for one in form().questions}
-    for key, value in record["answers"].items():
-        if value not in choices.get(key, []):
-            raise LabkitError(f"This review has an unknown answer to {key!r:.40}. {advice}")
-
-
 def review_data() -> View:
     """Everything that the page needs for a review."""
     return {
@@ -112,8 +119,7 @@ def review_data() -> View:
 
 
 def _causes(lock: Lock, symptom: str) -> dict[str, list[View]]:
-    ranking = lock.ranking.get(symptom, opening().symptoms[symptom].causes)
-    ranked = [key for key in ranking if key in lock.causes]
+    ranked = lock.ranking[symptom]
     findings = [asdict(lock.causes[key]) for key in dict.fromkeys([*ranked, *lock.causes])]
     likely = min(LIKELY_CAUSES, len(ranked))
     return {"likely": findings[:likely], "other": findings[likely:]}
@@ -134,8 +140,8 @@ def _gaps(lock: Lock, answers: Mapping[str, str]) -> dict[str, list[View]]:
 
 
 def _gap(gap: Gap, cause: Cause | None) -> View:
-    own_fix = {"fix": cause.fix, "code": cause.code, "syntax": cause.syntax} if cause else {}
-    return asdict(gap) | own_fix
+    own = asdict(cause) if cause else {}
+    return asdict(gap) | {key: own[key] for key in ("fix", "code", "syntax", "steps") if key in own}
 
 
 def _how_to_find_out(question: Question, lock: Lock) -> str:

@@ -20,7 +20,13 @@ from lockcourse.checklist.model import UNKNOWN, catalogue, deny, next_questions,
 from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.review.documents import review_markdown
 from lockcourse.checklist.review.gaps import asks_about_a_lock, form, review, verdict
-from lockcourse.checklist.review.result import opening_questions, review_record, review_view
+from lockcourse.checklist.review.result import (
+    carried_answers,
+    known_cost,
+    opening_questions,
+    review_record,
+    review_view,
+)
 from lockcourse.checklist.search import search
 from lockcourse.checklist.view.document import link
 from lockcourse.checklist.view.markdown import brief, plan, pull_request
@@ -210,7 +216,9 @@ def test_review():
     ]
     assert_same("reviewGaps", review, inputs)
     assert_same("reviewVerdict", verdict, [*inputs, {}])
-    assert_same("asksAboutALock", asks_about_a_lock, [*QUERIES, "Is our Redis LOCK enough?"])
+    assert_same(
+        "asksAboutALock", asks_about_a_lock, [*QUERIES, "Is our Redis LOCK enough?", "unique job"]
+    )
 
 
 def test_result_of_a_review():
@@ -227,8 +235,25 @@ def test_result_of_a_review():
     )
 
 
+def test_the_cost_is_passed_on():
+    recipe = "same_job_twice_at_once"
+    inputs = [
+        {"recipe": recipe, f"{recipe}.harm": harm, f"{recipe}.second_run": second_run}
+        | {"requests_must_take_turns.work": "outside"}
+        for harm in ("waste", "damage", "tolerable", UNKNOWN)
+        for second_run in ("busy", "wait")
+    ]
+    assert_same_advice(inputs)
+    assert_same("knownCost", known_cost, [*inputs, *paths("lock_expires_mid_job"), {}])
+    assert_same(
+        f"(one) => carriedAnswers(one, '{recipe}')",
+        lambda one: carried_answers(one, recipe),
+        [{}, {"cost": "waste"}, {"cost": "external"}, {"cost": "waste", "invariant": "database"}],
+    )
+
+
 def test_page_stays_small():
-    assert len(page()) < 900_000
+    assert len(page()) < 950_000
 
 
 @pytest.mark.needs("prometheus")

@@ -16,7 +16,7 @@ export function forStack(texts, facts) {
   return [texts].flat().filter((one) => holds(one.when ?? {}, stack)).map((one) => one.text ?? one);
 }
 
-function follow(key, answers, visited, askedEarlier) {
+function follow(key, answers, visited, askedEarlier, cost = "") {
   const recipe = own(data.recipes, key);
   if (!recipe) return NO_CASE;
   const stated = { ...recipe.states };
@@ -30,6 +30,7 @@ function follow(key, answers, visited, askedEarlier) {
     const hasAlternatives = Object.keys(fact.choices).length > 1;
     if (hasAlternatives) asked.push(fact);
     let value = hasAlternatives ? answers[fact.id] : fact.typical;
+    if (!value && !unanswered.length) value = sameCost(question, cost);
     if (value === UNKNOWN) {
       unknown.push(fact);
       value = fact.cautious;
@@ -37,13 +38,19 @@ function follow(key, answers, visited, askedEarlier) {
       unanswered.push(fact);
       value = fact.typical;
     }
-    if (own(question.redirects, value)) return follow(question.redirects[value], answers, [...visited, key], asked);
+    if (own(question.redirects, value)) return follow(question.redirects[value], answers, [...visited, key], asked, cost);
     chosen[fact.id] = value;
     Object.assign(stated, question.implies[value]);
+    if (question.implies[value]?.double_run && !unanswered.includes(fact)) cost = unknown.includes(fact) ? UNKNOWN : stated.double_run;
   }
   const assumed = pick(recipe.assumes, (name) => !(name in stated) && !(name in answers));
   const fixes = recipe.fixes.filter((fix) => holds(fix.when, chosen));
   return { recipe, redirectedFrom: visited, stated, assumed, asked, unanswered, unknown, fixes, chosen };
+}
+
+function sameCost({ fact, implies }, cost) {
+  if (!fact.id.endsWith(".overlap")) return "";
+  return cost === UNKNOWN ? UNKNOWN : Object.keys(implies).find((value) => implies[value].double_run === cost);
 }
 
 function withoutWayBack({ fact, redirects }, visited) {

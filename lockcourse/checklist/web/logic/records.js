@@ -64,10 +64,13 @@ function parseLeniently(source) {
 // Throws an error whose message is meant for the user.
 export function readRecord(source) {
   const record = parseLeniently(source);
-  if (record?.format === data.review.record.format) return { review: readReview(record), view: "gaps" };
+  if (record?.format === data.review.record.format) {
+    checkDepth(record);
+    return { review: readReview(record), view: "gaps" };
+  }
   const versioned = Number.isInteger(record?.model) && record.model > 0;
   if (!versioned || record.format !== data.record.format || !isObject(record.answers)) {
-    throw new Error("It is not a Lock Lab decision record");
+    throw new Error("It is not a Lock Lab decision record or lock review");
   }
   if (record.model > data.record.model) throw new Error("It needs a newer version of Lock Lab");
   checkDepth(record);

@@ -1,13 +1,17 @@
 // A port of the review package.
-import { holds } from "./case.js";
-import { UNKNOWN, data, isEmpty, isObject, own, pick } from "./data.js";
+import { caseOf, holds } from "./case.js";
+import { RECIPE, UNKNOWN, data, isObject, own, pick } from "./data.js";
 import { lockVerdict } from "./lead.js";
 import { fenced, joinBlocks } from "./markdown.js";
 import { missing, possible } from "./selection.js";
 
 export const NO_SYMPTOM = "none";
 
-export const asksAboutALock = (description) => data.review.search_words.every((words) => new RegExp(words, "i").test(description));
+export function asksAboutALock(description) {
+  const mentions = (words) => new RegExp(words, "i").test(description);
+  return mentions(data.review.search_names) || data.review.search_words.every(mentions);
+}
+
 export const reviewVerdict = (answers) => lockVerdict(data.review.verdicts.find((one) => holds(one.when, answers)).lock);
 
 export function reviewGaps(answers) {
@@ -36,6 +40,22 @@ export function settledAnswers(answers) {
   return known;
 }
 
+export function knownCost(answers) {
+  const { stated, chosen, unanswered, unknown } = caseOf(answers);
+  const { double_run: harm, writes = UNKNOWN } = { ...(!unanswered.length && !unknown.length && stated), ...answers };
+  if (harm === "wasteful") return Object.values(chosen).includes("tolerable") ? "tolerable" : "waste";
+  if (harm === "wrong" && writes !== UNKNOWN) return writes === "database" ? "database" : "external";
+  return UNKNOWN;
+}
+
+export function carriedAnswers(answers, recipe) {
+  const isHarmless = { ...settledAnswers(answers), ...answers }.invariant === "efficiency";
+  return { [RECIPE]: recipe, ...pick(data.review.harmless, (key) => isHarmless && key.startsWith(`${recipe}.`)) };
+}
+
+export const hasNoFindings = (sections) => Object.keys(sections).every((key) => key === "other");
+const recipesFor = (cost) => [...cost.recipes, ...cost.more_recipes];
+
 export function reviewView(given) {
   const { opening, questions, costs } = data.review;
   const lock = reviewedLock(given);
@@ -43,10 +63,11 @@ export function reviewView(given) {
   let verdict, recipes, sections;
   if (hasSymptom(answers)) {
     const cost = costs[answers.cost ?? UNKNOWN];
-    [verdict, recipes, sections] = [lockVerdict(cost.lock), cost.recipes, causeSections(lock, answers.symptom)];
+    [verdict, recipes, sections] = [lockVerdict(cost.lock), recipesFor(cost), causeSections(lock, answers.symptom)];
   } else {
     [verdict, sections] = [reviewVerdict(answers), gapSections(lock, answers)];
-    recipes = verdict.verdict === "not_enough" ? costs[answers.invariant].recipes : [];
+    recipes = verdict.verdict === "not_enough" ? recipesFor(costs[answers.invariant]) : [];
+    if (answers.lock) sections.other = Object.values(lock.causes).filter(({ id }) => !sections.gaps.some((gap) => gap.cause === id));
   }
   const asked = hasSymptom(answers) ? opening : [...opening, ...questions];
   return {
@@ -59,7 +80,7 @@ export function reviewView(given) {
 }
 
 function causeSections(lock, symptom) {
-  const ranked = (lock.ranking[symptom] ?? data.review.symptoms[symptom].causes).filter((key) => key in lock.causes);
+  const ranked = lock.ranking[symptom];
   const findings = [...new Set([...ranked, ...Object.keys(lock.causes)])].map((key) => lock.causes[key]);
   const likely = Math.min(data.review.likely_causes, ranked.length);
   return { likely: findings.slice(0, likely), other: findings.slice(likely) };
@@ -67,7 +88,7 @@ function causeSections(lock, symptom) {
 
 function gapSections(lock, answers) {
   const gaps = reviewGaps(answers);
-  const withOwnFix = (gap) => ({ ...gap, ...pick(lock.causes[gap.cause] ?? {}, (key) => ["fix", "code", "syntax"].includes(key)) });
+  const withOwnFix = (gap) => ({ ...gap, ...pick(lock.causes[gap.cause] ?? {}, (key) => ["fix", "code", "syntax", "steps"].includes(key)) });
   const isOpen = ({ id }) => (answers[id] ?? UNKNOWN) === UNKNOWN && gaps.some((gap) => id in gap.when);
   const lookup = ({ id, question, find_out: how }) => ({ id, title: question, tell: `${lock.settles[id]?.why ?? ""} ${how}`.trim() });
   return { gaps: gaps.filter((gap) => gap.confirmed).map(withOwnFix), unknown: data.review.questions.filter(isOpen).map(lookup) };
@@ -81,12 +102,13 @@ export function reviewMarkdown({ lock, answers, right, sections }) {
     `### ${finding.title}`,
     ...findingParts(finding).map(([label, text]) => `**${label}:** ${text}`),
     fenced(finding.syntax, finding.code),
+    (finding.steps ?? []).map((step) => `- ${step}`).join("\n"),
   ];
   return joinBlocks([
     `# ${lock.headline}\n\n${lock.why} ${lock.existing}`,
     answers.map(([question, answer]) => `- ${question} — ${answer}`).join("\n"),
     right,
-    isEmpty(sections) && data.review.no_gaps,
+    hasNoFindings(sections) && data.review.no_gaps,
     ...Object.entries(sections).flatMap(([key, findings]) => [`## ${data.review.texts[key]}`, ...findings.flatMap(blocksOf)]),
     `${data.review.texts.setup} library notes (\`docs/library-notes.md\`).`,
   ]);

@@ -70,7 +70,7 @@ export function recordSection(app, view) {
     h("h2.section.record", { tabindex: -1 }, "Record for your pull request"),
     h("p.soft", "Describe your own operation, so that the record still makes sense in a month. Every field is optional."),
     h("div.columns", [["name", "Name of the operation"], ...Object.entries(data.strings.team_fields)].map(field)),
-    h("div.wrapped", codeBlock("Markdown", markdown)),
+    h("div.folds.wrapped", fold("Preview or copy the Markdown", codeBlock("Markdown", markdown))),
     h("div.actions",
       downloadButton("decision.md", () => jobMarkdown(app)),
       downloadButton("decision.json", () => `${JSON.stringify(writeRecord(app.state), null, 1)}\n`),

@@ -1,6 +1,6 @@
 // The review of an existing lock: three questions, six more if it has no symptom, and the result.
-import { RECIPE, UNKNOWN, data, isEmpty } from "../logic/data.js";
-import { NO_SYMPTOM, findingParts, hasSymptom, reviewMarkdown, reviewRecord, reviewView, reviewedLock, settledAnswers, validReview } from "../logic/review.js";
+import { RECIPE, UNKNOWN, data, isEmpty, own } from "../logic/data.js";
+import { NO_SYMPTOM, findingParts, hasNoFindings, hasSymptom, knownCost, carriedAnswers, reviewMarkdown, reviewRecord, reviewView, reviewedLock, settledAnswers, validReview } from "../logic/review.js";
 import { nextQuestions } from "../logic/selection.js";
 import { codeBlock, highlight } from "./code.js";
 import { card, chapterLink, fold, form, h, heading, linkButton, manualLink, optionList, prose, radioGroup } from "./elements.js";
@@ -12,17 +12,32 @@ function submitReview(app, review, view) {
   app.go({ view });
 }
 
+function damageNotice(app) {
+  const valid = validReview(app.state.review);
+  const invalid = Object.keys(app.state.review).filter((key) => !own(valid, key));
+  const names = invalid.slice(0, 10).map((key) => key.slice(0, 40)).join(", ");
+  return invalid.length > 0 && h("p.notice", { role: "alert" },
+    `This link is damaged, so its verdict and causes may have changed. These answers are not valid, and are not used: ${names}.`);
+}
+
 export function reviewScreen(app) {
   const answers = validReview(app.state.review);
   // Links of earlier releases have only answers to the six questions.
   if (!isEmpty(answers) && !answers.lock && !answers.symptom) return sixQuestionsScreen(app);
-  const [lock, ...others] = data.review.opening.map(({ id, question, choices }, index) =>
-    radioGroup(id, `${index + 1}. ${question}`, Object.entries(choices), answers[id], true));
+  const cost = app.state.others.some(isStarted) ? UNKNOWN : knownCost(app.answers);
+  const filledIn = answers.cost || cost === UNKNOWN ? {} : { cost };
+  const [lock, ...others] = data.review.opening.map(({ id, question, choices }, index) => {
+    const labels = Object.entries(choices).sort(([a], [b]) => (a === NO_SYMPTOM) - (b === NO_SYMPTOM));
+    const fields = radioGroup(id, `${index + 1}. ${question}`, labels, answers[id] ?? filledIn[id], true);
+    if (filledIn[id]) fields.firstChild.after(h("p.caption", data.review.texts.known_cost));
+    return fields;
+  });
   const submit = (values) => {
     const isSameLock = values.lock === answers.lock && values.cost === answers.cost;
     submitReview(app, { ...(isSameLock && answers), ...values }, hasSymptom(values) ? "gaps" : "six");
   };
   return [
+    damageNotice(app),
     heading(data.review.texts.title),
     form(submit, h("div.columns.opening", lock, h("div", others, h("button.primary", "Continue")))),
   ];
@@ -40,6 +55,7 @@ export function sixQuestionsScreen(app) {
   };
   const submit = (values) => submitReview(app, { ...given, ...values, ...(given.symptom && { symptom: NO_SYMPTOM }) }, "gaps");
   return [
+    damageNotice(app),
     heading("Six questions about your lock"),
     form(submit, h("div.columns", data.review.questions.map(group)), h("button.primary", "Show the verdict")),
   ];
@@ -49,17 +65,20 @@ export function gapsScreen(app) {
   const answers = validReview(app.state.review);
   const view = reviewView(answers);
   const { texts } = data.review;
-  const section = ([key, findings]) => {
-    const list = h("ol.gaps", findings.map((finding) => findingCard(app, finding)));
-    return key === "other" ? h("div.folds", fold(`${texts.other} (${findings.length})`, list)) : [h("h2", texts[key]), list];
-  };
+  const folded = (cause) => fold([prose(`${cause.title}. `), h("span.soft", prose(cause.sign))], findingBody(app, cause));
+  const section = ([key, findings]) => [
+    h("h2", texts[key]),
+    key === "other" ? h("div.folds.other-causes", findings.map(folded)) : h("ol.gaps", findings.map((finding) => findingCard(app, finding))),
+  ];
   return h("div.review",
+    damageNotice(app),
     h(view.recipes.length ? "div.headline.provisional" : "div.headline",
       heading(view.lock.headline),
       h("p.change", prose(`${view.lock.why} ${view.lock.existing} `),
         view.recipes.length > 0 && linkButton("Choose the protection", () => app.jumpTo(".design")))),
     view.right && h("p", prose(view.right)),
-    isEmpty(view.sections) ? h("p", prose(data.review.no_gaps)) : Object.entries(view.sections).map(section),
+    hasNoFindings(view.sections) && h("p", prose(data.review.no_gaps)),
+    Object.entries(view.sections).map(section),
     h("p.caption", `${texts.setup} `, manualLink(app, "library-notes", "library notes"), "."),
     view.recipes.length > 0 && designSection(app, view.recipes),
     h("h2.section", "Your answers"),
@@ -73,14 +92,22 @@ export function gapsScreen(app) {
 }
 
 function findingCard(app, finding) {
-  const { priority, title, code, recipe, pattern, chapter } = finding;
+  const { priority, title } = finding;
   return h(priority ? `li.${priority}` : "li",
     priority && h("p.eyebrow", `${priority} priority`),
     h("h3", prose(title)),
+    findingBody(app, finding));
+}
+
+function findingBody(app, finding) {
+  const { code, steps = [], recipe, pattern, chapter } = finding;
+  return [
     findingParts(finding).map(([label, text]) => h("p", h("b", `${label}: `), prose(text))),
     code && codeBlock("Example", highlight(code)),
-    recipe && h("p.caption", linkButton("Get a complete design for this", () => continueWith(app, { [RECIPE]: recipe }))),
-    pattern && h("p", linkButton(data.patterns[pattern].name, () => app.go({ view: pattern })), " · ", chapterLink(app, chapter)));
+    steps.length > 0 && h("ul", steps.map((step) => h("li", prose(step)))),
+    recipe && h("p.caption", linkButton("Get a complete design for this", () => continueWith(app, carriedAnswers(validReview(app.state.review), recipe)))),
+    pattern && h("p", linkButton(data.patterns[pattern].name, () => app.go({ view: pattern })), " · ", chapterLink(app, chapter)),
+  ];
 }
 
 function designSection(app, recipes) {
@@ -95,7 +122,7 @@ function designSection(app, recipes) {
 function continueWith(app, situation) {
   const { framework } = reviewedLock(validReview(app.state.review));
   const values = { ...(framework && { stack_framework: framework }), ...situation };
-  if (situation[RECIPE] && situation[RECIPE] === app.answers[RECIPE]) app.go({ view: "" });
+  if (situation[RECIPE] && situation[RECIPE] === app.answers[RECIPE]) app.go({ view: "", answers: { ...situation, ...app.state.answers } });
   else if (isStarted(app.state) && !nextQuestions(app.answers).length && app.canAddOperation) app.addOperation(values);
   else app.begin(values);
 }

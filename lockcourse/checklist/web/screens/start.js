@@ -76,7 +76,7 @@ function searchBox(app) {
   update(app.state.description);
   return [
     h("label.field.describe",
-      "Describe what goes wrong",
+      "Describe what goes wrong, or what you are building",
       h("span.soft", "Type a few words, or paste an error message or a whole paragraph. The text stays in your browser."),
       h("textarea", { rows: 2, placeholder, input, keydown }, app.state.description)),
     status,

@@ -1,6 +1,7 @@
 <?php
 // Each case shows a symptom, and removes it with $fix, the code of each cause that its key names.
 
+use Illuminate\Console\Scheduling\Schedule as Scheduler;
 use Illuminate\Contracts\Cache\LockTimeoutException;
 use Illuminate\Support\Sleep;
 
@@ -39,6 +40,20 @@ function addsBusyKeyAfterTimeout(string $client, string $message = 'Error while 
     posix_kill($server, SIGCONT);
     contains($message, $error?->getMessage());
     return $cache->add('busy', true, 600);
+}
+
+/** A job misses its deadline in the queue. With the advised TTL, the next dispatch still runs. */
+function checkOverdueUniqueJob(string $members): void
+{
+    same(1, preg_match('/`(public \$uniqueFor.*?)`/', getenv('ADVICE'), $advised));
+    compare('', $advised[1], [0, 1], function ($ttl) use ($members) {
+        $job = job("$ttl $members", 'ShouldBeUniqueUntilProcessing');
+        $job::dispatch();
+        elapse((new $job())->retryUntil()->timestamp - now()->timestamp + 1);
+        same(0, work());
+        $job::dispatch();
+        return work();
+    });
 }
 
 return [
@@ -169,6 +184,13 @@ return [
         Predis\Autoloader::register();
         same('phpredis', defaults('database')['redis']['client']);
         same(false, addsBusyKeyAfterTimeout(defaults('database', $fix)['redis']['client']));
+        contains('to `read_write_timeout`', getenv('ADVICE'));
+        compare('read_timeout', 'read_write_timeout', [false, true], function ($option) {
+            $settings = config('database.redis.cache') + [$option => 0.3];
+            $settings += $settings['port'] ? [] : ['scheme' => 'unix', 'path' => $settings['host']];
+            $manager = new Illuminate\Redis\RedisManager(app(), 'predis', ['default' => $settings]);
+            return thrown(fn () => $manager->connection()->client()->blpop('empty', 2)) !== null;
+        });
     },
 
     'job.abandoned' => function ($fix) {
@@ -176,7 +198,7 @@ return [
             $job::dispatch();
             crash(work(...));
             same(1, count(ttls('*laravel-queue-overlap:*')));
-            elapse(81);
+            elapse(601);
             $job::dispatch();
             return work();
         });
@@ -187,12 +209,13 @@ return [
         compare($short, lockedJob($fix), [true, false], fn ($job) => overlaps($job, $job, 60));
     },
     'job.dropped' => function ($fix) {
+        $fix = str_replace('accountId', 'orderId', $fix);
         $silent = lockedJob('return [(new WithoutOverlapping($key))->dontRelease()];');
         $fixes = [job($fix), job($fix), job($fix, 'ShouldBeUniqueUntilProcessing')];
         foreach ([$silent, lockedJob(), uniqueJob()] as $index => $mistake) {
             compare($mistake, $fixes[$index], [0, 1], function ($job) {
                 same(false, overlaps($job, $job));
-                elapse(5);
+                elapse(15);
                 return work();
             });
         }
@@ -203,6 +226,9 @@ return [
         });
         $job::dispatch();
         same([1, 0], [work(fn () => $job::dispatchSync()), Queue::size()]);
+        $job::dispatch()->afterResponse();
+        $job::dispatch();
+        same([1, 0], [work(fn () => app()->terminate()), Queue::size()]);
     },
     'job.other_key' => function ($fix) {
         $scenario = fn ($code) => overlaps(lockedJob($code), lockedJob($code));
@@ -225,6 +251,9 @@ return [
             return work();
         });
     },
+    'unique.dropped' => function ($fix) {
+        checkOverdueUniqueJob(str_replace('accountId', 'orderId', $fix));
+    },
     'unique.expired' => function ($fix) {
         compare(uniqueJob('public $uniqueFor = 60;'), uniqueJob($fix), [2, 1], function ($job) {
             $job::dispatch();
@@ -246,6 +275,7 @@ return [
         }
     },
     'unique.stale_read' => function ($fix) {
+        checkOverdueUniqueJob('function retryUntil() { return now()->addHours(2); }');
         class_alias(job('', 'ShouldBeUniqueUntilProcessing'), 'App\SyncOrder');
         compare('SyncOrder::dispatch($id)->afterCommit();', $fix, [0, 1], function ($code) {
             App\SyncOrder::dispatch();
@@ -325,6 +355,27 @@ return [
             same(false, $skips('orders:sync'));
             return $skips('orders:sync --all');
         });
+        $key = fn ($name) => run("\$task $fix;", task: Schedule::call(fn () => 1)->name($name))
+            ['task']->mutexName();
+        same([false, true], [$key('a') === $key('b'), $key('a') === $key('a')]);
+    },
+    'scheduler.foreign_release' => function ($fix) {
+        $isAffected = version_compare(app()->version(), '13.2', '>=');
+        $usual = '->withoutOverlapping(120)';
+        compare($usual, $isAffected ? $fix : $usual, [$isAffected, false], function ($options) {
+            $task = fn () => run("\$task $options\n;", task: (new Scheduler())->exec('sh task.sh'))['task'];
+            touch('running');
+            if (($scheduler = pcntl_fork()) === 0) {
+                $stop = 'kill -TERM ' . getmypid();
+                file_put_contents('task.sh', "$stop; while [ -e running ]; do sleep 0.1; done");
+                $task()->run(app());
+                exit(1);
+            }
+            pcntl_waitpid($scheduler, $status);
+            $wouldOverlap = !$task()->shouldSkipDueToOverlapping();
+            unlink('running');
+            return $wouldOverlap;
+        });
     },
     'scheduler.unreleased' => function () {
         contains('schedule:finish', Schedule::command('sync')->runInBackground()->buildCommand());
@@ -347,8 +398,15 @@ return [
             return work();
         });
     },
-    'scheduler.lost' => function () {
-        compare('', 'default', [2, 1], function ($connection) {
+    'scheduler.lost' => function ($fix) {
+        [$store, $call] = explode("\n\n", $fix);
+        config(['cache.stores' => eval("return [$store];") + config('cache.stores')]);
+        $runs = version_compare(app()->version(), '11.45.2', '<') ? 2 : 1;
+        compare('', $call, [$runs, 1], function ($call) {
+            $run = fn () => schedule('->onOneServer()', setup: $call);
+            return $run() + Artisan::call('cache:clear') + $run();
+        });
+        compare('', 'default', [2, $runs], function ($connection) {
             config(['cache.stores.redis.lock_connection' => $connection ?: null]);
             Cache::purge();
             schedule('->onOneServer()', job: new Job());

@@ -117,10 +117,12 @@ function overlaps(string $first, string $second, int $seconds = 0): bool
 }
 
 /** Runs `schedule:run` for a job or a closure with these options, and counts the closure's runs. */
-function schedule(string $options, ?Closure $during = null, ?object $job = null, int $id = 42): int
-{
+function schedule(
+    string $options, ?Closure $during = null, ?object $job = null, int $id = 42, string $setup = '',
+): int {
     [$before, Job::$during] = [Job::$runs, $during];
     app()->instance(Schedule::class, $schedule = new Schedule('UTC'));
+    run($setup, schedule: $schedule);
     $task = $job ? $schedule->job($job) : $schedule->call((new Job())->handle(...))->name('sync');
     run("\$task $options\n;", task: $task, id: $id);
     tap(new ScheduleRunCommand())->setLaravel(app())->run(new ArrayInput([]), new NullOutput());

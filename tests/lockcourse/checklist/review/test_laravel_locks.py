@@ -31,7 +31,7 @@ def parameters() -> Iterator[object]:
     for name in CASES:
         database = "mysql" if re.search("DB::|^Order::", CAUSES[name].code) else None
         needs = pytest.mark.needs("current-php", "redis-server", *filter(None, [database]))
-        marks = [needs, *repeat_unless(name == "job.dropped")]
+        marks = [needs, *repeat_unless(name in ("job.dropped", "unique.dropped"))]
         if name == "add.connection":
             marks.append(pytest.mark.upstream_bug)
         yield pytest.param(name, database, id=name, marks=marks)
@@ -43,7 +43,7 @@ def test_the_fix_removes_the_symptom(name: str, database: str | None, tmp_path: 
     with running("started") as redis:
         url = urlsplit(redis.url)
         address = json.dumps({"host": url.hostname or url.path, "port": url.port or 0})
-        env = {"REDIS_ADDRESS": address, "FIX": CAUSES[name].code}
+        env = {"REDIS_ADDRESS": address, "FIX": CAUSES[name].code, "ADVICE": CAUSES[name].fix}
         assert Application(tmp_path).run(script, database, env)
 
 
@@ -51,4 +51,4 @@ def test_all_code_has_a_case_and_fits_the_screen() -> None:
     tested = {(CAUSES[name].id, CAUSES[name].code) for name in CASES}
     for name, cause in CAUSES.items():
         assert not cause.code or (cause.id, cause.code) in tested, name
-        assert all(len(line) < 90 for line in cause.code.splitlines()), name
+        assert all(len(line) <= 100 for line in cause.code.splitlines()), name

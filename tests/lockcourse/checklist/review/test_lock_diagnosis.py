@@ -6,13 +6,14 @@ from pathlib import Path
 
 import pytest
 
-from lockcourse.checklist import check_file, terminal
-from lockcourse.checklist.model import catalogue
+from lockcourse.checklist import check_file, load, terminal
+from lockcourse.checklist.model import catalogue, next_questions
+from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.review import manual
 from lockcourse.checklist.review.documents import review_text
 from lockcourse.checklist.review.gaps import asks_about_a_lock, form
 from lockcourse.checklist.review.loading import causes, opening
-from lockcourse.checklist.review.result import review_view
+from lockcourse.checklist.review.result import carried_answers, known_cost, review_view
 from tests.lockcourse.checklist.test_terminal import converse
 from tests.project.source import ROOT
 
@@ -37,7 +38,7 @@ def test_every_reference_exists():
     for lock in model.locks.values():
         assert {cause.recipe for cause in lock.causes.values()} <= {"", *catalogue().recipes}
         for symptom, ranking in lock.ranking.items():
-            assert symptom in SYMPTOMS and set(ranking) <= set(lock.causes)
+            assert symptom in model.symptoms and set(ranking) <= set(lock.causes)
         for question, note in lock.settles.items():
             assert note["why"] and note.get("answer") in [None, *choices[question]]
 
@@ -99,7 +100,16 @@ def test_the_reader_can_overrule_the_library_and_gets_its_own_fix():
 
 
 @pytest.mark.parametrize(
-    "search", ["charged twice despite the lock", "LockNotOwnedError", "why did my lock fail"]
+    "search",
+    [
+        "charged twice despite the lock",
+        "LockNotOwnedError",
+        "why did my lock fail",
+        "unique job",
+        "max attempts exceeded",
+        "MaxAttemptsExceededException",
+        "SyncOrder has been attempted too many times",
+    ],
 )
 def test_a_search_about_a_failed_lock_offers_the_review(search):
     assert asks_about_a_lock(search)
@@ -132,3 +142,93 @@ def test_a_script_can_start_from_its_library_and_continue_to_a_situation():
     _, text = converse(*replies, start="review")
     unsaved = json.loads(text.splitlines()[-1])
     assert unsaved["answers"] == {"recipe": "last_item_oversold", "stack_framework": "laravel"}
+
+
+def unsaved_answers(text):
+    return json.loads(text.splitlines()[-1])["answers"]
+
+
+def test_every_cause_is_named_and_opens_on_its_own():
+    replies = [*STUCK_JOB, "=other causes", "=Redis loses", "=Finish"]
+    result, _, opened = converse(*replies, start="review", interactive=True)[1].partition(
+        "What next?"
+    )
+    assert all(cause.title in result for cause in opening().locks["laravel_job"].causes.values())
+    assert "noeviction" in opened and opened.count("How to tell") == 1
+    assert "lost" in ids("other", lock="laravel_lock", symptom="none")
+
+
+def test_not_knowing_whether_runs_overlapped_gives_the_first_causes_of_both():
+    for lock, symptom in product(opening().locks, ["twice", "overlap"]):
+        first = ids("likely", lock=lock, symptom=symptom)[:2]
+        assert set(first) <= set(ids("likely", lock=lock, symptom="twice_or_overlap"))
+
+
+def test_requeuing_comes_with_its_safeguards():
+    for lock, safeguards in {
+        "symfony": ["TTL_SECONDS", "failure_transport", "max_delay", "alert"],
+        "redis_py": ["TTL_SECONDS", "signature_from_request", "alert"],
+        "django_add": ["TTL_SECONDS", "signature_from_request", "alert"],
+        "laravel_job": ["expireAfter", "retryUntil", "retry_after"],
+        "laravel_unique": ["expireAfter", "retryUntil", "$uniqueFor"],
+    }.items():
+        text = review_text(review_view({"lock": lock, "waiting": "dropped"}))
+        gaps = text.partition("Still to find out")[0]
+        assert [word for word in safeguards if word not in gaps] == [], lock
+    assert "LOCK_DSN=" not in manual.page()
+
+
+@pytest.mark.parametrize(
+    ("replies", "recipe"),
+    [("5 5 3 4 5", "charged_twice"), ("5 5 3 4 13", "none"), ("5 5 7 4 3 1 1 1 4 1 10", "none")],
+)
+def test_a_script_keeps_its_menu_numbers(replies, recipe):
+    assert unsaved_answers(converse(*replies.split(), start="review")[1])["recipe"] == recipe
+
+
+def test_only_a_harmless_cost_answers_a_recipes_question():
+    for question in opening().harmless:
+        recipe = question.partition(".")[0]
+        case = case_of(carried_answers({"cost": "waste"}, recipe))
+        assert question not in [fact.id for fact in case.unanswered]
+        assert case.stated["double_run"] == "wasteful"
+        for answers in {}, {"cost": "database"}, {"cost": "waste", "invariant": "external"}:
+            assert carried_answers(answers, recipe) == {"recipe": recipe}
+    for interactive, first in (True, []), (False, ["=our lock library"]):
+        replies = [*first, *STUCK_JOB, "=After a crash"]
+        _, text = converse(*replies, start="review", interactive=interactive)
+        assert ("rare overlap cost" in text) != interactive
+
+
+@pytest.mark.parametrize("second_run", ["busy", "wait"])
+@pytest.mark.parametrize(
+    ("harm", "cost"), [("waste", "wasteful"), ("damage", "wrong"), ("unknown", "wrong")]
+)
+def test_a_redirect_keeps_the_cost(second_run, harm, cost):
+    recipe = "same_job_twice_at_once"
+    answers = {"recipe": recipe, f"{recipe}.harm": harm, f"{recipe}.second_run": second_run}
+    answers["requests_must_take_turns.work"] = "outside"
+    assert not next_questions(answers)[0].id.endswith(".overlap")
+    assert case_of(answers).stated["double_run"] == cost
+    assert bool(case_of(answers).unknown) == (harm == "unknown")
+
+
+@pytest.mark.parametrize("interactive", [True, False])
+def test_only_a_script_answers_the_cost_again_after_a_redirect(interactive):
+    replies = ["=Two syncs", "1", "=must be told"]
+    _, text = converse(*replies, start="two syncs run at once", interactive=interactive)
+    assert ("still overlapped" in text) != interactive
+
+
+def test_a_review_takes_the_cost_from_the_result():
+    replies = ["=Two syncs", "1", "1", "1", "1", "1", "=Is our lock enough", "1", "1"]
+    _, text = converse(*replies, start="two syncs run at once", interactive=True)
+    assert "worst result" not in text and "A Redis lock is enough here." in text
+    assert known_cost({"recipe": "same_job_twice_at_once"}) == "unknown"
+
+
+def test_a_damaged_review_is_refused_as_a_review():
+    record = {"model": 1, "answers": {"lock": "symfony"}}
+    assert '"lock lab review"' in load(json.dumps(record)).problems[0]
+    record |= {"format": "lock lab review", "result": json.loads("[" * 500 + "]" * 500)}
+    assert "100 levels deep" in load(json.dumps(record)).problems[0]

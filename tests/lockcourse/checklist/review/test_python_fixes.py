@@ -6,6 +6,7 @@ import sys
 import textwrap
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 from unittest.mock import Mock
@@ -103,7 +104,9 @@ def orm(real: Callable[..., Any]) -> Callable[..., list[str]]:
 
 
 def test_all_code_has_a_test() -> None:
-    assert {cause.code for cause in [*REDIS_PY.values(), *DJANGO.values()]} - {""} == TESTED
+    assert {
+        cause.code for cause in [*REDIS_PY.values(), *DJANGO.values()] if not cause.is_shared
+    } - {""} == TESTED
 
 
 @fixes(REDIS_PY["abandoned"])
@@ -134,7 +137,7 @@ def test_a_slow_task_leaves_the_next_lock_alone(worker: Worker, cause: Cause) ->
 
 
 @repeat
-@fixes(REDIS_PY["unheld"], DJANGO["foreign_release"])
+@fixes(DJANGO["foreign_release"])
 def test_the_lock_covers_the_work(
     worker: Worker, cause: Cause, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -162,18 +165,10 @@ def test_one_run_per_period(worker: Worker, cause: Cause) -> None:
 
 
 @repeat
-@fixes(REDIS_PY["expired"])
-def test_renewal(worker: Worker, cause: Cause, caplog: pytest.LogCaptureFixture) -> None:
+def test_the_error_after_an_expiry(worker: Worker) -> None:
     with pytest.raises(LockNotOwnedError) as error, worker.lock:
         worker.elapse(800)
-    assert error.value.message in cause.tell
-    for batches, is_logged in ([400, 400], False), ([800], True):
-        worker.lock.acquire()
-        worker.run(cause.code, batches=batches, work=worker.elapse)
-        assert bool(caplog.text) == is_logged
-    worker.lock.acquire()
-    with pytest.raises(LockNotOwnedError, match="reacquire"):
-        worker.run(cause.code, batches=[800, 1], work=worker.elapse)
+    assert error.value.message in REDIS_PY["expired"].tell
 
 
 @repeat
@@ -243,8 +238,7 @@ def test_the_cache_can_destroy_a_lock(worker: Worker) -> None:
 
 
 @repeat
-@fixes(REDIS_PY["connection"])
-def test_a_lost_reply_is_not_a_busy_lock(worker: Worker, cause: Cause) -> None:
+def test_a_lost_reply_is_not_a_busy_lock(worker: Worker) -> None:
     def acquire(client: redis.Redis) -> bool:
         with client:
             client.delete(KEY)
@@ -253,25 +247,58 @@ def test_a_lost_reply_is_not_a_busy_lock(worker: Worker, cause: Cause) -> None:
 
     assert not acquire(redis.Redis("127.0.0.1", worker.proxy.port))
     with pytest.raises(redis.ConnectionError):
-        acquire(worker.run(cause.code)["client"])
+        acquire(redis.Redis.from_url(worker.redis_url))
+    assert "from_url(" in " ".join(REDIS_PY["connection"].steps)
+
+
+CELERY_APP = """
+import celery, django.conf
+django.conf.settings.configure(REDIS_URL=URL)
+app = celery.Celery(broker=URL, backend=URL)
+
+class Report:
+    class objects:
+        def get(pk):
+            redis.incr(f"runs:{pk}")
+            if pk == "failing":
+                raise OSError
+            return Report
+    def is_stale():
+        return False
+
+@celery.signals.task_postrun.connect
+def finish_the_other_holder(**_):
+    redis.delete("lock:report:waiting")
+"""
 
 
 @repeat
-@fixes(REDIS_PY["dropped"], DJANGO["dropped"])
-@pytest.mark.parametrize("holder_ttl", [1800, 9000])
-def test_a_task_retries_for_an_hour(worker: Worker, cause: Cause, holder_ttl: int) -> None:
+@pytest.mark.parametrize(("uses_retry", "runs"), [(True, 121), (False, 4)])
+def test_a_wait_leaves_the_retry_limit_of_other_jobs_alone(
+    worker: Worker, tmp_path: Path, uses_retry: bool, runs: int
+) -> None:
     from celery import Celery
 
-    @Celery(broker="memory://", set_as_current=False).task(bind=True, shared=False)
-    def task(self: Any) -> str:
-        for key in (KEY, CACHE_KEY):
-            worker.elapse(30, key)
-        Worker(**vars(worker), self=self).run(cause.code)
-        return "done"
-
-    for key in (KEY, CACHE_KEY):
-        worker.client.set(key, 1, ex=holder_ttl)
-    assert ("done" if holder_ttl < 3600 else "MaxRetriesExceededError") in repr(task.apply().result)
+    options = "bind=True, autoretry_for=(OSError,), max_retries=3, default_retry_delay=0"
+    assert DJANGO["dropped"].code == REDIS_PY["dropped"].code
+    code = REDIS_PY["dropped"].code.replace("from .models import Report", "")
+    code = code.replace("bind=True", options) + "\nRETRY_SECONDS = 0"
+    if uses_retry:
+        requeue = "self.signature_from_request().apply_async("
+        code = code.replace(requeue, "raise self.retry(max_retries=120, ")
+    (tmp_path / "shop.py").write_text(f"URL = {worker.redis_url!r}{CELERY_APP}{code}", "utf-8")
+    worker.client.set("lock:report:waiting", "another worker")
+    command = [sys.executable, "-m", "celery", "-A", "shop", "worker", "--pool", "solo"]
+    with (
+        Celery(broker=worker.redis_url, backend=worker.redis_url, set_as_current=False) as app,
+        subprocess.Popen(command, cwd=tmp_path) as process,
+    ):
+        try:
+            for job in "waiting", "failing":
+                app.send_task("shop.build_report", [job]).get(timeout=120, propagate=False)
+        finally:
+            process.kill()
+    assert [int(worker.client.get(f"runs:{job}")) for job in ("waiting", "failing")] == [1, runs]
 
 
 @repeat

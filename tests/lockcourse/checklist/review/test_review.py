@@ -43,10 +43,10 @@ def test_every_weak_or_unknown_answer_reports_a_gap():
 def test_gaps_refer_to_existing_patterns_and_chapters():
     for gap in form().gaps:
         assert gap.pattern in catalogue().patterns
-        assert (Path(__file__).parents[3] / "notebooks" / f"{gap.chapter}.ipynb").exists()
+        assert (Path(__file__).parents[4] / "notebooks" / f"{gap.chapter}.ipynb").exists()
 
 
 @pytest.mark.parametrize("answers", [{"owner": "maybe"}, {"onwer": "none"}])
 def test_invalid_answers_are_rejected(answers):
-    with pytest.raises(AnswerError, match="Choose from"):
+    with pytest.raises(AnswerError, match="is not a valid"):
         review(answers)

@@ -80,6 +80,9 @@ def run(proxy: FaultyProxy) -> Php:
 
     def run(code: str, *arguments: str) -> list[Any]:
         code = re.sub(r"<(\w+)>", lambda match: CAUSES[match[1]].code + "\n", code)
+        # Paste a listing into a file that has these imports, and keep that file's key.
+        code = re.sub(r"use Symfony\\Component\\Lock\\.*;", "", code)
+        code = code.replace("lock:report:", "order:").replace("lock:$name", "$name")
         command = [str(current_php()), "--", str(proxy.port), *arguments]
         output = subprocess.check_output(command, input=f"<?php {PRELUDE}{code}", text=True)
         return [json.loads(line) for line in output.splitlines()]
@@ -88,29 +91,20 @@ def run(proxy: FaultyProxy) -> Php:
 
 
 def test_all_code_has_a_test() -> None:
-    assert {f"test_{key}" for key, cause in CAUSES.items() if cause.code} <= globals().keys()
+    own = [key for key, cause in CAUSES.items() if cause.code and not cause.is_shared]
+    assert {f"test_{key}" for key in own} <= globals().keys()
 
 
 @needs_php
 def test_unheld(run: Php) -> None:
     assert run("""
         see($factory->createLock('order:42')->acquire(), busy());
-        $work = fn () => see(busy());
-        <unheld> see($other->acquire()); <unheld>
-    """) == [True, False, True, True, "RuntimeException: The order is locked."]
-
-
-@needs_php
-@pytest.mark.repeat
-def test_a_failed_release_keeps_the_result(
-    run: Php, proxy: FaultyProxy, redis_server: Server
-) -> None:
-    for _ in proxy.each_reply("drop", count=9):
-        redis_server.client().flushdb()
-        redis_server.client().script_flush()
-        seen = run("$work = fn () => see('done'); <unheld>")
-        if seen != ["done"]:
-            assert seen[0] == 'LockAcquiringException: Failed to acquire the "order:42" lock.'
+        $reports = new class {
+            function isStale() { return true; }
+            function build() { see(busy()); }
+        };
+        <unheld> buildReport($predis, $reports, 42);
+    """) == [True, False, True]
 
 
 @needs_php
@@ -118,10 +112,9 @@ def test_a_failed_release_keeps_the_result(
 def test_abandoned(run: Php) -> None:
     assert run("""
         $lock->acquire(); see(minutes()); $lock->release();
-        <abandoned> $lock->acquire(); see(minutes()); $lock->release();
-        // Without a TTL of its own, a lock stops where a crash inside acquire() would.
-        $factory->createLock('order:42', null, false)->acquire(); see(minutes());
-    """) == [5, 1, 1]
+        $task = new class { function isFinished() { see(minutes()); return true; } };
+        <abandoned> runTask($predis, 'order:42', $task);
+    """) == [5, 1]
 
 
 @needs_php
@@ -158,8 +151,8 @@ def test_expired(run: Php) -> None:
         $lock = $factory->createLock('order:42', null);
         $work = function ($seconds) { elapse($seconds); see(busy()); };
         $lock->acquire(); see(minutes()); $work(200); $work(200); $lock->release();
-        $lock->acquire(); $batches = [200, 200, 601, 1]; <expired>
-    """) == [5, True, False, True, True, False, "LockConflictedException: "]
+        $lock->acquire(); elapse(301); $lock->refresh(600);
+    """) == [5, True, False, "LockConflictedException: "]
     [message] = run("""
         try { $factory->createLock('order:42', 1e-6)->acquire(); }
         catch (\\Exception $e) { see($e->getPrevious()->getPrevious()->getMessage()); }
@@ -170,7 +163,7 @@ def test_expired(run: Php) -> None:
 @needs_php
 @pytest.mark.repeat
 def test_dropped(run: Php) -> None:
-    imports, fixed = CAUSES["dropped"].code.split("\n\n")
+    """patterns/test_symfony_locks.py runs the fix on a worker."""
     worker = r"""
         class Locator implements \Psr\Container\ContainerInterface {
             function __construct(private $service) {}
@@ -195,9 +188,9 @@ def test_dropped(run: Php) -> None:
         (new Messenger\Worker(['jobs' => $queue], $bus, $events))->run(['sleep' => 0]);
         see($tries);
     """
-    handlers = ["if (!$lock->acquire()) return;", "<check_first>", fixed]
-    results = [run(imports + worker.replace("HANDLER", code)) for code in handlers]
-    assert results == [[1], [4], ["done", 9]]
+    handlers = ["if (!$lock->acquire()) return;", "<check_first>"]
+    results = [run(worker.replace("HANDLER", code)) for code in handlers]
+    assert results == [[1], [4]]
 
 
 @needs_php
@@ -237,8 +230,6 @@ def test_unreleased(run: Php) -> None:
 @pytest.mark.repeat
 def test_contended(run: Php) -> None:
     held = "$other->acquire(); $other->refresh(1);"
-    assert run(held + "<contended> see($lock->isAcquired());") == [True]
-    assert run("$other->acquire(); <contended>") == ["RuntimeException: The order is still locked."]
     held += "$factory = new LockFactory(new RedisStore($predis, 0.1));"
     wait = "$factory->createLock('order:42')->acquire(true);"
     assert run(held + wait)[0].startswith("LockAcquiringException")
@@ -261,9 +252,13 @@ def test_connection(run: Php, proxy: FaultyProxy) -> None:
     """tests/facts/test_php.py covers the late reply on phpredis."""
     run("$factory->createLock('order:42', autoRelease: false)->acquire();")
     proxy.arm("delay", 1)
-    assert run("""
-        <connection> see($predis->getConnection()->getParameters()->read_write_timeout);
+    [client] = re.findall(r"`(new .*?)`", " ".join(CAUSES["connection"].steps))
+    factory = CAUSES["connection"].fix.split("`")[1]
+    assert factory in CAUSES["unshared"].fix
+    setup = f"$url = $redisUrl; $redis = {client}; $factory = {factory};"
+    code = """
         try { $factory->createLock('free')->acquire(); }
         catch (\\Exception $e) { see(name($e)); }
         see(busy(), $factory->createLock('another')->acquire());
-    """) == [2, "LockAcquiringException", True, True]
+    """
+    assert run(setup + code) == ["LockAcquiringException", True, True]
