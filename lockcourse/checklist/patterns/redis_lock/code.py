@@ -1,10 +1,6 @@
-import secrets
+from contextlib import suppress
 
-# if wait
-import random
-import time
-
-# endif
+from redis.exceptions import LockNotOwnedError
 
 TTL_SECONDS = 60  # Longer than the slowest build.
 # if wait
@@ -12,14 +8,6 @@ WAIT_SECONDS = 10  # Longer than the usual work, and below the timeout of the ca
 # elif requeue
 RETRY_SECONDS = 15
 # endif
-
-# Delete the lock only if we still own it.
-RELEASE = """
-if redis.call('GET', KEYS[1]) == ARGV[1] then
-    return redis.call('DEL', KEYS[1])
-end
-return 0
-"""
 
 
 def build_report(
@@ -30,18 +18,13 @@ def build_report(
     job,
     # endif
 ):
-    """Return True once the report is up to date. `redis` needs `decode_responses=True`."""
-    key = f"lock:report:{report_id}"
-    token = secrets.token_hex(16)
-    # The GET finds our own token if redis-py has resent the SET after a timeout.
+    """Return True once the report is up to date."""
+    lock = redis.lock(f"lock:report:{report_id}", timeout=TTL_SECONDS)
     # if wait
-    deadline = time.monotonic() + WAIT_SECONDS
-    while not (redis.set(key, token, nx=True, ex=TTL_SECONDS) or redis.get(key) == token):
-        if time.monotonic() >= deadline:
-            raise TimeoutError("The report is still locked.")
-        time.sleep(random.uniform(0.1, 0.3))
+    if not lock.acquire(blocking_timeout=WAIT_SECONDS):
+        raise TimeoutError("The report is still locked.")
     # else
-    if not (redis.set(key, token, nx=True, ex=TTL_SECONDS) or redis.get(key) == token):
+    if not lock.acquire(blocking=False):
         # if requeue
         job.requeue(RETRY_SECONDS)  # Keep the message, because the holder may crash.
         return False
@@ -54,7 +37,8 @@ def build_report(
         if reports.is_stale(report_id) and reports.build(report_id) is False:
             raise RuntimeError("The build failed.")
     finally:
-        redis.eval(RELEASE, 1, key, token)
+        with suppress(LockNotOwnedError):  # It has already expired.
+            lock.release()
     # if requeue
     job.acknowledge()
     # endif

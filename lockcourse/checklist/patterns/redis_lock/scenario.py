@@ -121,7 +121,7 @@ CASES = [
 ]
 FALSE_IS_VALID = ["is_stale"]
 MUTANTS = [
-    Mutant("python", ", ex=TTL_SECONDS", ""),
+    Mutant("python", ", timeout=TTL_SECONDS", ""),
     Mutant("python", "reports.is_stale(report_id)", "True"),
     Mutant("python", "job.requeue(RETRY_SECONDS)", "job.acknowledge()"),
     Mutant("php", "redis.call('GET', KEYS[1]) == ARGV[1]", "true"),

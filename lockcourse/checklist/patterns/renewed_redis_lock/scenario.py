@@ -135,4 +135,5 @@ MUTANTS = [
     Mutant("laravel", "$job->release(RETRY_SECONDS);", ""),
     Mutant("django", "lock.reacquire()", ""),
     Mutant("symfony", "$lock->refresh();", ""),
+    Mutant("python", "lock.reacquire()", ""),
 ]

@@ -75,7 +75,13 @@ CASES = [
         constants={"WAIT_SECONDS": 0},
         setup=lambda lab: lab.redis.set("lock:ranking", "other"),
     ),
-    Case("failure", report_failure, check_failure, workers="A", languages=["python", "php"]),
+    Case(
+        "failure",
+        report_failure,
+        check_failure,
+        workers="A",
+        languages=["python", "php", "symfony"],
+    ),
 ]
 FALSE_IS_VALID = ["get_or_compute"]  # Laravel can cache false. The other listings store strings.
 MUTANTS = [
@@ -83,4 +89,6 @@ MUTANTS = [
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", '"lock:$key"', "bin2hex(random_bytes(16))"),
     Mutant("php", "!is_string($value)", "false"),
+    Mutant("symfony", "if ($value === null)", "if (true)"),
+    Mutant("symfony", "!is_string($value)", "false"),
 ]

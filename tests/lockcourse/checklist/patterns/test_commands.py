@@ -1,4 +1,7 @@
-"""Readers of another language get the statements and Redis commands of the tested Python code."""
+"""Readers of another language get the statements and Redis commands of a tested listing.
+
+That is the Python one, unless redis-py's lock sends its commands. Then it is the PHP one.
+"""
 
 import ast
 import re
@@ -33,10 +36,11 @@ def untested(commands, source):
     """The statements, Redis commands and lines of Lua that the source does not send."""
     commands = re.sub(r"(^| )--( .*)?$", "", commands, flags=re.M) + "\n"
     for name, script in REDIS_COMMAND.findall(commands):
-        if not re.search(rf"\.{METHODS.get(name.lower(), name.lower())}\(|\"{name}\"", source):
+        method = METHODS.get(name.lower(), name.lower())
+        if not re.search(rf"\.{method}\(|\$redis->(?i:{name})\(|\"{name}\"", source):
             yield name
         yield from (line for line in script.splitlines() if line.strip() not in source)
-    known = list(literals(source))
+    known = [] if source.startswith("<?php") else list(literals(source))
     for statement in filter(None, map(normalized, REDIS_COMMAND.sub("", commands).split(";"))):
         if not any(re.fullmatch(one, statement) for one in [TRANSACTION_CONTROL, *known]):
             yield statement
@@ -51,7 +55,12 @@ def test_commands_are_those_of_the_tested_code(pattern):
             code = render(pattern, "python", database, variant)
             assert code.commands or not (database or "redis." in code.source)
             assert len(code.commands.splitlines()) <= MAX_LINES, (database, variant)
-            assert list(untested(code.commands, code.source)) == [], (database, variant)
+            tested = code
+            if "redis.lock(" in code.source:
+                tested = render(pattern, "php", database, variant)
+                assert "['nx', 'ex' => TTL_SECONDS]" in tested.source
+                assert f" NX EX {tested.constants['TTL_SECONDS']:g}\n" in code.commands
+            assert list(untested(code.commands, tested.source)) == [], (database, variant)
 
 
 def test_a_changed_statement_or_command_is_noticed():
@@ -60,3 +69,9 @@ def test_a_changed_statement_or_command_is_noticed():
     assert list(untested(tested, source)) == []
     changed = tested.replace(" AND n = 1", "").replace("SET k 1", "GET k")
     assert list(untested(changed, source)) == ["GET", "UPDATEtSETn=0WHEREid=?"]
+
+
+def test_a_command_or_script_that_php_does_not_send_is_noticed() -> None:
+    commands = render("redis_lock", "python").commands
+    changed = commands.replace("> SET", "> GETSET").replace("return 0", "return 2")
+    assert list(untested(changed, render("redis_lock", "php").source)) == ["GETSET", "    return 2"]

@@ -3,10 +3,24 @@
 recipes/test_redis_advice.py shows that they fail on their default clients.
 """
 
+import re
+from types import SimpleNamespace
+
 import pytest
 import redis
 
-from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, scenario
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.scenario import Case
+from lockcourse.checklist.code.texts import load_text
+from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    is_first_of_its_kind,
+    requirements,
+    scenario,
+    selected_patterns,
+    stacks,
+    uses_library_lock,
+)
+from tests.lockcourse.checklist.patterns.harness.lab import redis_url
 from tests.lockcourse.checklist.patterns.harness.network_faults import (
     READ_TIMEOUT_SECONDS,
     REDIS_DATABASE,
@@ -15,8 +29,12 @@ from tests.lockcourse.checklist.patterns.harness.network_faults import (
 from tests.tiers import repeat_unless
 
 pytestmark = [pytest.mark.needs("redis"), pytest.mark.slow]
-BOTH = ["redis_lock/busy_reply", "redis_lock", "renewed_redis_lock"]
-LISTINGS = {"django": [*BOTH, "redis_lock/take_turns"], "symfony": BOTH}
+LISTINGS = [
+    (pattern, language)
+    for pattern in selected_patterns()
+    for language, database in stacks(pattern)
+    if not database and uses_library_lock(pattern, language)
+]
 
 
 class AdvisedClientLab(RedisTimeoutLab):
@@ -34,13 +52,49 @@ class AdvisedClientLab(RedisTimeoutLab):
 
 
 @pytest.mark.parametrize(
-    "pattern, language",
+    "pattern, case, language",
     [
-        pytest.param(pattern, language, marks=requirements(language, "") + repeat_unless(not index))
-        for language, patterns in LISTINGS.items()
-        for index, pattern in enumerate(patterns)
+        pytest.param(
+            pattern,
+            case,
+            language,
+            id=f"{pattern}-{case.name}-{language}",
+            marks=requirements(language, "") + repeat_unless(pattern == "redis_lock/busy_reply"),
+        )
+        for pattern, language in LISTINGS
+        for case in scenario(pattern)["CASES"]
+        if is_first_of_its_kind(pattern, case) and not case.languages
     ],
 )
-def test_late_reply(pattern: str, language: str) -> None:
-    with AdvisedClientLab(pattern, scenario(pattern)["CASES"][0], language, "") as lab:
+def test_late_reply(pattern: str, case: Case, language: str) -> None:
+    with AdvisedClientLab(pattern, case, language, "") as lab:
         assert lab.sweep("redis", "delay")
+
+
+CALLS = {
+    "redis_lock": "build_report(redis, task, 7)",
+    "redis_lock/busy_reply": "run_unless_busy(redis, 'report:7', work)",
+    "redis_lock/take_turns": "run_in_turn(redis, 'report:7', work)",
+    "renewed_redis_lock": "run_task(redis, 'report:7', task)",
+    "single_flight": "get_or_compute(redis, 'report:7', work)",
+    "single_flight/access_token": "access_token(redis, 'report:7', work)",
+    "single_flight/serve_stale": "get_or_refresh(redis, 'report:7', work)",
+}
+
+
+@pytest.mark.parametrize("pattern", CALLS)
+@pytest.mark.parametrize("framework", ["python", "django"])
+def test_work_that_outlasts_its_lock_keeps_its_error(pattern: str, framework: str) -> None:
+    def work(*_: object) -> None:
+        assert client.set("lock:report:7", "successor", xx=True)
+        raise OSError("The query failed.")
+
+    steps = [one.text for one in load_text(pattern).steps if one.applies({"framework": framework})]
+    [setup] = re.findall(r"`(Redis.from_url.*?)`", " ".join(steps))
+    task = SimpleNamespace(is_stale=work, is_finished=lambda: False, run_next_step=work)
+    with eval(setup, {"Redis": redis.Redis, "url": redis_url()}) as client:
+        client.flushdb()
+        program = render(pattern, framework).source + CALLS[pattern]
+        with pytest.raises(OSError, match="The query failed"):
+            exec(program, {"redis": client, "work": work, "task": task})
+        assert client.delete("lock:report:7"), "The successor's lock was released."

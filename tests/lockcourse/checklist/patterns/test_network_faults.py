@@ -13,6 +13,7 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     scenario,
     selected_patterns,
     stacks,
+    uses_library_lock,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Violation, redis_url
 from tests.lockcourse.checklist.patterns.harness.network_faults import (
@@ -49,7 +50,12 @@ def uses_redis(pattern, case, language, database):
     return USES_REDIS.search(render(pattern, language, database, case.variant).source)
 
 
-REDIS_RUNS = [run for run in first_cases() if uses_redis(*run.values)]
+#: test_library_locks.py sweeps the others, on the client that they need.
+REDIS_RUNS = [
+    run
+    for run in first_cases()
+    if uses_redis(*run.values) and not uses_library_lock(run.values[0], *run.values[2:])
+]
 SQL_RUNS = [
     run
     for run in first_cases()

@@ -24,6 +24,10 @@ CALLS = {
     "redis_lock": "buildReport($redis, $work, 7)",
     "renewed_redis_lock": "runTask($redis, 'report:7', $work)",
     "redis_lock/busy_reply": "runUnlessBusy($redis, 'report:7', $work->build(...))",
+    "redis_lock/take_turns": "runInTurn($redis, 'report:7', $work->build(...))",
+    "single_flight": "getOrCompute($redis, 'report:7', $work->build(...))",
+    "single_flight/access_token": "accessToken($redis, 'report:7', $work->build(...))",
+    "single_flight/serve_stale": "getOrRefresh($redis, 'report:7', $work->build(...))",
 }
 PRELUDE = """
 require 'Predis/autoload.php';
@@ -104,6 +108,16 @@ def test_the_dsn_grants_every_lock_on_symfony_6(loading: str, pytestconfig: pyte
     assert holders == (2 if pytestconfig.getoption("php") == "trixie" else 0)
 
 
+@pytest.mark.repeat
+def test_the_lock_and_a_hand_written_one_exclude_each_other(url: str) -> None:
+    """Both run during the deployment that replaces one with the other."""
+    code = """
+        $byHand = fn () => $redis->set('lock:cart', 'token', 'NX', 'EX', 60);
+        runUnlessBusy($redis, 'cart', function () use ($byHand, &$during) { $during = $byHand(); });
+        echo json_encode([$during, (string) $byHand(), runUnlessBusy($redis, 'cart', 'time')]);"""
+    assert run(url, "redis_lock/busy_reply", code) == [None, "OK", False]
+
+
 @pytest.mark.parametrize("pattern", ["redis_lock", "renewed_redis_lock"])
 @pytest.mark.parametrize("form", ["as shown", "before 7.2", "neither"])
 def test_a_message_waits_twelve_times(
@@ -135,6 +149,7 @@ def test_a_message_waits_twelve_times(
         assert max(done["delays"]) == code.constants["RETRY_SECONDS"]
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("laravel-10")
 def test_these_also_pass_on_debian_13() -> None:
     rerun(__file__, "--php=trixie", "-k=not debian_13")

@@ -33,6 +33,8 @@ def recorded(lab, outcome):
             continue
         if kind == "redis":
             text = re.sub(r"^EVAL \n.*\n", "EVAL <script>", text, flags=re.S)
+            text = re.sub(r"^EVALSHA \w+", "EVALSHA <script>", text)
+            text = re.sub(r"\bb'(token-\d+)'", r"\1", text)
             reply = "nil" if reply is None else reply
             reply = "OK" if reply is True and text.startswith("SET ") else reply
         texts = [part.replace(f"{lab.folder}/", "") for part in (text, describe(reply))]

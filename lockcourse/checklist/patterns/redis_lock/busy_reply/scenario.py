@@ -64,12 +64,11 @@ CASES = [
     Case("failure", report_failure, check_failure, workers="A"),
 ]
 MUTANTS = [
-    Mutant("python", ", ex=TTL_SECONDS", ""),
+    Mutant("python", ", timeout=TTL_SECONDS", ""),
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", "$lock->release()", "null"),
     Mutant("python", "is False", "is ..."),
     Mutant("php", "() === false", "() === 0"),
     Mutant("laravel", "() === false", "() === 0"),
-    Mutant("django", ", timeout=TTL_SECONDS", ""),
     Mutant("symfony", "$lock->release();", ""),
 ]

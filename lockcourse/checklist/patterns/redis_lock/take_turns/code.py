@@ -1,10 +1,11 @@
 # if refresh
 import json
+import time
 
 # endif
-import random
-import secrets
-import time
+from contextlib import suppress
+
+from redis.exceptions import LockNotOwnedError
 
 TTL_SECONDS = 30  # Several times the timeout of the work.
 WAIT_SECONDS = 10  # Longer than the usual work, and below the timeout of the caller.
@@ -13,7 +14,7 @@ LOGIN_SECONDS = 2592000  # The lifetime of a refresh token.
 
 
 def login_token(redis, login_id, refresh):
-    """Return None if the user is logged out. `redis` needs `decode_responses=True`.
+    """Return None if the user is logged out.
 
     `refresh` returns the provider's response, or raises.
     """
@@ -40,29 +41,15 @@ def login_token(redis, login_id, refresh):
     return tokens["access_token"] if tokens else None
 
 
-# supporting code
 # endif
-
-# Delete the lock only if we still own it.
-RELEASE = """
-if redis.call('GET', KEYS[1]) == ARGV[1] then
-    return redis.call('DEL', KEYS[1])
-end
-return 0
-"""
 
 
 def run_in_turn(redis, resource, work):
-    """Raise TimeoutError if the wait is too long. `redis` needs `decode_responses=True`."""
-    key = f"lock:{resource}"
-    token = secrets.token_hex(16)
-    deadline = time.monotonic() + WAIT_SECONDS
-    # The GET finds our own token if redis-py has resent the SET after a timeout.
-    while not (redis.set(key, token, nx=True, ex=TTL_SECONDS) or redis.get(key) == token):
-        if time.monotonic() >= deadline:
-            raise TimeoutError(f"{resource} is still locked. Retry later.")
-        time.sleep(random.uniform(0.1, 0.3))
+    lock = redis.lock(f"lock:{resource}", timeout=TTL_SECONDS)
+    if not lock.acquire(blocking_timeout=WAIT_SECONDS):
+        raise TimeoutError(f"{resource} is still locked. Retry later.")
     try:
-        return work()  # Load the state in here, make the calls, and save it.
+        return work()  # Your code, from its first read to its last write.
     finally:
-        redis.eval(RELEASE, 1, key, token)
+        with suppress(LockNotOwnedError):  # It has already expired.
+            lock.release()

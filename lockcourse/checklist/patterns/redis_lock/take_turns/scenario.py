@@ -90,10 +90,11 @@ CASES = [
     ),
 ]
 MUTANTS = [
-    Mutant("python", "nx=True, ", ""),
+    Mutant("python", "lock:{resource}", "lock:{id(work)}"),
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", "->block(WAIT_SECONDS, ", "->get("),
     Mutant("python", "run_in_turn(redis, key, renew)", "renew()"),
     Mutant("laravel", "            if ($isExpired($tokens))", "if (true)"),
-    Mutant("django", "lock:{resource}", "lock:{id(work)}"),
+    Mutant("symfony", "!$lock->acquire()", "false"),
+    Mutant("symfony", "            if ($isExpired($tokens))", "if (true)"),
 ]

@@ -1,18 +1,12 @@
 import random
-import secrets
 import time
+from contextlib import suppress
+
+from redis.exceptions import LockNotOwnedError
 
 EXPIRY_MARGIN_SECONDS = 60
 TTL_SECONDS = 15  # Longer than the timeout of the fetch.
 WAIT_SECONDS = 20  # Longer than the TTL, so that a waiting worker can take over after a crash.
-
-# Delete the lock only if we still own it.
-RELEASE = """
-if redis.call('GET', KEYS[1]) == ARGV[1] then
-    return redis.call('DEL', KEYS[1])
-end
-return 0
-"""
 
 
 def access_token(redis, key, fetch, rejected=None):
@@ -20,20 +14,19 @@ def access_token(redis, key, fetch, rejected=None):
 
     `fetch` returns the provider's token response, or raises.
     """
-    lock = f"lock:{key}"
-    owner = secrets.token_hex(16)
+    lock = redis.lock(f"lock:{key}", timeout=TTL_SECONDS)
     deadline = time.monotonic() + WAIT_SECONDS
-    # Create `redis` with decode_responses=True, so that it returns strings instead of bytes.
+    # `redis` needs decode_responses=True, so that it returns strings instead of bytes.
     while (token := redis.get(key)) in (None, rejected):
-        # The GET finds our own value if redis-py has resent the SET after a timeout.
-        if redis.set(lock, owner, nx=True, ex=TTL_SECONDS) or redis.get(lock) == owner:
+        if lock.acquire(blocking=False):
             try:
                 token = redis.get(key)  # The previous holder may have just replaced it.
                 if token in (None, rejected):
                     token = cache_token(redis, key, fetch())  # Until just before it expires.
                 return token
             finally:
-                redis.eval(RELEASE, 1, lock, owner)
+                with suppress(LockNotOwnedError):  # It has already expired.
+                    lock.release()
         if time.monotonic() >= deadline:
             raise TimeoutError(f"Timed out waiting for {key}.")
         time.sleep(random.uniform(0.05, 0.15))

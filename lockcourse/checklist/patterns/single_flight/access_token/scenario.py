@@ -51,4 +51,5 @@ MUTANTS = [
     Mutant("python", "if token in (None, rejected):", "if True:"),
     Mutant("php", " || $token === $rejected", ""),
     Mutant("laravel", "$usableToken() ?? $fetchToken()", "$fetchToken()"),
+    Mutant("symfony", "$usableToken() ?? ", ""),
 ]

@@ -73,4 +73,7 @@ MUTANTS = [
     Mutant("laravel", "$lock->get()", "true"),
     Mutant("php", "!is_string($value)", "false"),
     Mutant("laravel", "$compute() ?? throw", "$compute();"),
+    Mutant("symfony", "if (!$isFresh)", "if (true)"),
+    Mutant("symfony", "!is_string($value)", "false"),
+    Mutant("symfony", "RedisStore($redis, TTL_SECONDS)", "RedisStore($redis)"),
 ]

@@ -14,6 +14,7 @@ from lockcourse.checklist.code.folders import (
     code_ids,
     languages,
 )
+from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from tests.tiers import repeat_unless
 
@@ -39,6 +40,12 @@ def databases(pattern):
 
 def is_adapted(pattern, language):
     return language in ADAPTED and language not in languages(pattern)
+
+
+def uses_library_lock(pattern: str, language: str, database: str = "") -> bool:
+    """Whether the listing uses the lock of redis-py or Symfony."""
+    source = render(pattern, language, database).source
+    return "redis.lock(" in source or "LockFactory" in source
 
 
 def stacks(pattern, case=None):

@@ -7,11 +7,10 @@ import json
 import re
 import sys
 from datetime import UTC, datetime
-from types import FunctionType, SimpleNamespace
+from types import SimpleNamespace
 
 import pymysql
 import pytest
-from redis.lock import Lock
 
 from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness import django_services
@@ -99,17 +98,6 @@ class DjangoRuntime(PythonRuntime):
         self.locked_tasks = LockedTasks(lambda: self.redis) if is_task else None
         super().__init__(lab)
         self.db = self.django.connection
-        if "redis.lock(" in "".join(lab.sources):
-            self._prepare_redis_lock()
-
-    def _prepare_redis_lock(self) -> None:
-        """Let redis-py's lock wait on the scheduler's clock, with the same steps in every run."""
-        scope = Lock.acquire.__globals__ | {"mod_time": self._import("time")}
-        acquire = FunctionType(Lock.acquire.__code__, scope, argdefs=Lock.acquire.__defaults__)
-        lock_class = type("Lock", (Lock,), {"acquire": acquire})
-        self.redis.lock = functools.partial(self.redis.lock, lock_class=lock_class)
-        for script in (Lock.LUA_RELEASE_SCRIPT, Lock.LUA_REACQUIRE_SCRIPT):
-            self.lab.redis.script_load(script)
 
     def _import(self, name, *arguments):
         if self.locked_tasks and (module := self.locked_tasks.module(name)):

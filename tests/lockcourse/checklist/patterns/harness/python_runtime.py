@@ -6,6 +6,9 @@ import itertools
 import os
 import re
 import sqlite3
+from types import FunctionType, SimpleNamespace
+
+from redis.lock import Lock
 
 from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.databases import query
@@ -81,6 +84,18 @@ class PythonRuntime:
         self.namespace = {"__builtins__": vars(builtins) | replaced, "__name__": "__main__"}
         for source in lab.sources:
             exec(compile(source, "<rendered code.py>", "exec"), self.namespace)
+        if "redis.lock(" in "".join(lab.sources):
+            self._prepare_redis_lock()
+
+    def _prepare_redis_lock(self) -> None:
+        """Let redis-py's lock wait on the scheduler's clock, with the same steps in every run."""
+        uuid = SimpleNamespace(uuid4=lambda: SimpleNamespace(hex=self._token()))
+        scope = Lock.acquire.__globals__ | {"mod_time": self._import("time"), "uuid": uuid}
+        acquire = FunctionType(Lock.acquire.__code__, scope, argdefs=Lock.acquire.__defaults__)
+        lock_class = type("Lock", (Lock,), {"acquire": acquire})
+        self.redis.lock = functools.partial(self.redis.lock, lock_class=lock_class)
+        for script in (Lock.LUA_RELEASE_SCRIPT, Lock.LUA_REACQUIRE_SCRIPT):
+            self.lab.redis.script_load(script)
 
     def step(self, kind, text, action, may_wait=True):
         def attempt():

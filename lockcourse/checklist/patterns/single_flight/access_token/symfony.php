@@ -1,0 +1,53 @@
+<?php
+
+use Symfony\Component\Lock\LockFactory;
+use Symfony\Component\Lock\Store\RedisStore;
+
+const EXPIRY_MARGIN_SECONDS = 60;
+const TTL_SECONDS = 15; // Longer than the timeout of the fetch.
+const WAIT_SECONDS = 20; // Longer than the TTL, so that a waiting worker can take over.
+
+/**
+ * $fetch returns the provider's token response as an array, or throws.
+ * $rejected is the token that the API has just refused, if any.
+ */
+function accessToken(
+    \Predis\Client $redis,
+    string $key,
+    callable $fetch,
+    ?string $rejected = null,
+): string {
+    $locks = new LockFactory(new RedisStore($redis, TTL_SECONDS));
+    $lock = $locks->createLock("lock:$key", TTL_SECONDS, autoRelease: false);
+    $deadline = microtime(true) + WAIT_SECONDS;
+    $usableToken = function () use ($redis, $key, $rejected): ?string {
+        $token = $redis->get($key);
+        return $token === $rejected ? null : $token;
+    };
+    while (($token = $usableToken()) === null) {
+        if ($lock->acquire()) {
+            try {
+                // Check again. cacheToken() keeps a new token until just before it expires.
+                return $usableToken() ?? cacheToken($redis, $key, $fetch());
+            } finally {
+                $lock->release();
+            }
+        }
+        if (microtime(true) >= $deadline) {
+            throw new \RuntimeException("Timed out waiting for $key.");
+        }
+        usleep(random_int(50_000, 150_000));
+    }
+    return $token;
+}
+
+// supporting code
+
+function cacheToken(\Predis\Client $redis, string $key, array $response): string
+{
+    $token = $response['access_token'] ?? throw new \RuntimeException('No token was issued.');
+    // OAuth makes expires_in optional. Use your provider's default lifetime.
+    $seconds = max(1, (int) ($response['expires_in'] ?? 300) - EXPIRY_MARGIN_SECONDS);
+    $redis->set($key, $token, 'EX', $seconds);
+    return $token;
+}
