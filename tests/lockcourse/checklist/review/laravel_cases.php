@@ -350,12 +350,12 @@ return [
     },
     'scheduler.other_key' => function ($fix) {
         compare('->withoutOverlapping()', $fix, [false, true], function ($options) {
-            $skips = fn ($command) => run("\$task $options;", task: Schedule::command($command))
+            $skips = fn ($command) => run("\$task $options;", task: (new Scheduler())->command($command))
                 ['task']->shouldSkipDueToOverlapping();
             same(false, $skips('orders:sync'));
             return $skips('orders:sync --all');
         });
-        $key = fn ($name) => run("\$task $fix;", task: Schedule::call(fn () => 1)->name($name))
+        $key = fn ($name) => run("\$task $fix;", task: (new Scheduler())->call(fn () => 1)->name($name))
             ['task']->mutexName();
         same([false, true], [$key('a') === $key('b'), $key('a') === $key('a')]);
     },

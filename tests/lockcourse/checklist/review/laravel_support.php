@@ -15,6 +15,7 @@ $address = json_decode(getenv('REDIS_ADDRESS'), true);
 config([
     'cache.default' => 'redis',
     'queue.default' => 'redis',
+    'queue.connections.sync' => ['driver' => 'sync'],
     'database.redis.default' => $address + ['database' => 0],
     'database.redis.cache' => $address + ['database' => 1],
 ]);
