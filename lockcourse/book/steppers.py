@@ -26,6 +26,7 @@ NUMBERED = {
         "challenge-release",
     ),
     "05b-avoid-the-traps": ("challenge-write-skew", "challenge-deadlock"),
+    "06b-when-a-lock-is-right": ("build-twice",),
     "07-handle-an-unknown-answer": ("cell-9", "charge-twice"),
     "08-lose-the-lock-server": ("cell-6",),
     "one-hour": ("challenge-naive", "challenge-release", "challenge-pause"),

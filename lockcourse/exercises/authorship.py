@@ -11,6 +11,7 @@ import inspect
 import json
 import linecache
 import os
+import re
 import textwrap
 from collections.abc import Iterable
 from functools import cache
@@ -51,7 +52,8 @@ def _starter_cell(chapter: str, grader: str) -> ast.Module:
     notebook = files.find_by_number(chapter, files.originals(files.source()))
     cells = json.loads(notebook.read_bytes())["cells"]
     sources = ("".join(cell["source"]) for cell in cells if cell["cell_type"] == "code")
-    return ast.parse(next((source for source in sources if f".{grader}(" in source), ""))
+    call = re.compile(rf"\bexercises\.\w+\.{grader}\(")
+    return ast.parse(next(filter(call.search, sources), ""))
 
 
 def _is_unchanged(part: object, starter: ast.Module) -> bool:

@@ -132,6 +132,16 @@ class _Inputs:
         return sorted(round_values | set(required_ttls))
 
 
+def _validate_flags(harm: object, can_renew: object) -> None:
+    if not isinstance(harm, bool):
+        raise LabkitError(
+            f"harm={harm!r}: use True if overlapping runs damage data, or False if they only "
+            "waste work."
+        )
+    if not isinstance(can_renew, bool):
+        raise LabkitError(f"can_renew={can_renew!r}: expected True or False.")
+
+
 def _validate_number(name: str, value: Any, minimum: float | None = None) -> float:
     """Check that the argument `name` is finite, and at least `minimum` or else positive."""
     is_finite = (
@@ -451,13 +461,7 @@ def choose_ttl(
     """
     durations = read_durations(durations_ms)
     durations.raise_if_unconfirmed()
-    if not isinstance(harm, bool):
-        raise LabkitError(
-            f"harm={harm!r}: use True if overlapping runs damage data, or False if they only "
-            "waste work."
-        )
-    if not isinstance(can_renew, bool):
-        raise LabkitError(f"can_renew={can_renew!r}: expected True or False.")
+    _validate_flags(harm, can_renew)
     quantiles = tuple(quantile(durations.ordered, q) for q in QUANTILES)
     numbers = {
         "work_p50_ms": quantiles[0].value,
