@@ -309,8 +309,9 @@ def _dropped_job(trace: Trace) -> Iterator[Misuse]:
             yield Misuse(
                 f"{refused.worker}'s dispatch was dropped (step {refused.sent.number}), because "
                 f"{release.worker} held the unique job's lock until step {release.sent.number}",
-                "If the job must see every change, use ShouldBeUniqueUntilProcessing, with "
-                "WithoutOverlapping to keep its runs apart.",
+                "If the job must see every change, use ShouldBeUniqueUntilProcessing with "
+                "$uniqueFor. Keep its runs apart with WithoutOverlapping, which needs "
+                "expireAfter() and releaseAfter(), and let it wait with retryUntil().",
                 Cause.DROPPED,
                 {refused.sent.number, release.sent.number},
             )

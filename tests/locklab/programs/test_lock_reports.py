@@ -170,4 +170,4 @@ def test_a_dropped_unique_job_is_named():
         me.redis.delete("laravel_unique_job:Menu")
 
     trace = replay({"A": request, "B": job}, "B A A B B", setup=setup, check=serializable_outcome)
-    assert "ShouldBeUniqueUntilProcessing" in diagnose(trace).lock
+    assert "ShouldBeUniqueUntilProcessing with $uniqueFor" in diagnose(trace).lock
