@@ -19,19 +19,21 @@ def build_report(
     # endif
 ):
     """Return True once the report is up to date."""
-    lock = redis.lock(f"lock:report:{report_id}", timeout=TTL_SECONDS)
-    # if wait
-    if not lock.acquire(blocking_timeout=WAIT_SECONDS):
-        raise TimeoutError("The report is still locked.")
+    key = f"lock:report:{report_id}"
+    # if skip requeue
+    lock = redis.lock(key, timeout=TTL_SECONDS, blocking=False)
     # else
-    if not lock.acquire(blocking=False):
-        # if requeue
+    lock = redis.lock(key, timeout=TTL_SECONDS, blocking_timeout=WAIT_SECONDS)
+    # endif
+    if not lock.acquire():
+        # if wait
+        raise TimeoutError("The report is still locked.")
+        # elif requeue
         job.requeue(RETRY_SECONDS)  # Keep the message, because the holder may crash.
         return False
         # else
         return False  # Skip this run. The next one catches up.
         # endif
-    # endif
     try:
         # Your work. Check first, because the previous holder may have done it.
         if reports.is_stale(report_id) and reports.build(report_id) is False:

@@ -12,18 +12,20 @@ RETRY_SECONDS = 60
 
 def run_task(redis, name, task):
     """Return True once the task is finished. `task` stores its progress for all workers to see."""
-    lock = redis.lock(f"lock:{name}", timeout=TTL_SECONDS)
-    # if wait
-    if not lock.acquire(blocking_timeout=WAIT_SECONDS):
-        raise TimeoutError("The task is still locked.")
+    key = f"lock:{name}"
+    # if skip requeue
+    lock = redis.lock(key, timeout=TTL_SECONDS, blocking=False)
     # else
-    if not lock.acquire(blocking=False):
-        # if requeue
+    lock = redis.lock(key, timeout=TTL_SECONDS, blocking_timeout=WAIT_SECONDS)
+    # endif
+    if not lock.acquire():
+        # if wait
+        raise TimeoutError("The task is still locked.")
+        # elif requeue
         return False  # handle_job() requeues the message.
         # else
         return False  # Skip this run.
         # endif
-    # endif
     try:
         while not task.is_finished():  # Your own loop over pages, files or batches.
             lock.reacquire()  # Restarts the TTL, or raises LockNotOwnedError.

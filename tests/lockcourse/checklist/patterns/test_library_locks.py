@@ -3,8 +3,10 @@
 recipes/test_redis_advice.py shows that they fail on their default clients.
 """
 
+import importlib
 import re
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 import redis
@@ -98,3 +100,17 @@ def test_work_that_outlasts_its_lock_keeps_its_error(pattern: str, framework: st
         with pytest.raises(OSError, match="The query failed"):
             exec(program, {"redis": client, "work": work, "task": task})
         assert client.delete("lock:report:7"), "The successor's lock was released."
+
+
+@pytest.mark.parametrize("pattern", ["redis_lock", "renewed_redis_lock", "single_flight"])
+def test_a_released_function_still_works_when_imported(pattern: str) -> None:
+    """An import runs the lines of every variant. The function waits for a busy lock."""
+    module = importlib.import_module(f"locklab.decision.patterns.{pattern}.code")
+    work = Mock(return_value="done")
+    task = Mock(build=work, run_next_step=work, is_finished=lambda: work.called)
+    with redis.Redis.from_url(redis_url(), decode_responses=True) as client:
+        client.flushdb()
+        client.set("lock:report:7", "other", px=50)
+        scope = vars(module) | {"redis": client, "work": work, "task": task, "job": Mock()}
+        assert eval(CALLS[pattern].replace(", 7)", ", 7, job)"), scope)
+        assert work.call_count == 1 and not client.exists("lock:report:7")

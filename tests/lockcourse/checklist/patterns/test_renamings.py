@@ -31,7 +31,9 @@ RENAMINGS = {
     for fix in recipe.fixes
     if fix.names and fix.code in SELECTED
 }
-PROSE = re.compile(r'''""".*?"""|/\*.*?\*/|(?:#|//|--) [^\n]*|["'][A-Z][a-z ][^\n]*\.["']''', re.S)
+PROSE = re.compile(
+    r'''""".*?"""|/\*.*?\*/|(?:#|//|--) [^\n]*|["'][A-Z][a-z ][^\n]*\. ?["']''', re.S
+)
 
 
 def test_only_declared_identifiers_change_in_every_spelling():

@@ -149,6 +149,25 @@ def test_a_message_waits_twelve_times(
         assert max(done["delays"]) == code.constants["RETRY_SECONDS"]
 
 
+@pytest.mark.parametrize("step", ["throw new \\Exception()", "$this->redis->del('lock:sync')"])
+def test_a_message_that_always_fails_or_loses_its_lock_is_kept(url: str, step: str) -> None:
+    pattern = "renewed_redis_lock"
+    facts = {"framework": "symfony", "loser": "requeue"}
+    steps = [one.text for one in load_text(pattern).steps if one.applies(facts)]
+    assert "`failure_transport`" in " ".join(steps)
+    worker = rf"""
+        require '{MESSENGER}';
+        $task = new class ($redis) {{
+            function __construct(private $redis, public $runs = 0) {{}}
+            function isFinished() {{ return false; }}
+            function runNextStep() {{ $this->runs++; {step}; }}
+        }};
+        $result = \Harness\consume(fn () => runTask($redis, 'sync', $task), 0);
+        echo json_encode([$task->runs, $result['kept']]);"""
+    listing = render(pattern, "symfony", variant="requeue").source
+    assert run(url, pattern, worker, listing) == [4, 1]
+
+
 @pytest.mark.repeat
 @pytest.mark.needs("laravel-10")
 def test_these_also_pass_on_debian_13() -> None:
