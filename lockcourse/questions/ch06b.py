@@ -9,7 +9,7 @@ from locklab.engine.runtime.handles import Me
 
 def _with_lock(me: Me) -> None:
     if not me.redis.get("report"):
-        with me.redis.lock("lock:report", timeout=4, blocking_timeout=5, sleep=0.25):
+        with me.redis.lock("lock:report", timeout=3, blocking_timeout=5, sleep=0.25):
             me.work(2)
             me.redis.set("report", "new report", ex=300)
 

@@ -53,7 +53,7 @@ def test_the_lock_and_redis_pys_own_work_on_a_real_server(redis_server, capsys):
         ttls = []
         me = SimpleNamespace(redis=client, work=lambda _: ttls.append(client.pttl("lock:report")))
         assert cell["get_report_with_lock"](me) and cell["get_report_with_lock"](me)
-        assert len(ttls) == 1 and 0 < ttls[0] <= 4_000
+        assert len(ttls) == 1 and 0 < ttls[0] <= 3_000
 
 
 @pytest.mark.needs("postgresql", "mysql")

@@ -27,7 +27,8 @@ redis = Redis.from_url(settings.REDIS_URL, socket_timeout=5)
 def handle_job(self, name, job_id):
     lock = redis.lock(f"lock:{name}", timeout=TTL_SECONDS)
     has_no_queue = self.request.is_eager or self.request.called_directly  # As in your tests.
-    if not lock.acquire(blocking=has_no_queue):
+    is_nested = len(self.request_stack) > 1  # The task has called itself.
+    if not lock.acquire(blocking=has_no_queue or is_nested):
         # Requeue with the same ID, queue and chain. Unlike retry(), this uses up no retry.
         self.signature_from_request().apply_async(countdown=RETRY_SECONDS)
         raise Ignore  # Keep this above your `try`, or `except Exception` queues a second copy.

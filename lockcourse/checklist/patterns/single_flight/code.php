@@ -4,7 +4,7 @@ require_once __DIR__ . '/../../code/includes/call_redis.php';
 
 const CACHE_SECONDS = 300;
 const TTL_SECONDS = 10; // Longer than the slowest computation.
-const WAIT_SECONDS = 15; // Longer than the TTL, so that a waiting worker can take over.
+const WAIT_SECONDS = 20; // The TTL plus one computation, in case the holder crashes.
 
 // Delete the lock only if we still own it.
 const RELEASE = <<<'LUA'

@@ -6,7 +6,7 @@ from redis.exceptions import LockNotOwnedError
 
 CACHE_SECONDS = 300
 TTL_SECONDS = 10  # Longer than the slowest computation.
-WAIT_SECONDS = 15  # Longer than the TTL, so that a waiting worker can take over after a crash.
+WAIT_SECONDS = 20  # The TTL plus one computation, in case the holder crashes.
 
 
 def get_or_compute(redis, key, compute):

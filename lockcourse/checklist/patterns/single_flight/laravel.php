@@ -6,7 +6,7 @@ require_once __DIR__ . '/../../code/includes/protect_redis_locks.php';
 
 const CACHE_SECONDS = 300;
 const TTL_SECONDS = 10; // Longer than the slowest computation.
-const WAIT_SECONDS = 15; // Longer than the TTL, so that a waiting worker can take over.
+const WAIT_SECONDS = 20; // The TTL plus one computation, in case the holder crashes.
 
 /** $compute must not return null. Throws LockTimeoutException if the wait is too long. */
 function getOrCompute(string $key, \Closure $compute): mixed

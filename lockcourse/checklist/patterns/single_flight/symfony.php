@@ -5,7 +5,7 @@ use Symfony\Component\Lock\Store\RedisStore;
 
 const CACHE_SECONDS = 300;
 const TTL_SECONDS = 10; // Longer than the slowest computation.
-const WAIT_SECONDS = 15; // Longer than the TTL, so that a waiting worker can take over.
+const WAIT_SECONDS = 20; // The TTL plus one computation, in case the holder crashes.
 
 /** $compute returns a string. */
 function getOrCompute(\Predis\Client $redis, string $key, callable $compute): string

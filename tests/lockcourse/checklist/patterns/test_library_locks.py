@@ -14,6 +14,7 @@ import redis
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import Case
 from lockcourse.checklist.code.texts import load_text
+from lockcourse.crowd.run import send_requests
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_first_of_its_kind,
     requirements,
@@ -114,3 +115,22 @@ def test_a_released_function_still_works_when_imported(pattern: str) -> None:
         scope = vars(module) | {"redis": client, "work": work, "task": task, "job": Mock()}
         assert eval(CALLS[pattern].replace(", 7)", ", 7, job)"), scope)
         assert work.call_count == 1 and not client.exists("lock:report:7")
+
+
+@pytest.mark.parametrize("pattern", ["single_flight", "single_flight/access_token"])
+def test_all_waiters_are_served_after_a_crash_and_a_slow_rebuild(pattern: str) -> None:
+    listing, names = render(pattern, "python"), {}
+    exec(listing.source, names)
+    ttl = names["TTL_SECONDS"]
+
+    def request(me):
+        def work():
+            me.work(ttl - 1)
+            return {"access_token": "new"} if "token" in pattern else "new"
+
+        return eval(CALLS[pattern], names | {"redis": me.redis, "work": work})
+
+    run = send_requests(request, 2, 100, lambda lab: lab.redis.set("lock:report:7", 1, ex=ttl))
+    assert list(map(str, run.outcomes())) == ["2 returned 'new'"]
+    for stack in "php", "laravel", "symfony":
+        assert render(pattern, stack).constants == listing.constants

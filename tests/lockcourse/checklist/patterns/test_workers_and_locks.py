@@ -121,6 +121,10 @@ class Account:
         counts.rpush("runs", current_task.request.retries)
         if counts.get("trouble") == b"error":
             raise ConnectionError
+        if counts.get("trouble") == b"calls itself" and counts.delete("trouble"):
+            counts.set("lock:account:2", "other", px=300)
+            current_task(*["account:2", 2][-len(current_task.request.args) :])
+            counts.rpush("runs", "outer call finished")
 
     run = sync
 
@@ -260,6 +264,11 @@ class TestCelery:
             shop.wait_until(lambda: shop.redis.llen("states") >= 2)
         shop.wait_until(lambda: shop.redis.get("open") == "0")
         assert shop.redis.lrange("runs", 0, -1) == ["2", "3"]
+
+    @pytest.mark.parametrize("design", ["lock", "renewed_lock"])
+    def test_a_task_that_calls_itself_finishes_its_own_work(self, shop, design):
+        runs = shop.run(design, "no_retries", "calls itself")
+        assert runs == ["0", "0", "outer call finished", "next"]
 
     def test_without_a_queue_a_task_waits_for_the_lock(self, shop):
         shop.redis.delete("runs", "trouble")

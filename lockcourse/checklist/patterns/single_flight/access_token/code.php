@@ -4,7 +4,7 @@ require_once __DIR__ . '/../../../code/includes/call_redis.php';
 
 const EXPIRY_MARGIN_SECONDS = 60;
 const TTL_SECONDS = 15; // Longer than the timeout of the fetch.
-const WAIT_SECONDS = 20; // Longer than the TTL, so that a waiting worker can take over.
+const WAIT_SECONDS = 30; // The TTL plus one fetch, in case the holder crashes.
 
 // Delete the lock only if we still own it.
 const RELEASE = <<<'LUA'

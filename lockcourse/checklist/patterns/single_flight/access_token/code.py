@@ -6,7 +6,7 @@ from redis.exceptions import LockNotOwnedError
 
 EXPIRY_MARGIN_SECONDS = 60
 TTL_SECONDS = 15  # Longer than the timeout of the fetch.
-WAIT_SECONDS = 20  # Longer than the TTL, so that a waiting worker can take over after a crash.
+WAIT_SECONDS = 30  # The TTL plus one fetch, in case the holder crashes.
 
 
 def access_token(redis, key, fetch, rejected=None):

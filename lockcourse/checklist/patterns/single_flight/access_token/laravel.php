@@ -6,7 +6,7 @@ require_once __DIR__ . '/../../../code/includes/protect_redis_locks.php';
 
 const EXPIRY_MARGIN_SECONDS = 60;
 const TTL_SECONDS = 15; // Longer than the timeout of the fetch.
-const WAIT_SECONDS = 20; // Longer than the TTL, so that a waiting worker can take over.
+const WAIT_SECONDS = 30; // The TTL plus one fetch, in case the holder crashes.
 
 /**
  * $fetch returns the provider's token response as an array, or throws.

@@ -49,6 +49,7 @@ def _bound_task(message):
 
     return SimpleNamespace(
         request=SimpleNamespace(is_eager=False, called_directly=False),
+        request_stack=[message],
         signature_from_request=lambda: SimpleNamespace(apply_async=requeue),
         retry=requeue,
     )
