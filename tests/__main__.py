@@ -4,6 +4,7 @@ import argparse
 import os
 import subprocess
 import sys
+from contextlib import suppress
 
 from pytest import ExitCode
 
@@ -63,4 +64,8 @@ def run_pytest(arguments: list[str], **variables: str) -> int:
 
 
 if __name__ == "__main__":
+    # The checker and its programs wake each other for every command. Linux's batch policy, which
+    # child processes inherit, saves context switches.
+    with suppress(AttributeError, OSError):
+        os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
     sys.exit(main(sys.argv[1:]))

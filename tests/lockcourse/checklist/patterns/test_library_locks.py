@@ -121,14 +121,14 @@ def test_a_released_function_still_works_when_imported(pattern: str) -> None:
 def test_all_waiters_are_served_after_a_crash_and_a_slow_rebuild(pattern: str) -> None:
     listing, names = render(pattern, "python"), {}
     exec(listing.source, names)
-    ttl = names["TTL_SECONDS"]
+    ttl, function = names["TTL_SECONDS"], names[CALLS[pattern].partition("(")[0]]
 
     def request(me):
         def work():
             me.work(ttl - 1)
             return {"access_token": "new"} if "token" in pattern else "new"
 
-        return eval(CALLS[pattern], names | {"redis": me.redis, "work": work})
+        return function(me.redis, "report:7", work)
 
     run = send_requests(request, 2, 100, lambda lab: lab.redis.set("lock:report:7", 1, ex=ttl))
     assert list(map(str, run.outcomes())) == ["2 returned 'new'"]
