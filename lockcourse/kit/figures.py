@@ -1,7 +1,7 @@
 """Solve the challenges, and compute the interactive figures so that the slides need no server."""
 
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 from lockcourse.book.cells import CodeCell
@@ -23,7 +23,6 @@ TTLS_MS = range(300, 1_201, 300)
 PAUSES_MS = range(0, 1_201, 200)
 _PICTURE_WIDTH = 760
 _STEPPER = "be_the_scheduler"
-_MANY_REQUESTS = "many_requests"
 
 
 class LeasePosition(NamedTuple):
@@ -45,30 +44,31 @@ class Solution(NamedTuple):
 
 def stepper(chapter: Chapter, quote: str) -> str:
     """Render the stepper whose cell contains `quote`, as the website does."""
-    cells = list(map(CodeCell, chapter.cells_up_to(_STEPPER, quote)))
 
-    def on_slide(place: Place, *arguments: Any, **settings: Any) -> Widget:
-        if place.cell_id != cells[-1].id:
-            return Widget("")
-        return Widget(ChapterStepper(place, *arguments, **settings).element(tag="slide-stepper"))
+    def render(place: Place, *arguments: Any, **settings: Any) -> str:
+        return ChapterStepper(place, *arguments, **settings).element(tag="slide-stepper")
 
-    return evaluate(chapter.path.stem, cells, {_STEPPER: on_slide})[cells[-1].id].html
+    return _render_call(chapter, _STEPPER, quote, render)
 
 
 def many_requests(chapter: Chapter, quote: str) -> str:
-    """Draw the picture whose cell contains `quote` as SVG.
+    """Draw the picture whose cell contains `quote` as SVG, in the deck's colours."""
 
-    The stored picture is too wide to enlarge, and does not follow the deck's colours.
-    """
-    cells = list(map(CodeCell, chapter.cells_up_to(_MANY_REQUESTS, quote)))
+    def render(place: Place, *arguments: Any, **settings: Any) -> str:
+        return crowd.many_requests(*arguments, **settings, theme="live", width=_PICTURE_WIDTH).svg
+
+    return _render_call(chapter, "many_requests", quote, render)
+
+
+def _render_call(chapter: Chapter, function: str, quote: str, render: Callable[..., str]) -> str:
+    """Give `render` the arguments that the cell with `quote` passes to `function`."""
+    cells = list(map(CodeCell, chapter.cells_up_to(function, quote)))
 
     def on_slide(place: Place, *arguments: Any, **settings: Any) -> Widget:
-        if place.cell_id != cells[-1].id:
-            return Widget("")
-        settings.update(theme="live", width=_PICTURE_WIDTH)
-        return Widget(crowd.many_requests(*arguments, **settings).svg)
+        is_quoted = place.cell_id == cells[-1].id
+        return Widget(render(place, *arguments, **settings) if is_quoted else "")
 
-    return evaluate(chapter.path.stem, cells, {_MANY_REQUESTS: on_slide})[cells[-1].id].html
+    return evaluate(chapter.path.stem, cells, {function: on_slide})[cells[-1].id].html
 
 
 def challenges(chapter: Chapter) -> list[Solution]:
