@@ -9,6 +9,7 @@ from tests.lockcourse.checklist.patterns.test_recommended_locks import (
 )
 from tests.lockcourse.checklist.pull_requests.application import needs
 from tests.notebooks.listings import listing
+from tests.php_stacks import current_php
 from tests.requirements import php_of
 
 __all__ = ["shop"]
@@ -17,9 +18,12 @@ pytestmark = needs()
 
 
 def request(code):
-    return f"""$buildReport = fetch(...); {code}
-        echo 'labkit: returned ', $report, PHP_EOL;
-        Illuminate\\Support\\defer()->invoke();"""
+    code = f"$buildReport = fetch(...); {code} echo 'labkit: returned ', $report, PHP_EOL;"
+    if "flexible(" not in code:
+        return code
+    if current_php() != php_of("testing"):
+        pytest.skip("Laravel 10 has no flexible(), as the chapter says.")
+    return code + r"Illuminate\Support\defer()->invoke();"
 
 
 @pytest.mark.parametrize(
