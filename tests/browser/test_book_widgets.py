@@ -164,7 +164,9 @@ def test_the_sliders_show_what_the_workbook_calculates(visit):
         )
 
     chooser = started_sliders(page, 1)
-    workbook = labkit.ttl_chooser(runs_per_day=20_000, recover_ms=5_000).children[0]
+    workbook = labkit.ttl_chooser(runs_per_day=20_000, recover_ms=5_000, can_renew=False).children[
+        0
+    ]
     for key, index in [("Shift", workbook.slider.index), ("Home", 0), ("End", -1)]:
         chooser.get_by_role("slider").press(key)
         workbook.slider.value = workbook.slider.options[index]
