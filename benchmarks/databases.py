@@ -93,7 +93,12 @@ def measure(name: str, rounds: int) -> tuple[int, float]:
     return int(run.stdout), seconds
 
 
-def shop_schema(size: str) -> list[str]:
+def example_source() -> str:
+    page = (Path(__file__).parent.parent / "docs" / "databases.md").read_text()
+    return page.partition("```php\n")[2].partition("```")[0]
+
+
+def shop_schema(size: str, row_count: int = ROWS) -> list[str]:
     columns = "id INT PRIMARY KEY, stock INT NOT NULL, name VARCHAR(80), created_at TIMESTAMP NULL"
     schema = [
         f"CREATE TABLE item ({columns})",
@@ -101,10 +106,10 @@ def shop_schema(size: str) -> list[str]:
         "CREATE TABLE sale (id SERIAL PRIMARY KEY, item_id INT NOT NULL)",
         "INSERT INTO item VALUES (1, 1, 'lamp', NULL)",
     ]
-    if SIZES[size]:
-        table, year = SIZES[size]
+    if addition := SIZES[size]:
+        table, year = addition
         first, minute = datetime.datetime(year, 2, 1), datetime.timedelta(minutes=1)
-        for start in range(2, ROWS + 2, ROWS_PER_INSERT):
+        for start in range(2, row_count + 2, ROWS_PER_INSERT):
             numbers = range(start, start + ROWS_PER_INSERT)
             rows = (
                 f"({n}, {n % 50}, 'article number {n}', '{first + n * minute}')" for n in numbers
@@ -121,8 +126,6 @@ def cpu_seconds() -> float:
 
 def run_example(database, size: str) -> tuple[float, float, float]:
     """Return the CPU seconds for loading and for the search, and Python's peak memory in MB."""
-    page = (Path(__file__).parent.parent / "docs" / "databases.md").read_text()
-    source = page.partition("```php\n")[2].partition("```")[0]
     schema = shop_schema(size)
 
     def setup(lab):
@@ -130,7 +133,7 @@ def run_example(database, size: str) -> tuple[float, float, float]:
 
     with tempfile.TemporaryDirectory() as folder:
         script = Path(folder, "worker.php")
-        script.write_text(source.replace("'mysql:", "getenv('DB_CONNECTION') . ':"))
+        script.write_text(example_source().replace("'mysql:", "getenv('DB_CONNECTION') . ':"))
         started = cpu_seconds()
         database(*schema).store().close()  # the search reuses the loaded tables
         loaded = cpu_seconds()

@@ -90,7 +90,7 @@ def balance_is_correct(lab):
 
 def explore_with_locklab(
     workers: str, pauses: int, worker=withdraw, counting_s: float = math.inf
-) -> dict[str, int]:
+) -> dict[str, int | str]:
     from locklab import explore
 
     result = explore(
@@ -104,6 +104,7 @@ def explore_with_locklab(
         progress=lambda _: None,
     )
     return {
+        "verdict": result.verdict,
         "schedules": result.schedules,
         "violating": result.violating,
         "states": result.states,

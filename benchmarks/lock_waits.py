@@ -33,6 +33,16 @@ $work = function () use ($redis) {
     $redis->set('points', $points + 1);
 };
 """
+PHPREDIS = """$token = bin2hex(random_bytes(16));
+$deadline = microtime(true) + 10;
+while (!$redis->set('lock:points', $token, ['nx', 'ex' => 300])) {
+    if (!WAITS || microtime(true) > $deadline) exit(1);
+    usleep(250_000);
+}
+$work();
+$release = 'if redis.call("GET", KEYS[1]) == ARGV[1] then redis.call("DEL", KEYS[1]) end';
+$redis->eval($release, ['lock:points', $token], 1);
+"""
 SYMFONY = r"""require 'Symfony/Component/Lock/autoload.php';
 use Symfony\Component\Lock\{LockFactory, Store\RedisStore};
 $lock = (new LockFactory(new RedisStore($redis)))->createLock('lock:points', 300);
@@ -48,6 +58,7 @@ WAITS ? $lock->block(10, $work) : $lock->get($work);
 """
 PROGRAMS = {
     "redis-py": (sys.executable, "job.py", REDIS_PY),
+    "phpredis": ("php", "job.php", PHP + PHPREDIS),
     "symfony": ("php", "job.php", PHP + SYMFONY),
     "laravel": ("php", "job.php", PHP + LARAVEL),
 }
@@ -58,14 +69,18 @@ def cpu_seconds() -> float:
     return usage.ru_utime + usage.ru_stime
 
 
+def prepare(folder: Path, library: str, waits: bool, sleep_s: int = 0) -> list[str]:
+    """Write a library's program, and return the arguments of `locklab explore` that check it."""
+    interpreter, name, source = PROGRAMS[library]
+    (folder / name).write_text(source.replace("WAITS", str(waits)).replace("SLEEP", str(sleep_s)))
+    return [f"{interpreter} {name}", "--set", "points=5", "--check", "correct-lock"]
+
+
 def measure(library: str, waits: bool, sleep_s: int, pauses: int) -> float:
     """Return the CPU seconds of one check, which must pass."""
-    interpreter, name, source = PROGRAMS[library]
-    command = [sys.executable, "-m", "locklab", "explore", f"{interpreter} {name}"]
-    command += ["--set", "points=5", "--check", "correct-lock", "--pauses", str(pauses)]
     with tempfile.TemporaryDirectory() as folder:
-        source = source.replace("WAITS", str(waits)).replace("SLEEP", str(sleep_s))
-        Path(folder, name).write_text(source)
+        arguments = prepare(Path(folder), library, waits, sleep_s)
+        command = [sys.executable, "-m", "locklab", "explore", *arguments, "--pauses", str(pauses)]
         before = cpu_seconds()
         result = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     if result.returncode:

@@ -1,4 +1,4 @@
-"""Checks two requests, a queued job and a scheduled task on unmodified Laravel.
+"""Checks a queued job and a scheduled task on unmodified Laravel.
 
     python benchmarks/applications/laravel.py [SCENARIO ...]
 
@@ -22,27 +22,15 @@ from real_databases import MariaDB
 WORKER = "php artisan queue:work --once"
 SETUP = ("php artisan migrate", "php artisan db:seed LastItemSeeder")
 SHOP = ("--dialect=mariadb", *(f"--setup={command}" for command in SETUP))
-REQUESTS = (
-    "POST /vouchers/redeem code=XMAS",
-    "--app=public/index.php",
-    "--dialect=mariadb",
-    "--setup=php artisan migrate --seed",
-    "--before=GET /login",
-    "--before=A=POST /login email=ana@example.test password=secret",
-    "--before=B=POST /login email=ben@example.test password=secret",
-)
 JOB = "app/Jobs/PlaceOrder.php"
-CONTROLLER = "app/Http/Controllers/VoucherController.php"
 APPLICATION = measure.ROOT / "examples/laravel-app"
-#: The file that is checked, the file to copy over it, and the arguments of the search.
+#: The file to copy over the job, and the arguments of the search.
 SCENARIOS = {
-    "requests": (CONTROLLER, CONTROLLER, *REQUESTS, "--first"),
-    "requests-fixed": (CONTROLLER, "fixes/voucher-conditional-update.php", *REQUESTS),
-    "race": (JOB, JOB, WORKER, *SHOP, "--first"),
-    "race-from-dump": (JOB, JOB, WORKER, "--sql=dump.sql", "--first"),
-    "conditional-update": (JOB, "fixes/conditional-update.php", WORKER, *SHOP, "--pauses=0"),
-    "on-one-server": (JOB, JOB, "php artisan schedule:run", *SHOP, "--pauses=0"),
-    "without-overlapping": (JOB, "fixes/without-overlapping.php", WORKER, *SHOP, "--pauses=0"),
+    "race": (JOB, WORKER, *SHOP, "--first"),
+    "race-from-dump": (JOB, WORKER, "--sql=dump.sql", "--first"),
+    "conditional-update": ("fixes/conditional-update.php", WORKER, *SHOP, "--pauses=0"),
+    "on-one-server": (JOB, "php artisan schedule:run", *SHOP, "--pauses=0"),
+    "without-overlapping": ("fixes/without-overlapping.php", WORKER, *SHOP, "--pauses=0"),
 }
 
 
@@ -57,8 +45,8 @@ def plain_cpu_s(folder: Path) -> float:
 
 
 def check(name: str, folder: Path, plain_s: float) -> None:
-    target, source, *arguments = SCENARIOS[name]
-    shutil.copy(APPLICATION / source, folder / target)
+    source, *arguments = SCENARIOS[name]
+    shutil.copy(APPLICATION / source, folder / JOB)
     search = measure.explore(arguments, folder, seconds=300)
     measure.report(f"Laravel {name}", search, plain_s)
     reason = search.result["reason"]

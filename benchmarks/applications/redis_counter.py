@@ -4,13 +4,15 @@
 
 Two workers each increment a counter twice. Both tools stop at the first violation and have no bound
 on preemptions. frontrun uses a private real server, whose CPU time is not counted, and also looks
-for races on Python objects. Lock Lab simulates its server. Times are medians of three runs.
+for races on Python objects. Lock Lab simulates its server. The output is the table for
+docs/benchmarks.md, with the median CPU time of three searches, or of one that reaches its limit.
 """
 
 from __future__ import annotations
 
 import statistics
 import sys
+from pathlib import Path
 
 import measure
 
@@ -18,6 +20,26 @@ from locklab.programs.child_process import loopback_server
 from locklab.servers.launcher import STARTED, running_in
 
 REPEATS = 3
+FRONTRUN = "0.7.0"
+#: Each variant's title, and whether it is correct.
+VARIANTS = {
+    "get_then_set": ("`GET`, then `SET`", False),
+    "incr": ("`INCR`", True),
+    "watch": ("`WATCH` and `MULTI`", True),
+}
+
+
+def search_time(command: list[str], folder: Path, holds: bool) -> str:
+    """Return one cell of the table."""
+    times = []
+    for _ in range(REPEATS):
+        result = measure.measure(command, folder).result
+        if result["timed_out"]:
+            return f"Reached the time limit, after {result['search_s']:.1f} s of CPU time"
+        if result["holds"] != holds:
+            sys.exit(f"{command} gave the wrong verdict: {result}")
+        times.append(result["search_s"])
+    return f"{statistics.median(times):.2f} s"
 
 
 def main() -> None:
@@ -27,19 +49,15 @@ def main() -> None:
         measure.workspace("redis_counter") as folder,
         running_in(STARTED, folder, "--bind", "127.0.0.1", "--port", port),
     ):
-        python = measure.virtual_environment(folder, "frontrun==0.7.0", "redis")
+        python = measure.virtual_environment(folder, f"frontrun=={FRONTRUN}", "redis")
         tools = {"locklab": [sys.executable], "frontrun": [f"{folder}/venv/bin/frontrun", python]}
-        for variant in ("get_then_set", "incr", "watch"):
+        print(f"| Increment | Result | Lock Lab | frontrun {FRONTRUN} |\n|---|---|---|---|")
+        for variant, (title, holds) in VARIANTS.items():
+            cells = [title, "Passes" if holds else "Fails"]
             for tool, launcher in tools.items():
                 command = [*launcher, "workload.py", tool, variant, port]
-                runs = [measure.measure(command, folder) for _ in range(REPEATS)]
-                search_s = statistics.median(run.result.pop("search_s") for run in runs)
-                total_s = statistics.median(run.cpu_s for run in runs)
-                print(
-                    f"{variant:12}  {tool:8}  CPU: search {search_s:5.2f} s, "
-                    f"process {total_s:5.2f} s  {runs[0].result}",
-                    flush=True,
-                )
+                cells.append(search_time(command, folder, holds))
+            print(f"| {' | '.join(cells)} |", flush=True)
 
 
 if __name__ == "__main__":

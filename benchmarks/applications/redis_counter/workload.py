@@ -52,8 +52,12 @@ def with_locklab():
 
     started = time.process_time()
     result = explore(lambda me: work(me.redis), check=check, first=True, seconds_max=TIME_LIMIT_S)
-    search_s = time.process_time() - started
-    return {"search_s": search_s, "verdict": result.verdict, "schedules": result.schedules}
+    return {
+        "search_s": time.process_time() - started,
+        "holds": {"holds within bounds": True, "violated": False}.get(result.verdict),
+        "schedules": result.schedules,
+        "timed_out": result.verdict == "gave up",
+    }
 
 
 def with_frontrun():
