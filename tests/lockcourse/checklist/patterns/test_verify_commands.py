@@ -48,7 +48,7 @@ def runs():
         for database in sorted(set(databases(pattern)) - {"sqlite", "mariadb"}):
             is_primary = database != "postgresql"
             marks = [pytest.mark.needs("php", "virtual-time", *filter(None, [database]))]
-            marks += repeat_unless(is_primary or pattern == "conditional_update")
+            marks += repeat_unless(is_primary and pattern == "conditional_update")
             yield pytest.param(pattern, database, "call", 0, marks=marks)
             if is_primary and "bug" in WORKERS.get(pattern, {}):
                 yield pytest.param(pattern, database, "bug", 1, marks=marks)
@@ -69,7 +69,6 @@ def test_command_parses_and_selects_the_readers_database(pattern):
         assert [parse_invariant(check) for check in options.check]
 
 
-@pytest.mark.sample(1)
 @pytest.mark.parametrize("pattern, database, worker, exit_code", list(runs()))
 def test_command_gives_the_right_verdict(
     pattern, database, worker, exit_code, tmp_path, monkeypatch

@@ -55,6 +55,7 @@ def runs(count=None):
     ]
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize(("name", "database"), runs(1))
 def test_the_check_finds_the_race_and_suggests_this_change(name, database, tmp_path):
     search = check(Application(tmp_path), name, database)

@@ -95,7 +95,8 @@ def test_django_raises_the_error_of_a_rebuild_that_outlasts_its_lock(
         raise OSError("The query failed.")
 
     code: dict[str, Any] = {"build_report": fail_late}
-    exec(snippet_replacing(listing, "django", "postgresql").replace("=25", "=0"), code)
+    source = snippet_replacing(listing, "django", "postgresql")
+    exec(re.sub(r"blocking_timeout=\d+", "blocking_timeout=0", source), code)
     if old_report:
         cache.set("sales", old_report)
     with pytest.raises(OSError, match="query failed"):
