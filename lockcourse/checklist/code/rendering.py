@@ -7,6 +7,7 @@ Directives are whole-line comments that start with `#`, `//` or `--`:
     begin excerpt / end excerpt                in schema.sql, the statements that the fix adds
 
 A framework without a file of its own gets code.php or code.py, with its name as an active tag.
+So does one whose whole file is a block for another variant.
 An import from `includes/` is replaced with that file's code, so that the result stands alone.
 A file in `includes/django/` replaces its namesake for Django.
 A PHP framework's code that takes a connection also gets the function that supplies it.
@@ -238,6 +239,7 @@ def render(
 
     is_python = base_language(language) == "python"
     own_source = source_of(code_file(pattern, language))
+    own_source = own_source or source_of(CODE_FILES[base_language(language)])
     names = _INCLUDE.findall(own_source)
     connections = _CONNECTIONS.get(language, {})
     names += [name for parameter, name in connections.items() if parameter in own_source]

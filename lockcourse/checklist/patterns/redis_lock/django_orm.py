@@ -1,23 +1,15 @@
+# if requeue
 from contextlib import suppress
 
-# if requeue
 from celery import shared_task
 from celery.exceptions import Ignore
 from django.conf import settings
 from redis import Redis
-
-# endif
 from redis.exceptions import LockNotOwnedError
 
-# if requeue
 from .models import Report
 
-# endif
-
 TTL_SECONDS = 60  # Longer than the slowest build.
-# if wait
-WAIT_SECONDS = 10  # Longer than the usual work, and below the timeout of the caller.
-# elif requeue
 RETRY_SECONDS = 15
 
 redis = Redis.from_url(settings.REDIS_URL, socket_timeout=5)
@@ -40,30 +32,6 @@ def build_report(self, report_id):
     finally:
         with suppress(LockNotOwnedError):  # It has already expired.
             lock.release()
-
-
-# endif
-
-
-# if wait skip
-def build_report(redis, reports, report_id):
-    """Return True once the report is up to date."""
-    lock = redis.lock(f"lock:report:{report_id}", timeout=TTL_SECONDS)
-    # if wait
-    if not lock.acquire(blocking_timeout=WAIT_SECONDS):
-        raise TimeoutError("The report is still locked.")
-    # else
-    if not lock.acquire(blocking=False):
-        return False  # Skip this run. The next one catches up.
-    # endif
-    try:
-        # Your work. Check first, because the previous holder may have done it.
-        if reports.is_stale(report_id) and reports.build(report_id) is False:
-            raise RuntimeError("The build failed.")
-    finally:
-        with suppress(LockNotOwnedError):  # It has already expired.
-            lock.release()
-    return True
 
 
 # endif

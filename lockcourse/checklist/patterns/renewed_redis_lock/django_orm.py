@@ -1,23 +1,15 @@
+# if requeue
 from contextlib import suppress
 
-# if requeue
 from celery import shared_task
 from celery.exceptions import Ignore
 from django.conf import settings
 from redis import Redis
-
-# endif
 from redis.exceptions import LockNotOwnedError
 
-# if requeue
 from .models import Job
 
-# endif
-
 TTL_SECONDS = 60  # Several times the slowest step.
-# if wait
-WAIT_SECONDS = 10  # Longer than the usual work, and below the timeout of the caller.
-# elif requeue
 RETRY_SECONDS = 60
 
 redis = Redis.from_url(settings.REDIS_URL, socket_timeout=5)
@@ -43,31 +35,6 @@ def handle_job(self, name, job_id):
     finally:
         with suppress(LockNotOwnedError):  # It has already expired.
             lock.release()
-
-
-# endif
-
-
-# if wait skip
-def run_task(redis, name, task):
-    """Return True once the task is finished. `task` stores its progress for all workers to see."""
-    lock = redis.lock(f"lock:{name}", timeout=TTL_SECONDS)
-    # if wait
-    if not lock.acquire(blocking_timeout=WAIT_SECONDS):
-        raise TimeoutError("The task is still locked.")
-    # else
-    if not lock.acquire(blocking=False):
-        return False  # Another worker is running the task.
-    # endif
-    try:
-        while not task.is_finished():  # Your own loop over pages, files or batches.
-            lock.reacquire()  # Restarts the TTL, or raises LockNotOwnedError.
-            if task.run_next_step() is False:
-                raise RuntimeError("The step failed.")
-    finally:
-        with suppress(LockNotOwnedError):  # It has already expired.
-            lock.release()
-    return True
 
 
 # endif
