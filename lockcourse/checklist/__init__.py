@@ -11,6 +11,7 @@ Modules:
     model             chooses the pattern and the next question, from questions.toml
     migration         translates the answers of checklist versions 2 and 3
     code              renders a pattern's code and timeline
+    shared_texts      advice that several patterns, recipes or causes include
     pull_requests     the diffs that Laravel teams get in the most common situations
     view              the result as data, text, Markdown and JSON
     advice, decided   the result for a set of answers, and `decide`

@@ -2,11 +2,11 @@
 
 import functools
 import shlex
-import tomllib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from lockcourse.checklist.code.folders import DATABASES, PatternFileError, read
+from lockcourse.checklist.shared_texts import parse_toml
 
 TRANSACTION_CONTRACTS = {
     "joins": "Works on its own or inside your transaction.",
@@ -123,7 +123,7 @@ class PatternText:
 
 def parse_text(source: str, where: str) -> PatternText:
     try:
-        data = tomllib.loads(source)
+        data = parse_toml(source)
         data["losers"] = [Loser(**entry) for entry in data.get("losers", [])]
         for key in ("steps", "notes", "companions"):
             data[key] = [Conditional(**entry) for entry in data.get(key, [])]

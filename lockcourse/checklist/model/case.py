@@ -104,8 +104,8 @@ def _counted(fact: Fact, given: str) -> str:
 
 
 def _same_cost(question: RecipeQuestion, cost: str) -> str:
-    """The choice for this cost, or "". Only a question named `overlap` asks for nothing else."""
-    if not question.fact.id.endswith(".overlap"):
+    """The choice for this cost, or "" if the question must still be asked."""
+    if not question.asks_only_cost:
         return ""
     choices = {facts.get("double_run"): value for value, facts in question.implies.items()}
     return UNKNOWN if cost == UNKNOWN else choices.get(cost, "")

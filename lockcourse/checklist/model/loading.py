@@ -1,6 +1,5 @@
 """Reads the catalogue and expands shared conditions into flat lists of preconditions."""
 
-import tomllib
 from collections.abc import Iterable, Iterator
 from functools import cache
 from itertools import product
@@ -19,6 +18,7 @@ from lockcourse.checklist.model.schema import (
     Refusal,
     Use,
 )
+from lockcourse.checklist.shared_texts import parse_toml
 
 ROOT = Path(__file__).parent.parent
 Table = dict[str, Any]
@@ -34,7 +34,7 @@ def catalogue() -> Catalogue:
 
 def read(path: Path) -> Table:
     """Parse a TOML file."""
-    return tomllib.loads(path.read_text("utf-8"))
+    return parse_toml(path.read_text("utf-8"))
 
 
 def build(questions: Table, tables: Iterable[Table], recipes: Iterable[Recipe] = ()) -> Catalogue:

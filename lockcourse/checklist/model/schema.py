@@ -126,12 +126,14 @@ class RecipeQuestion:
         when: the answers to the recipe's earlier questions after which it is asked.
         implies: for each choice, the facts that follow from it.
         redirects: for each choice that describes another situation, that recipe's ID.
+        asks_only_cost: whether it is skipped if an earlier answer has given an overlap's cost.
     """
 
     fact: Fact
     when: Condition
     implies: dict[str, dict[str, str]]
     redirects: dict[str, str]
+    asks_only_cost: bool = False
 
 
 @dataclass(frozen=True)

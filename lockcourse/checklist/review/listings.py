@@ -21,9 +21,3 @@ def snippet(recipe: str, framework: str) -> tuple[str, list[str]]:
     fix = catalogue().recipes[recipe].fixes[0]
     [source] = [one.source for one in fix.snippets if framework in one.when["framework"]]
     return source.strip(), for_stack(fix.steps, {"stack_framework": framework})
-
-
-def client_setup(framework: str) -> list[str]:
-    """The steps of the Redis lock that depend only on the framework, which create its client."""
-    steps = load_text("redis_lock").steps
-    return [step.text for step in steps if step.when and step.applies({"framework": framework})]

@@ -95,8 +95,6 @@ def lock(name: str) -> Lock:
             fields["is_shared"] = True
         if source := fields.pop("snippet", None):
             fields["code"], fields["steps"] = listings.snippet(**source)
-        if framework := fields.pop("client_setup", ""):
-            fields["steps"] = listings.client_setup(framework)
         fields["code"] = fields.get("code", base.code).strip()
         own[key] = replace(base, **fields)
     table["ranking"] = _ranking(table.get("ranking", {}), own)

@@ -16,7 +16,8 @@ for its own fix. [The checklist](checklist.md#review-a-lock) shows only the caus
 **If an overlap does lasting damage, these fixes only make it rarer.** Even a correct lock can \
 expire while its holder still works, so [choose a design](checklist.md) that protects the data. \
 Do that before you add or shorten a TTL. On phpredis or redis-py, a lock also needs the one-time \
-setup in the [library notes](library-notes.md)."""
+setup in the [library notes](library-notes.md). Without it, phpredis can \
+[take a late reply for the next command's](library-notes.md#phpredis), and grant a busy lock."""
 
 
 def page() -> str:

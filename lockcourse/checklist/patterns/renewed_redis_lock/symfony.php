@@ -4,6 +4,8 @@ use Symfony\Component\Lock\LockFactory;
 use Symfony\Component\Lock\Store\RedisStore;
 // if requeue
 use Symfony\Component\Messenger\Exception\RecoverableMessageHandlingException;
+
+require_once __DIR__ . '/../../code/includes/keep_retries.php';
 // endif
 
 const TTL_SECONDS = 60; // Several times the slowest step.
@@ -31,9 +33,9 @@ function runTask(\Predis\Client $redis, string $name, object $task): bool
         // if requeue
         // Messenger retries after this exception, even beyond max_retries.
         throw new RecoverableMessageHandlingException(
-            'The task is locked.',
-            // Before Symfony 7.2, delete this argument, and set `max_delay: 60000` in the
-            // transport's retry_strategy. Without either, the delay doubles without a limit.
+            KeepRetries::BUSY,
+            // Before Symfony 7.2, delete this argument, and set at least `delay: 10000` in the
+            // transport's retry_strategy. By default, the message would return twice a second.
             retryDelay: RETRY_SECONDS * 1000,
         );
         // else

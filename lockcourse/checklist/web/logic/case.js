@@ -48,8 +48,8 @@ function follow(key, answers, visited, askedEarlier, cost = "") {
   return { recipe, redirectedFrom: visited, stated, assumed, asked, unanswered, unknown, fixes, chosen };
 }
 
-function sameCost({ fact, implies }, cost) {
-  if (!fact.id.endsWith(".overlap")) return "";
+function sameCost({ asks_only_cost: asksOnlyCost, implies }, cost) {
+  if (!asksOnlyCost) return "";
   return cost === UNKNOWN ? UNKNOWN : Object.keys(implies).find((value) => implies[value].double_run === cost);
 }
 

@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -20,6 +21,7 @@ from tests.reruns import rerun
 
 pytestmark = [pytest.mark.needs("current-php", "redis-server")]
 MESSENGER = Path(__file__).parent / "harness/messenger.php"
+Consume = Callable[..., Any]
 CALLS = {
     "redis_lock": "buildReport($redis, $work, 7)",
     "renewed_redis_lock": "runTask($redis, 'report:7', $work)",
@@ -118,35 +120,68 @@ def test_the_lock_and_a_hand_written_one_exclude_each_other(url: str) -> None:
     assert run(url, "redis_lock/busy_reply", code) == [None, "OK", False]
 
 
-@pytest.mark.parametrize("pattern", ["redis_lock", "renewed_redis_lock"])
-@pytest.mark.parametrize("form", ["as shown", "before 7.2", "neither"])
-def test_a_message_waits_twelve_times(
-    url: str, pattern: str, form: str, pytestconfig: pytest.Config
-) -> None:
-    """Its delay has a limit, and the failure transport keeps it if the work then fails."""
-    if form == "as shown" and pytestconfig.getoption("php") == "trixie":
-        pytest.skip("Symfony 6.4 has no retryDelay.")
-    code = render(pattern, "symfony", variant="requeue")
-    listing = code.source if form == "as shown" else re.sub("retryDelay: .*", "", code.source)
-    [max_delay] = re.findall(r"`max_delay: (\d+)`", listing) if form == "before 7.2" else [0]
-    worker = rf"""
-        require '{MESSENGER}';
-        $other = (new LockFactory(new RedisStore($redis)))->createLock('lock:report:7');
-        foreach ([false, true] as $work->fails) {{
-            $tries = $work->runs = 0;
-            $results[] = \Harness\consume(function () use ($redis, $work, $other, &$tries) {{
-                ++$tries <= 12 ? $other->acquire() : $other->release();
-                {CALLS[pattern]};
-            }}, {max_delay}) + ['runs' => $work->runs];
-        }}
-        echo json_encode($results);"""
-    done, failed = run(url, pattern, worker, listing)
-    assert (done["runs"], done["kept"], len(done["delays"])) == (1, 0, 12)
-    assert (failed["runs"], failed["kept"]) == (1, 1)
-    if form == "neither":
-        assert max(done["delays"]) > 1800
-    else:
-        assert max(done["delays"]) == code.constants["RETRY_SECONDS"]
+class TestMessenger:
+    @pytest.fixture(params=["redis_lock", "renewed_redis_lock"])
+    def consume(self, url: str, request: pytest.FixtureRequest) -> Consume:
+        """In `plan`, each delivery waits (w), fails (f) or succeeds (s)."""
+
+        def consume(
+            plan: str,
+            listener: str = "new KeepRetries()",
+            before_7_2: bool = False,
+            first_line: str = "",
+            fields: str = "[]",
+        ) -> Any:
+            listing, delay = render(request.param, "symfony", variant="requeue").source, 1000
+            if before_7_2 or request.config.getoption("php") == "trixie":
+                listing = re.sub("retryDelay: .*", "", listing)
+                [delay] = re.findall(r"`delay: (\d+)`", listing)
+            worker = rf"""
+                require '{MESSENGER}';
+                $other = (new LockFactory(new RedisStore($redis)))->createLock('lock:report:7');
+                [$plan, $runs, $alerts] = [str_split('{plan}'), 0, 0];
+                $handler = function ($message) use ($redis, $work, $other) {{
+                    global $plan, $runs, $alerts;
+                    $next = array_shift($plan) ?? exit('Too many deliveries');
+                    {first_line}
+                    $next === 'w' ? $other->acquire() : $other->release();
+                    [$work->runs, $work->fails] = [0, $next === 'f'];
+                    try {{ {CALLS[request.param]}; }} finally {{ $runs += $work->runs; }}
+                }};
+                $result = \Harness\consume($handler, {listener}, {delay}, {fields});
+                echo json_encode($result + compact('runs', 'alerts'));"""
+            return SimpleNamespace(**run(url, request.param, worker, listing))
+
+        return consume
+
+    @pytest.mark.parametrize("before_7_2", [False, True])
+    def test_the_delay_does_not_grow(self, consume: Consume, before_7_2: bool) -> None:
+        result = consume("w" * 30 + "s", before_7_2=before_7_2)
+        assert (result.runs, result.kept, len(result.delays)) == (1, 0, 30)
+        assert 4 < min(result.delays) <= max(result.delays) <= 60
+
+    def test_waiting_uses_up_no_retry(self, consume: Consume) -> None:
+        result = consume("w" * 12 + "fffs")
+        assert (result.runs, result.kept) == (4, 0)
+        result = consume("wwwfs", listener="null")
+        assert (result.runs, result.kept) == (1, 1)
+
+    def test_waiting_does_not_reset_the_retries(self, consume: Consume) -> None:
+        result = consume(("w" * 12 + "f") * 10)
+        assert (result.runs, result.kept) == (4, 1)
+
+    def test_other_recoverable_errors_still_back_off(self, consume: Consume) -> None:
+        outage = "if ($plan) throw new RecoverableMessageHandlingException('The API is down.');"
+        delays = consume("s" * 6, first_line=outage).delays
+        assert delays[-1] > 10 * delays[0]
+
+    def test_only_an_old_message_raises_the_alert(self, consume: Consume) -> None:
+        """Each delivery is 50 minutes after the last, so the fourth is the first to be late."""
+        check = """$now = time() + 3000 * (4 - count($plan));
+            $alerts += $now - ($message->queued_at ?? $now) > 7200;"""
+        for fields, alerts in ("['queued_at' => time()]", 2), ("[]", 0):
+            result = consume("wwwws", first_line=check, fields=fields)
+            assert (result.runs, result.alerts) == (1, alerts)
 
 
 @pytest.mark.parametrize("step", ["throw new \\Exception()", "$this->redis->del('lock:sync')"])
@@ -162,7 +197,7 @@ def test_a_message_that_always_fails_or_loses_its_lock_is_kept(url: str, step: s
             function isFinished() {{ return false; }}
             function runNextStep() {{ $this->runs++; {step}; }}
         }};
-        $result = \Harness\consume(fn () => runTask($redis, 'sync', $task), 0);
+        $result = \Harness\consume(fn () => runTask($redis, 'sync', $task), new KeepRetries());
         echo json_encode([$task->runs, $result['kept']]);"""
     listing = render(pattern, "symfony", variant="requeue").source
     assert run(url, pattern, worker, listing) == [4, 1]

@@ -99,6 +99,9 @@ def next_in_chain(*_):
     counts.rpush("runs", "next")
 """
 CELERY_MODELS = """
+import fcntl
+import threading
+
 from celery import current_task
 
 from . import counts
@@ -123,7 +126,9 @@ class Account:
             raise ConnectionError
         if counts.get("trouble") == b"calls itself" and counts.delete("trouble"):
             counts.set("lock:account:2", "other", px=300)
-            current_task(*["account:2", 2][-len(current_task.request.args) :])
+            fcntl.flock(file := open("2.0.lock", "w"), fcntl.LOCK_EX)
+            threading.Timer(0.3, file.close).start()
+            current_task(*["account:2", "2"][-len(current_task.request.args) :])
             counts.rpush("runs", "outer call finished")
 
     run = sync
@@ -146,9 +151,18 @@ def sync_account(self, path):
         # Your task's whole body
         Account().sync()
 
-    if not run_if_free(path, work):
-        {requeue}
-        {stop}
+    deadline = time.monotonic() + 30
+    while not run_if_free(path, work):
+        if not ({has_caller}):
+            {requeue}
+            {stop}
+        if time.monotonic() > deadline:
+            raise TimeoutError(path)
+        time.sleep(0.05)
+"""
+AGE_ALERT = """, {argument}=None):
+    if {argument} and time.time() - {argument} > 2 * 3600:
+        logging.error("Task %s is overdue.", self.request.id)
 """
 DESIGNS = {"lock": "waste", "renewed_lock": "waste_unbounded", "file_lock": "damage"}
 #: How the reader's task already retries its errors.
@@ -160,7 +174,15 @@ def celery_task(design, style):
     lead = screen("django", harm=DESIGNS[design], connection="one_machine")
     source = lead["code"][0]["copy"]
     if design == "file_lock":
-        source += TASK_FROM_STEPS.format(requeue=quoted(lead, "self."), stop=quoted(lead, "raise"))
+        source += TASK_FROM_STEPS.format(
+            has_caller=quoted(lead, "self.request"),
+            requeue=quoted(lead, "self.signature"),
+            stop=quoted(lead, "raise"),
+        )
+    alert = AGE_ALERT.format(argument=quoted(lead, "queued_at"))
+    source = "import logging, time\n" + replace_once(
+        source, r"(\(self, [\w, ]+)\):\n", rf"\1{alert}"
+    )
     options = f"bind=True, name='{design}_{style}', default_retry_delay=0.05"
     if style == "autoretry":
         options += ", autoretry_for=[Exception]"
@@ -217,13 +239,13 @@ class Shop:
             assert is_alive, (self.folder / "worker.log").read_text("utf-8")[-3000:]
             time.sleep(0.01)
 
-    def run(self, design, style, trouble=""):
+    def run(self, design, style, trouble="", **keywords):
         """Let a task wait five times. Return its runs' retry counts, once no message is left."""
         self.redis.delete("runs", "states")
         self.redis.mset({"open": 1, "trouble": trouble})
         with ExitStack() as stack:
             self.hold_lock(design, stack)
-            task = self.app.signature(f"{design}_{style}", self.arguments(design))
+            task = self.app.signature(f"{design}_{style}", self.arguments(design), keywords)
             (task | self.app.signature("next_in_chain")).delay()
             self.wait_until(lambda: self.redis.llen("states") >= 5)
             assert not self.redis.exists("runs")
@@ -265,10 +287,21 @@ class TestCelery:
         shop.wait_until(lambda: shop.redis.get("open") == "0")
         assert shop.redis.lrange("runs", 0, -1) == ["2", "3"]
 
-    @pytest.mark.parametrize("design", ["lock", "renewed_lock"])
+    @pytest.mark.parametrize("design", DESIGNS)
     def test_a_task_that_calls_itself_finishes_its_own_work(self, shop, design):
         runs = shop.run(design, "no_retries", "calls itself")
         assert runs == ["0", "0", "outer call finished", "next"]
+
+    @pytest.mark.parametrize("design", DESIGNS)
+    def test_an_old_task_raises_the_alert_on_each_delivery_and_still_runs(self, shop, design):
+        def alerts(age):
+            log = shop.folder / "worker.log"
+            log.write_text("", "utf-8")
+            assert shop.run(design, "autoretry", queued_at=time.time() - age) == ["0", "next"]
+            return log.read_text("utf-8").count("is overdue")
+
+        assert alerts(3600) == 0
+        assert alerts(7201) >= 6
 
     def test_without_a_queue_a_task_waits_for_the_lock(self, shop):
         shop.redis.delete("runs", "trouble")

@@ -24,7 +24,7 @@ def steps(pattern: str, framework: str) -> str:
 @pytest.mark.parametrize("pattern", ["advisory_lock", "fenced_lease", "file_lock", "semaphore"])
 def test_a_requeued_job_has_a_deadline_or_an_alert(pattern: str) -> None:
     for framework in catalogue().facts["stack_framework"].choices:
-        assert re.search("retryUntil.*failed_jobs|alert.*too old", steps(pattern, framework))
+        assert re.search("retryUntil.*failed_jobs|queued_at.*alert", steps(pattern, framework))
 
 
 @pytest.mark.parametrize("zone, runs_again", [("Europe/London", False), ("UTC", True)])

@@ -166,7 +166,7 @@ def test_not_knowing_whether_runs_overlapped_gives_the_first_causes_of_both():
 
 def test_requeuing_comes_with_its_safeguards():
     for lock, safeguards in {
-        "symfony": ["TTL_SECONDS", "failure_transport", "max_delay", "alert"],
+        "symfony": ["TTL_SECONDS", "failure_transport", "class KeepRetries", "alert"],
         "redis_py": ["TTL_SECONDS", "signature_from_request", "alert"],
         "django_add": ["TTL_SECONDS", "signature_from_request", "alert"],
         "laravel_job": ["expireAfter", "retryUntil", "retry_after"],

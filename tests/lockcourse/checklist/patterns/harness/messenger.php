@@ -43,10 +43,16 @@ final class Locator implements \Psr\Container\ContainerInterface
 }
 
 /** Handles one message with FrameworkBundle's default retries, and a failure transport. */
-function consume(callable $handler, int $maxDelay): array
+function consume(callable $handler, ?object $listener, int $delay = 1000, array $fields = []): array
 {
-    [$queue, $failed, $events] = [new Queue(), new Queue(), new EventDispatcher()];
-    $retries = new Locator(new Messenger\Retry\MultiplierRetryStrategy(3, 1000, 2, $maxDelay));
+    $queue = new Queue(new Messenger\Transport\Serialization\PhpSerializer());
+    [$failed, $events] = [new Queue(), new EventDispatcher()];
+    $retries = new Locator(new Messenger\Retry\MultiplierRetryStrategy(3, $delay, 2));
+    if ($listener) { // As autoconfiguration registers it.
+        $class = new \ReflectionClass($listener);
+        $event = $class->getMethod('__invoke')->getParameters()[0]->getType()->getName();
+        $events->addListener($event, $listener, $class->getAttributes()[0]->newInstance()->priority);
+    }
     $events->addSubscriber(
         new EventListener\SendFailedMessageForRetryListener(new Locator($queue), $retries),
     );
@@ -59,7 +65,7 @@ function consume(callable $handler, int $maxDelay): array
     );
     $handlers = new Messenger\Handler\HandlersLocator(['*' => [$handler]]);
     $bus = new Messenger\MessageBus([new Messenger\Middleware\HandleMessageMiddleware($handlers)]);
-    $queue->send(new Envelope(new \stdClass()));
+    $queue->send(new Envelope((object) $fields));
     (new Messenger\Worker(['jobs' => $queue], $bus, $events))->run(['sleep' => 0]);
     return ['delays' => $queue->delays, 'kept' => count($failed->getSent())];
 }
