@@ -18,7 +18,7 @@ CREATED, TAKEN = Response(201), Response(422, body="The name has already been ta
 
 
 def test_the_manual_prints_the_table():
-    manual = Path(__file__).parents[5] / "docs" / "verdicts.md"
+    manual = Path(__file__).parents[5] / "docs" / "excuses.md"
     table = as_markdown()
     assert f"\n\n{table}\n\n" in manual.read_text(encoding="utf-8"), f"Paste this:\n{table}"
 
