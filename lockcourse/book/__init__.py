@@ -15,4 +15,8 @@ outputs      listings, timelines and saved outputs
 widgets      predictions, sliders, the quiz, the checklist and progress
 steppers     challenges
 runnable     exercises and examples that run in the page
+
+Outside the website:
+
+readme_picture  draws the README's picture from a chapter's code
 """
