@@ -45,7 +45,7 @@ GROUPS = {
         "tests/browser/test_stepper.py",
         "tests/browser/test_widgets.py",
     ),
-    "engine": ("tests/locklab/", "tests/lockcourse/bugs/"),
+    "engine": ("tests/locklab/", "tests/lockcourse/bugs/", "tests/generated_locks/"),
     "stores": ("tests/locklab/stores/", "tests/locklab/servers/"),
     "programs": ("tests/locklab/programs/", "tests/generated_jobs/"),
     "releases": ("tests/lockcompat/",),
