@@ -10,9 +10,6 @@ injected faults. Workers must be deterministic and communicate only through the 
     program         validate the workers, setup and invariants
     stages          search without pauses first, and then with them
     bounded_search  visit the states within the bounds, and count schedules
-    lock_search     try the timeouts, waits and expiries that test a lock
-    lock_summary    review the lock in the report
-    lock_waits      follow a worker's whole wait for a busy lock
     confirmation    replay a counterexample to confirm it
     blind_spots     find what a passing search could not see
     serial_summary  show what the workers do when they run one at a time

@@ -18,8 +18,8 @@ from typing import Any
 import redis.asyncio
 
 from locklab.engine.invariants.checks import Check, Checks
-from locklab.engine.invariants.lock_rules import LockMemory
-from locklab.engine.invariants.locks import find_locks
+from locklab.engine.invariants.locks.observation import LockMemory
+from locklab.engine.invariants.locks.recognition import find_locks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.external import external_programs, is_external

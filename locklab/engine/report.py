@@ -10,9 +10,9 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from locklab.engine.invariants.lock_mistakes import Mistake
+from locklab.engine.invariants.locks.findings import Mistake
+from locklab.engine.invariants.locks.review import CheckedLocks
 from locklab.engine.invariants.serial.outcome.excuses import AFTER_CONFLICT, ROWS, Ruling
-from locklab.engine.lock_summary import CheckedLocks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.doubts import independent_doubts, is_about_the_code, most_specific_first
 from locklab.engine.model.option_names import option

@@ -10,32 +10,35 @@ they are searched in stages, which share the recorded runs:
    that depends on the time; see `soundness.timed_work`.
 
 Any of these is repeated with long pauses if ordinary ones let no lease expire. For
-`correct_lock`, the search in `lock_search` comes before them all.
+`correct_lock`, the search in `invariants.locks.search` comes before them all.
 """
 
 from __future__ import annotations
 
+import copy
 from collections import Counter
 from dataclasses import replace
 
 from locklab.engine.bounded_search import BoundedSearch, Strategy
-from locklab.engine.confirmation import confirm
+from locklab.engine.confirmation import confirm, trace_of
 from locklab.engine.invariants.checks import is_built_in
+from locklab.engine.invariants.locks.search import LockSearch
+from locklab.engine.invariants.locks.waits import Path, busy_locks
 from locklab.engine.invariants.vacuity import CONTENDED, Evidence
-from locklab.engine.lock_search import LockSearch
-from locklab.engine.lock_waits import busy_locks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitBug, LabkitError
+from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.model.verdict import Reason, Stop, StopReason
 from locklab.engine.program import Program
 from locklab.engine.progress import Reporter
+from locklab.engine.replay import Execution
 from locklab.engine.report import Bounds, Exploration, WithoutPauses
 from locklab.engine.runtime import interrupts, time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.coarse_time import EXAMPLE_DEADLINES_MS, CoarseTiming
-from locklab.engine.search.state_space import StateSpace
+from locklab.engine.search.state_space import PASS_TIME, StateSpace
 from locklab.engine.search.time_use import TimeSurvey
-from locklab.engine.search.timed_schedule import TimedSchedule
+from locklab.engine.search.timed_schedule import Oversleep, TimedSchedule
 from locklab.engine.soundness.gaps import find_gaps
 from locklab.engine.soundness.real_clock import on_real_clock
 from locklab.engine.soundness.timed_work import TimedWork
@@ -63,6 +66,7 @@ class Stages:
         self._without_pauses: WithoutPauses | None = None
         self._interrupted = False
         self._lock_searches: list[LockSearch] = []
+        self._lock_failure: tuple[Program, StateSpace, Schedule] | None = None
         self._warnings: list[str] = []
 
     def run(self) -> None:
@@ -97,12 +101,15 @@ class Stages:
     def _search_locks(self) -> bool:
         """Return False if a lock is missing or has a mistake, which settles the verdict."""
         for invariant in self._program.checks.about_locks:
-            search = LockSearch(self._program, invariant, self._space, self._bounds)
+            search = LockSearch(
+                invariant, self._space, self._bounds.moves_max, self._bounds.states_max
+            )
             self._lock_searches.append(search)
             if search.missing_lock:  # Another invariant may still be violated.
                 return len(self._program.checks.all) > 1
-            search.run(self._reporter)
-            if search.schedule is not None:
+            search.run(self._report_lock_search)
+            if search.path is not None:
+                self._lock_failure = self._replayable(search, search.path)
                 return False
         if self._lock_searches and len(self._lock_searches) == len(self._program.checks.all):
             self._space.busy_locks = busy_locks  # No other invariant needs the rest of a wait.
@@ -110,11 +117,30 @@ class Stages:
             self._strategy = self._strategy._replace(free_steps=polls)
         return True
 
+    def _report_lock_search(self, states: int) -> None:
+        if self._reporter.is_due:
+            self._reporter.report(f"checking the lock, {states:,} states")
+
+    def _replayable(self, search: LockSearch, path: Path) -> tuple[Program, StateSpace, Schedule]:
+        """Turn each `Oversleep` into an ordinary time step, by adding a deadline at its end."""
+        program, space = copy.copy(self._program), search.space
+        program.check, program.checks = search.invariant, search.checks
+        schedule = Schedule(step if isinstance(step, Move) else PASS_TIME for step in path)
+        if times_ms := {step.until_ms for step in path if isinstance(step, Oversleep)}:
+            timed = TimedSchedule(space, path)
+            space.store_states.discovered = None
+            program.add_deadlines(times_ms, self._space)
+            space = search.new_space()
+            if followed := timed.follow(space):  # Discovery may now find further deadlines.
+                schedule = followed[0]
+            trace_of(Execution(program, space), schedule)  # while programs can still run
+        return program, space, schedule
+
     def _with_findings(self, result: Exploration, search: LockSearch) -> Exploration:
         result = replace(result, locks=(*result.locks, search.checked))
-        if search.schedule is not None:
-            found = replace(confirm(search.program, search.space, search.schedule), shortest=False)
-            faults = Counter(move.kind for move in search.schedule if move.is_fault)
+        if search.path is not None and self._lock_failure:
+            found = replace(confirm(*self._lock_failure), shortest=False)
+            faults = Counter(move.kind for move in found.schedule if move.is_fault)
             return replace(
                 result,
                 counterexample=found,

@@ -14,7 +14,7 @@ from pathlib import Path
 from locklab.command.report.libraries import feature_of
 from locklab.command.report.locks import uses_of
 from locklab.command.report.sources import own_files
-from locklab.engine.invariants.holdings import holdings
+from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.model.trace import Trace
 from locklab.programs.call_stacks import Frame, Stack
 
@@ -27,7 +27,7 @@ _LITERAL = re.compile(r"""['"](\w[\w:. -]+\w)""")
 def with_declarations(trace: Trace, stacks: Mapping[int, Stack]) -> dict[int, Stack]:
     """Put the line that asks for a lock on top of the stacks of its commands."""
     result = dict(stacks)
-    for key in {each.key for each in holdings(step.transition for step in trace.steps)}:
+    for key in {each.key for each in lease_spans(step.transition for step in trace.steps)}:
         if frame := find_declaration(key, set(stacks.values())):
             for number in (each.sent.number for each in uses_of(key, trace)):
                 result[number] = (frame, *stacks.get(number, ()))

@@ -28,8 +28,8 @@ from locklab.command.report.pauses import Pause, longest_pause
 from locklab.command.report.races import Operation, Race, find_races, operations
 from locklab.command.report.snapshots import stale_snapshots
 from locklab.engine.invariants.builtin import correct_lock, only_the_owner_releases
-from locklab.engine.invariants.holdings import Holding
-from locklab.engine.invariants.lock_mistakes import Flaw, Mistake
+from locklab.engine.invariants.locks.findings import Flaw, Mistake
+from locklab.engine.invariants.locks.leases import LeaseSpan
 from locklab.engine.invariants.name_guesses import is_queue_name
 from locklab.engine.invariants.serial.outcome.conflicts import (
     DEADLOCK,
@@ -412,7 +412,7 @@ def _check_then_act(trace: Trace, accesses: list[Operation], race: Race) -> Diag
     return Diagnosis(steps, advice, "check-then-act", explanation, lock_cause=cause)
 
 
-def _bypassed_lock(trace: Trace, race: Race) -> Holding | None:
+def _bypassed_lock(trace: Trace, race: Race) -> LeaseSpan | None:
     """Return a lock that one worker held during its write, and that no other worker asked for."""
     for lock in locks_in(trace):
         users = {each.worker for each in uses_of(lock.key, trace)}

@@ -15,7 +15,7 @@ from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.locks import locks_in
 from locklab.command.report.terminal import describe_step
 from locklab.drawing.captions import duration
-from locklab.engine.invariants.holdings import holdings
+from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.trace import Trace
 from locklab.engine.report import GAVE_UP, HOLDS, Exploration
@@ -55,7 +55,7 @@ def _may_be_overwritten(trace: Trace) -> bool:
     """Whether a key that is deleted again was set unconditionally, by two workers."""
     return any(
         each.key in step.transition.overwritten_keys and step.move.worker != each.worker
-        for each in holdings(step.transition for step in trace.steps)
+        for each in lease_spans(step.transition for step in trace.steps)
         if each.end and not (each.is_atomic or each.has_expired)
         for step in trace.steps[each.start : each.end - 1]
     )

@@ -9,9 +9,9 @@ from typing import NamedTuple
 from locklab.command.report.advice import Cause
 from locklab.command.report.races import Operation, operations
 from locklab.drawing.captions import duration
-from locklab.engine.invariants.holdings import Holding, holdings
-from locklab.engine.invariants.lock_mistakes import FIXES, Flaw, Mistake
-from locklab.engine.invariants.locks import overruns
+from locklab.engine.invariants.locks.findings import FIXES, Flaw, Mistake
+from locklab.engine.invariants.locks.leases import LeaseSpan, lease_spans
+from locklab.engine.invariants.locks.recognition import overruns
 from locklab.engine.invariants.name_guesses import is_lock_name
 from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.invariants.serial.outcome.conflicts import is_refusal
@@ -75,14 +75,14 @@ class Takeover(NamedTuple):
     taken: int
 
 
-def locks_in(trace: Trace) -> list[Holding]:
+def locks_in(trace: Trace) -> list[LeaseSpan]:
     """Return the locks that were acquired atomically.
 
     A trace cannot show whether a key deters other workers. So unless the search has found that out,
     one that is never released, as a rate limit's is, needs a lock's name or a marked section.
     """
     steps = [step.transition for step in trace.steps]
-    found = holdings(steps)
+    found = lease_spans(steps)
     released = {each.key for each in found if each.end and not each.has_expired}
     released |= {each.key for each in found if each.has_expired and _tries_release(each, trace)}
     is_marked = any(e.name == "enter" for step in steps for turn in step.turns for e in turn.events)
@@ -94,7 +94,7 @@ def locks_in(trace: Trace) -> list[Holding]:
     ]
 
 
-def _tries_release(lease: Holding, trace: Trace) -> bool:
+def _tries_release(lease: LeaseSpan, trace: Trace) -> bool:
     return any(
         each.worker == lease.worker and each.command.name in ("EVAL", "DEL")
         for each in uses_of(lease.key, trace)
@@ -147,7 +147,9 @@ def _changed_by(write: Operation, trace: Trace) -> set[str]:
 def explain_mistake(mistake: Mistake, trace: Trace) -> Misuse:
     """Select the lock's commands, and the work too unless the mistake is in those commands."""
     key = mistake.key
-    leases = [each for each in holdings(step.transition for step in trace.steps) if each.key == key]
+    leases = [
+        each for each in lease_spans(step.transition for step in trace.steps) if each.key == key
+    ]
     steps = set(_without_polls(key, trace))
     if mistake.flaw is not Flaw.NO_SECOND_CHECK:  # that one shows only when all have finished
         steps.add(len(trace.steps))
@@ -174,7 +176,7 @@ def _changes(exchange: Exchange, key: str) -> int:
     return exchange.sent.number if step.before.get(key) != step.after.get(key) else 0
 
 
-def _checks_and_work(key: str, leases: list[Holding], trace: Trace) -> set[int]:
+def _checks_and_work(key: str, leases: list[LeaseSpan], trace: Trace) -> set[int]:
     """Return the start of each holder's work, and each worker's last read of what work changes."""
     accesses = [each for each in operations(trace) if each.target != key]
     writes = {each.step: each for each in accesses if each.is_write}
@@ -216,7 +218,7 @@ def misuses(trace: Trace, racing: list[Operation], damage: list[Operation]) -> I
     yield from _dropped_job(trace)
 
 
-def _guarding(locks: list[Holding], work: list[Operation]) -> list[Holding]:
+def _guarding(locks: list[LeaseSpan], work: list[Operation]) -> list[LeaseSpan]:
     return [
         lock
         for lock in locks
@@ -231,7 +233,7 @@ def outlasted(key: str, trace: Trace) -> Misuse | None:
     return overrun and Misuse.of(Flaw.OUTLASTED, key, f"{overrun}, so it expires without any stall")
 
 
-def _outside(lock: Holding, own: list[Operation], trace: Trace) -> Iterator[Misuse]:
+def _outside(lock: LeaseSpan, own: list[Operation], trace: Trace) -> Iterator[Misuse]:
     """The holder's part of the race begins before the acquisition, or ends after the release."""
     inside = [each for each in own if lock.covers(each.step)]
     name, steps = _quoted(lock.key), {lock.start, lock.end or lock.start}
@@ -287,7 +289,7 @@ def _without(key: str, unlocked: list[Operation], trace: Trace) -> Iterator[Misu
             )
 
 
-def _different_keys(guarding: list[Holding]) -> Iterator[Misuse]:
+def _different_keys(guarding: list[LeaseSpan]) -> Iterator[Misuse]:
     pairs = [(a, b) for a, b in permutations(guarding, 2) if a.worker < b.worker]
     if pairs and all(a.key != b.key for a, b in pairs):
         a, b = pairs[0]

@@ -103,9 +103,10 @@ from typing import Any
 from locklab.engine.invariants.business_data import AnyData, BusinessData
 from locklab.engine.invariants.capacity import slots_released_check
 from locklab.engine.invariants.effects import SideEffect
-from locklab.engine.invariants.lock_mistakes import Acceptance
-from locklab.engine.invariants.lock_outcome import LockOutcome
-from locklab.engine.invariants.lock_rules import LockCheck, LockMemory, watch_locks
+from locklab.engine.invariants.locks.comparison import LockOutcome
+from locklab.engine.invariants.locks.findings import Acceptance
+from locklab.engine.invariants.locks.monitor import LockCheck, watch_locks
+from locklab.engine.invariants.locks.observation import LockMemory
 from locklab.engine.invariants.ownership import (
     DELIVERS_REPLY,
     decode_name,

@@ -12,7 +12,7 @@ from typing import Any
 
 from locklab.engine.invariants.builtin import Danger, Invariant
 from locklab.engine.invariants.business_data import DataNeed
-from locklab.engine.invariants.lock_rules import watch_locks
+from locklab.engine.invariants.locks.monitor import watch_locks
 from locklab.engine.invariants.vacuity import needs_of
 from locklab.engine.model.commands import Command, Ended, final_outcome
 from locklab.engine.model.errors import CheckError, LabkitError

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from locklab.engine.invariants.holdings import writes_if_absent
+from locklab.engine.invariants.locks.leases import writes_if_absent
 from locklab.engine.invariants.ownership import delivered_replies
 from locklab.engine.invariants.serial.comparison.records import Record, delta
 from locklab.engine.invariants.serial.serializability import SoloRun

@@ -14,13 +14,13 @@ These guesses keep to the rule:
     job_turns                  violated -> undecided     is_queue
     incidental                 holds -> undecided        is_cache, is_session
     incidental                 holds -> undecided        is_error_message, is_failed_status
-    lock_outcome               holds -> undecided        is_programming_error
+    locks.rules                holds -> undecided        is_programming_error
     business_data              holds -> undecided        is_bookkeeping, is_failed_job
     unserved_requests          any verdict -> an error   is_log, is_cache, is_session
     unserved_requests          only the advice           is_login_page
     report.diagnosis           only the explanation      is_queue_name
     report.locks               only the explanation      is_lock_name
-    locks                      only the explanation      is_lock_name
+    locks.recognition          only the explanation      is_lock_name
     leftover_jobs              only a note               is_queue, is_queue_name
     dry_run                    only a note               is_bookkeeping
     serial_summary             only the order of a list  is_bookkeeping, is_session
@@ -41,10 +41,11 @@ tables with the modules that import this one.
 
 The review of a lock shows the result of these, as "Under the lock" and "Left out":
 
-    lock_work                  any verdict               is_log, is_history, is_queue
-    lock_work                  any verdict               is_bookkeeping, is_session
-        An entry in a log counts no more than a printed line, and a refused worker may requeue its
-        job. Saving a session or deleting a job after the release is not the lock's work.
+    locks.work                 any verdict               is_log, is_history, is_queue
+    locks.work                 any verdict               is_bookkeeping, is_session
+        A refused worker may requeue its job. Saving a session or deleting a job after the release
+        is not the lock's work, unless the holder has read that data. A log's name never excuses
+        guarded work, but makes it undecided.
 
 Two guesses are about what frameworks do in every request, so reports do not name them:
 

@@ -43,6 +43,7 @@ _OBSTACLES = _FAILURES | {
     Reason.COMMAND_REJECTED,
     Reason.UNSIMULATED_RESOURCE,
     Reason.NO_LOCK,
+    Reason.KEY_PER_WORKER,
 }
 #: These name a mistake in the code.
 _MISTAKES = {
@@ -62,6 +63,8 @@ _SYMPTOMS = {
     Reason.LOCK_NOT_CONTENDED,
     Reason.LOCK_GUARDS_NOTHING,
     Reason.WORK_WHEN_REFUSED,
+    Reason.LOG_OR_WORK,
+    Reason.REPEATED_CALL,
     Reason.CRASH_WHEN_REFUSED,
     Reason.WORK_AFTER_RELEASE,
     Reason.DIFFERENT_LOCKS,

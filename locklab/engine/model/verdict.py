@@ -159,6 +159,9 @@ class Reason(StrEnum):
     DIFFERENT_LOCKS = auto()
     REFUSAL_RECORDED = auto()
     FORMATTED_TIME = auto()
+    STORED_DURATION = auto()
+    LOG_OR_WORK = auto()
+    REPEATED_CALL = auto()
     ITEM_SKIPPED = auto()
     OTHER_LEASE = auto()
 
@@ -176,6 +179,7 @@ class Reason(StrEnum):
     EVENT_MISSING = auto()
     CAUSE_MISSING = auto()
     NO_LOCK = auto()
+    KEY_PER_WORKER = auto()
     LOCK_NOT_CONTENDED = auto()
     NO_CRASH = auto()
     NO_FAILURE = auto()
@@ -415,6 +419,11 @@ _MESSAGES = {
         "If there is one, name its key, including any prefix, as in --check "
         '"correct-lock:*orders*" or correct_lock.on("*orders*").'
     ),
+    Reason.KEY_PER_WORKER: (
+        "The workers use different keys, so none keeps another out: {keys}.\n"
+        "They must share one key. Build it only from the data that they share, without a task's "
+        "ID, a time or a random value."
+    ),
     Reason.LOCK_NOT_CONTENDED: (
         "The workers do not share a lock: none asked for {key} while another held it.\n"
         "Use the same key in all workers that must not overlap."
@@ -456,6 +465,18 @@ _MESSAGES = {
     ),
     Reason.FORMATTED_TIME: (
         "The value in {data} depends on the clock, so it could not be compared: {difference}."
+    ),
+    Reason.STORED_DURATION: (
+        "The value in {data} depends on how long a worker takes, and the checker has delayed one: "
+        "{difference}."
+    ),
+    Reason.LOG_OR_WORK: (
+        "In one schedule, {difference}. Because of its name, {data} may be only a log."
+    ),
+    Reason.REPEATED_CALL: (
+        "The lock does not save a call: {difference}.\n"
+        "If that call is the work, make it under the lock, after checking again that it is needed. "
+        "If every worker may make it, switch it off for this check."
     ),
     Reason.ITEM_SKIPPED: (
         "Worker {worker} got one lock but not {key}, so it may have done only part of its work: "
@@ -562,6 +583,11 @@ _ADVICE = {
     ),
     Reason.FORMATTED_TIME: (
         "If only a time differs, store it as a Unix time or in ISO 8601, or add {}."
+    ),
+    Reason.STORED_DURATION: "If it only records a duration, add {}.",
+    Reason.LOG_OR_WORK: (
+        "If that write is the work, make it only under the lock, and only if it is still needed. "
+        "If it is a log, add {}."
     ),
     Reason.ORDER_UNKNOWN: "If it does, add {}. If the workers are independent, add {}.",
     Reason.START_TOO_LATE: "Set the time at which your program should run, such as {}.",

@@ -14,7 +14,7 @@ from typing import NamedTuple, TypeGuard
 from locklab.engine.invariants import vacuity
 from locklab.engine.invariants.builtin import only_the_owner_releases
 from locklab.engine.invariants.checks import Checks
-from locklab.engine.invariants.locks import find_locks
+from locklab.engine.invariants.locks.recognition import find_locks
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.invariants.vacuity import Contention, Evidence, KeyScope, Need
 from locklab.engine.model import schedule as moves

@@ -15,7 +15,7 @@ from locklab.command.report.locks import CAUSES, Misuse
 from locklab.command.report.sources import select_frames
 from locklab.command.report.terminal import Style, as_text, split_label
 from locklab.command.result import render_exploration
-from locklab.engine.invariants.lock_mistakes import FIXES, Flaw
+from locklab.engine.invariants.locks.findings import FIXES, Flaw
 from locklab.programs.call_stacks import Frame
 
 LARAVEL = "/shop/vendor/laravel/framework/src/Illuminate"

@@ -40,7 +40,7 @@ needs_libraries = pytest.mark.needs("current-php", "virtual-time")
 @pytest.fixture
 def check(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("locklab.engine.lock_waits.MAX_ATTEMPTS", 50)
+    monkeypatch.setattr("locklab.engine.invariants.locks.waits.MAX_ATTEMPTS", 50)
 
     def run(source):
         (tmp_path / "job").write_text(source)

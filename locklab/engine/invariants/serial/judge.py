@@ -2,7 +2,8 @@
 
 The comparison, in `outcome`, gives the first verdict. The `RULES` at the end of this module then
 review it in order. Each states which verdicts it reviews and what it may turn them into. It sees no
-others, and any other result is an internal error. Only `slow_worker` can lead to "holds".
+others, and any other result is an internal error. Of these, only `slow_worker` can lead to "holds".
+`correct_lock` adds the exceptions in `locks.allowances`.
 
 For example, two workers interleave their entries in `audit_log`, so the comparison says "violated".
 `bookkeeping` compares again with that list ignored, finds a match, and returns a doubt. No later
@@ -156,13 +157,16 @@ class Judge:
         """The serial runs with which a schedule without a pause is compared."""
         return self._serial(self._always_idle)
 
-    def __call__(
-        self, memory: Any, state: State, *own_rules: Rule, options: Options | None = None
-    ) -> Finding:
-        """Judge a final state. The `own_rules` come last, and `options` add to the user's."""
-        case = apply_rules(RULES, self._compare(memory, state, options or Options()))
+    def __call__(self, memory: Any, state: State) -> Finding:
+        return self.review(memory, state, Options(), ()).finding
+
+    def review(
+        self, memory: Any, state: State, options: Options, own_rules: Iterable[Rule]
+    ) -> Case:
+        """Judge a final state. The `own_rules` follow `RULES`, and `options` add to the user's."""
+        case = apply_rules(RULES, self._compare(memory, state, options))
         _record(case)
-        return apply_rules(COVERAGE_RULES + own_rules, case).finding
+        return apply_rules((*own_rules, *COVERAGE_RULES), case)
 
     def _compare(self, memory: Any, state: State, options: Options) -> Case:
         """Give the first verdict.

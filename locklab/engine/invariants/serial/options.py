@@ -27,6 +27,7 @@ class Options(NamedTuple):
         refused: the workers that a lock turned away. Only `correct_lock` sets this and the rest.
         unjudged: the workers whose result may differ, because the user accepts that risk.
         repeats: how many effects they may have repeated.
+        may_stop: the workers that may stop without their work.
     """
 
     ignored: tuple[str, ...] = ()
@@ -36,6 +37,7 @@ class Options(NamedTuple):
     refused: frozenset[str] = frozenset()
     unjudged: frozenset[str] = frozenset()
     repeats: int = 0
+    may_stop: frozenset[str] = frozenset()
 
 
 def shared_property(compute: Callable[[Any], _T]) -> functools.cached_property[_T]:

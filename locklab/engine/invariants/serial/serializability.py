@@ -38,7 +38,7 @@ from dataclasses import dataclass
 from itertools import combinations, pairwise, permutations, product
 from typing import Any, NamedTuple, TypeVar, cast
 
-from locklab.engine.invariants.holdings import acquired_locations
+from locklab.engine.invariants.locks.leases import acquired_locations
 from locklab.engine.invariants.name_guesses import is_queue, leave_out
 from locklab.engine.invariants.ownership import Location
 from locklab.engine.invariants.serial.comparison.differences import Difference

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import platform
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import islice
 
-from locklab.engine.invariants.lock_mistakes import Acceptance, Flaw, Mistake, Risk
-from locklab.engine.invariants.lock_work import Activity, Work, key_name
-from locklab.engine.invariants.locks import Locks
+from locklab.engine.invariants.locks.findings import Acceptance, Flaw, Mistake, Risk
+from locklab.engine.invariants.locks.recognition import Locks
+from locklab.engine.invariants.locks.work import Activity, Work, key_name
 from locklab.engine.model.redaction import quoted
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.findings import Refusal
@@ -24,7 +25,7 @@ _OK, _ACCEPTED, _FAILED, _UNDECIDED, _UNCHECKED = (
 )
 _UNGUARDED = "No work without the lock, even if the wait runs out"
 _SAME_DATA = "Same data and results as when the workers run one at a time"
-#: Each question with the mistakes, risks and doubts that belong to it.
+#: The question of each of the `rules`, with the mistakes, risks and doubts that belong to it.
 _QUESTIONS: dict[str, set[Flaw | Risk | Reason]] = {
     "Acquired in one command, with a TTL": {Flaw.NOT_ATOMIC, Flaw.NO_TTL},
     "Released and renewed only by its owner": {
@@ -41,6 +42,7 @@ _QUESTIONS: dict[str, set[Flaw | Risk | Reason]] = {
         Risk.WORK_AFTER_WAIT,
         Risk.WORK_AFTER_ERROR,
         Reason.UNGUARDED_WORK,
+        Reason.LOG_OR_WORK,
         Reason.WORK_WHEN_REFUSED,
         Reason.WORK_AFTER_RELEASE,
         Reason.LOCK_GUARDS_NOTHING,
@@ -48,7 +50,11 @@ _QUESTIONS: dict[str, set[Flaw | Risk | Reason]] = {
         Reason.LEASE_OUTLASTED,
         Reason.WAIT_UNFINISHED,
     },
-    "No work repeated by a worker that should have checked again": {Flaw.NO_SECOND_CHECK},
+    "No work repeated by a worker that should have checked again": {
+        Flaw.NO_SECOND_CHECK,
+        Reason.REPEATED_CALL,
+        Reason.LOG_OR_WORK,
+    },
     _SAME_DATA: {
         Risk.STALE_VALUE,
         Reason.OUTCOME_DIFFERS,
@@ -58,6 +64,7 @@ _QUESTIONS: dict[str, set[Flaw | Risk | Reason]] = {
         Reason.REFUSAL_RECORDED,
         Reason.CRASH_WHEN_REFUSED,
         Reason.FORMATTED_TIME,
+        Reason.STORED_DURATION,
         Reason.WORK_MISSING,
         Reason.UNEXPLAINED_STOP,
         Reason.ITEM_SKIPPED,
@@ -111,6 +118,16 @@ class CheckedLocks:
 
     def describe_pass(self) -> Iterator[str]:
         """Yield the paragraphs that follow the headline."""
+        for key in filter(_contains_host_name, sorted(self.keys)):
+            yield (
+                f"Warning: this applies to one server only. {key_name(key)} contains this "
+                "machine's host name, so a worker on another server would use another key."
+            )
+        for key in sorted(self.locks.failed_releases):
+            yield (
+                f"Warning: {key_name(key)} is never released, so the next worker must wait until "
+                "it expires. If the holder should release it, check how it compares the token."
+            )
         if repeated := self.locks.repeated:
             yield (
                 f"Warning: the next holder repeats {_labels(repeated)}, because a lock prevents "
@@ -133,8 +150,9 @@ class CheckedLocks:
         messages = _labels(
             work
             for section in self.locks.sections.values()
-            for work, standing in section.under
-            if work.message and any(accepted.covers(accepted.risk, key) for key in standing.holds)
+            for work, context in section.under
+            if work.message
+            if any(accepted.covers(accepted.risk, key) for key in context.leases.holds)
         )
         if messages and accepted.risk in _QUESTIONS[_UNGUARDED]:
             return f"{text} So {messages} can happen twice. Never accept that for a payment."
@@ -145,7 +163,9 @@ class CheckedLocks:
         later = (
             work for key in sorted(self.keys) for each in sections for work in each.work_after(key)
         )
-        if unguarded := _labels(work for work in later if work.activity is not Activity.WRITE):
+        if unguarded := _labels(
+            w for w in later if w.activity not in (Activity.WRITE, Activity.LOG)
+        ):
             yield f"Not protected: workers can overlap in what follows the release: {unguarded}."
         if left_out := sorted({name for each in self.refusals for name in each.left_out}):
             yield (
@@ -211,8 +231,7 @@ class CheckedLocks:
 
     def _with_ttl(self, key: str) -> str:
         ttl_ms = self.locks.ttls_ms.get(key)
-        member = f"the field {self.locks.fields[key]} of " if key in self.locks.fields else ""
-        return f"{member}{key_name(key)} ({f'TTL {_seconds(ttl_ms)}' if ttl_ms else 'no TTL'})"
+        return f"{self.locks.name(key)} ({f'TTL {_seconds(ttl_ms)}' if ttl_ms else 'no TTL'})"
 
     def _under(self) -> list[Work]:
         return [work for each in self.locks.sections.values() for work, _ in each.under]
@@ -246,6 +265,15 @@ class CheckedLocks:
         if not refusal.has_worked and refusal.ending != "finished":
             parts.append(refusal.ending)
         return ", and ".join(filter(None, [", ".join(parts[:-1]), parts[-1]]))
+
+
+def _contains_host_name(key: str) -> bool:
+    """Compare whole words, because a prefix may spell `web-1` as `web_1`."""
+    host, name = (
+        " ".join(re.findall("[a-z0-9]+", text.lower()))
+        for text in (platform.node().partition(".")[0], key)
+    )
+    return bool(host) and f" {host} " in f" {name} "
 
 
 def _labels(done: Iterable[Work]) -> str:

@@ -1,7 +1,8 @@
 """Describe what a worker does in a step, in a form that can be recognized in another run.
 
 Some work is *lasting*, so doing it without the lock is a violation. Reading, printing and sleeping
-may be the work too, but a refused worker can have good reasons for them.
+may be the work too, but a refused worker can have good reasons for them. An entry in a log
+lies in between, because only its name says that it is not the work.
 """
 
 from __future__ import annotations
@@ -38,6 +39,7 @@ _TOKEN = re.compile(r"\btoken-[A-Z]-\d+\b")
 #: Laravel keeps these lists beside its queues.
 _NOT_JOBS = {"failed", "notify"}
 _HTTP = "HTTP"
+_PUBLISHES = re.compile(r"""(?i)call\(\s*['"]S?PUBLISH['"]""")
 
 
 class Activity(StrEnum):
@@ -47,9 +49,11 @@ class Activity(StrEnum):
     EFFECT = auto()  # an `effect` marker
     EMAIL = auto()
     FILE = auto()
+    PUBLISH = auto()
     SECTION = auto()  # an `enter` marker
+    LOG = auto()  # a write to a table or a collection that is named like a log
     READ = auto()
-    PRINT = auto()
+    PRINT = auto()  # or a write to data that the user ignores
     SLEEP = auto()
 
 
@@ -96,8 +100,18 @@ class Work(NamedTuple):
         return tuple(enumerate((self.instance, self.shape, self.target)))
 
     @property
-    def is_lasting(self) -> bool:
+    def data(self) -> str:
+        """The shape of the table or key that it reads or writes, as `names_in` gives it."""
+        return self.target.partition(" ")[2]
+
+    @property
+    def is_change(self) -> bool:
+        """Whether it is lasting, or an entry in a log."""
         return self.activity not in _PASSING
+
+    @property
+    def is_lasting(self) -> bool:
+        return self.is_change and self.activity is not Activity.LOG
 
     @property
     def is_deletion(self) -> bool:
@@ -185,6 +199,8 @@ class CommandReader(NamedTuple):
         named = [key for key in self.locks if mentions_key(command, key)]
         uses_lock = any((key in step.before) != (key in step.after) for key in named)
         writes = self._redis_writes(command, step) if command == step.command else []
+        if not named:  # A lock's own script may publish to wake the waiters.
+            writes += _publications(command, reply)
         if writes or named:
             return [each._replace(uses_lock=uses_lock) for each in writes]
         return _read(command.name, key_name(Request.of(command).target), "", reply)
@@ -219,16 +235,27 @@ class CommandReader(NamedTuple):
         return writes
 
     def _write(self, label: str, detail: str, record: Record, growth: int) -> Work:
-        """An entry in a log, or in ignored data, counts no more than a printed line."""
-        is_minor = (is_log(record) and not is_history(record)) or Ignored(
-            self.ignored, set()
-        ).covers(record)
-        work = Work.of(Activity.PRINT if is_minor else Activity.WRITE, label, label, detail)
+        activity = Activity.LOG if is_log(record) and not is_history(record) else Activity.WRITE
+        if Ignored(self.ignored, set()).covers(record):
+            activity = Activity.PRINT
+        work = Work.of(activity, label, label, detail)
         return work._replace(
             place=pattern_for(record),
             is_routine=is_bookkeeping(record) or is_session(record) or "sessions" in record.words,
             jobs=growth if is_queue(record) and _NOT_JOBS.isdisjoint(record.words) else 0,
         )
+
+
+def _publications(command: Command, reply: bytes) -> Iterator[Work]:
+    """Publishing changes no key. Laravel's broadcaster does it in a script."""
+    if command.name == "EXEC" and resp.decode(reply) is None:  # aborted by WATCH
+        return
+    for argv in command.argvs:
+        verb, *arguments = map(decode_name, argv)
+        if verb.upper() in ("PUBLISH", "SPUBLISH"):
+            yield Work.of(Activity.PUBLISH, f"PUBLISH {arguments[0]}", detail=arguments[1])
+        elif verb.upper() == "EVAL" and _PUBLISHES.search(arguments[0]):
+            yield Work.of(Activity.PUBLISH, "PUBLISH in a script", detail=" ".join(arguments[1:]))
 
 
 def _size(entry: Key | None) -> int:

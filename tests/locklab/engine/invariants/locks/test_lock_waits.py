@@ -6,7 +6,7 @@ import time
 import pytest
 
 from locklab import correct_lock, explore, replay
-from locklab.engine.lock_search import LockSearch
+from locklab.engine.invariants.locks.search import LockSearch
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.engine.search.waiters import SKIPPED_PAUSES
 
@@ -38,7 +38,7 @@ def waiter(sleep=0.1, attempts=math.inf, seconds=math.inf, work_s=0, goes_on=Fal
 
 @pytest.fixture
 def few_attempts(monkeypatch):
-    monkeypatch.setattr("locklab.engine.lock_waits.MAX_ATTEMPTS", 50)
+    monkeypatch.setattr("locklab.engine.invariants.locks.waits.MAX_ATTEMPTS", 50)
 
 
 @pytest.fixture
@@ -135,7 +135,7 @@ def test_a_waiter_may_give_up_only_after_a_certain_step_of_the_holder(few_attemp
 
 
 def test_a_wait_that_cannot_be_followed_is_undecided(monkeypatch, searches):
-    monkeypatch.setattr("locklab.engine.lock_waits.MAX_ATTEMPTS", 3)
+    monkeypatch.setattr("locklab.engine.invariants.locks.waits.MAX_ATTEMPTS", 3)
     assert explore(waiter(), check=correct_lock, pauses=0).cause.reason is Reason.WAIT_UNFINISHED
     assert not searches[0].is_complete
 

@@ -14,16 +14,29 @@ expires is a permanent marker, not a lock.
 from __future__ import annotations
 
 import functools
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from itertools import product
 from typing import NamedTuple
 
-from locklab.engine.invariants.holdings import Holding, holdings, is_atomic, with_values
-from locklab.engine.invariants.lock_section import Observer, Section, Standing
-from locklab.engine.invariants.lock_work import Activity, CommandReader, Work, key_name, shape_of
+from locklab.engine.invariants.locks.critical_section import (
+    Action,
+    Context,
+    CriticalSection,
+    Observer,
+)
+from locklab.engine.invariants.locks.leases import (
+    Change,
+    Leases,
+    LeaseSpan,
+    LockKeys,
+    is_atomic,
+    lease_spans,
+)
+from locklab.engine.invariants.locks.work import Activity, CommandReader, Work, key_name
 from locklab.engine.invariants.name_guesses import is_lock_name
-from locklab.engine.invariants.ownership import Location, mentions_key
+from locklab.engine.invariants.ownership import Location, mentions_key, released
 from locklab.engine.invariants.serial.net_changes import changed_locations, free_values_created
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
 from locklab.engine.model.commands import RAISED
@@ -55,9 +68,11 @@ class Locks:
     """What the serial runs show.
 
     Attributes:
-        hint: what may explain a missing lock: an error, or the keys that are nearly locks.
+        missing: the doubt to report if there are no `keys`.
         others: the throttles, and the locks that the key pattern leaves out.
         left_to_expire: the locks with a TTL that no holder tries to release.
+        failed_releases: those to which a holder returns, but which nobody releases.
+        ttls_ms: for each lock, the shortest TTL under which a holder works.
         fields: for a lock that is a field of a hash, that field.
         renewed: whether a holder sets the TTL again after some time.
         sections: each worker's critical section.
@@ -66,14 +81,15 @@ class Locks:
 
     keys: frozenset[str] = frozenset()
     overruns: tuple[Overrun, ...] = ()
-    hint: str = ""
-    others: frozenset[str] = frozenset()
+    missing: Doubt | None = None
+    others: LockKeys = field(default_factory=LockKeys)
     left_to_expire: frozenset[str] = frozenset()
+    failed_releases: frozenset[str] = frozenset()
     ttls_ms: Mapping[str, int | None] = field(default_factory=dict)
     fields: Mapping[str, str] = field(default_factory=dict)
     renewed: bool = False
     observer: Observer = field(default_factory=Observer)
-    sections: Mapping[str, Section] = field(default_factory=dict)
+    sections: Mapping[str, CriticalSection] = field(default_factory=dict)
     repeated: tuple[Work, ...] = ()
 
     @property
@@ -89,52 +105,34 @@ class Locks:
             if any(work.is_lasting for work in section.visible_work(key))
         }
 
-    def doubts(self) -> Iterator[Doubt]:
-        """Yield the reasons why a search could miss that workers overlap."""
-        sections = self.sections.values()
-        for key in sorted(self.keys - self.with_lasting_work):
-            under = [work for section in sections for work in section.visible_work(key)]
-            later = [work for section in sections for work in section.work_after(key)]
-            if any(work.activity is Activity.SLEEP for work in under):  # Then it records its work.
-                later = [work for work in later if work.activity is not Activity.WRITE]
-            if not under:
-                yield Doubt(Reason.LOCK_GUARDS_NOTHING, {"key": key_name(key)})
-            elif later:
-                details = {"key": key_name(key), "work": later[0].label}
-                yield Doubt(Reason.WORK_AFTER_RELEASE, details)
-        yield from self._unshared()
-        yield from self._bypassed()
+    @functools.cached_property
+    def touched(self) -> set[str]:
+        return {name for section in self.sections.values() for name in section.touched}
 
-    def _bypassed(self) -> Iterator[Doubt]:
-        """Find a worker that does a holder's work without ever acquiring the lock.
+    @functools.cached_property
+    def work_in(self) -> Callable[[SoloRun], Counter[Work]]:
+        return functools.lru_cache(maxsize=256)(self.observer.work_in)
 
-        Other code may write the same data, so a write counts only after a look at the lock.
-        """
-        for (worker, own), holder in product(self.sections.items(), self.sections.values()):
-            for work, _ in own.outside:
-                if work.is_lasting and not work.is_routine and holder.is_guarded(work):
-                    key = key_name(holder.lock_of(work))
-                    is_same = work.activity is not Activity.WRITE or shape_of(key) in own.touched
-                    if is_same and work.shape not in own.guards:
-                        details = {"worker": worker, "key": key, "work": work.label}
-                        yield Doubt(Reason.UNGUARDED_WORK, details)
-                        return
+    def name(self, key: str) -> str:
+        """Name a field that is a lock by itself, because its hash may hold much else."""
+        name = key_name(key)
+        return f"the field {self.fields[key]} of {name}" if key in self.fields else name
 
-    def _unshared(self) -> Iterator[Doubt]:
-        """Find work that several workers do, but each under a key of its own."""
-        for worker, section in self.sections.items():
-            for work, _ in section.under:
-                guards = [each.guards.get(work.shape) for each in self.sections.values()]
-                keys = [key for sets in guards if sets for key in frozenset[str]().union(*sets)]
-                if sum(map(bool, guards)) > 1 and len(keys) == len(set(keys)):
-                    details = {"worker": worker, "key": key_name(keys[-1]), "work": work.label}
-                    yield Doubt(Reason.DIFFERENT_LOCKS, details)
-                    return
+    def guards_only_passing(self, section: CriticalSection, work: Work) -> bool:
+        """Reading, printing and sleeping count as the work only if their lock guards no other."""
+        return min(section.locks_of(work)) not in self.with_lasting_work
+
+    def meant_for(self, section: CriticalSection, action: Action) -> str:
+        """Return the lock that this work follows, if that guards no lasting work, or else ""."""
+        for key in sorted(action.leases.had - self.with_lasting_work):
+            if any(action.work.shape == each.shape for each in section.work_after(key)):
+                return key
+        return ""
 
 
-def overruns(steps: Sequence[Transition]) -> Iterator[Overrun]:
+def overruns(steps: Sequence[Transition], blank: frozenset[str] = frozenset()) -> Iterator[Overrun]:
     """Yield the keys that expired before their creator's last command, in a run without pauses."""
-    for each in holdings(steps):
+    for each in lease_spans(steps, blank):
         if each.has_expired and each.end and each.ttl_ms:
             following = steps[each.end - 1]
             if following.move.worker == each.worker:
@@ -151,36 +149,57 @@ def find_locks(space: StateSpace, pattern: str = "*", ignored: tuple[str, ...] =
         if worker != first.worker and (second := serial.run_alone(worker, first.store_state))
     ]
     runs = [*alone, *(second for _, second in pairs)]
-    blank = {key for run in runs for key, member in free_values_created(run.steps) if not member}
-    runs = [
-        replace(run, steps=tuple(with_values(step, blank) for step in run.steps)) for run in runs
-    ]
-    created = [(run, each) for run in runs for each in holdings(run.steps)]
+    blank = frozenset(
+        key for run in runs for key, member in free_values_created(run.steps) if not member
+    )
+    created = [(run, each) for run in runs for each in lease_spans(run.steps, blank)]
     found = _lock_keys(serial, created, pattern)
     keys = frozenset(key for key in found if matches(key, pattern))
-    revisited = frozenset(key for key in keys if any(_returns_to(key, run) for run in runs))
+    revisited = frozenset(e.key for run, e in created if e.key in keys and _returns_to(e, run))
     if pattern == "*":  # Beside a lock that is released, a key that is not is only a throttle.
         keys = revisited or keys
     leases = [(run, each) for run, each in created if each.key in keys]
     known = frozenset(each.key for _, each in created)
-    observer = Observer(keys, known, found & blank, CommandReader(found, ignored))
-    errors = (f"Worker {run.worker} {run.ended}" for run in runs if run.ended.how == RAISED)
+    observer = Observer(LockKeys(keys, keys & blank, pattern), known, CommandReader(found, ignored))
+    freed = {key for run in runs for step in run.steps for key in keys if _frees(step, key)}
+    unreleased = frozenset(each.key for _, each in leases if each.ttl_ms) - freed
     return Locks(
         keys,
-        overruns=tuple(each for run in runs for each in overruns(run.steps) if each.key in keys),
-        hint=next(errors, "") or _describe_candidates([each for _, each in created], found),
-        others=found - keys,
-        left_to_expire=frozenset(each.key for _, each in leases if each.ttl_ms) - revisited,
-        ttls_ms={each.key: each.ttl_ms for _, each in leases},
+        overruns=tuple(o for run in runs for o in overruns(run.steps, blank) if o.key in keys),
+        missing=None if keys else _why_no_lock(runs, [each for _, each in created], found, pattern),
+        others=LockKeys(found - keys, found & blank),
+        left_to_expire=unreleased - revisited,
+        failed_releases=unreleased & revisited,
+        ttls_ms={each.key: each.ttl_ms for _, each in leases} | _ttls_during_work(observer, runs),
         fields=dict(pair for run, each in leases for pair in _fields(run.steps[each.start - 1])),
         renewed=any(each.renewed_ms > run.steps[each.start - 1].at_ms for run, each in leases),
         observer=observer,
         sections={
-            worker: Section(observer, [run for run in runs if run.worker == worker])
+            worker: CriticalSection(observer, [run for run in runs if run.worker == worker])
             for worker in space.worker_names
         },
         repeated=tuple(work for pair in pairs for work in _repeated(observer, *pair)),
     )
+
+
+def _frees(step: Transition, key: str) -> bool:
+    return key in step.before and (key not in step.after or bool(released(step, key.__eq__)))
+
+
+def _ttls_during_work(observer: Observer, runs: list[SoloRun]) -> dict[str, int]:
+    """A renewal does not help the work before it. Symfony's first TTL has no work under it."""
+    shortest: dict[str, int] = {}
+    for run in runs:
+        current: dict[str, int | None] = {}
+        for events, actions in observer.walk(run):
+            for event in events:
+                if event.change in (Change.ACQUIRED, Change.RENEWED):
+                    current[event.key] = event.ttl_ms
+            working = (each for each in actions if each.work.activity is not Activity.PRINT)
+            for key in {key for action in working for key in action.leases.holds}:
+                if ttl_ms := current[key]:
+                    shortest[key] = min(ttl_ms, shortest.get(key, ttl_ms))
+    return shortest
 
 
 def _fields(step: Transition) -> set[Location]:
@@ -188,17 +207,39 @@ def _fields(step: Transition) -> set[Location]:
 
 
 def _lock_keys(
-    serial: SerialExecutions, created: list[tuple[SoloRun, Holding]], pattern: str
+    serial: SerialExecutions, created: list[tuple[SoloRun, LeaseSpan]], pattern: str
 ) -> frozenset[str]:
     keys: set[str] = set()
-    for run, holding in created:
-        is_named = pattern != "*" and matches(holding.key, pattern)
-        if holding.key not in keys and (is_named or _is_lock(serial, run, holding)):
-            keys.add(holding.key)
+    for run, lease in created:
+        is_named = pattern != "*" and matches(lease.key, pattern)
+        if lease.key not in keys and (is_named or _is_lock(serial, run, lease)):
+            keys.add(lease.key)
     return frozenset(keys)
 
 
-def _describe_candidates(created: list[Holding], locks: frozenset[str]) -> str:
+def _why_no_lock(
+    runs: list[SoloRun], created: list[LeaseSpan], locks: frozenset[str], pattern: str
+) -> Doubt:
+    """Name what may explain it: an error, a key for each worker, or keys that are nearly locks."""
+    error = next(
+        (f"Worker {run.worker} {run.ended}" for run in runs if run.ended.how == RAISED), ""
+    )
+    claims = {(each.worker, each.key) for each in created if each.is_atomic and each.ttl_ms}
+    own_keys = dict(sorted(claims))
+    if (
+        not error
+        and pattern == "*"
+        and len(own_keys) > 1
+        and len({k for _, k in claims}) == len(claims)
+    ):
+        uses = ", and ".join(f"{worker} sets {key_name(key)}" for worker, key in own_keys.items())
+        return Doubt(Reason.KEY_PER_WORKER, {"keys": uses})
+    target = "a Redis key as a lock" if pattern == "*" else f"a Redis key matching {pattern}"
+    hint = error or _describe_candidates(created, locks)
+    return Doubt(Reason.NO_LOCK, {"target": target}, hint=hint or None)
+
+
+def _describe_candidates(created: list[LeaseSpan], locks: frozenset[str]) -> str:
     """Say what the keys that come closest to a lock lack."""
     likely = [each for each in created if each.is_atomic or each.is_released]
     likely += (each for each in created if is_lock_name(each.key))
@@ -209,53 +250,52 @@ def _describe_candidates(created: list[Holding], locks: frozenset[str]) -> str:
     return " ".join(list(dict.fromkeys(sentences))[:_CANDIDATES_MAX])
 
 
-def _lack(holding: Holding, locks: frozenset[str]) -> str:
-    if holding.key in locks:
+def _lack(lease: LeaseSpan, locks: frozenset[str]) -> str:
+    if lease.key in locks:
         return "is a lock, but does not match"
-    if not (holding.is_released or holding.ttl_ms):
+    if not (lease.is_released or lease.ttl_ms):
         return "has no TTL and is not released, so as a lock it could stay forever"
-    if holding.is_atomic:
+    if lease.is_atomic:
         return "is not released, and no other worker skips work because of it"
-    other = "keeps no other worker out" if holding.is_released else "is not released"
+    other = "keeps no other worker out" if lease.is_released else "is not released"
     return f"is set without NX, and {other}"
 
 
 def _repeated(observer: Observer, first: SoloRun, second: SoloRun) -> Iterator[Work]:
-    earlier = {work.message for work, _ in observer.deeds_in(first)}
-    for work, standing in observer.deeds_in(second):
-        if standing.holds and work.message and work.message in earlier:
+    earlier = {work.message for work, _ in observer.actions_in(first)}
+    for work, context in observer.actions_in(second):
+        if context.leases.holds and work.message and work.message in earlier:
             yield work
 
 
-def _returns_to(key: str, run: SoloRun) -> bool:
-    starts = [each.start for each in holdings(run.steps) if each.key == key]
-    return any(_touches(step, key) for start in starts for step in run.steps[start:])
+def _returns_to(lease: LeaseSpan, run: SoloRun) -> bool:
+    return any(_touches(step, lease.key) for step in run.steps[lease.start :])
 
 
 def _touches(step: Transition, key: str) -> bool:
     return step.command is not None and mentions_key(step.command, key)
 
 
-def _is_lock(serial: SerialExecutions, run: SoloRun, holding: Holding) -> bool:
-    if holding.is_atomic == holding.is_released:
-        return holding.is_atomic
-    if not holding.is_released and (holding.ttl_ms is None or _is_guarded_fill(run, holding)):
+def _is_lock(serial: SerialExecutions, run: SoloRun, lease: LeaseSpan) -> bool:
+    if lease.is_atomic == lease.is_released:
+        return lease.is_atomic
+    if not lease.is_released and (lease.ttl_ms is None or _is_guarded_fill(run, lease)):
         return False
-    step = run.steps[holding.start - 1]
-    before = run.steps[holding.start - 2].store_state if holding.start > 1 else run.start
+    step = run.steps[lease.start - 1]
+    before = run.steps[lease.start - 2].store_state if lease.start > 1 else run.start
     assert before is not None
     for other in sorted(serial.worker_names - {run.worker}):
         usual, now = (
-            _opening(serial.space, other, holding.key, each) for each in (before, step.store_state)
+            _opening(serial.space, other, lease.key, each) for each in (before, step.store_state)
         )
-        if usual - now - {holding.key}:
+        if usual - now - {lease.key}:
             return True
     return False
 
 
-def _is_guarded_fill(run: SoloRun, entry: Holding) -> bool:
+def _is_guarded_fill(run: SoloRun, entry: LeaseSpan) -> bool:
     """Django's `get_or_set()` looks for a key, and then stores it with NX, here under a lock."""
-    locks = (each for each in holdings(run.steps) if each.is_atomic and each.is_released)
+    locks = (each for each in lease_spans(run.steps) if each.is_atomic and each.is_released)
     was_missing = any(_touches(step, entry.key) for step in run.steps[: entry.start - 1])
     return was_missing and any(lock.covers(entry.start) for lock in locks)
 
@@ -274,6 +314,6 @@ def _opening(space: StateSpace, worker: str, key: str, store_state: int) -> set[
             actions.update(event.name for event in step.events if event.name != "note")
             has_asked |= mentions_key(step.command, key) and is_atomic(step.command)
         if has_asked:  # Earlier work may be the computation of a cache entry with this key.
-            deeds = Observer().follow(worker, Standing(), step.transition)[1]
-            actions.update(work.target for work, _ in deeds if work.is_lasting and not work.place)
+            _, done = Observer().follow(worker, Context(), step.transition, Leases(), ())
+            actions.update(work.target for work, _ in done if work.is_lasting and not work.place)
     return actions | {"ends" if step.ended else str(step.node.pending)}

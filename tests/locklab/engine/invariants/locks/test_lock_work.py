@@ -9,62 +9,26 @@ import redis
 
 from locklab import LabkitError, correct_lock, correct_lock_fail_open, explore, replay, serializable
 from locklab.drawing.story import Story
-from locklab.engine.invariants.lock_mistakes import Flaw
+from locklab.engine.invariants.locks.findings import Flaw
 from locklab.engine.model.verdict import Reason, Verdict
 from locklab.stores import sqlite
+from tests.generated_locks.generator import Program
+from tests.locklab.engine.invariants.locks.workers import (
+    RELEASE,
+    acquire,
+    correct,
+    count,
+    enter,
+    fill,
+    fill_with_time,
+    nothing,
+    release,
+    send,
+    unless_cached,
+    wait,
+)
 
 pytestmark = pytest.mark.slow(portable=True)
-
-RELEASE = 'return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1]) or 0'
-
-
-def acquire(me, key="k"):
-    return me.redis.set(key, me.name, nx=True, ex=60)
-
-
-def release(me, key="k"):
-    me.redis.eval(RELEASE, 1, key, me.name)
-
-
-def wait(me):
-    return acquire(me) or time.sleep(1) or acquire(me)
-
-
-def fill(me):
-    me.redis.set("report", "total", ex=600)
-
-
-def fill_with_time(me):
-    me.redis.set("report", f"{time.time()} {uuid.uuid4()}", ex=600)
-
-
-def send(me):
-    time.sleep(2)
-    me.event("effect", key="sync")
-
-
-def enter(me):
-    with me.critical_section():
-        time.sleep(2)
-
-
-def count(me):
-    me.redis.set("n", int(me.redis.get("n") or 0) + 1)
-
-
-def nothing(me):
-    pass
-
-
-def correct(work, refused=nothing, after=nothing, acquire=acquire):
-    def worker(me):
-        if not acquire(me):
-            return refused(me)
-        work(me)
-        release(me)
-        after(me)
-
-    return worker
 
 
 def acquire_or_go_on(me):
@@ -97,10 +61,6 @@ def flaw_in(worker, *risks, **options):
     result = check(worker, *risks, **options)
     assert result.counterexample, result
     return result.counterexample.reason.flaw
-
-
-def unless_cached(worker):
-    return lambda me: None if me.redis.get("report") else worker(me)
 
 
 @pytest.mark.parametrize("work", LASTING)
@@ -511,3 +471,101 @@ def test_a_write_in_a_script_that_checks_the_owner_is_work():
     worker = correct(lambda me: me.redis.eval(script, 2, "k", "report", me.name), acquire=wait)
     assert "Under the lock EVAL report" in passes(worker)
     assert flaw_in(unless_cached(worker)) is Flaw.NO_SECOND_CHECK
+
+
+@pytest.mark.parametrize(
+    "publish",
+    [
+        lambda me: me.redis.pipeline().publish("mail", "digest").execute() and None,
+        lambda me: me.redis.eval("redis.call('publish', ARGV[1], ARGV[2])", 0, "mail", "digest"),
+        lambda me: me.redis.publish("mail", "digest") or None,
+    ],
+)
+def test_publishing_is_work(publish):
+    assert flaw_in(correct(lambda me: publish(me) or fill(me), publish)) is Flaw.IGNORED_REFUSAL
+    passes(correct(publish, lambda me: me.redis.publish("skips", "busy") or None))
+
+
+def test_acquiring_a_second_lock_does_not_undo_a_refusal():
+    mistake = Program("only_last_lock_counts", "set", "report").check().counterexample.reason
+    assert (mistake.flaw, mistake.key) == (Flaw.IGNORED_REFUSAL, "lock:1")
+
+
+def test_an_extra_call_before_the_lock_is_undecided():
+    result = Program("works_before_lock", "fetch", "rates").check()
+    assert "GET api/rates happened twice, but only once" in str(result.cause)
+    assert "undecided  No work repeated" in str(result)
+
+
+@pytest.mark.parametrize("name", ["report", "audit", "jobs", "failures"])
+def test_no_name_hides_a_write_that_is_repeated_or_follows_the_release(name):
+    def store(me):
+        me.redis.hset(name, "7", "done")
+
+    def checks_too_early(me):
+        if not me.redis.hget(name, "7"):
+            correct(store)(me)
+
+    def writes_too_late(me):
+        if acquire(me):
+            is_done = me.redis.hget(name, "7")
+            release(me)
+            if not is_done:
+                store(me)
+
+    for worker in checks_too_early, writes_too_late:
+        result = check(worker)
+        if name == "audit":
+            assert Reason.LOG_OR_WORK in [doubt.reason for doubt in result.doubts]
+        else:
+            assert result.counterexample
+
+
+def test_a_missing_second_check_that_damages_data_fails_its_own_question():
+    result = check(unless_cached(correct(lambda me: count(me) or fill(me))))
+    assert "did the work again: n is 2" in result.counterexample.reason
+    assert "FAILED No work repeated" in " ".join(str(result).split())
+
+
+def test_a_stored_duration_is_undecided_until_only_its_field_is_ignored():
+    def work(me):
+        started = time.time()
+        fill(me)
+        me.redis.hset("status", mapping={"state": "ok", "seconds": round(time.time() - started)})
+
+    worker = correct(work, acquire=wait)
+    doubt = check(worker).cause
+    assert doubt.reason is Reason.STORED_DURATION
+    assert doubt.retry_with == {"ignore": ("status.seconds",)}
+    ignoring = explore(worker, check=correct_lock.ignoring("status.seconds"), pauses=0)
+    assert ignoring.verdict is Verdict.HOLDS
+
+
+def test_the_headline_has_the_shortest_ttl_under_which_the_holder_works():
+    def extend(me):
+        me.redis.eval(RELEASE.replace('"DEL", KEYS[1]', '"EXPIRE", KEYS[1], 300'), 1, "k", me.name)
+
+    assert "its TTL of 60 s" in passes(correct(lambda me: count(me) or extend(me) or fill(me)))
+    assert "its TTL of 300 s" in passes(correct(lambda me: extend(me) or fill(me)))
+
+
+def test_a_release_that_never_matches_is_the_first_warning():
+    def worker(me):
+        if acquire(me):
+            fill(me)
+            if me.redis.get("k") == object():
+                me.redis.delete("k")
+
+    assert "of 60 s. Warning: k is never released" in passes(worker)
+
+
+@pytest.mark.parametrize("host, warns", [("Web-1.example.com", True), ("web-10", False)])
+def test_a_key_with_the_host_name_protects_one_server_only(host, warns, monkeypatch):
+    monkeypatch.setattr("platform.node", lambda: host)
+    text = passes(lambda me: fill(me) if acquire(me, "web_1:feed") else None)
+    assert ("one server only" in text) is warns
+
+
+def test_a_key_for_each_task_is_named():
+    result = check(lambda me: acquire(me, f"task:{me.name}") and fill(me))
+    assert "A sets task:A, and B sets task:B. They must share one key." in str(result.cause)

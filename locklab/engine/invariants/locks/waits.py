@@ -16,7 +16,8 @@ import math
 from collections.abc import Generator, Hashable, Iterator
 from typing import NamedTuple
 
-from locklab.engine.invariants.lock_rules import LockMemory
+from locklab.engine.invariants.locks.leases import remaining_ms
+from locklab.engine.invariants.locks.observation import LockMemory
 from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.model import schedule as moves
@@ -62,7 +63,8 @@ class _Walk(NamedTuple):
 def busy_locks(space: StateSpace, state: State, worker: str) -> NamesBusyLock | None:
     """Return a test for the locks that other workers hold, or None if they hold none."""
     memories = (each for each in space.monitor_states(state) if isinstance(each, LockMemory))
-    keys = frozenset(key for each in memories for holder, key in each.held if holder != worker)
+    held = (lease for each in memories for lease in each.leases.held)
+    keys = frozenset(lease.key for lease in held if lease.worker != worker)
     return _names_any(keys) if keys else None
 
 
@@ -224,7 +226,8 @@ class LockWaits:
         return []
 
     def _has_asked(self, state: State, wait: Wait) -> bool:
-        has_acquired = (wait.waiter, wait.key) in self._space.monitor_states(state)[0].acquired
+        leases = self._space.monitor_states(state)[0].leases
+        has_acquired = (wait.waiter, wait.key) in leases.acquired
         return not has_acquired and bool(self._since_asking(state, wait))
 
     def _slept_ms(self, state: State, wait: Wait) -> int:
@@ -242,7 +245,7 @@ class LockWaits:
 
     def _is_held(self, state: State, wait: Wait) -> bool:
         memories = self._space.monitor_states(state)
-        return bool(memories) and (wait.holder, wait.key) in memories[0].held
+        return bool(memories) and (wait.holder, wait.key) in memories[0].leases.held
 
     def _has_expired(self, state: State, wait: Wait) -> bool:
         """Symfony also stores the expiry, and takes over in the last ms in which the key exists."""
@@ -256,7 +259,7 @@ class LockWaits:
 
     def _lease_left_ms(self, state: State, wait: Wait) -> int:
         lock = self._space.store_states.contents(state[STORE_STATE])[wait.key]
-        return (lock.expires_at_ms or 0) + 1 - self._now_ms(state)  # it exists in its last ms
+        return (remaining_ms(lock, self._now_ms(state)) or 0) + 1  # it exists in its last ms
 
     def _now_ms(self, state: State) -> int:
         return self._space.store_states.now_ms(state[STORE_STATE])

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import glob
 import re
-from collections.abc import Iterable
 from enum import Enum, StrEnum, auto
 from typing import NamedTuple
 
+from locklab.engine.invariants.locks.work import Work, key_name
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.option_names import option
 from locklab.engine.model.store import without_database
 from locklab.engine.model.transitions import matches
+from locklab.engine.model.verdict import Doubt, Reason
 
 #: A time, a hash or a token.
 _GENERATED = re.compile(r"(?=[A-Za-z]*\d)[A-Za-z\d]{10,}")
@@ -33,6 +34,14 @@ class Flaw(Enum):
     NO_SECOND_CHECK = auto()
 
 
+#: A correct lock avoids these even in a schedule in which a lease expires.
+DESPITE_STALL = {
+    Flaw.NOT_ATOMIC,
+    Flaw.NO_TTL,
+    Flaw.OUTLASTED,
+    Flaw.FOREIGN_RELEASE,
+    Flaw.FOREIGN_RENEWAL,
+}
 _ACQUIRE = "Acquire it with one command that also sets the TTL: SET key token NX EX seconds."
 #: For a lock that the user has written. A report may know a better fix for their library.
 FIXES = {
@@ -113,8 +122,42 @@ class Acceptance(NamedTuple):
         return f"{self.risk}:{self.keys}"
 
 
+class Finding(NamedTuple):
+    """What a rule has found about one worker and one lock.
+
+    Attributes:
+        kind: a `Flaw` for a mistake, a `Reason` for a doubt, or the `Risk` that the user accepts.
+        text: what happened. The message of most doubts needs only the other fields.
+        risk: what the user could accept instead of fixing it.
+    """
+
+    kind: Flaw | Reason | Risk
+    worker: str
+    key: str
+    text: str = ""
+    work: Work | None = None
+    risk: Risk | None = None
+
+    def as_mistake(self) -> Mistake:
+        assert isinstance(self.kind, Flaw)
+        mistake = Mistake(apply_display_names(self.text))
+        mistake.flaw, mistake.worker, mistake.key = self.kind, self.worker, self.key
+        mistake.acceptance = Acceptance.for_key(self.risk, self.key) if self.risk else None
+        return mistake
+
+    def as_doubt(self) -> Doubt:
+        assert isinstance(self.kind, Reason) and self.work
+        details = {"worker": self.worker, "key": key_name(self.key), "work": self.work.label}
+        if self.text:
+            details["difference"] = self.text
+        if self.kind is Reason.LOG_OR_WORK:
+            log = self.work.place
+            return Doubt(self.kind, details | {"data": log}, retry_with={"ignore": (log,)})
+        return Doubt(self.kind, details)
+
+
 class Mistake(str):
-    """A violation in the use of one lock.
+    """A mistake as it leaves this package, because the engine's violations are strings.
 
     Attributes:
         worker: the worker that made it.
@@ -125,17 +168,6 @@ class Mistake(str):
     key: str
     worker: str
     acceptance: Acceptance | None
-
-    @classmethod
-    def of(cls, text: str, flaw: Flaw, worker: str, key: str, risk: Risk | None = None) -> Mistake:
-        mistake = cls(apply_display_names(text))
-        mistake.flaw, mistake.worker, mistake.key = flaw, worker, key
-        mistake.acceptance = Acceptance.for_key(risk, key) if risk else None
-        return mistake
-
-    def is_among(self, accepted: Iterable[Acceptance]) -> bool:
-        own = self.acceptance
-        return own is not None and any(each.covers(own.risk, self.key) for each in accepted)
 
     @property
     def fix(self) -> str:

@@ -151,7 +151,8 @@ def test_a_write_after_the_release_is_named():
             db.execute("INSERT INTO t VALUES (1)")
 
     result = explore(worker, setup=setup, check=correct_lock)
-    assert "before its write took effect" in report(result)
+    assert "k was released before the work: a row of db.t" in report(result)
+    assert "FAILED No work without the lock" in report(result)
 
 
 def test_a_team_may_carry_on_after_a_timeout_but_not_after_a_refusal():

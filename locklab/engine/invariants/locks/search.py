@@ -6,37 +6,32 @@ It tries every interleaving without a pause, and then each with one disturbance:
     EXPIRY    the holder stalls until its lease has expired
     TIMEOUT   a command that asks for a lock gets no reply
 
-A disturbance is one edge, however many steps it has; see `lock_waits`. From its end, every
+A disturbance is one edge, however many steps it has; see `waits`. From its end, every
 interleaving is tried again.
 """
 
 from __future__ import annotations
 
-import copy
 import enum
 import heapq
 import itertools
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator
 from typing import NamedTuple
 
-from locklab.engine.confirmation import trace_of
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.checks import Checks
-from locklab.engine.invariants.lock_rules import LockCheck, LockMemory
-from locklab.engine.invariants.lock_section import asks_for
-from locklab.engine.invariants.lock_work import key_name
-from locklab.engine.invariants.locks import Locks
+from locklab.engine.invariants.locks.leases import Leases, asks_for
+from locklab.engine.invariants.locks.monitor import LockCheck
+from locklab.engine.invariants.locks.recognition import Locks
+from locklab.engine.invariants.locks.review import CheckedLocks
+from locklab.engine.invariants.locks.rules import unseen_overlaps
+from locklab.engine.invariants.locks.waits import Edge, LockWaits, Path, Wait, busy_locks
+from locklab.engine.invariants.locks.work import key_name
 from locklab.engine.invariants.ownership import mentions_key
-from locklab.engine.lock_summary import CheckedLocks
-from locklab.engine.lock_waits import Edge, LockWaits, Path, Wait, busy_locks
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command
-from locklab.engine.model.schedule import Move, Schedule
+from locklab.engine.model.schedule import Move
 from locklab.engine.model.verdict import Doubt, Reason, Stop, StopReason
-from locklab.engine.program import Program
-from locklab.engine.progress import Reporter
-from locklab.engine.replay import Execution
-from locklab.engine.report import Bounds
 from locklab.engine.runtime import time_limit
 from locklab.engine.search.state_space import (
     MONITOR_STATE,
@@ -46,7 +41,6 @@ from locklab.engine.search.state_space import (
     State,
     StateSpace,
 )
-from locklab.engine.search.timed_schedule import Oversleep, TimedSchedule
 
 #: More than the retries of redis-py and phpredis.
 _MAX_TIMEOUTS = 12
@@ -74,28 +68,27 @@ class LockSearch:
     """Call `run` while the stores of `space` are open.
 
     Attributes:
-        schedule: the counterexample, if there is one.
+        path: the counterexample, if there is one.
         stop: the limit that kept the search from finishing.
         is_complete: whether every schedule was tried, and none failed.
         polls: the most steps of one schedule that only repeat an attempt to get a busy lock.
     """
 
     def __init__(
-        self, program: Program, invariant: Invariant, space: StateSpace, bounds: Bounds
+        self, invariant: Invariant, space: StateSpace, steps_max: int, states_max: int
     ) -> None:
         # The other invariants must not see these disturbances, which are outside their bounds.
-        self.program = copy.copy(program)
-        self.program.check, self.program.checks = invariant, Checks(invariant)
-        self._checks, self._invariant, self._bounds = self.program.checks, invariant, bounds
+        self.invariant, self.checks = invariant, Checks(invariant)
+        self._steps_max, self._states_max = steps_max, states_max
         self._locks: Locks = invariant.start.locks
         assert isinstance(invariant.make_final_check, LockCheck)
         self._fail_open = invariant.make_final_check.fail_open
         self._main_space = space
-        self.space = self._new_space()
-        self._waits = LockWaits(self.space, bounds.moves_max)
+        self.space = self.new_space()
+        self._waits = LockWaits(self.space, steps_max)
         self.is_complete = False
         self.polls = 0
-        self.schedule: Schedule | None = None
+        self.path: Path | None = None
         self.stop: Stop | None = None
         self.doubts: list[Doubt] = []
         # The edges are generators, because computing one may cost a run of a program.
@@ -104,10 +97,10 @@ class LockSearch:
         self._is_contended = False
         self._first_asked_ms: dict[Hashable, int] = {}
 
-    def _new_space(self) -> StateSpace:
+    def new_space(self) -> StateSpace:
         space = StateSpace(
-            self.program.workers,
-            monitors=self._checks.monitors,
+            self._main_space.reply_tree.workers,
+            monitors=self.checks.monitors,
             faults=[moves.LOST_REQUEST],
             stores_of=self._main_space,
         )
@@ -122,11 +115,7 @@ class LockSearch:
 
     @property
     def missing_lock(self) -> Doubt | None:
-        if self._locks.keys:
-            return None
-        keys = self._invariant.keys
-        target = "a Redis key as a lock" if keys == "*" else f"a Redis key matching {keys}"
-        return Doubt(Reason.NO_LOCK, {"target": target}, hint=self._locks.hint or None)
+        return self._locks.missing
 
     @property
     def checked(self) -> CheckedLocks:
@@ -134,30 +123,30 @@ class LockSearch:
             self._locks.keys,
             self._fail_open,
             self._locks,
-            self._invariant.accepted,
+            self.invariant.accepted,
             frozenset(self.space.findings.refusals),
             self.waits,
             self.is_complete,
-            self._checks.description,
+            self.checks.description,
         )
 
-    def run(self, reporter: Reporter) -> None:
+    def run(self, on_progress: Callable[[int], None]) -> None:
+        """Search, and keep telling `on_progress` how many states have been seen."""
         seen: set[tuple[State, _Disturbance]] = set()
         self._push(_Prefix(), [((), self.space.start)])
         while self._queue:
             _, prefix, edges = heapq.heappop(self._queue)
             time_limit.check("The lock's own commands were still being checked")
-            if reporter.is_due:
-                reporter.report(f"checking the lock, {len(seen):,} states")
+            on_progress(len(seen))
             for steps, state in edges:
                 if (state, prefix.disturbance) not in seen:
                     seen.add((state, prefix.disturbance))
                     longer = prefix._replace(path=prefix.path + steps, length=prefix.length + 1)
                     if self._visit(longer, state):
-                        self.schedule = self._replayable(longer.path)
+                        self.path = longer.path
                         return
-            if len(seen) > self._bounds.states_max:
-                self.stop = Stop(StopReason.STATE_LIMIT, self._bounds.states_max)
+            if len(seen) > self._states_max:
+                self.stop = Stop(StopReason.STATE_LIMIT, self._states_max)
                 return
         self.is_complete = not (self.stop or self._waits.doubt)
         self.doubts += filter(None, [self._waits.doubt])
@@ -167,24 +156,11 @@ class LockSearch:
         self.doubts += self.space.findings.final.doubts
         if not self._is_contended:
             self._doubt(Reason.LOCK_NOT_CONTENDED, key=key_name(min(self._locks.keys)))
-        self.doubts += self._locks.doubts()
+        self.doubts += unseen_overlaps(self._locks)
 
     def _doubt(self, reason: Reason, **details: str | int) -> None:
         if all(doubt.reason is not reason for doubt in self.doubts):
             self.doubts.append(Doubt(reason, details))
-
-    def _replayable(self, path: Path) -> Schedule:
-        """Turn each `Oversleep` into an ordinary time step, by adding a deadline at its end."""
-        schedule = Schedule(step if isinstance(step, Move) else PASS_TIME for step in path)
-        if times_ms := {step.until_ms for step in path if isinstance(step, Oversleep)}:
-            timed = TimedSchedule(self.space, path)
-            self.space.store_states.discovered = None
-            self.program.add_deadlines(times_ms, self._main_space)
-            self.space = self._new_space()
-            if followed := timed.follow(self.space):  # Discovery may now find further deadlines.
-                schedule = followed[0]
-            trace_of(Execution(self.program, self.space), schedule)  # while programs can still run
-        return schedule
 
     def _push(self, prefix: _Prefix, edges: Iterable[Edge]) -> None:
         """Among equals, the longest schedule comes first, so that a running program can finish."""
@@ -198,26 +174,26 @@ class LockSearch:
             if not space.can_run(state):  # The trace needs this, once no program can run any more.
                 space.successors(state)
             return True
-        memory, runnable = self._memory(state), space.runnable(state)
-        lost = [lease for lease in memory.lost if lease[0] != prefix.slow_holder]
+        leases, runnable = self._leases(state), space.runnable(state)
+        lost = [lease for lease in leases.lost if lease.worker != prefix.slow_holder]
         if lost and prefix.disturbance <= _Disturbance.WAIT:
             cause = "{} can sleep or wait until {} has expired".format(*min(lost))
             self._doubt(Reason.LEASE_OUTLASTED, cause=cause)
         if not runnable and space.after(state, PASS_TIME) is None:
-            return self._checks.final_violation(space, state) is not None
+            return self.checks.final_violation(space, state) is not None
         if (polling := space.polling(state)) and space.can_run(state) <= polling:
             prefix = prefix._replace(polls=prefix.polls + 1)
             self.polls = max(self.polls, prefix.polls)
-        if prefix.length - prefix.polls > self._bounds.moves_max:
-            self.stop = Stop(StopReason.STEP_LIMIT, self._bounds.moves_max)
+        if prefix.length - prefix.polls > self._steps_max:
+            self.stop = Stop(StopReason.STEP_LIMIT, self._steps_max)
         else:
             self._expand(prefix, state)
         return False
 
     def _expand(self, prefix: _Prefix, state: State) -> None:
-        memory, runnable = self._memory(state), self.space.runnable(state)
+        leases, runnable = self._leases(state), self.space.runnable(state)
         last = prefix.path[-1] if prefix.path else None
-        holders = {worker for worker, _ in memory.held}
+        holders = {worker for worker, _ in leases.held}
         # A worker that has not asked for a lock yet may arrive after any of the holder's sleeps.
         if not runnable or (
             prefix.disturbance is _Disturbance.NONE
@@ -227,7 +203,7 @@ class LockSearch:
             self._push(prefix, self._step(state, PASS_TIME))
         for move, command in reversed(runnable.items()):
             is_detour = last in runnable and move != last
-            if stale := {worker for worker, _ in memory.lost}:
+            if stale := {worker for worker, _ in leases.lost}:
                 # Ownership is tested when the old holder runs while a new one has the lock.
                 is_detour = (move.worker in stale) != bool(holders)
             following = prefix._replace(detours=prefix.detours + is_detour)
@@ -237,52 +213,52 @@ class LockSearch:
                 following = following._replace(arrived=prefix.arrived | {move.worker})
             self._push(following, self._step(state, move))
         if prefix.disturbance is _Disturbance.NONE:
-            self._disturb(prefix, state, memory)
+            self._disturb(prefix, state, leases)
 
-    def _disturb(self, prefix: _Prefix, state: State, memory: LockMemory) -> None:
-        for disturbance, edges in self._disturbances(state, memory):
+    def _disturb(self, prefix: _Prefix, state: State, leases: Leases) -> None:
+        for disturbance, edges in self._disturbances(state, leases):
             self._push(prefix._replace(disturbance=disturbance), edges)
-        for wait in self._possible_waits(state, memory):
+        for wait in self._possible_waits(state, leases):
             slow = prefix._replace(disturbance=_Disturbance.WAIT, slow_holder=wait.holder)
             self._push(slow, self._waits.follow(state, wait))
 
-    def _possible_waits(self, state: State, memory: LockMemory) -> Iterator[Wait]:
+    def _possible_waits(self, state: State, leases: Leases) -> Iterator[Wait]:
         """While the holder sleeps, a waiter that sleeps too goes on without a disturbance."""
         can_run, spinning = self.space.can_run(state), self.space.spinning(state)
-        for holder, key in sorted(memory.held):
+        for holder, key in sorted(leases.held):
             for waiter in sorted({*self.space.worker_names} - can_run - {holder}):
                 if holder in can_run or waiter in spinning:
                     yield Wait(waiter, holder, key)
 
     def _disturbances(
-        self, state: State, memory: LockMemory
+        self, state: State, leases: Leases
     ) -> Iterator[tuple[_Disturbance, Iterable[Edge]]]:
         space = self.space
         self._is_contended |= bool(space.spinning(state))
         commands = space.runnable(state).items()
         for (move, command), key in itertools.product(commands, sorted(self._locks.keys)):
-            lease = move.worker, key
-            if lease not in memory.held and asks_for(command, key, lease in memory.acquired):
-                self._is_contended |= any(lock.key == key for lock in memory.owned)
+            own = leases.of(move.worker or "")
+            if (move.worker, key) not in leases.held and asks_for(command, key, own):
+                self._is_contended |= any(lock.key == key for lock in leases.owners)
                 if not self._fail_open and self._is_first_time(state, move.worker, key, command):
                     yield _Disturbance.TIMEOUT, self._time_out(state, move, key)
-        for holder, key in sorted(memory.held):
+        for holder, key in sorted(leases.held):
             if holder in space.can_run(state):
                 yield _Disturbance.EXPIRY, self._expire(state, holder, key)
 
     def _is_first_time(self, state: State, worker: str | None, key: str, command: Command) -> bool:
         """Whether the worker makes this request at no earlier time, as it does when it polls."""
         now_ms = self.space.store_states.now_ms(state[STORE_STATE])
-        request = worker, key, command.name, (worker, key) in self._memory(state).acquired
+        request = worker, key, command.name, (worker, key) in self._leases(state).acquired
         self._first_asked_ms[request] = min(now_ms, self._first_asked_ms.get(request, now_ms))
         return self._first_asked_ms[request] == now_ms
 
-    def _memory(self, state: State) -> LockMemory:
-        memory: LockMemory = self.space.monitor_states(state)[0]
-        return memory
+    def _leases(self, state: State) -> Leases:
+        leases: Leases = self.space.monitor_states(state)[0].leases
+        return leases
 
     def _holds(self, state: State, holder: str, key: str) -> bool:
-        return state[MONITOR_STATE] != VIOLATED and (holder, key) in self._memory(state).held
+        return state[MONITOR_STATE] != VIOLATED and (holder, key) in self._leases(state).held
 
     def _step(self, state: State, move: Move) -> Iterator[Edge]:
         if after := self.space.after(state, move):
@@ -304,7 +280,8 @@ class LockSearch:
                 yield path, state
 
     def _is_intact(self, state: State) -> bool:
-        return state[MONITOR_STATE] != VIOLATED and self._memory(state).history is not None
+        is_running = state[MONITOR_STATE] != VIOLATED
+        return is_running and self.space.monitor_states(state)[0].history is not None
 
     def _expire(self, state: State, holder: str, key: str) -> Iterator[Edge]:
         """Also stop at the last deadline within the lease, because a key may contain the time."""
