@@ -38,6 +38,7 @@ class MariaDB:
         self._dump.write_text("".join(f"{text};\n" for text in self._statements), "utf-8")
 
     def reset(self) -> None:
+        self._execute("SET foreign_key_checks = 0")  # or a referenced table cannot be dropped
         for statement in (f"CREATE OR REPLACE DATABASE {NAME}", f"USE {NAME}", *self._statements):
             self._execute(statement)
 
