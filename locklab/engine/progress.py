@@ -2,7 +2,8 @@
 
 A progress message is a status line, optionally preceded by a header such as an early
 counterexample. A notebook replaces the whole message on each update. A terminal prints the header
-once and overwrites the status line. A log gets the header once and every status line.
+once and overwrites the status line. A log gets each header with one status line, and then a status
+line every half minute.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from locklab.engine.result_html import FAILED
 #: Short searches display no progress, because it cannot be erased from a log afterwards.
 INITIAL_DELAY_S = 3.0
 _REPORT_EVERY_S = 1.0
+_LOG_EVERY_S = 30.0
 _real_clock = time.perf_counter  # bound at import, before virtual time replaces it
 _STILL_COUNTING = "Still counting schedules. Press Ctrl-C to stop and keep this result."
 _EMPTY_OUTPUT = {"text/plain": "", "text/html": ""}
@@ -56,6 +58,7 @@ class ProgressDisplay:
     def __init__(self, preview: Callable[[Trace], str] = plain_preview) -> None:
         self.preview = preview
         self._header = ""
+        self._log_due_at = -math.inf
         self._display: Any = None
         self._on_terminal = sys.stderr is not None and sys.stderr.isatty()
         self.initial_delay_s = 1.0 if self._on_terminal else INITIAL_DELAY_S
@@ -72,11 +75,12 @@ class ProgressDisplay:
             return
         header, _, status = text.rpartition("\n")
         if header != self._header:
-            self._header = header
+            self._header, self._log_due_at = header, -math.inf
             self._write(f"{header}\n")
         if self._on_terminal:
             self._write(status[: shutil.get_terminal_size().columns - 1])
-        else:
+        elif _real_clock() >= self._log_due_at:
+            self._log_due_at = _real_clock() + _LOG_EVERY_S
             self._write(f"{status}\n")
 
     def close(self) -> None:
@@ -128,11 +132,11 @@ class Reporter:
         self._due_at, self.has_reported = self._clock() + _REPORT_EVERY_S, True
         self._progress(f"{self._header}exploring: {status}, {self.elapsed_s:.0f} s")
 
-    def announce(self, result: str) -> None:
-        """Put the result so far above all further messages."""
-        self._header = f"{result}\n"
+    def announce(self, remaining: str) -> None:
+        """Say above all further messages that a stage has found nothing, and what remains."""
+        self._header = f"No mistake found so far. Still to check: {remaining}.\n"
         if self.has_reported or self.is_due:
-            self.report("now with pauses")
+            self.report("starting the next stage")
 
     def preview(self, trace: Trace) -> None:
         """Put a counterexample above all further messages."""

@@ -29,6 +29,9 @@ HOLDS = Verdict.HOLDS
 GAVE_UP = Verdict.GAVE_UP
 UNDECIDED = Verdict.UNDECIDED
 
+#: What remains to be checked after the search without pauses.
+WITH_PAUSES = "schedules with pauses"
+
 _CHANGES_MAX = 6
 _FAULT_NAMES = {
     moves.LOST_REPLY: ("lost reply", "lost replies"),
@@ -81,6 +84,11 @@ class Bounds:
     def out_of_time(self) -> str:
         """The message for a search that reached its time limit."""
         return str(Stop(StopReason.TIME_LIMIT, self.seconds_max))
+
+    @property
+    def after_lock_search(self) -> str:
+        """What remains to be checked once the search of `correct_lock` has finished."""
+        return "the data and results" + f", and {WITH_PAUSES}" * bool(self.pauses)
 
     @property
     def not_tried(self) -> str:

@@ -32,7 +32,7 @@ from locklab.engine.model.verdict import Reason, Stop, StopReason
 from locklab.engine.program import Program
 from locklab.engine.progress import Reporter
 from locklab.engine.replay import Execution
-from locklab.engine.report import Bounds, Exploration, WithoutPauses
+from locklab.engine.report import WITH_PAUSES, Bounds, Exploration, WithoutPauses
 from locklab.engine.runtime import interrupts, time_limit
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.coarse_time import EXAMPLE_DEADLINES_MS, CoarseTiming
@@ -115,6 +115,8 @@ class Stages:
             self._space.busy_locks = busy_locks  # No other invariant needs the rest of a wait.
             polls = max(search.polls for search in self._lock_searches)
             self._strategy = self._strategy._replace(free_steps=polls)
+        if self._lock_searches and all(search.is_complete for search in self._lock_searches):
+            self._reporter.announce(self._bounds.after_lock_search)
         return True
 
     def _report_lock_search(self, states: int) -> None:
@@ -177,7 +179,7 @@ class Stages:
             self._without_pauses = WithoutPauses(
                 not (search.doubt_reasons or gaps), frozenset(locks), frozenset(evidence.with_ttl)
             )
-            self._reporter.announce(f"{self._without_pauses}.")
+            self._reporter.announce(WITH_PAUSES)
         return search.counterexample
 
     def _search_programs_with_pauses(self, suspect: TimedSchedule | None) -> None:

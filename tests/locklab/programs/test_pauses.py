@@ -226,7 +226,7 @@ def test_a_search_that_gives_up_begins_with_what_is_known(php, monkeypatch, code
         "without pauses, the invariant holds, but the search with pauses gave up."
     )
     assert advice.startswith(f"Fair check: pauses=0 {fairness}")
-    assert messages[-1].startswith("Without pauses, the invariant holds.\n")
+    assert messages[-1].startswith("No mistake found so far. Still to check: schedules with pauses")
 
 
 @pytest.mark.parametrize(("key", "may_be_early"), [("unrelated", True), ("window", False)])
