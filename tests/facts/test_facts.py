@@ -30,7 +30,8 @@ def known_tests():
     return {
         part.name
         for file in files
-        for part in ast.parse(file.read_text("utf-8")).body
+        for node in ast.parse(file.read_text("utf-8")).body
+        for part in (node.body if isinstance(node, ast.ClassDef) else [node])
         if isinstance(part, ast.FunctionDef)
     }
 
