@@ -40,7 +40,8 @@ def timeout_used_up_lease(step: Step, findings: Sequence[Finding]) -> bool:
 
 def waiter_saw_expiry(step: Step, findings: Sequence[Finding]) -> bool:
     """A waiter works without the lock, but only once a stalled holder's lease has expired."""
-    return bool(step.after.leases.lost) and any(isinstance(each.kind, Flaw) for each in findings)
+    expired = {lease.key for lease in step.after.leases.lost}
+    return any(isinstance(each.kind, Flaw) and each.key in expired for each in findings)
 
 
 # -- Findings that count for less ------------------------------------------------------------------
@@ -64,7 +65,7 @@ def log_entry(finding: Finding, accepted: Sequence[Acceptance]) -> Finding:
 
 
 def retry_after_fault(end: End, repeat: Finding) -> bool:
-    """A worker that got no reply may rightly have tried again."""
+    """After a fault, any worker may retry the work. The schedules without one decide."""
     return end.history.has_fault
 
 

@@ -199,7 +199,15 @@ class CriticalSection:
         self.allowed |= Counter(work.shape for work, _ in actions)
 
     def _learn_end(self, refused_run: list[Action]) -> None:
-        """A lock that is left to expire guards what a refused worker skips, if it skips work."""
+        """A lock that is left to expire guards what a refused worker skips, if it skips work.
+
+        No release marks the end of this section, so the run alone has both commands under the lock.
+        The run of a refused worker shows that the count is outside:
+
+            if redis.set("cooldown", 1, nx=True, ex=60):
+                redis.set("report", build())
+            redis.incr("visits")
+        """
         unlocked = {each.work.shape for each in refused_run if not each.leases.holds}
         skipped = [each for each in self.under if each.work.shape not in unlocked]
         repeated = [each for each in self.under if each.work.shape in unlocked]
@@ -232,7 +240,13 @@ class CriticalSection:
         return not own.holds or bool(own.refused and lacks_one)
 
     def locks_of(self, work: Work) -> set[str]:
-        return {key for keys in self.guards[work.shape] for key in keys}
+        return {key for keys in self.guards.get(work.shape, ()) for key in keys}
+
+    def always_held_for(self, work: Work) -> frozenset[str]:
+        """Return the locks without which it never does exactly this work."""
+        actions = (*self.under, *self.outside)
+        held = [each.leases.holds for each in actions if each.work.instance == work.instance]
+        return frozenset.intersection(*held) if held else frozenset()
 
     def work_under(self, key: str) -> list[Work]:
         """Return the work under this lock, or under one that differs only in an ID."""

@@ -1,4 +1,4 @@
-"""Record what the workers of a schedule do. The rules judge it; nothing here does."""
+"""Record what the workers of a schedule do, and sort each action by `Placement` for the rules."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Placement(Enum):
     BOTH_SIDES = auto()  # They do it under the lock and outside, as with the pages of a list.
     OUTSIDE = auto()  # They do it outside the lock.
     FALLBACK = auto()  # They never do it, and a refused worker does it instead of its work.
-    OTHER = auto()
+    OTHER = auto()  # Only rule 5 can object to it, if it changes the outcome.
 
 
 class Progress(NamedTuple):
@@ -205,7 +205,7 @@ def _placement(action: Action, own: Progress, section: CriticalSection, locks: L
     if section.allowed[work.shape]:
         return Placement.OUTSIDE
     uses_data = work.place or work.activity not in (Activity.SLEEP, Activity.PRINT)
-    if uses_data and action.leases.refused and not own.has_worked:
+    if uses_data and action.leases.refused and not (own.took_risk or action.context.has_other_key):
         return Placement.FALLBACK
     return Placement.OTHER
 
@@ -225,7 +225,7 @@ def _after_action(
     match placement:
         case Placement.LOCKED if not (work.uses_lock or section.is_also_outside(work)):
             return _after_locked_work(own, work, section, locks)
-        case Placement.GUARDED if action.context.has_other_key or (work.is_lasting and refused):
+        case Placement.GUARDED if action.context.has_other_key:
             return own._replace(has_worked=True)
         case Placement.BOTH_SIDES:
             return own._replace(both_sides=(*own.both_sides, work.shape))

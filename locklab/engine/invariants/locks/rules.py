@@ -100,7 +100,11 @@ def no_work_without_lock(step: Step) -> Iterator[Finding]:
     for placed in step.actions:
         worker, action, placement, own = placed
         work, refused, section = action.work, action.leases.refused, step.locks.sections[worker]
-        if placement is Placement.GUARDED:
+        if placement is Placement.LOCKED and refused and work.is_change:
+            # It may write page 2 under the lock of page 1, because numbers are not part of a shape.
+            for key in sorted(refused & section.always_held_for(work)):
+                yield Finding(Reason.UNGUARDED_WORK, worker, key, work=work)
+        elif placement is Placement.GUARDED:
             yield from _guarded_work_without_lock(step, placed)
         elif placement is Placement.OUTSIDE:
             yield from _released_early(step.locks, placed)

@@ -247,9 +247,10 @@ class LockSearch:
                 yield _Disturbance.EXPIRY, self._expire(state, holder, key)
 
     def _is_first_time(self, state: State, worker: str | None, key: str, command: Command) -> bool:
-        """Whether the worker makes this request at no earlier time, as it does when it polls."""
+        """Whether this is the worker's first attempt or first retry. Later polls repeat those."""
         now_ms = self.space.store_states.now_ms(state[STORE_STATE])
-        request = worker, key, command.name, (worker, key) in self._leases(state).acquired
+        own = self._leases(state).of(worker or "")
+        request = worker, key, command.name, key in own.had, key in own.refused
         self._first_asked_ms[request] = min(now_ms, self._first_asked_ms.get(request, now_ms))
         return self._first_asked_ms[request] == now_ms
 

@@ -94,6 +94,10 @@ def runs_on_the_hour(me):
     if is_due and acquire(me):
         time.sleep(2)
         count(me)
+    elif is_due:
+        return "busy"
+    else:
+        return "not due"
 
 
 def skips_busy_items(me):

@@ -295,7 +295,7 @@ def test_a_failure_by_expiry_says_whether_the_lock_has_a_mistake(worker, limit, 
         explore(worker, check=serializable_outcome),
         check_lock=lambda: explore(worker, check=correct_lock, seconds_max=limit),
     )
-    assert text.startswith("FAILED") and expected in text.partition("Expired lease")[0]
+    assert text.startswith("FAILED") and expected in text.partition("Expired lease")[2]
     assert "--check correct-lock --pauses 0" in text
 
 

@@ -434,7 +434,27 @@ def record(me):
     me.redis.hset("history", "last", "run")
 
 
+def writes_a_page_under_the_other_lock(me):
+    if acquire(me, "a"):
+        me.redis.set("page:1", "x")
+        is_held = acquire(me, "b")
+        me.redis.set("page:2", "x")
+        release(me, "a")
+        if is_held:
+            me.redis.set("page:2", "x")
+            release(me, "b")
+
+
+def falls_back_after_other_work(me):
+    if acquire(me, "a"):
+        me.redis.set("menu", "fresh")
+        release(me, "a")
+        correct(fill, lambda me: me.redis.psetex("report", 600_000, "total") and None)(me)
+
+
 MUST_NOT_HOLD = {
+    "similar work has another lock": writes_a_page_under_the_other_lock,
+    "a second lock is refused": falls_back_after_other_work,
     "a new job is deleted": correct(drains_the_queue, lambda me: me.redis.rpush("queue", 5)),
     "a job is lost": returns_one_of_two_jobs,
     "a job is returned to another queue": returns_its_job_to_another_queue,
@@ -569,3 +589,10 @@ def test_a_key_with_the_host_name_protects_one_server_only(host, warns, monkeypa
 def test_a_key_for_each_task_is_named():
     result = check(lambda me: acquire(me, f"task:{me.name}") and fill(me))
     assert "A sets task:A, and B sets task:B. They must share one key." in str(result.cause)
+
+
+def test_a_second_attempt_can_time_out_too():
+    def retry(me):
+        return acquire(me) or time.sleep(1) or acquire_or_go_on(me)
+
+    assert flaw_in(correct(fill, acquire=retry)) is Flaw.WORK_AFTER_ERROR
