@@ -339,7 +339,7 @@ class Options:
         "pass)",
     )
 
-    trace: bool = _switch("print every step of the failing schedule, not only the conflicting ones")
+    trace: bool = _switch("print every step of the failing schedule, and the search's statistics")
     json: bool = _switch("print the result as JSON")
     html: Path | None = _option(None, "FILE", "save the failing schedule as a web page", type=Path)
     save: Sequence[Path] = _option(

@@ -44,6 +44,12 @@ _NO_EXPIRY_HINT = (
     "Nothing expired, because no key has a TTL. If the program uses a lock that stores its expiry "
     "time in a value, add --deadline 10001 (ms)."
 )
+#: The statistics and notes that do not help to fix a failure. Any other line is always shown.
+_ROUTINE = re.compile(
+    r"(Result|Covered so far|Differing read|Data compared|Data that agrees|Servers): "
+    r"|Data that differs: [^,]*$"  # The verdict has named one, but further damage is news.
+    r"|The search is not complete: |In [\d,]+ schedules? |Schedule counts |Nothing expired"
+)
 #: Only the JSON has this note, because released scripts can rely on a pass having one.
 _PASS_NOTE = "Trust this pass only if the same command fails without your fix."
 
@@ -146,28 +152,38 @@ def render_exploration(
         caution = Caution.of(exploration.repeated_path, rerun)
     runs = exploration.program_runs + _process_starts(rerun) - earlier_starts
     exploration = replace(exploration, program_runs=runs)
-    status, headline, details = exploration.outline()
-    lead = [*exploration.evidence, *exploration.guidance, *exploration.lock_reviews]
-    shown_above = str(exploration.repeated_path), failure and failure.diagnosis.lock
-    details = [line for line in details if line not in (*shown_above, *lead)]
-    facts = [
-        *filter(_FACT.match, details),
-        *(failure.facts(exploration) if failure else ()),
-        *_scope(exploration),
-    ]
-    notes = [*(line for line in details if line not in facts), *_lock_hints(exploration)]
-    if exploration.violating:
-        notes.append("Schedule counts are not probabilities.")
+    report = _report(exploration, failure, caution)
     data = _exploration_json(exploration) | {
-        "notes": [*notes, _PASS_NOTE] if exploration.verdict == HOLDS else notes,
+        "notes": [*report.notes, _PASS_NOTE] if exploration.verdict == HOLDS else report.notes,
         "counterexample": failure and _failure_json(failure),
         "repeated_writes": [
             {"command": command, "source": [source._asdict() for source in sources]}
             for command, sources in (caution.writes.items() if caution else ())
         ],
     }
-    report = Report(status, headline, facts, notes, failure, caution, lead)
     return Result(report, data, _EXIT_CODES[exploration.verdict], trace, exploration)
+
+
+def _report(exploration: Exploration, failure: Failure | None, caution: Caution | None) -> Report:
+    status, headline, details = exploration.outline()
+    misuse = failure.diagnosis.causing_misuse if failure else None
+    reviews = exploration.lock_reviews_with(misuse.flaw if misuse else None)
+    lead = [*exploration.evidence, *exploration.guidance, *reviews]
+    shown_above = str(exploration.repeated_path), *lead, *exploration.lock_reviews
+    details = [line for line in details if line not in shown_above]
+    if misuse:  # Its fix may be in the terms of the user's library.
+        details = [line for line in details if not line.startswith("Fix: ")]
+    facts = [
+        *filter(_FACT.match, details),
+        *([f"Bounds: {exploration.counted_bounds}."] if failure else ()),
+        *(failure.facts(exploration) if failure else ()),
+        *_scope(exploration),
+    ]
+    notes = [*(line for line in details if line not in facts), *_lock_hints(exploration)]
+    if exploration.violating:
+        notes.append("Schedule counts are not probabilities.")
+    routine = set(filter(_ROUTINE.match, [*facts, *notes] if failure else ()))
+    return Report(status, headline, facts, notes, failure, caution, lead, routine)
 
 
 def _process_starts(workers: Mapping[str, Any]) -> int:

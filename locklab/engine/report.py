@@ -10,12 +10,13 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from locklab.engine.invariants.locks.findings import Mistake
+from locklab.engine.invariants.locks.findings import Flaw, Mistake
 from locklab.engine.invariants.locks.review import CheckedLocks
 from locklab.engine.invariants.serial.outcome.excuses import AFTER_CONFLICT, ROWS, Ruling
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.doubts import independent_doubts, is_about_the_code, most_specific_first
-from locklab.engine.model.option_names import option
+from locklab.engine.model.formatting import apply_display_names
+from locklab.engine.model.option_names import has_flag, option
 from locklab.engine.model.redaction import without_secrets
 from locklab.engine.model.schedule import Schedule
 from locklab.engine.model.start_time import format_start
@@ -301,6 +302,7 @@ class Exploration:
             excuses and how it ended.
         reductions_off: whether the user switched the reductions off.
         released_keys: the keys whose release `only_the_owner_releases` checked.
+        likely_locks: the keys with a TTL that a worker failed to acquire, or set and removed.
     """
 
     program: str
@@ -359,6 +361,7 @@ class Exploration:
     excuses: tuple[tuple[str, int, str], ...] = ()
     reductions_off: bool = False
     released_keys: tuple[str, ...] = ()
+    likely_locks: frozenset[str] = frozenset()
 
     @property
     def worked(self) -> int:
@@ -373,7 +376,7 @@ class Exploration:
         return replace(self.bounds, pauses=0, lasting=False)
 
     @property
-    def _counted_bounds(self) -> Bounds:
+    def counted_bounds(self) -> Bounds:
         """The bounds of a failed search, without pauses if time passed in none of its schedules."""
         if self.exact and self.fails_without_pause and not self.time_passed:
             return replace(self.bounds, pauses=0, lasting=False)
@@ -441,10 +444,14 @@ class Exploration:
     @property
     def lock_reviews(self) -> list[str]:
         """What is known about each lock, if the verdict is not "holds"."""
+        return self.lock_reviews_with(None)
+
+    def lock_reviews_with(self, cause: Flaw | None) -> list[str]:
+        """Return `lock_reviews`, given the mistake that a diagnosis has found in the trace."""
         violation = self.counterexample.reason if self.counterexample else None
         is_finished = not (self.stop or self.error or violation)
         return [
-            each.review(violation, self.doubts, is_finished=is_finished)
+            each.review(violation, self.doubts, is_finished=is_finished, cause=cause)
             for each in self.locks
             if each.keys and self.verdict != HOLDS and self._is_about_lock
         ]
@@ -484,7 +491,31 @@ class Exploration:
         step = leading.next_step if leading else self._way_to_finish()
         others = filter(None, [*most_specific_first(self.doubts), self.retry_loop])
         lines = [f"Also: {' '.join(each.problem.split())}" for each in others if each != leading]
-        return [f"Next: {step}", *lines] if step else lines
+        return list(filter(None, [step and f"Next: {step}", self._other_check(), *lines]))
+
+    @property
+    def _has_searched_lock(self) -> bool:
+        return self._is_about_lock and self.locks[0].is_complete
+
+    def _other_check(self) -> str:
+        """Offer a check that is more likely to finish, and say what it leaves out."""
+        if self.verdict != GAVE_UP:
+            return ""
+        if self._has_searched_lock and self.bounds.pauses:
+            return (
+                f"Quicker check: {option('pauses', 0)} still tries a slow holder and an expired "
+                "lock. It leaves out all other stalls, so it can miss a mistake that shows only "
+                "after a cache entry expires or a deadline passes."
+            )
+        keys = self.likely_locks.union(self.without_pauses.locks if self.without_pauses else ())
+        if keys and self.program_runs and not self.locks:
+            check = "--check correct-lock" if has_flag("pauses") else "check=correct_lock"
+            return (
+                f"Quicker check: If you use {apply_display_names(_some(keys))} as a lock, {check} "
+                "may find a mistake in it sooner. It leaves out the damage that an expired lock "
+                "can do to your data."
+            )
+        return ""
 
     @property
     def undecided(self) -> str:
@@ -545,7 +576,7 @@ class Exploration:
             return f"violated, before any such schedule was complete ({self.bounds})"
         if self.verdict == VIOLATED:
             counts = f"{at_least}{self.violating:,} of {at_least}{self.schedules:,} schedules"
-            return f"violated in {counts} ({self._counted_bounds})"
+            return f"violated in {counts} ({self.counted_bounds})"
         if self.verdict == HOLDS:
             return f"holds within bounds: {self._nothing_found}"
         if self.verdict == UNDECIDED:
@@ -595,6 +626,9 @@ class Exploration:
             return PASSED, "the invariant holds within bounds."
         if doubt := self._leading_doubt:
             return INCONCLUSIVE, f"{doubt.problem.rstrip('.')}."
+        if self._has_searched_lock:
+            remaining = WITH_PAUSES if self.without_pauses else self.bounds.after_lock_search
+            return INCONCLUSIVE, f"no mistake found so far. Still to check: {remaining}."
         if self.without_pauses:
             known = str(self.without_pauses)
             return INCONCLUSIVE, f"w{known[1:]}, but the search with pauses gave up."
@@ -655,6 +689,8 @@ class Exploration:
         untried = self.tried.not_tried
         if self.bounds.pauses and not (self.time_passed or self.program_runs or self.serial_runs):
             untried = untried.removeprefix("pauses, ")  # They were allowed, but nothing can expire.
+        if not all(each.fail_open for each in self.locks):
+            untried = re.sub("lost requests[^,]*", r"\g<0> (except to acquire the lock)", untried)
         yield f"Not tried: {longer}{untried}{memory}{seeds}."
         uncompared = list(self.blind_spots.uncompared)
         ignored = [each for each in self.ignored if each not in self.unmatched_patterns]

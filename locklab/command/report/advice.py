@@ -71,6 +71,20 @@ class Advice(enum.Enum):
         "columns, and handle the duplicate-key error. If deleted or inactive rows may repeat them, "
         "see partial_unique_index instead.",
     )
+    QUOTA_OR_UNIQUE = (
+        "pessimistic_locking",
+        "05b-avoid-the-traps",
+        "In every writer, begin the transaction by locking the row that the counted rows belong to "
+        "with SELECT ... FOR UPDATE, and only then count and write. If the limit is always one, "
+        "see unique_constraint instead.",
+    )
+    UNIQUE_OR_QUOTA = (
+        "unique_constraint",
+        "05-let-the-database-decide",
+        "If the count must never exceed one, add a unique index on the columns that it searches, "
+        "and handle the duplicate-key error. If the limit can be higher, lock a common parent row "
+        "with SELECT ... FOR UPDATE before you count instead.",
+    )
     HANDLE_DUPLICATE = (
         "unique_constraint",
         "05-let-the-database-decide",
@@ -149,16 +163,13 @@ class Advice(enum.Enum):
     def chapter(self) -> str:
         return f"notebooks/{self._notebook}.ipynb"
 
-    @property
-    def lines(self) -> list[str]:
-        """The closing lines of a report."""
-        chapter = f"Chapter: {self.chapter}"
+    def lines(self, label: str) -> list[str]:
+        """Return the advice as lines of a report. The label precedes the name of a pattern."""
         if not self.pattern:
-            return [self.summary or "Choose a pattern: locklab decide", chapter]
+            return [self.summary or "Choose a pattern: locklab decide"]
         from lockcourse.checklist.model import catalogue
 
         return [
-            f"Pattern: {catalogue().patterns[self.pattern].name}. {self.summary}",
+            f"{label}: {catalogue().patterns[self.pattern].name}. {self.summary}",
             f"Preconditions and code: locklab decide {self.pattern}",
-            chapter,
         ]

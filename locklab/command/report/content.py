@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import Any
@@ -31,8 +31,8 @@ class Failure:
     sources: Mapping[int, list[SourceLine]]
     middleware: Middleware | None = None
     exceptions: Sequence[str] = ()
-    #: What a second search found in the lock, and the command that repeats it; see `lock_review`.
-    lock_steps: Sequence[str] = ()
+    #: Another mistake that a second search found, and that search's command; see `lock_review`.
+    other_mistake: str = ""
     lock_command: str = ""
 
     @classmethod
@@ -75,12 +75,19 @@ class Failure:
 
     @property
     def summary(self) -> list[str]:
-        """The lines that follow the verdict."""
-        misuse = self.diagnosis.misuse
-        lock = self.diagnosis.lock, misuse.offer if misuse else "", *self.lock_steps
-        section = misuse.cause if misuse else self.diagnosis.lock_cause
-        link = f"More on this cause: {section.link}" if section else ""
-        return list(filter(None, [*lock, self._responses, *self.exceptions, self.cause, link]))
+        """The lines that follow the verdict: the other symptoms, the cause, and its fix."""
+        diagnosis, misuse = self.diagnosis, self.diagnosis.causing_misuse
+        mistake = f"Mistake in the lock: {misuse.problem}." if misuse and misuse.problem else ""
+        verdict = "" if self.other_mistake else diagnosis.lock_verdict
+        symptoms = self._responses, *self.exceptions
+        return list(filter(None, [*symptoms, mistake, self.cause, *diagnosis.fix_lines, verdict]))
+
+    @property
+    def lock_caption(self) -> str:
+        """The text that introduces `lock_command`."""
+        if self.other_mistake:
+            return f"Another mistake: {self.other_mistake}. To see its steps and its fix, run:"
+        return "Check the lock itself:"
 
     @property
     def _responses(self) -> str:
@@ -108,8 +115,18 @@ class Failure:
             yield self._differing_read
         if self.diagnosis.pause:
             yield self.diagnosis.pause.describe(exploration)
+        if exploration and (step := self._lost_lock_request(exploration)):
+            yield (
+                f"Timeout: {step.move.worker}'s request for the lock gets no reply (step "
+                f"{step.number}). This check always tries that."
+            )
         if self.middleware:
             yield str(self.middleware)
+
+    def _lost_lock_request(self, exploration: Exploration) -> Step | None:
+        keys = sorted(key for each in exploration.locks if not each.fail_open for key in each.keys)
+        steps = (each.sent for key in keys for each in uses_of(key, self.trace))
+        return next((step for step in steps if step.move.kind == moves.LOST_REQUEST), None)
 
     def is_relevant(self, step: Step) -> bool:
         return step.number in self.diagnosis.steps
@@ -169,13 +186,8 @@ class Report:
     #: The paragraphs after the title: the evidence for a pass, or what to do about a doubt.
     #: After a failure, they follow its steps.
     lead: Sequence[str] = ()
-
-    def without_repeats(self, lines: Iterable[str]) -> list[str]:
-        """Leave out the engine's fix and offer if the failure's summary has its own."""
-        misuse = self.failure.diagnosis.misuse if self.failure else None
-        if misuse is None:
-            return list(lines)
-        return [line for line in lines if not line.startswith("Fix: ")]
+    #: The facts and notes that the text has only together with all steps.
+    routine: Set[str] = frozenset()
 
     @property
     def title(self) -> str:

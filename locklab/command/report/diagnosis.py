@@ -49,6 +49,7 @@ _STEPS_PER_WORKER = 4
 _ALTERNATIVE = (
     "Even a correct lock can expire. If an overlap does lasting damage, use this pattern."
 )
+_WITHOUT_LOCK = "Fix: Any lock can expire, so let the database or the service enforce the rule."
 
 
 @dataclass(frozen=True)
@@ -67,16 +68,32 @@ class Diagnosis:
 
     @property
     def lock(self) -> str:
-        """The report's line on the lock, with its label."""
+        """All that is known about the lock, with a label."""
         return str(self.misuse or self.lock_verdict)
 
     @property
+    def causing_misuse(self) -> Misuse | None:
+        return None if self.misuse and self.misuse.is_separate else self.misuse
+
+    @property
+    def fix_lines(self) -> list[str]:
+        """The fix for the cause of this failure."""
+        if misuse := self.causing_misuse:
+            return [f"Fix: {misuse.fix}", *filter(None, [misuse.offer])]
+        if self.lock_cause is Cause.EXPIRED and self.advice is Advice.CHECKLIST:
+            return [_WITHOUT_LOCK, *self.advice.lines("Fix")]
+        return self.advice.lines("Fix")
+
+    @property
     def closing_lines(self) -> list[str]:
-        """The advice. After the fix for a lock, a pattern without that lock is an alternative."""
-        lines = self.advice.lines
-        if self.misuse and self.advice.pattern and not self.advice.pattern.endswith("redis_lock"):
-            return [_ALTERNATIVE, *lines]
-        return lines
+        """Further reading. After the fix for a lock, a pattern without it is an alternative."""
+        misuse, pattern = self.causing_misuse, self.advice.pattern
+        lines = self.advice.lines("Pattern") if misuse and pattern else []
+        if lines and not pattern.endswith("redis_lock"):
+            lines.insert(0, _ALTERNATIVE)
+        if cause := misuse.cause if misuse else self.lock_cause:
+            lines.append(f"More on this cause: {cause.link}")
+        return [*lines, f"Chapter: {self.advice.chapter}"]
 
 
 def diagnose(trace: Trace) -> Diagnosis:

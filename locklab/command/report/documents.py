@@ -21,7 +21,7 @@ _LEAD_WIDTH = 92  # A longer line would wrap again in the page's <pre>.
 def as_markdown(report: Report, failure: Failure) -> str:
     trace = failure.trace.redacted()
     excerpt = replace(trace, steps=tuple(filter(failure.is_relevant, trace.steps)))
-    details = report.without_repeats([*report.facts, *report.notes])
+    details = [*report.facts, *report.notes]
     blocks = [
         f"**{_markdown(report.title)}**",
         *map(_markdown, failure.summary),
@@ -35,6 +35,8 @@ def as_markdown(report: Report, failure: Failure) -> str:
         "Replay it:",
         code_block("sh", trace.call),
         "\n".join(f"- {_markdown(line)}" for line in failure.diagnosis.closing_lines),
+        failure.lock_command and _markdown(failure.lock_caption),
+        failure.lock_command and code_block("sh", failure.lock_command),
     ]
     return "\n\n".join(filter(None, blocks)) + "\n"
 
@@ -42,21 +44,23 @@ def as_markdown(report: Report, failure: Failure) -> str:
 def as_html(report: Report, failure: Failure) -> str:
     trace = failure.trace.redacted()
     state = " open" if len(trace.steps) <= _MAX_OPEN_STEPS else ""
-    notes = "".join(f"<li>{_html(note)}</li>" for note in report.without_repeats(report.notes))
+    notes = "".join(f"<li>{_html(note)}</li>" for note in report.notes)
     return html_page(
         without_secrets(report.title),
-        _labelled(failure.summary) if failure.summary else "",
+        _labelled(failure.summary),
         _table(failure, all_steps=False),
         f"<details><summary>All steps ({len(trace.steps)})</summary>",
         f"{_table(failure, all_steps=True)}</details>",
         f"<details{state}><summary>Timeline</summary>{timeline(trace, theme='live').svg}</details>",
         "<h2>What was checked</h2>",
         f"<pre>{escape(_lead(report))}</pre>" if report.lead else "",
-        _labelled(report.without_repeats(report.facts)),
+        _labelled(report.facts),
         notes and f"<ul>{notes}</ul>",
         f"<h2>Replay it</h2>\n<pre>{escape(trace.call)}</pre>",
-        "<h2>Fix it</h2>",
+        "<h2>Read more</h2>",
         _labelled(failure.diagnosis.closing_lines),
+        failure.lock_command and _labelled([failure.lock_caption]),
+        failure.lock_command and f"<pre>{escape(failure.lock_command)}</pre>",
     )
 
 

@@ -6,25 +6,24 @@ search, for `correct_lock`, shows what it hides. That changes only the report, n
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from dataclasses import replace
 
 from locklab.command.replay_line import command_line
 from locklab.command.report.content import Failure
 from locklab.command.report.diagnosis import diagnose
-from locklab.command.report.locks import locks_in
-from locklab.command.report.terminal import describe_step
+from locklab.command.report.locks import locks_in, uses_of
 from locklab.drawing.captions import duration
+from locklab.engine.invariants.locks.findings import Flaw
 from locklab.engine.invariants.locks.leases import lease_spans
+from locklab.engine.invariants.locks.work import key_name
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.trace import Trace
 from locklab.engine.report import GAVE_UP, HOLDS, Exploration
 
-_MAX_STEPS_SHOWN = 8
-_CHOICE = (
-    "If a rare overlap is tolerable, check with --check correct-lock; otherwise let the database "
-    "enforce the rule."
-)
+_STEP_NUMBER = re.compile(r" \(step \d+\)")
+_CHOICE = "If a rare overlap is tolerable, --check correct-lock is the check that you need."
 
 
 def reviewed(
@@ -34,16 +33,20 @@ def reviewed(
     trace, diagnosis = failure.trace, failure.diagnosis
     expired = [each for each in locks_in(trace) if each.has_expired and each.end in diagnosis.steps]
     is_expiry = diagnosis.anomaly == "expired lease" and bool(expired)
-    if diagnosis.lock or search.locks or not (is_expiry or _may_be_overwritten(trace)):
+    if diagnosis.lock or search.locks or not (is_expiry or _overwritten_keys(trace)):
         return failure
     try:
         review = check_lock()
     except LabkitError:  # the program may not cope with a timeout, but the verdict stands
         return failure
-    if review.counterexample and (found := _with_mistake(failure, review.counterexample.trace)):
+    other = review.counterexample
+    if other and (found := _with_mistake(failure, other.trace)):
         return found
     if not is_expiry:
         return failure
+    if other:
+        problem = other.reason.rstrip(".")
+        failure = replace(failure, other_mistake=f"even if no lease expires, {problem}")
     stall = f"{expired[0].worker} stalls beyond the TTL of {duration(expired[0].ttl_ms or 0)}"
     text = f"Lock: {_verdict(review, stall, search.without_pauses is not None)}"
     return replace(
@@ -51,38 +54,36 @@ def reviewed(
     )
 
 
-def _may_be_overwritten(trace: Trace) -> bool:
-    """Whether a key that is deleted again was set unconditionally, by two workers."""
-    return any(
-        each.key in step.transition.overwritten_keys and step.move.worker != each.worker
+def _overwritten_keys(trace: Trace) -> set[str]:
+    """Return the keys that two workers set unconditionally, and that are deleted again."""
+    return {
+        each.key
         for each in lease_spans(step.transition for step in trace.steps)
         if each.end and not (each.is_atomic or each.has_expired)
         for step in trace.steps[each.start : each.end - 1]
-    )
+        if each.key in step.transition.overwritten_keys and step.move.worker != each.worker
+    }
 
 
 def _with_mistake(failure: Failure, other: Trace) -> Failure | None:
-    """Quote the other schedule's steps, because this one need not contain the mistake."""
-    found = diagnose(other)
+    """The other schedule's mistake is the cause of this failure only if this schedule has it."""
+    trace, own, found = failure.trace, failure.diagnosis, diagnose(other)
     if not (misuse := found.misuse):
         return None
-    misuse = misuse._replace(
-        problem=misuse.problem or str(other.broken).rstrip("."),
-        offer=misuse.offer and f"{misuse.offer} That applies only to --check correct-lock.",
-    )
-    shown = [s for s in other.steps if s.number in found.steps and s.transition.command]
-    quoted = [
-        f"  {step.number}  {step.move}  {describe_step(step, in_full=False)}"
-        for step in shown[-_MAX_STEPS_SHOWN:]
-    ]
-    own = failure.diagnosis
-    advice = own.advice if own.advice.pattern else found.advice
-    return replace(
-        failure,
-        diagnosis=replace(own, misuse=misuse, advice=advice),
-        lock_steps=["A separate search of the lock shows it:", *quoted],
-        lock_command=_command(),
-    )
+    problem = _STEP_NUMBER.sub("", misuse.problem or str(other.broken).rstrip("."))
+    failure = replace(failure, lock_command=_command())
+    if misuse.flaw is Flaw.NOT_ATOMIC and misuse.key in _overwritten_keys(trace):
+        # The workers may have the opposite roles in the other schedule.
+        problem = f"the acquisition is not atomic, so two workers held {key_name(misuse.key)}"
+        diagnosis = replace(
+            own,
+            steps=own.steps | {each.sent.number for each in uses_of(misuse.key, trace)},
+            misuse=misuse._replace(problem=problem),
+            advice=own.advice if own.advice.pattern else found.advice,
+        )
+        return replace(failure, diagnosis=diagnosis)
+    misuse = misuse._replace(problem=problem, is_separate=True)
+    return replace(failure, diagnosis=replace(own, misuse=misuse), other_mistake=problem)
 
 
 def _verdict(review: Exploration, stall: str, needs_pause: bool) -> str:

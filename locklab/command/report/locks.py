@@ -43,6 +43,7 @@ class Misuse(NamedTuple):
         problem: "" if the violation already states it.
         offer: the sentence on accepting the risk instead, if that is possible.
         expired_ttl_ms: the TTL of the lease that the worker had lost, or 0.
+        is_separate: whether another search found it, and it is not the cause of this failure.
     """
 
     problem: str
@@ -53,6 +54,7 @@ class Misuse(NamedTuple):
     key: str = ""
     offer: str = ""
     expired_ttl_ms: int = 0
+    is_separate: bool = False
 
     @classmethod
     def of(cls, flaw: Flaw, key: str, problem: str, steps: Set[int] = frozenset()) -> Misuse:

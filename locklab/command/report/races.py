@@ -17,6 +17,7 @@ from locklab.engine.model import resp
 from locklab.engine.model.commands import READ_STEP_DONE, REDIS_READS
 from locklab.engine.model.contents import differences
 from locklab.engine.model.exchanges import Exchange, exchanges
+from locklab.engine.model.store import Key, TableRow
 from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.trace import Trace
 from locklab.engine.model.transitions import Transition, key_of
@@ -28,6 +29,8 @@ _OVERWRITES = {b"SET", b"SETEX", b"PSETEX", b"MSET", b"HSET", b"HMSET"}
 _NOTHING_FOUND = (b"$-1", b"_", b"*0", b"%0", b":0")
 _EXISTS = re.compile(r"(?is)\s*select\s+exists\s*\((.*)\)[^()]*")
 Row = Mapping[str, str]
+#: How a `Row` spells SQL's NULL.
+NULL = "none"
 
 
 @dataclass(frozen=True)
@@ -219,11 +222,25 @@ def _commit_of(write: Exchange, later: list[Exchange]) -> Exchange:
 def _changed_rows(commit: Exchange, table: str) -> Iterator[Row]:
     transition = commit.completed.transition
     before, after = differences(transition.before, transition.after)
-    prefix = f"{commit.command.store}.{table} "
-    for name, entry in (*before.items(), *after.items()):
-        row = entry.table_row
-        if row and name.lower().startswith(prefix) and before.get(name) != after.get(name):
-            yield dict(zip(map(str.lower, row.columns), map(_text, row.values), strict=True))
+    for side in (before, after):
+        changed = {name: each for name, each in side.items() if before.get(name) != after.get(name)}
+        yield from map(_by_column, _rows_in(changed, commit.command.store, table))
+
+
+def initial_rows(trace: Trace, access: Operation) -> dict[str, Row]:
+    """Return the rows with which an operation's table starts, by primary key."""
+    rows = _rows_in(trace.start, access.exchange.command.store, access.target)
+    return {_text(row.key): _by_column(row) for row in rows}
+
+
+def _rows_in(contents: Mapping[str, Key], store: str, table: str) -> Iterator[TableRow]:
+    for name, entry in contents.items():
+        if entry.table_row and name.lower().startswith(f"{store}.{table} "):
+            yield entry.table_row
+
+
+def _by_column(row: TableRow) -> Row:
+    return dict(zip(map(str.lower, row.columns), map(_text, row.values), strict=True))
 
 
 def _text(value: Any) -> str:

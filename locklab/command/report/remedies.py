@@ -14,7 +14,14 @@ from dataclasses import replace
 
 from locklab.command.report.advice import Advice
 from locklab.command.report.divergence import steps_that_differ
-from locklab.command.report.races import Operation, Race, operations, unwrap_exists
+from locklab.command.report.races import (
+    NULL,
+    Operation,
+    Race,
+    initial_rows,
+    operations,
+    unwrap_exists,
+)
 from locklab.engine.invariants.serial.outcome.conflicts import failure_in
 from locklab.engine.model import resp
 from locklab.engine.model.timestamps import find_timestamps
@@ -83,11 +90,11 @@ def for_check_then_act(trace: Trace, race: Race, earlier_damage: Sequence[Operat
         return Advice.SAFE_LOCK if is_lock else Advice.ATOMIC_REDIS
     if race.is_for_one_row:  # a guarded write would come too late for a change in Redis
         return for_lost_update(trace, race) if all(in_sql) else Advice.ROW_LOCK
-    advice = _for_several_rows(race, unwrap_exists(statement), _serial_writes(trace, race))
+    advice = _for_several_rows(trace, race, unwrap_exists(statement))
     if advice is Advice.PARENT_LOCK and _has_later_check(trace, race):
         return Advice.CHECKLIST
     in_sql += [False] if _has_sent_email(trace, write) else []
-    if in_sql and advice in (Advice.UNIQUE, Advice.HANDLE_DUPLICATE):
+    if in_sql and advice.pattern == Advice.UNIQUE.pattern:
         # An index alone would reject the duplicate only after the damage.
         return Advice.IDEMPOTENT_CONSUMER if all(in_sql) else Advice.CHECKLIST
     return advice
@@ -104,15 +111,21 @@ def _has_later_check(trace: Trace, race: Race) -> bool:
     )
 
 
-def _for_several_rows(race: Race, query: Statement, serial: Sequence[Operation]) -> Advice:
+def _for_several_rows(trace: Trace, race: Race, query: Statement) -> Advice:
     """Choose how to protect a check whose result depends on rows that the write does not name."""
     read, missed, write, _ = race
+    serial = _serial_writes(trace, race)
     failed = failure_in(write.exchange.reply or b"")
     is_single = _found_no_row(read) and len(serial) == 1
     if is_single and failed:
         return Advice.HANDLE_DUPLICATE
     if is_single and _is_unique_key(read, query, serial[0]) and read.selects(write):
-        return Advice.UNIQUE
+        if _has_duplicates(trace, read):
+            return Advice.PARENT_LOCK
+        if "count" not in query.functions:
+            return Advice.UNIQUE
+        # A quota of one looks like a check for a duplicate, so offer both, the likelier one first.
+        return Advice.QUOTA_OR_UNIQUE if _counts_children(trace, read) else Advice.UNIQUE_OR_QUOTA
     if "max" in query.functions and len(serial) > 1 and _takes_next_number(read, missed):
         return Advice.SEQUENCE
     bounds = {each.column: _BOUNDS.get(each.operator) for each in query.access.conditions}
@@ -178,6 +191,24 @@ def _is_unique_key(read: Operation, query: Statement, serial: Operation) -> bool
     if has_others or any(each.operator in _BOUNDS for each in conditions) or not read.where:
         return False
     return sum(read.where.items() <= row.items() for row in serial.rows) == 1
+
+
+def _has_duplicates(trace: Trace, read: Operation) -> bool:
+    """Whether the initial data would violate a unique index on the columns that a read searches."""
+    rows = initial_rows(trace, read).values()
+    counts = Counter(tuple(row.get(column, NULL) for column in read.where) for row in rows)
+    return any(count > 1 and NULL not in values for values, count in counts.items())
+
+
+def _counts_children(trace: Trace, read: Operation) -> bool:
+    """Whether exactly one searched value is a key of another table that the worker reads."""
+    keys = {
+        key
+        for each in operations(trace)
+        if each.worker == read.worker and not each.is_write and each.target != read.target
+        for key in initial_rows(trace, each)
+    }
+    return sum(value in keys for value in read.where.values()) == 1
 
 
 def _found_no_row(read: Operation) -> bool:

@@ -86,25 +86,26 @@ def _printable(text: str) -> str:
 
 
 def as_text(report: Report, style: Style, all_steps: bool = False, is_final: bool = True) -> str:
-    """Render a report. Only the final one ends with the replay command and the advice."""
+    """Render a report. Only the final one has the commands and the advice."""
     title = [style.labelled(style.fit(report.title), _STATUS_COLOURS[report.status])]
-    facts = [style.labelled(style.fit(fact)) for fact in report.without_repeats(report.facts)]
-    notes = [style.fit(f"- {note}") for note in report.without_repeats(report.notes)]
+    hidden = () if all_steps else report.routine
+    facts = [style.labelled(style.fit(fact)) for fact in report.facts if fact not in hidden]
+    notes = [style.fit(f"- {note}") for note in report.notes if note not in hidden]
     notes = notes and [style.labelled("Notes:"), *notes]
     caution = list(_caution_lines(report.caution, style)) if report.caution else []
     lead = [style.labelled(style.fit(paragraph)) for paragraph in report.lead]
     sections = [title, caution, lead, facts, notes]
     if failure := report.failure:
-        cause = [style.labelled(style.fill(line)) for line in failure.summary]
+        pending = () if is_final else failure.diagnosis.fix_lines  # Source lines can change them.
+        cause = [style.labelled(style.fill(s)) for s in failure.summary if s not in pending]
         is_folded = not all_steps and not all(map(failure.is_relevant, failure.trace.steps))
         replay = "Replay it (add --trace to see every step):" if is_folded else "Replay it:"
         sections = [title + cause, list(step_lines(failure, style, all_steps)), lead, facts, notes]
         if is_final:
             advice = [style.labelled(style.fill(line)) for line in failure.diagnosis.closing_lines]
-            commands = [style.labelled(replay), failure.trace.call]
-            if failure.lock_command:
-                commands += [style.labelled("Check the lock itself:"), failure.lock_command]
-            sections += commands, advice
+            sections += [style.labelled(replay), failure.trace.call], advice
+            if command := failure.lock_command:
+                sections.append([style.labelled(style.fill(failure.lock_caption)), command])
     return "\n\n".join("\n".join(section).strip("\n") for section in sections if section)
 
 

@@ -45,9 +45,9 @@ Here is each built-in invariant with a worker that violates it:
     >>> refute(freed_after_crash, without_expiry, faults="!")
     A A!: A crashed and left lock without an expiry
     >>> refute(correct_lock, without_expiry)
-    A: A's SET left lock without a TTL, so a crash now would keep it forever
+    A: A's SET left lock without a TTL, so after a crash now, Redis would never expire it
     >>> refute(correct_lock_fail_open, without_expiry)
-    A: A's SET left lock without a TTL, so a crash now would keep it forever
+    A: A's SET left lock without a TTL, so after a crash now, Redis would never expire it
 
     >>> def unfenced_write(me):
     ...     number = me.redis.incr("number")

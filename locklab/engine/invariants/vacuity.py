@@ -186,6 +186,11 @@ class Evidence:
         )
         self.sent_process_id |= bool(_PID.search(str(command)))
 
+    @property
+    def likely_locks(self) -> frozenset[str]:
+        keys = self.keys
+        return frozenset(self.leases & (keys[CONTENDED] | (keys[SET] & keys[REMOVED])))
+
     def record_search(
         self, deadlines: StoredDeadlines, dangers: Mapping[str, int], *, long_pauses: bool
     ) -> None:

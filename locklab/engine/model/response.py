@@ -78,6 +78,8 @@ class Response:
         parts.update(_header_parts(decoded))
         parts[SESSION] = session.decode(errors="backslashreplace")
         summary = strip_terminal_codes(_tidy(apply_display_names(summary)))
+        if status >= 400:  # An error page repeats its title, as in "Not Found 404 Not Found".
+            summary = re.sub(rf"^(.{{1,60}}) (?:{status} )?\1(?!\S)", r"\1", summary)
         return cls(
             status,
             _tidy(location),

@@ -181,7 +181,7 @@ FIXES = {
         Advice.ROW_LOCK,
     ),
     "copied count": (read_then(STOCK, set_stock(lambda n: n + 1), NEXT.format), Advice.ROW_LOCK),
-    "count": (read_then(COUNT, if_absent(INSERT)), Advice.UNIQUE),
+    "count": (read_then(COUNT, if_absent(INSERT)), Advice.UNIQUE_OR_QUOTA),
     "exists": (
         read_then("SELECT EXISTS(SELECT * FROM item WHERE name = 'c')", if_absent(INSERT)),
         Advice.UNIQUE,
@@ -469,7 +469,7 @@ def test_a_sleep_is_not_a_pause():
 
 
 def test_all_advice_names_an_existing_pattern_and_chapter():
-    assert all(advice.lines and (ROOT / advice.chapter).is_file() for advice in Advice)
+    assert all(advice.lines("Fix") and (ROOT / advice.chapter).is_file() for advice in Advice)
 
 
 def lost_update(key="n"):
@@ -485,7 +485,7 @@ def test_other_steps_are_folded_unless_requested():
 
 def test_an_early_counterexample_is_explained_and_folded():
     preview = render_preview(lost_update().trace)
-    assert "Lost update" in preview and "GET seen" not in preview and "Pattern" not in preview
+    assert "Lost update" in preview and "GET seen" not in preview and "Fix" not in preview
 
 
 def test_colour_does_not_affect_wrapping():

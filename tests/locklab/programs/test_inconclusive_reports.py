@@ -66,7 +66,7 @@ def test_the_data_that_agrees_and_differs(php, code, verdict, differing):
     worker = php(f"{code} $redis->incr('sold'); $redis->set('seen', $name);")
     found = explore(worker, check=serializable_outcome.ignoring("seen"), pauses=0)
     assert (found.verdict, found.agreeing, found.differing) == (verdict, ("sold",), (differing,))
-    text = render_exploration(found).text(Style())
+    text = render_exploration(found).text(Style(), all_steps=verdict == "violated")
     assert f"Data that differs: {differing} (can end up different from running" in text
     assert "Data that agrees: sold (" in text
 

@@ -134,7 +134,7 @@ def test_a_wait_is_folded_and_the_advice_keeps_the_lock():
 
 
 def test_an_expired_lease_has_a_link():
-    assert report_of(plain_release, serializable_outcome).failure.summary[-1].endswith("#expired")
+    assert "#expired" in as_text(report_of(plain_release, serializable_outcome), Style())
 
 
 def test_an_option_is_neither_wrapped_nor_masked():

@@ -219,13 +219,14 @@ def test_a_search_that_gives_up_begins_with_what_is_known(php, monkeypatch, code
     monkeypatch.setattr("locklab.engine.progress.INITIAL_DELAY_S", 0)
     messages = []
     result = check(php(code), progress=messages.append, seconds_max=1_000)
-    headline, next_step, advice = str(result).splitlines()[:3]
+    headline, next_step, *advice = str(result).partition("Invariant:")[0].splitlines()
     assert next_step.startswith("Next: Allow more time")
     assert result.verdict == "gave up"
     assert headline.endswith(
         "without pauses, the invariant holds, but the search with pauses gave up."
     )
-    assert advice.startswith(f"Fair check: pauses=0 {fairness}")
+    assert ("check=correct_lock" in advice[0]) == ("outlast lock" in fairness)
+    assert advice[-1].startswith(f"Fair check: pauses=0 {fairness}")
     assert messages[-1].startswith("No mistake found so far. Still to check: schedules with pauses")
 
 

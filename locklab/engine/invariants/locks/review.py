@@ -23,6 +23,7 @@ _OK, _ACCEPTED, _FAILED, _UNDECIDED, _UNCHECKED = (
     "undecided",
     "not checked",
 )
+_SO_FAR = "no mistake so far"
 _UNGUARDED = "No work without the lock, even if the wait runs out"
 _SAME_DATA = "Same data and results as when the workers run one at a time"
 #: The question of each of the `rules`, with the mistakes, risks and doubts that belong to it.
@@ -183,7 +184,14 @@ class CheckedLocks:
                 "initial data that it needs."
             )
 
-    def review(self, violation: str | None, doubts: Iterable[Doubt], *, is_finished: bool) -> str:
+    def review(
+        self,
+        violation: str | None,
+        doubts: Iterable[Doubt],
+        *,
+        is_finished: bool,
+        cause: Flaw | None = None,
+    ) -> str:
         """Return the facts and the answers as two tables, between empty lines."""
         facts = {
             "Lock": _listed([self._with_ttl(key) for key in sorted(self.keys)]),
@@ -195,7 +203,7 @@ class CheckedLocks:
             rows += (
                 ("" if n else "When it is busy", text) for n, text in enumerate(self._stories())
             )
-        answers = self.answers(violation, doubts, is_finished=is_finished)
+        answers = self.answers(violation, doubts, is_finished=is_finished, cause=cause)
         rows += (
             ("Unused option", f"{each} matches no lock")
             for each in self.accepted
@@ -205,9 +213,19 @@ class CheckedLocks:
         return "\n".join(["", *_aligned(rows), "", *_aligned(verdicts), ""])
 
     def answers(
-        self, violation: str | None, doubts: Iterable[Doubt], *, is_finished: bool
+        self,
+        violation: str | None,
+        doubts: Iterable[Doubt],
+        *,
+        is_finished: bool,
+        cause: Flaw | None = None,
     ) -> dict[str, str]:
-        """A doubt that belongs to no question, such as a failing worker, leaves them all open."""
+        """A doubt that belongs to no question, such as a failing worker, leaves them all open.
+
+        Args:
+            is_finished: whether all searches have ended. A later one can still fail any question.
+            cause: the mistake behind a violation that itself names only the damage.
+        """
         reasons = {doubt.reason for doubt in doubts}
         risks = {each.risk for each in self._applied}
         has_ground = self.is_complete and not reasons.difference(*_QUESTIONS.values())
@@ -215,12 +233,14 @@ class CheckedLocks:
         answers = {}
         for question, topics in _QUESTIONS.items():
             is_data = question == _SAME_DATA
-            if flaw in topics or (violation and is_data and not flaw):
+            if (flaw or cause) in topics or (violation and is_data and not flaw):
                 answer = _FAILED
             elif reasons & topics:
                 answer = _UNDECIDED
             elif not has_ground or (is_data and not is_finished):
                 answer = _UNCHECKED
+            elif not is_finished:
+                answer = _SO_FAR
             else:
                 answer = _ACCEPTED if risks & topics else _OK
             timeout = " or Redis times out" * (question == _UNGUARDED and not self.fail_open)

@@ -40,7 +40,7 @@ def explored(typed, php, tmp_path):  # noqa: F811
 
 
 def test_read_modify_write_loses_an_update_without_a_lock(explored):
-    output, code = explored(READ_THEN_WRITE % "")
+    output, code = explored(READ_THEN_WRITE % "", "--trace")
     assert "violated in 4 of 6 schedules" in output and code == 1
     assert "UPDATE account SET balance = 70 WHERE id = 1" in output
     output, code = explored(LOCKED)
@@ -152,7 +152,7 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, monkeypatch):
     own = database_server().connect(dbname="shop_test")
     noted = "CREATE TABLE failed_jobs (id SERIAL, at TIMESTAMP(0) DEFAULT CURRENT_TIMESTAMP)"
     own.exec_("; ".join([*TABLES, noted]).encode())  # every Laravel application has this table
-    output, code = explored(READ_THEN_WRITE % "", "--sql", address)
+    output, code = explored(READ_THEN_WRITE % "", "--sql", address, "--trace")
     assert "violated in 4 of 6 schedules" in output and "geheim" not in output and code == 1
     assert own.exec_(b"SELECT balance FROM account").get_value(0, 0) == b"100"
     own.finish()

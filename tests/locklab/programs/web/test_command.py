@@ -153,5 +153,5 @@ class TestWithPhp:
     @pytest.mark.parametrize("setup", ["php seed.php", lambda lab: lab.redis.set("voucher", 5)])
     def test_a_process_fails_with_its_source_lines_anomaly_and_pattern(self, setup):
         report = failure_of(process("php sell.php"), setup=setup, first=True)
-        assert all(text in report for text in ("sell.php:2", "Lost update", "Pattern:"))
+        assert all(text in report for text in ("sell.php:2", "Lost update", "Fix:"))
         assert ("replay(" if callable(setup) else "explore 'php sell.php'") in report

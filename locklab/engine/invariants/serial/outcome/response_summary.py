@@ -9,6 +9,7 @@ from typing import NamedTuple
 from locklab.engine.model.commands import Ended, Pending
 from locklab.engine.model.formatting import ELLIPSIS, apply_display_names, strip_terminal_codes
 from locklab.engine.model.response import BODY, FIELD, Response, is_hidden, response_in
+from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.value_guesses import IN_MESSAGE
 
 #: Responses by worker. Those of a serial run are in its order.
@@ -56,7 +57,8 @@ def responses_in(endings: Mapping[str, Pending]) -> dict[str, Response]:
 def compare_responses(actual: Responses, serial: Sequence[Responses]) -> str:
     """Say what the workers got, and what they get in the serial runs.
 
-    If the statuses do not show a difference, one part that differs is quoted.
+    If the statuses do not show a difference, one part that differs is quoted. Timestamps are left
+    out, because they differ between most runs.
 
     >>> ok, used = Response(200), Response(403)
     >>> compare_responses({"A": ok, "B": ok}, [{"A": ok, "B": used}, {"B": ok, "A": used}])
@@ -82,7 +84,13 @@ def compare_responses(actual: Responses, serial: Sequence[Responses]) -> str:
     if not orders:
         return text
     if alike and not difference:
-        return f"{text}, as in a serial run"
+        is_exact = any(
+            all(
+                each.compared_parts() == run[name].compared_parts() for name, each in actual.items()
+            )
+            for run in alike
+        )
+        return f"{text}, as in a serial run{'' if is_exact else ', apart from timestamps'}"
     sequences = {tuple(got for _, got in order) for order in orders}
     if len(sequences) == 1 and len(ours) > 1:
         if len(set(min(sequences))) == 1:
@@ -109,7 +117,15 @@ def _parts(response: Response) -> dict[str, str]:
     """Return the compared parts. The visible text comes first, unless it is long JSON."""
     parts, text = response.compared_parts(), apply_display_names(response.body)
     is_long_json = BODY not in parts and len(text) > _MAX_QUOTE
-    return parts if is_long_json or not parts else {_TEXT: text} | parts
+    if parts and not is_long_json:
+        parts = {_TEXT: text} | parts
+    return {name: _without_timestamps(part) for name, part in parts.items()}
+
+
+def _without_timestamps(text: str) -> str:
+    for match in reversed(find_timestamps(text)):
+        text = f"{text[: match.start]}<time>{text[match.end :]}"
+    return text
 
 
 def _differences(actual: Responses, serial: Responses) -> list[_Difference]:
