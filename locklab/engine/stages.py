@@ -235,7 +235,8 @@ class Stages:
 
     def _search_with_coarse_clocks(self) -> bool:
         """Run stage 2 if it applies, and return whether its result is final."""
-        earlier_doubts, survey = self._search.doubt_reasons, TimeSurvey(self._space)
+        exact = [each.space.reply_tree for each in self._lock_searches if each.is_complete]
+        earlier_doubts, survey = self._search.doubt_reasons, TimeSurvey(self._space, exact)
         if not (self._may_gain() or survey.stores_compare_times()):
             return False
         use = survey.examine([self._space.reply_tree])

@@ -17,12 +17,12 @@ the new reply. It now waits at "SET n 2", where a further reply costs no start. 
 that answers with 0 or 1 reads these actions from the tree. If a process is disturbed on its way,
 the next nearest one takes over; see `restarts`.
 
-Startup dominates a program's running time, so a long search starts the next process in advance.
+Startup dominates a program's running time, so a long search starts the next processes in advance.
+The sandbox keeps such a spare from changing files until it is used.
 """
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable
 from typing import Any
 
@@ -39,9 +39,9 @@ from locklab.programs.seeded_tokens import Step, TokenFinder
 
 #: How many processes to keep suspended per tree. Each one can save a replay from the root.
 MAX_SUSPENDED = 60
-#: How many starts it takes before a tree keeps a spare process ready. The last spare is never used,
-#: which would be a large part of the cost of a short search.
-_SPARE_AFTER = 10
+#: After how many of its starts a tree keeps one spare process ready, and two. The last spares are
+#: never used, which would be a large part of the cost of a short search.
+_SPARES_AFTER = 5, 12
 #: If more runs than this in a row leave the same reply unread, the program does so on purpose.
 _MAX_TIMEOUTS = 3
 
@@ -114,8 +114,6 @@ class ReplyTree:
     ) -> None:
         self._start_process, self._start_ms = start_process, start_ms
         self._started_count = 0
-        #: Late starts get no spare, since a search may try dozens of start times.
-        self._spare_after = math.inf if start_ms else _SPARE_AFTER
         previous_root = None if previous is None else previous._root
         #: Prestarted processes wait at the root.
         self._root: Node = Node(None, None, 0, previous_root)
@@ -190,11 +188,13 @@ class ReplyTree:
         """
         ancestor, path = node.parent or self._root, [node]
         while True:
-            for controller in [c for c in ancestor.suspended[::-1] if not _same_time(c, twin)]:
+            # Of the spares, the oldest has come furthest with its startup.
+            waiting = ancestor.suspended if ancestor is self._root else ancestor.suspended[::-1]
+            for controller in [each for each in waiting if not _same_time(each, twin)]:
                 self._suspended.pop(controller).suspended.remove(controller)
                 if controller.is_resumable:
-                    if ancestor is self._root and self._started_count >= self._spare_after:
-                        self.prestart()
+                    if ancestor is self._root:
+                        self._start_spares()
                     return controller, path
                 controller.terminate()
             if ancestor.parent is None:
@@ -202,6 +202,11 @@ class ReplyTree:
             else:
                 path.append(ancestor)
                 ancestor = ancestor.parent
+
+    def _start_spares(self) -> None:
+        wanted = sum(self._started_count >= starts for starts in _SPARES_AFTER)
+        for _ in range(wanted - len(self._root.suspended)):
+            self.prestart()
 
     def _without_second_run(
         self, node: Node, controller: Controller, action: Action

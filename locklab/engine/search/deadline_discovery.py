@@ -63,6 +63,8 @@ _AGES_MS = [
 #: The periods after which scheduled jobs commonly switch to a new key.
 _TIME_SLOTS_S = 60, 300, 900, 3_600, DAY_S
 _TWO_DIGITS = re.compile(r"[0-9]{2}")
+#: These digits of a Unix time or a date differ between any two runs of a program.
+_BELOW_A_MS = re.compile(r"((?:\b\d{10}|\d\d:\d\d:\d\d)\.\d{3})\d+")
 _REDIS_TIME = re.compile(r"\bTIME\b", re.IGNORECASE)
 
 
@@ -220,7 +222,7 @@ def _ignores_start_time(space: StateSpace, worker: str) -> bool:
         return False
     paused, late = (
         [
-            (step.command, step.events)
+            (_BELOW_A_MS.sub(r"\1", step.command), step.events)
             for step in _observe(space, worker, space.start[STORE_STATE], _AGES_MS[-1], local)
         ]
         for local in (first, None)
@@ -326,10 +328,15 @@ def _behavior_changes(
     delays = [from_ms, *sorted(ms for ms in {*_AGES_MS, ttl_ms} if ms > from_ms)]
     if commands_after(from_ms) == commands_after(delays[-1]):
         return
+
+    def is_like_last(ms: int) -> bool:
+        return commands_after(ms) == commands_after(delays[-1])
+
     while True:
-        index = bisect.bisect_left(
-            delays, True, lo=1, key=lambda ms: commands_after(ms) == commands_after(delays[-1])
-        )
+        # The change is usually the end of the TTL, which two runs can confirm.
+        index = delays.index(ttl_ms) if ttl_ms in delays else 0
+        if not (index and is_like_last(ttl_ms) and not is_like_last(delays[index - 1])):
+            index = bisect.bisect_left(delays, True, lo=1, key=is_like_last)
         yield delays[index]
         del delays[index:]
         # Ignore repetitions, because a worker that polls needs fewer attempts the later it starts.

@@ -139,6 +139,12 @@ class Node:
         return self.pending_actions[0]
 
     @property
+    def sleep_ms(self) -> int:
+        """For how long the main thread sleeps next, or 0 if it does something else."""
+        wait = self.pending
+        return (wait.ms or 0) if isinstance(wait, Waiting) and not wait.command else 0
+
+    @property
     def ended(self) -> Ended | None:
         """The main thread's outcome once all threads have ended, otherwise None."""
         main = self.pending_actions[0]
@@ -366,6 +372,8 @@ class ReplyTree:
             or (is_reply and not self._is_timed(node.worker, node.step + 1))
         ):
             now_ms = min(now_ms, node.now_ms)  # the worker's clock stands still
+        elif reply is None and node.sleep_ms and not self._is_timed(node.worker, node.step + 1):
+            now_ms = min(now_ms, node.now_ms + node.sleep_ms)
         child = self._cached_child(node, thread, reply, now_ms)
         if child is None:
             time_limit.check()

@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import datetime
 import itertools
-from collections.abc import Generator, Iterator, Sequence, Set
+from collections.abc import Generator, Iterable, Iterator, Sequence, Set
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -135,6 +135,19 @@ def try_later_times(
     return findings
 
 
+def reacts_to_time(runs: Iterable[Run]) -> bool:
+    """Whether two of these runs act differently, although their replies differ only in times."""
+    histories: dict[tuple[object, str], tuple[int, str]] = {}  # a number, and the next behaviour
+    known: dict[Node, int] = {}
+    for node in dict.fromkeys(itertools.chain.from_iterable(runs)):
+        earlier = known[node.parent] if node.parent else node.worker
+        history, behaviour = (earlier, shapes.without_times(as_text(node.reply))), _behaviour(node)
+        known[node], usual = histories.setdefault(history, (len(histories), behaviour))
+        if behaviour != usual:
+            return True
+    return False
+
+
 def shape_of(run: Run) -> tuple[object, ...]:
     """Return a key that is equal for runs whose actions differ only in times, numbers and IDs."""
     steps = [
@@ -150,7 +163,7 @@ def replies_of(run: Run) -> tuple[str, ...]:
 
 
 def _unblocked(run: Run) -> list[Node]:
-    return [node for node in run if not isinstance(node.pending, Waiting)]
+    return [node for node in run if node.sleep_ms or not isinstance(node.pending, Waiting)]
 
 
 def _repeat(

@@ -36,7 +36,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from types import MappingProxyType
 
-from locklab.engine.model.commands import Command, Waiting
+from locklab.engine.model.commands import Command, Lost
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.shapes import command_text
 from locklab.engine.model.timestamps import DAY_S, YEAR_S, StoredDeadlines, as_text, find_timestamps
@@ -58,6 +58,7 @@ from locklab.engine.search.time_experiments import (
     WEEK_MS,
     Run,
     Stamp,
+    reacts_to_time,
     replies_of,
     shape_of,
     try_later_times,
@@ -114,9 +115,15 @@ class _Facts:
 
 
 class TimeSurvey:
-    """Collects facts over several searches, so that no experiment has to be repeated."""
+    """Collects facts over several searches, so that no experiment has to be repeated.
 
-    def __init__(self, space: StateSpace) -> None:
+    Args:
+        exact: the runs of earlier searches that had pauses and exact clocks. Only these can show
+            that a worker which sleeps is not polling until some time.
+    """
+
+    def __init__(self, space: StateSpace, exact: Iterable[ReplyTree] = ()) -> None:
+        self._exact_runs = [run for tree in exact for run in _recorded_runs(tree)]
         self._space = space
         self._stores = space.store_states
         self._first_states = space.store_states.state_ids
@@ -134,11 +141,15 @@ class TimeSurvey:
     def examine(self, trees: Iterable[ReplyTree]) -> TimeUse | None:
         """Experiment with the runs in these trees, and return all that is known so far.
 
-        Return None if a worker has slept, lost a reply or read what seemed to be a log. The
-        experiments do not cover those cases, so the search needs exact clocks.
+        Return None if a worker has lost a reply or read what seemed to be a log, or if one sleeps
+        and any decision may depend on the time. The search then needs exact clocks.
         """
         runs = [run for tree in trees for run in _recorded_runs(tree)]
-        if not all(isinstance(node.reply, bytes | Waiting) for run in runs for node in run[1:]):
+        replies = [node.reply for run in runs for node in run[1:]]
+        has_slept = None in replies
+        if any(isinstance(reply, Lost) for reply in replies):
+            return None
+        if has_slept and (not self._exact_runs or reacts_to_time([*self._exact_runs, *runs])):
             return None
         self._read_commands(runs)
         if self._facts.logs & self._facts.read:
@@ -146,8 +157,9 @@ class TimeSurvey:
         pause_ms = _after_all_deadlines(self._stores) if self.has_deadlines else LONGEST_PAUSE_MS
         for run in runs:
             time_limit.check()
-            self._experiment(run, pause_ms)
-        return self._conclusion()
+            if not (has_slept and self._facts.decisive_steps):
+                self._experiment(run, pause_ms)
+        return None if has_slept and self._facts.decisive_steps else self._conclusion()
 
     @functools.cached_property
     def has_deadlines(self) -> bool:

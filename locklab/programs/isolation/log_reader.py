@@ -2,7 +2,7 @@
 
 Writes are too frequent to intercept, but only one run is awake at a time. So whatever a file gains
 during a step belongs to the run that takes the step, provided that it has opened the file. A run
-that was started in advance is held at its first such `open` until its turn comes.
+that is suspended is held at such an `open` until its turn comes.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ class LogReader:
     def __init__(self) -> None:
         self._offsets: dict[str, int] = {}
         self._is_awake = threading.Event()
+        self.first_step = threading.Event()
 
     def add(self, path: str) -> None:
         """Follow a file that the run is about to open. This blocks while the run is suspended."""
@@ -31,6 +32,7 @@ class LogReader:
         """Begin a step, and skip what other runs have appended in the meantime."""
         self._offsets.update({path: _size(path) for path in tuple(self._offsets)})
         self._is_awake.set()
+        self.first_step.set()
 
     def suspend(self) -> dict[str, str]:
         """End a step, and return the text that each file has gained."""

@@ -27,7 +27,7 @@ from locklab.programs.isolation.endpoints import Endpoint, canonical_ip
 from locklab.programs.isolation.own_listeners import OwnListeners
 from locklab.programs.isolation.policy import DNS_PORT, Destination, Policy, is_local
 from locklab.programs.isolation.seccomp import Notification
-from locklab.programs.isolation.shared_files import Run
+from locklab.programs.isolation.shared_files import RUNTIME_FILE, Run
 from locklab.programs.isolation.socket_table import TCP_SYN_SENT
 from locklab.programs.php.php_sessions import SessionIds
 
@@ -152,7 +152,10 @@ class Sandbox:
 
     def _decide_file_call(self, call: Notification) -> int:
         """Record the call's changes and return 0, or return the errno with which it must fail."""
-        changes = file_calls.changes(call)
+        changes, first_step = file_calls.changes(call), self._files.logs.first_step
+        if not (first_step.is_set() or all(RUNTIME_FILE.search(each.path) for each in changes)):
+            first_step.wait()  # This is a spare, which may never be used.
+            changes = file_calls.changes(call)  # It raises OSError if the spare has been killed.
         for change in changes:
             if rejection := self._policy.file_rejection(change.path):
                 self.rejection = self.rejection or rejection

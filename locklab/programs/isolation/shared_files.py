@@ -31,7 +31,7 @@ from locklab.programs.php.php_sessions import SessionFiles
 
 _APPENDS = {Operation.APPEND, Operation.APPEND_AND_READ}
 #: The bookkeeping of the checker, of libfaketime and of language runtimes.
-_RUNTIME_FILE = re.compile(
+RUNTIME_FILE = re.compile(
     r"^/dev/shm/(sem\.)?faketime_|^/dev/shm/sem\.\w{6}$|/\.ZendSem\.|/hsperfdata_|\.php\.bin$"
     r"|/(__pycache__|go-build\d*|go/telemetry|node-compile-cache|bootsnap)(/|$)"
     rf"|/{LIST_NAME}$"
@@ -142,7 +142,7 @@ class FileLedger:
         Only its name decides, so that the answer does not depend on what earlier runs have left.
         """
         name = path.removeprefix(os.getcwd()) if Path(path).is_relative_to(Path.cwd()) else path
-        is_internal = any(each.search(path) for each in (_RUNTIME_FILE, _COMPILED, SESSION_FILE))
+        is_internal = any(each.search(path) for each in (RUNTIME_FILE, _COMPILED, SESSION_FILE))
         return not (is_internal or _HOUSEKEEPING.search(name))
 
     def finish(self, run: Run, *, exited: bool) -> None:
@@ -196,7 +196,7 @@ class FileLedger:
                     history.versions.add(hash(content))
 
     def is_ignored(self, path: str) -> bool:
-        return bool(_RUNTIME_FILE.search(path)) or any(
+        return bool(RUNTIME_FILE.search(path)) or any(
             fnmatchcase(path, pattern) or fnmatchcase(path, f"{pattern}/*")
             for pattern in self._ignored
         )

@@ -1,0 +1,81 @@
+"""What makes the check of a program faster changes no verdict."""
+
+import pytest
+
+from locklab import correct_lock, explore, process
+from locklab.engine.model.verdict import Verdict
+from locklab.programs.controller import Controller
+
+pytestmark = pytest.mark.needs("php", "virtual-time")
+
+LOCK = """<?php
+$redis = new Redis();
+$redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'), 1.0, null, 0, 2.0);
+$script = 'return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1]) or 0';
+$redis->set('k', getenv('LABKIT_WORKER'), ['nx', 'ex' => 60]) or exit;
+$began = microtime(true);
+sleep(1);
+BODY
+$redis->eval($script, ['k', getenv('LABKIT_WORKER')], 1);
+"""
+
+
+@pytest.fixture
+def php(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def create(source, **options):
+        (tmp_path / "job.php").write_text(source)
+        return process("php job.php", **options)
+
+    return create
+
+
+@pytest.mark.parametrize(
+    "work, is_reduced",
+    [
+        ("$redis->incr('n'); $redis->set('at', time());", True),
+        # A trial run's pause is too long to show this, but the lock's own search does.
+        ("$redis->incr('n'); if (abs(time() - $began - 60) < 5) $redis->get('n');", False),
+    ],
+)
+def test_a_sleepers_pauses_are_reduced_only_if_it_never_reacts_to_the_time(php, work, is_reduced):
+    result = explore(php(LOCK.replace("BODY", work)), check=correct_lock)
+    assert result.verdict is Verdict.HOLDS and result.pauses_reduced is is_reduced
+
+
+@pytest.mark.sample(1)
+@pytest.mark.parametrize("reductions", ["auto", "off"])
+@pytest.mark.parametrize(
+    "work",
+    [
+        "$redis->setex('rate', 10, 3); time(); $redis->incrBy('n', 1 + $redis->get('rate'));",
+        "$redis->setex('n', 600, 1); $redis->get('n');"
+        "if (time() - $began > 500) $redis->setnx('k', 'late');",
+    ],
+)
+def test_a_sleepers_bug_that_needs_another_pause_is_still_found(php, work, reductions):
+    result = explore(php(LOCK.replace("BODY", work)), check=correct_lock, reductions=reductions)
+    assert result.counterexample or result.cause.schedule
+
+
+def test_a_spare_that_is_never_used_changes_no_file_and_no_verdict(php, tmp_path, monkeypatch):
+    startup = r"""<?php
+    file_put_contents('started-' . getmypid() . '.txt', 'yes');
+    file_put_contents('mail.log', "To: a@example.org\nSubject: Hi\n\nText\n", FILE_APPEND);"""
+    source = LOCK.replace("<?php", startup).replace("BODY", "$redis->incr('n');")
+    used, resume = set(), Controller.resume
+
+    def record(self, *arguments):
+        used.add(f"started-{self.run.pid}.txt")
+        return resume(self, *arguments)
+
+    def check(*spares_after):
+        monkeypatch.setattr("locklab.programs.reply_tree._SPARES_AFTER", spares_after)
+        return explore(php(source), check=correct_lock, pauses=0)
+
+    monkeypatch.setattr(Controller, "resume", record)
+    with_spares, without = check(1, 1), check()
+    assert with_spares.verdict is without.verdict is Verdict.HOLDS
+    assert with_spares.program_runs > without.program_runs
+    assert {file.name for file in tmp_path.glob("started-*")} == used
