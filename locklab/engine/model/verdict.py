@@ -163,6 +163,7 @@ class Reason(StrEnum):
     LOG_OR_WORK = auto()
     REPEATED_CALL = auto()
     ITEM_SKIPPED = auto()
+    ITEM_RETURNED = auto()
     OTHER_LEASE = auto()
 
     # Only data that may be unimportant differs.
@@ -478,6 +479,7 @@ _MESSAGES = {
         "If that call is the work, make it under the lock, after checking again that it is needed. "
         "If every worker may make it, switch it off for this check."
     ),
+    Reason.ITEM_RETURNED: "A refused worker put an item back into {data}, so {difference}.",
     Reason.ITEM_SKIPPED: (
         "Worker {worker} got one lock but not {key}, so it may have done only part of its work: "
         "{difference}.\n"
@@ -583,6 +585,9 @@ _ADVICE = {
     ),
     Reason.FORMATTED_TIME: (
         "If only a time differs, store it as a Unix time or in ISO 8601, or add {}."
+    ),
+    Reason.ITEM_RETURNED: (
+        "If that requeues its job, add {}. That also hides a job that is dropped from the queue."
     ),
     Reason.STORED_DURATION: "If it only records a duration, add {}.",
     Reason.LOG_OR_WORK: (

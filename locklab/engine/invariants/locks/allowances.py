@@ -176,6 +176,18 @@ def recorded_attempt(end: End, case: Case) -> Doubt | None:
     return _doubt_if_only(unread, Reason.REFUSAL_RECORDED, case)
 
 
+def returned_item(end: End, case: Case) -> Doubt | None:
+    """A refused worker seems to requeue its job, but in data that is not named like a queue."""
+    places = set[str]()
+    for worker, own in end.workers.items():
+        taken = {work.place for work, _ in end.locks.sections[worker].outside if work.items < 0}
+        added = (work for work in own.fallback if work.items > 0 and not work.jobs)
+        returned = {work.place for work in added if work.data in end.locks.touched}
+        if taken and returned:
+            places |= taken | returned
+    return _doubt_if_only(places, Reason.ITEM_RETURNED, case)
+
+
 def stored_time(end: End, case: Case) -> Doubt | None:
     """Only a value such as "as of 08:15" or a measured duration differs, after time has passed.
 
@@ -281,6 +293,6 @@ ALLOWANCES = Allowances(
         slow_acquisition,
         nothing_due,
     ],
-    differences=[partial_work, recorded_attempt, stored_time, busy_message],
+    differences=[partial_work, recorded_attempt, returned_item, stored_time, busy_message],
     doubts=[abandoned_lock],
 )

@@ -69,6 +69,7 @@ _QUESTIONS: dict[str, set[Flaw | Risk | Reason]] = {
         Reason.WORK_MISSING,
         Reason.UNEXPLAINED_STOP,
         Reason.ITEM_SKIPPED,
+        Reason.ITEM_RETURNED,
         Reason.OTHER_LEASE,
     },
 }

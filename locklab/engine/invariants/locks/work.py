@@ -71,7 +71,8 @@ class Work(NamedTuple):
         instance: all of it but times and tokens, which tells page 1 from page 2.
         place: the pattern of the table or key that it writes.
         is_routine: whether that seems to be a session, a queue or a log, or a read found nothing.
-        jobs: how many jobs it seems to add to a queue, or to take if it is negative.
+        items: how many rows or members it adds, or removes if it is negative.
+        jobs: the same, but only if their table or key is named like a queue.
         uses_lock: whether the command also acquires or releases a lock.
         message: what its receiver gets, without times, unless an idempotency key protects it.
     """
@@ -83,6 +84,7 @@ class Work(NamedTuple):
     instance: str
     place: str = ""
     is_routine: bool = False
+    items: int = 0
     jobs: int = 0
     uses_lock: bool = False
     message: str = ""
@@ -242,6 +244,7 @@ class CommandReader(NamedTuple):
         return work._replace(
             place=pattern_for(record),
             is_routine=is_bookkeeping(record) or is_session(record) or "sessions" in record.words,
+            items=0 if record.kind is Kind.VALUE else growth,
             jobs=growth if is_queue(record) and _NOT_JOBS.isdisjoint(record.words) else 0,
         )
 

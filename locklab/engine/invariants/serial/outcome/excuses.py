@@ -2,7 +2,7 @@
 
 Leaving out a worker that wrote nothing explains the data, but would also hide a request that was
 silently dropped, so it needs an excuse. In each part of the `TABLE`, the first row that fits
-applies. docs/verdicts.md defines the terms, and contains the output of `as_markdown`.
+applies. docs/excuses.md defines the terms, and contains the output of `as_markdown`.
 """
 
 from __future__ import annotations

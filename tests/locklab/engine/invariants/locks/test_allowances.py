@@ -66,9 +66,9 @@ def rebuilds_after_waiting(work):
     return unless_cached(correct(rebuild, rebuild, acquire=wait))
 
 
-def requeues(me):
-    job = me.redis.lpop("queue")
-    correct(count, lambda me: me.redis.rpush("queue", f"{job} again"))(me)
+def requeues(me, name="queue"):
+    job = me.redis.lpop(name)
+    correct(count, lambda me: me.redis.rpush(name, f"{job} again"))(me)
 
 
 def serves_a_stale_value(me):
@@ -91,13 +91,12 @@ def gives_up_a_slow_acquisition(me):
 def runs_on_the_hour(me):
     is_due = time.time() % 3600 < 1
     me.redis.get("paused")
-    if is_due and acquire(me):
+    try:
+        if is_due and acquire(me):
+            count(me)
+    except redis.TimeoutError:
         time.sleep(2)
-        count(me)
-    elif is_due:
-        return "busy"
-    else:
-        return "not due"
+        raise
 
 
 def skips_busy_items(me):
@@ -142,6 +141,7 @@ PROGRAMS = {
     "nothing_due": (runs_on_the_hour, HOLDS),
     "partial_work": (skips_busy_items, UNDECIDED),
     "recorded_attempt": (unless_cached(counts_misses), UNDECIDED),
+    "returned_item": (lambda me: requeues(me, "todo"), UNDECIDED, correct_lock_fail_open),
     "stored_time": (correct(stamp, acquire=wait), UNDECIDED),
     "busy_message": (correct(send, lambda me: me.event("effect", key="alert")), UNDECIDED),
     "abandoned_lock": (probes_the_lock_first, HOLDS),
@@ -154,7 +154,8 @@ def test_a_verdict_gets_worse_without_the_allowance(allowance, monkeypatch):
     worker, expected, *invariant = PROGRAMS[allowance.__name__]
 
     def setup(lab):
-        lab.redis.rpush("queue", "x", "y")
+        for name in "queue", "todo":
+            lab.redis.rpush(name, "x", "y")
         if allowance.__name__ in ("retry_after_fault", "call_under_accepted_risk"):
             lab.shared.api = Api()
 
