@@ -351,7 +351,7 @@ class BoundedSearch:
             cut=sum(self._truncated.values()),
             runs=runs,
             locked=bool(self._evidence.keys[CONTENDED]),
-            likely_locks=self._evidence.likely_locks,
+            likely_locks=self._evidence.likely_locks(has_seen_end=bool(effort.final_states)),
             time_passed=self._evidence.time_passed,
             start_time_s=program.start_s,
             real_clock=bool(on_real_clock(program.functions)),

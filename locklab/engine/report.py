@@ -302,7 +302,7 @@ class Exploration:
             excuses and how it ended.
         reductions_off: whether the user switched the reductions off.
         released_keys: the keys whose release `only_the_owner_releases` checked.
-        likely_locks: the keys with a TTL that a worker failed to acquire, or set and removed.
+        likely_locks: the keys that appear to be locks. Only advice depends on them.
     """
 
     program: str

@@ -186,10 +186,11 @@ class Evidence:
         )
         self.sent_process_id |= bool(_PID.search(str(command)))
 
-    @property
-    def likely_locks(self) -> frozenset[str]:
+    def likely_locks(self, *, has_seen_end: bool) -> frozenset[str]:
+        """Until a schedule has reached its end, any key with a TTL may yet be released."""
         keys = self.keys
-        return frozenset(self.leases & (keys[CONTENDED] | (keys[SET] & keys[REMOVED])))
+        locks = self.leases & (keys[CONTENDED] | (keys[SET] & keys[REMOVED]))
+        return frozenset(locks if locks or has_seen_end else self.with_ttl)
 
     def record_search(
         self, deadlines: StoredDeadlines, dangers: Mapping[str, int], *, long_pauses: bool

@@ -146,6 +146,13 @@ def test_an_unfinished_check_of_a_lock_says_what_remains(monkeypatch, stop, paus
     assert ("Quicker check: pauses=0" in text) == bool(pauses)
 
 
+@pytest.mark.needs("php", "virtual-time")
+def test_a_search_that_gives_up_before_the_release_suggests_checking_the_lock(php):
+    code = "$redis->setex('k', 9, time()); foreach (range(1, 5) as $_) $redis->incr('n');"
+    result = explore(php(f"{code} $redis->del('k');"), check=serializable_outcome, moves_max=2)
+    assert result.verdict == "gave up" and "k as a lock, check=correct_lock" in report(result)
+
+
 def test_a_log_gets_progress_once_per_stage_and_every_half_minute(monkeypatch, capsys):
     display = ProgressDisplay()
     for now_s in range(75):
