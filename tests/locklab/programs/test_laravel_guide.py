@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from tests.locklab.programs.test_page import first_fix
 from tests.project.source import ROOT
 
 APPLICATION = ROOT / "examples/laravel-app"
@@ -59,6 +60,8 @@ def assert_prints_its_report(name, folder):
     assert result.returncode == EXIT_CODES[expected.split(":")[0]], result.stdout + result.stderr
     pattern = ".*".join(re.escape(words(part)) for part in expected.split("...") if part.strip())
     assert re.match(pattern, words(result.stdout)), result.stdout
+    if name in ("race", "lock", "job"):  # The searches "fix" and "job-fix" pass with this fix.
+        assert first_fix(result.stdout).startswith("Conditional update"), result.stdout
 
 
 @pytest.fixture

@@ -18,6 +18,7 @@ def blocks_of(page):
 
 BLOCKS = blocks_of("docs/checking-your-code.md")
 PROGRAM = "locklab"
+DECREMENT = "$redis->decr('stock');"
 
 
 def blocks(language):
@@ -27,6 +28,11 @@ def blocks(language):
 def starts_as_shown(output, shown):
     """Whether the output starts with a page's excerpt, in which "..." stands for any text."""
     return bool(re.match(".*?".join(map(re.escape, shown.split("..."))), output, re.S))
+
+
+def first_fix(output):
+    """The report from its first advice on."""
+    return re.split(r"(?m)^(?:Fix|Pattern): ", output, maxsplit=1)[1]
 
 
 def commands():
@@ -62,6 +68,7 @@ def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, ph
     (tmp_path / "worker.php").write_text(worker)
     broken, code = typed(find)
     assert starts_as_shown(broken.out, shown[0]) and code == 1, broken.out
+    assert "release it with one script" in first_fix(broken.out).splitlines()[0]
     (tmp_path / "RedisLock.php").write_text(
         lock[: lock.index("    public function rel")] + repaired + "}"
     )
@@ -72,16 +79,30 @@ def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, ph
     assert expired.out.startswith(shown[2]) and code == 1, expired.out
     listed, code = typed(dry_run)
     assert listed.out.startswith("DRY RUN: no obstacle found.") and code == 2
+    assert first_fix(expired.out).startswith("Atomic Redis script")
+    (tmp_path / "worker.php").write_text(re.sub(r"(?s)    if .*?}\n", DECREMENT, worker))
+    fixed, code = typed(check_data)
+    assert code == 0, fixed.out
 
 
-def test_the_readme_example_prints_the_documented_failure(typed, monkeypatch, php):
+def test_the_readme_example_fails_as_shown_and_its_first_fix_works(
+    typed, monkeypatch, tmp_path, php
+):
     readme = blocks_of("README.md")
     start = [language for language, _ in readme].index("php")
     (_, worker), (_, line), (_, shown) = readme[start : start + 3]
     assert worker == (ROOT / "examples/php/sell.php").read_text("utf-8")
     monkeypatch.chdir(ROOT)
     broken, code = typed(shlex.split(line)[1:])
-    assert (starts_as_shown(broken.out, shown), code) == (True, 1)
+    assert broken.out.startswith(shown) and code == 1, broken.out
+    assert first_fix(broken.out).startswith(
+        "Atomic Redis script. Read, check and write in a single"
+    )
+    monkeypatch.chdir(tmp_path)
+    atomic = re.sub(r"(?s)\$stock = .*- 1\);", DECREMENT, worker)  # The plain DEL remains.
+    (tmp_path / "worker.php").write_text(atomic)
+    fixed, code = typed(["explore", "php worker.php", *shlex.split(line)[3:]])
+    assert code == 0, fixed.out
 
 
 @pytest.mark.repeat

@@ -11,7 +11,7 @@ from locklab import LabkitError, explore, replay
 from locklab.stores import mariadb
 from locklab.stores.mysql.server import mariadb_server
 from locklab.stores.sql_script import extract_statements
-from tests.locklab.programs.test_page import blocks_of, starts_as_shown, typed  # noqa: F401 (a fixture)
+from tests.locklab.programs.test_page import blocks_of, first_fix, starts_as_shown, typed  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.needs("mariadb")
 TABLES = (
@@ -58,6 +58,7 @@ def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php): 
     words = shlex.split(line)[1:]
     output, code = typed(words)
     assert starts_as_shown(output.out, broken) and code == 1, output.out
+    assert first_fix(output.out).startswith("Conditional update")  # which `repaired` is
     first, last = worker.index("$stock = "), worker.index("if ($redis->get")
     (tmp_path / "worker.php").write_text(worker[:first] + repaired + worker[last:])
     output, code = typed(words)
@@ -69,7 +70,7 @@ def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php): 
 @pytest.mark.sample(1)
 @pytest.mark.parametrize("prelude", [PDO, REAL], ids=["emulated", "prepared"])
 def test_read_modify_write_loses_an_update_without_a_lock(explored, prelude):
-    output, code = explored(READ_THEN_WRITE % "", prelude=prelude)
+    output, code = explored(READ_THEN_WRITE % "", "--trace", prelude=prelude)
     assert "violated in 4 of 6 schedules" in output and code == 1
     assert "row 1 of db.account contains 70 at the end, but would contain 40" in output
     assert "UPDATE account SET balance = 70 WHERE id = 1" in output.replace("'", "")
@@ -344,7 +345,7 @@ def test_a_source_database_is_copied_and_left_unchanged(explored, own):
     )
     before = ask("SELECT * FROM account")
     rule = "SELECT note, hex(raw), twice FROM account WHERE balance > 40"
-    output, code = explored(READ_THEN_WRITE % "", "--sql", address, "--check", rule)
+    output, code = explored(READ_THEN_WRITE % "", "--sql", address, "--check", rule, "--trace")
     assert "violated in 4 of 6 schedules" in output and code == 1
     assert r"(it's; \ é, 00FF, 140)" in output
     assert "geheim" not in output and "mysql://root@localhost" in output
