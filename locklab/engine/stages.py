@@ -149,11 +149,14 @@ class Stages:
                 stop=Stop(StopReason.FIRST_VIOLATION),
                 bounds=replace(result.bounds, faults={**faults, **result.bounds.faults}),
             )
+        # Both searches may raise the same doubt, with the workers' names swapped.
+        known = [(each.reason, each.retry_with) for each in result.doubts]
+        new = (each for each in search.doubts if (each.reason, each.retry_with) not in known)
         return replace(
             result,
             error=None if result.counterexample else search.missing_lock,
             stop=result.stop or search.stop,
-            other_doubts=(*result.other_doubts, *search.doubts),
+            other_doubts=(*result.other_doubts, *new),
         )
 
     def _new_search(

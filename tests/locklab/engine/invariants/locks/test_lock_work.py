@@ -596,3 +596,8 @@ def test_a_second_attempt_can_time_out_too():
         return acquire(me) or time.sleep(1) or acquire_or_go_on(me)
 
     assert flaw_in(correct(fill, acquire=retry)) is Flaw.WORK_AFTER_ERROR
+
+
+def test_a_doubt_that_both_searches_raise_is_reported_once():
+    result = Program("ignores_refusal", "push", "audit", "status").check()
+    assert [doubt.reason for doubt in result.doubts] == [Reason.LOG_OR_WORK]
