@@ -96,6 +96,7 @@ class LockSearch:
         self._order = itertools.count()
         self._is_contended = False
         self._first_asked_ms: dict[Hashable, int] = {}
+        self._first_retry: dict[Hashable, State] = {}
 
     def new_space(self) -> StateSpace:
         space = StateSpace(
@@ -240,19 +241,24 @@ class LockSearch:
             own = leases.of(move.worker or "")
             if (move.worker, key) not in leases.held and asks_for(command, key, own):
                 self._is_contended |= any(lock.key == key for lock in leases.owners)
-                if not self._fail_open and self._is_first_time(state, move.worker, key, command):
+                if not self._fail_open and self._may_time_out(state, move.worker, key, command):
                     yield _Disturbance.TIMEOUT, self._time_out(state, move, key)
         for holder, key in sorted(leases.held):
             if holder in space.can_run(state):
                 yield _Disturbance.EXPIRY, self._expire(state, holder, key)
 
-    def _is_first_time(self, state: State, worker: str | None, key: str, command: Command) -> bool:
-        """Whether this is the worker's first attempt or first retry. Later polls repeat those."""
+    def _may_time_out(self, state: State, worker: str | None, key: str, command: Command) -> bool:
+        """Whether the worker makes this request at no earlier time, as it does when it polls.
+
+        A retry may have an error handler of its own, so one later attempt counts too.
+        """
         now_ms = self.space.store_states.now_ms(state[STORE_STATE])
         own = self._leases(state).of(worker or "")
-        request = worker, key, command.name, key in own.had, key in own.refused
+        request = worker, key, command.name, key in own.had
         self._first_asked_ms[request] = min(now_ms, self._first_asked_ms.get(request, now_ms))
-        return self._first_asked_ms[request] == now_ms
+        if self._first_asked_ms[request] == now_ms:
+            return True
+        return key in own.refused and self._first_retry.setdefault(request, state) == state
 
     def _leases(self, state: State) -> Leases:
         leases: Leases = self.space.monitor_states(state)[0].leases
