@@ -33,7 +33,7 @@ from locklab.engine.model.commands import REDIS_READS, RETURNED, Command, Ended,
 from locklab.engine.model.contents import differences
 from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Step, Trace, describe_delay
-from locklab.engine.model.transitions import Turn, key_of
+from locklab.engine.model.transitions import Turn, key_of, qualified_key
 from locklab.engine.search.state_space import Transition
 
 #: Kinds of mark. REFUSED: rejected, or without effect. UNSENT: blocked, delayed or lost. WAKE: the
@@ -496,7 +496,7 @@ def command_keys(command: Command | None) -> set[str]:
     keys: set[str] = set()
     for argv in command.argvs:
         if argv[0].upper() in (b"EVAL", b"EVALSHA") and argv[2].isdigit():
-            keys.update(key_of(command, (argv[0], key)) for key in argv[3 : 3 + int(argv[2])])
+            keys.update(qualified_key(command, key) for key in argv[3 : 3 + int(argv[2])])
         elif len(argv) > 1 and argv[0].upper() not in (b"PING", b"MULTI", b"EXEC"):
             keys.add(key_of(command, argv))
     return keys

@@ -203,7 +203,7 @@ class _Run:
     def _signal(self) -> Stack | None:
         """Trigger the hook. Python usually answers at once, and PHP only after the reply."""
         run = self._controller.run
-        run.files.logs.wake()  # the hook appends to its log, which a suspended run may not open
+        run.files.wake()  # the hook appends to its log, which a suspended run may not open
         if isinstance(run, ServerProcess):
             self._server_pid = run.waiting_pid()
             os.kill(self._server_pid, signal.SIGURG)

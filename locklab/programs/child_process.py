@@ -382,7 +382,7 @@ class ChildProcess:
         return tuple(without_own_pid(line, self.pid) for line in lines)
 
     def take_produced(self) -> Produced:
-        """End the step that `files.logs.wake` began, and return what was logged and written."""
+        """End the step that `files.wake` began, and return what was logged and written."""
         ledger = self.policy.files
         printed, self._email_lines = self._email_lines, []
         printed = [strip_terminal_codes(line).partition(MARKER_PREFIX)[0] for line in printed]
@@ -515,7 +515,7 @@ class ChildProcess:
             os.killpg(self.pid, signal.SIGKILL)
         reaper.pid_file(self._socket_path.parent, self.pid).unlink(missing_ok=True)
         self._process.wait()
-        self.files.logs.wake()  # the sandbox may still be holding one of its calls
+        self.files.wake()  # the sandbox may still be holding one of its calls
         self._sandbox.finish()
         self.policy.files.finish(self.files, exited=self._process.returncode >= 0)
         for sock in (

@@ -125,7 +125,7 @@ class Controller:
     def resume(self, reply: Reply, now_ms: int) -> Action:
         """Deliver a reply at virtual time `now_ms` and return the program's next action."""
         self.run.unread_replies = 0
-        self.run.files.logs.wake()
+        self.run.files.wake()
         awaited = self.awaited_connection
         if self._greenlet:
             proxy = awaited and self.connections.proxies[awaited]

@@ -15,12 +15,12 @@ from locklab.engine.invariants.serial.net_changes import changed_locations, has_
 from locklab.engine.invariants.serial.outcome.conflicts import DUPLICATE_KEY, failure_in
 from locklab.engine.model import resp
 from locklab.engine.model.commands import READ_STEP_DONE, REDIS_READS
-from locklab.engine.model.contents import differences
+from locklab.engine.model.contents import differences, scan
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.store import Key, TableRow
 from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.trace import Trace
-from locklab.engine.model.transitions import Transition, key_of
+from locklab.engine.model.transitions import Transition, qualified_key
 from locklab.sql.access import Unknown, bind
 from locklab.sql.statement import Statement, parse
 from locklab.stores.sql_commands import decode_parameters, decode_session_settings
@@ -168,7 +168,7 @@ def _redis_operations(exchange: Exchange) -> Iterator[Operation]:
     where = {"field": decode_name(argv[2])} if has_field else {}
     if command.name in REDIS_READS:
         for name in argv[1:] if command.name in ("MGET", "EXISTS") else argv[1:2]:
-            yield Operation(exchange, key_of(command, (argv[0], name)), False, number, where)
+            yield Operation(exchange, qualified_key(command, name), False, number, where)
         return
     overwrites = {}
     for name, *arguments in command.argvs:
@@ -227,15 +227,15 @@ def _changed_rows(commit: Exchange, table: str) -> Iterator[Row]:
         yield from map(_by_column, _rows_in(changed, commit.command.store, table))
 
 
-def initial_rows(trace: Trace, access: Operation) -> dict[str, Row]:
-    """Return the rows with which an operation's table starts, by primary key."""
-    rows = _rows_in(trace.start, access.exchange.command.store, access.target)
-    return {_text(row.key): _by_column(row) for row in rows}
+def initial_rows(trace: Trace, store: str, table: str) -> dict[str, Row]:
+    """Return the rows with which a table starts, by primary key."""
+    return {_text(row.key): _by_column(row) for row in _rows_in(trace.start, store, table)}
 
 
 def _rows_in(contents: Mapping[str, Key], store: str, table: str) -> Iterator[TableRow]:
-    for name, entry in contents.items():
-        if entry.table_row and name.lower().startswith(f"{store}.{table} "):
+    prefix = f"{store}.{table} "
+    for name, entry in scan(contents, lambda page: page.prefix.lower() == prefix):
+        if entry.table_row and name.lower().startswith(prefix):
             yield entry.table_row
 
 

@@ -195,19 +195,19 @@ def _is_unique_key(read: Operation, query: Statement, serial: Operation) -> bool
 
 def _has_duplicates(trace: Trace, read: Operation) -> bool:
     """Whether the initial data would violate a unique index on the columns that a read searches."""
-    rows = initial_rows(trace, read).values()
+    rows = initial_rows(trace, read.exchange.command.store, read.target).values()
     counts = Counter(tuple(row.get(column, NULL) for column in read.where) for row in rows)
     return any(count > 1 and NULL not in values for values, count in counts.items())
 
 
 def _counts_children(trace: Trace, read: Operation) -> bool:
     """Whether exactly one searched value is a key of another table that the worker reads."""
-    keys = {
-        key
+    tables = {
+        (each.exchange.command.store, each.target)
         for each in operations(trace)
         if each.worker == read.worker and not each.is_write and each.target != read.target
-        for key in initial_rows(trace, each)
     }
+    keys = {key for store, table in tables for key in initial_rows(trace, store, table)}
     return sum(value in keys for value in read.where.values()) == 1
 
 

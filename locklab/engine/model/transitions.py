@@ -179,6 +179,10 @@ def found_lock_held(argv: tuple[bytes, ...], result: Any) -> bool:
 
 
 def key_of(command: Command, argv: tuple[bytes, ...]) -> str:
-    """Return the first key of `argv`, qualified with the command's database as in `Contents`."""
-    key = argv[1].decode("utf-8", "backslashreplace") if len(argv) > 1 else ""
-    return in_database(command.db, key)
+    """Return the first key of `argv`, as `qualified_key` does."""
+    return qualified_key(command, argv[1] if len(argv) > 1 else b"")
+
+
+def qualified_key(command: Command, key: bytes) -> str:
+    """Return a key's name in `Contents`, which includes the command's database."""
+    return in_database(command.db, key.decode("utf-8", "backslashreplace"))

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import differences
 from locklab.engine.model.lazy import MemoTable
-from locklab.engine.model.transitions import key_of
+from locklab.engine.model.transitions import key_of, qualified_key
 from locklab.engine.search.state_space import STORE_STATE, State, StateSpace
 from locklab.sql import Statement
 
@@ -79,10 +79,10 @@ class Footprints:
             return self._sql_footprint(command.store, command.statement)
         if command.store != "redis":
             return Footprint()
-        name, *arguments = command.argvs[0]
+        arguments = command.argvs[0][1:]
         if command.name in _SINGLE_KEY_READS | _MULTI_KEY_READS:
             keys = arguments if command.name in _MULTI_KEY_READS else arguments[:1]
-            reads = frozenset(key_of(command, (name, key)) for key in keys)
+            reads = frozenset(qualified_key(command, key) for key in keys)
             return Footprint(reads, is_complete=True)
         return Footprint(writes=frozenset(key_of(command, argv) for argv in command.argvs))
 

@@ -123,7 +123,7 @@ class TimeSurvey:
     """
 
     def __init__(self, space: StateSpace, exact: Iterable[ReplyTree] = ()) -> None:
-        self._exact_runs = [run for tree in exact for run in _recorded_runs(tree)]
+        self._exact = tuple(exact)
         self._space = space
         self._stores = space.store_states
         self._first_states = space.store_states.state_ids
@@ -165,6 +165,10 @@ class TimeSurvey:
     def has_deadlines(self) -> bool:
         """Whether time could pass in a store state that was reached before the survey."""
         return any(self._stores.deadlines[each] for each in self._first_states)
+
+    @functools.cached_property
+    def _exact_runs(self) -> list[Run]:
+        return [run for tree in self._exact for run in _recorded_runs(tree)]
 
     def _conclusion(self) -> TimeUse:
         facts = self._facts

@@ -21,7 +21,6 @@ class LogReader:
     def __init__(self) -> None:
         self._offsets: dict[str, int] = {}
         self._is_awake = threading.Event()
-        self.first_step = threading.Event()
 
     def add(self, path: str) -> None:
         """Follow a file that the run is about to open. This blocks while the run is suspended."""
@@ -32,7 +31,6 @@ class LogReader:
         """Begin a step, and skip what other runs have appended in the meantime."""
         self._offsets.update({path: _size(path) for path in tuple(self._offsets)})
         self._is_awake.set()
-        self.first_step.set()
 
     def suspend(self) -> dict[str, str]:
         """End a step, and return the text that each file has gained."""

@@ -152,7 +152,7 @@ class Sandbox:
 
     def _decide_file_call(self, call: Notification) -> int:
         """Record the call's changes and return 0, or return the errno with which it must fail."""
-        changes, first_step = file_calls.changes(call), self._files.logs.first_step
+        changes, first_step = file_calls.changes(call), self._files.first_step
         if not (first_step.is_set() or all(RUNTIME_FILE.search(each.path) for each in changes)):
             first_step.wait()  # This is a spare, which may never be used.
             changes = file_calls.changes(call)  # It raises OSError if the spare has been killed.

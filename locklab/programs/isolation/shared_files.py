@@ -57,6 +57,7 @@ class Run:
         collided: whether one of those has a generated name.
         written: the paths that it has written in this step, including ignored ones.
         temporary: those that it has created with mkstemp or mkdtemp.
+        first_step: set once it has begun a step. Until then it is a spare, and may change no file.
     """
 
     worker: str
@@ -68,6 +69,12 @@ class Run:
     written: set[str] = field(default_factory=set)
     temporary: set[str] = field(default_factory=set)
     logs: LogReader = field(default_factory=LogReader)
+    first_step: threading.Event = field(default_factory=threading.Event)
+
+    def wake(self) -> None:
+        """Begin a step, and release any file call that was waiting for it."""
+        self.logs.wake()
+        self.first_step.set()
 
     def track_writes(self, change: Change) -> None:
         if change.like_mkstemp:

@@ -81,8 +81,9 @@ class LockCheck(SerialCheck):
         options = Options()
         for relax in ALLOWANCES.comparison:
             options = relax(end, options)
-        judge.space.findings.refusals.update(end.refusals(options))
-        compared = rules.same_data(end, options, _reviews(end))
+        refusals = list(end.refusals(options))
+        judge.space.findings.refusals.update(refusals)
+        compared = rules.same_data(end, options, refusals, _reviews(end))
         repeats = [
             repeat
             for repeat in _softened(rules.no_repeated_work(end, compared), self.accepted)

@@ -23,6 +23,7 @@ from locklab.engine.invariants.serial.outcome.check import times
 from locklab.engine.invariants.serial.outcome.endings import SERIALLY
 from locklab.engine.invariants.serial.outcome.excuses import Ruling
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.search.findings import Refusal
 
 # -- 1. Acquired in one command, with a TTL --------------------------------------------------------
 
@@ -266,7 +267,9 @@ def _tally(done: Iterable[Work]) -> Counter[tuple[int, str]]:
 # -- 5. Same data and results as when the workers run one at a time --------------------------------
 
 
-def same_data(end: End, options: Options, allowances: Iterable[Rule]) -> Case:
+def same_data(
+    end: End, options: Options, refusals: Iterable[Refusal], allowances: Iterable[Rule]
+) -> Case:
     """The data, the side effects and the workers' results are those of some serial run.
 
     This is the check of `serializable_outcome`, so a refused worker that changed nothing may be
@@ -282,7 +285,7 @@ def same_data(end: End, options: Options, allowances: Iterable[Rule]) -> Case:
     case = end.judge.review(end.history, end.state, options, allowances)
     if case.verdict is not HOLDS:
         return _with_stale_value_offer(end, case)
-    for each in end.refusals(options):
+    for each in refusals:
         if is_programming_error(each.ending) and not (each.is_disturbed or each.has_acquired):
             details = {"worker": each.worker, "key": key_name(each.key), "ending": each.ending}
             return case._replace(finding=Doubt(Reason.CRASH_WHEN_REFUSED, details))

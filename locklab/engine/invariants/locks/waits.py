@@ -7,6 +7,13 @@ A wait may be limited by a count or by the clock. The waiter first makes up to `
 attempts on time, which reaches either kind. If the lease lasts longer still, it starts again and
 oversleeps, which reaches any limit on the clock in a few attempts. Only a higher count is missed,
 and a warning says so.
+
+For example, A holds the lock for 600 s, and B polls every 100 ms and gives up after 130 s:
+
+    first walk    B wakes at 0.1 s, 0.2 s, ... 100 s. All attempts are alike, so only the first
+                  becomes an edge. The walk is *uneventful*, and is *cut short* by `MAX_ATTEMPTS`.
+    second walk   B wakes at 0.1 s, and then just after the usual limits of 120 s and 150 s.
+                  At the last one it gives up, so that is an edge, and the search goes on from it.
 """
 
 from __future__ import annotations

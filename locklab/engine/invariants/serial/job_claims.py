@@ -18,7 +18,7 @@ from typing import NamedTuple
 from locklab.engine.invariants.name_guesses import is_queue
 from locklab.engine.invariants.serial.comparison.records import Record, delta
 from locklab.engine.model.commands import Command
-from locklab.engine.model.transitions import Transition, key_of
+from locklab.engine.model.transitions import Transition, qualified_key
 from locklab.engine.search.state_space import (
     BUDGET,
     STORE_STATE,
@@ -95,4 +95,4 @@ def _names(command: Command) -> Iterator[str]:
         access = command.statement.access
         tables = access.tables_read | access.tables_written
         return (f"{command.store}.{table}".lower() for table in tables)
-    return (key_of(command, (argv[0], word)) for argv in command.argvs for word in argv[1:])
+    return (qualified_key(command, word) for argv in command.argvs for word in argv[1:])

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 from locklab.engine.invariants.serial.comparison.atoms import split
 from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.store import split_database
-from locklab.engine.model.transitions import key_of
+from locklab.engine.model.transitions import key_of, qualified_key
 
 if TYPE_CHECKING:
     from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
@@ -60,7 +60,7 @@ def _missed_keys(run: SoloRun) -> Iterator[str]:
 def _uses(run: SoloRun | None, name: str) -> bool:
     commands = [step.command for step in run.steps if step.command] if run else []
     return any(
-        key_of(command, (argv[0], word)) == name
+        qualified_key(command, word) == name
         for command in commands
         if command.store == "redis"
         for argv in command.argvs
