@@ -164,6 +164,7 @@ class Reason(StrEnum):
     REPEATED_CALL = auto()
     ITEM_SKIPPED = auto()
     ITEM_RETURNED = auto()
+    JOB_ALTERED = auto()
     OTHER_LEASE = auto()
 
     # Only data that may be unimportant differs.
@@ -480,6 +481,11 @@ _MESSAGES = {
         "If every worker may make it, switch it off for this check."
     ),
     Reason.ITEM_RETURNED: "A refused worker put an item back into {data}, so {difference}.",
+    Reason.JOB_ALTERED: (
+        "Worker {worker} found the lock busy and requeued `{payload}`, which is not the job that "
+        "it took.\n"
+        "Requeue the job exactly as it came from the queue."
+    ),
     Reason.ITEM_SKIPPED: (
         "Worker {worker} got one lock but not {key}, so it may have done only part of its work: "
         "{difference}.\n"
@@ -588,6 +594,10 @@ _ADVICE = {
     ),
     Reason.ITEM_RETURNED: (
         "If that requeues its job, add {}. That also hides a job that is dropped from the queue."
+    ),
+    Reason.JOB_ALTERED: (
+        "If the change is intended, such as a count of attempts, add {}. That also hides a job "
+        "that is dropped from the queue."
     ),
     Reason.STORED_DURATION: "If it only records a duration, add {}.",
     Reason.LOG_OR_WORK: (

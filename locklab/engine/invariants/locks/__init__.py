@@ -10,6 +10,7 @@ Start with `rules` and `allowances`, which decide every verdict. The others prep
     What happens in a step
         leases            who holds a lock, and when that ends
         work              what else a worker does: writes, calls, emails, reads and sleeps
+        jobs              what it takes from queues, and what it puts back
     What the serial runs show
         critical_section  which work a lock guards
         recognition       which keys are locks

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from locklab.engine.invariants.locks.critical_section import Action, Context, CriticalSection
 from locklab.engine.invariants.locks.findings import Acceptance, Finding, Risk
+from locklab.engine.invariants.locks.jobs import Payloads
 from locklab.engine.invariants.locks.leases import (
     Change,
     Lease,
@@ -53,6 +54,7 @@ class Progress(NamedTuple):
         both_sides: the shapes of its actions with that `Placement`.
         fallback: its work with that `Placement`.
         jobs: how many more jobs it has added to queues than it has taken.
+        payloads: what those jobs contain.
         late_ms: when it started, if that was late and it has not asked for a lock.
         just_acquired: the lock that it has acquired, if it has used only that key since.
         ended_late: whether it finished in that state, and after some time had passed.
@@ -71,6 +73,7 @@ class Progress(NamedTuple):
     both_sides: tuple[str, ...] = ()
     fallback: frozenset[Work] = frozenset()
     jobs: int = 0
+    payloads: Payloads = Payloads()
     late_ms: int = 0
     just_acquired: str = ""
     ended_late: bool = False
@@ -171,13 +174,14 @@ def observe(memory: LockMemory, locks: Locks, step: Transition) -> Step:
 
 
 def _after_own_step(own: Progress, step: Transition, events: list[LeaseEvent]) -> Progress:
-    """Record when the worker started, and how it has fared with the locks."""
+    """Record when the worker started, its jobs, and how it has fared with the locks."""
     if own.context != Context():
         own = own._replace(late_ms=0)
     elif step.move.kind == LATE_START:
         own = own._replace(late_ms=step.at_ms)
     if not (command := step.command):
         return own
+    own = own._replace(payloads=own.payloads.after(step, is_refused=bool(own.leases.refused)))
     if not mentions_key(command, own.just_acquired):
         own = own._replace(just_acquired="")
     for event in events:

@@ -70,6 +70,7 @@ _QUESTIONS: dict[str, set[Flaw | Risk | Reason]] = {
         Reason.UNEXPLAINED_STOP,
         Reason.ITEM_SKIPPED,
         Reason.ITEM_RETURNED,
+        Reason.JOB_ALTERED,
         Reason.OTHER_LEASE,
     },
 }

@@ -22,8 +22,11 @@ from locklab.engine.invariants.serial.options import Options
 from locklab.engine.invariants.serial.outcome.check import times
 from locklab.engine.invariants.serial.outcome.endings import SERIALLY
 from locklab.engine.invariants.serial.outcome.excuses import Ruling
+from locklab.engine.model.formatting import format_value, shortened
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.findings import Refusal
+
+_PAYLOAD_LENGTH = 200
 
 # -- 1. Acquired in one command, with a TTL --------------------------------------------------------
 
@@ -280,7 +283,8 @@ def same_data(
             redis.set("stock", stock - 1)   # The stock ends at 4, and not at 3.
 
     A refused worker may throw on purpose. But an error such as `TypeError` is "undecided", because
-    it suggests that the worker lacked a value.
+    it suggests that the worker lacked a value. So is a requeued job with a new payload, which may
+    have lost its data or only counted an attempt.
     """
     case = end.judge.review(end.history, end.state, options, allowances)
     if case.verdict is not HOLDS:
@@ -289,7 +293,17 @@ def same_data(
         if is_programming_error(each.ending) and not (each.is_disturbed or each.has_acquired):
             details = {"worker": each.worker, "key": key_name(each.key), "ending": each.ending}
             return case._replace(finding=Doubt(Reason.CRASH_WHEN_REFUSED, details))
-    return case
+    return case._replace(finding=next(_altered_jobs(end), case.finding))
+
+
+def _altered_jobs(end: End) -> Iterator[Doubt]:
+    for worker, own in end.workers.items():
+        queues = sorted({work.place for work in own.fallback if work.jobs > 0 and work.is_change})
+        altered = own.payloads.returned - own.payloads.taken
+        if queues and altered and not own.jobs:
+            payload = shortened(format_value(min(altered).encode()), _PAYLOAD_LENGTH)
+            details = {"worker": worker, "payload": payload}
+            yield Doubt(Reason.JOB_ALTERED, details, retry_with={"ignore": tuple(queues)})
 
 
 def _with_stale_value_offer(end: End, case: Case) -> Case:

@@ -245,8 +245,12 @@ class CommandReader(NamedTuple):
             place=pattern_for(record),
             is_routine=is_bookkeeping(record) or is_session(record) or "sessions" in record.words,
             items=0 if record.kind is Kind.VALUE else growth,
-            jobs=growth if is_queue(record) and _NOT_JOBS.isdisjoint(record.words) else 0,
+            jobs=growth if holds_jobs(record) else 0,
         )
+
+
+def holds_jobs(record: Record) -> bool:
+    return is_queue(record) and _NOT_JOBS.isdisjoint(record.words)
 
 
 def _publications(command: Command, reply: bytes) -> Iterator[Work]:

@@ -68,7 +68,7 @@ def rebuilds_after_waiting(work):
 
 def requeues(me, name="queue"):
     job = me.redis.lpop(name)
-    correct(count, lambda me: me.redis.rpush(name, f"{job} again"))(me)
+    correct(count, lambda me: me.redis.rpush(name, job))(me)
 
 
 def serves_a_stale_value(me):

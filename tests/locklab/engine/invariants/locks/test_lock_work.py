@@ -183,23 +183,6 @@ def test_data_that_only_a_refused_worker_uses_is_left_out_and_listed():
     assert check(correct(count, lambda me: me.redis.delete("n"))).counterexample
 
 
-def test_a_refused_job_must_return_to_its_queue():
-    def run(requeues):
-        def worker(me):
-            job = me.redis.lpop("queue")
-            correct(count, lambda me: requeues and me.redis.rpush("queue", job))(me)
-
-        return explore(
-            worker,
-            setup=lambda lab: lab.redis.rpush("queue", "x", "y"),
-            check=correct_lock_fail_open,
-            pauses=0,
-        )
-
-    assert run(True).verdict is Verdict.HOLDS
-    assert run(False).verdict is not Verdict.HOLDS
-
-
 def test_a_record_of_each_attempt_is_undecided_until_it_is_ignored():
     def setup(lab):
         lab.shared.db = sqlite("CREATE TABLE runs (status TEXT)")

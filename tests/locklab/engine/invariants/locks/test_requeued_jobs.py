@@ -1,0 +1,86 @@
+"""A worker that finds its lock busy may requeue its job, but only the job that it took."""
+
+import time
+
+import pytest
+
+from locklab import correct_lock_fail_open, explore
+from locklab.engine.model.verdict import Verdict
+from locklab.stores import sqlite
+from tests.locklab.engine.invariants.locks.workers import correct, count
+
+pytestmark = pytest.mark.slow(portable=True)
+
+
+class InList:
+    def setup(self, lab):
+        lab.redis.rpush("queue", "7", "8")
+
+    def take(self, me):
+        return me.redis.lpop("queue")
+
+    def put(self, me, job):
+        me.redis.rpush("queue", job)
+
+
+class InDelayedSet(InList):
+    """As in Laravel, a job counts its attempt when it is reserved, and returns with a delay."""
+
+    def take(self, me):
+        me.redis.zrangebyscore("queue:delayed", 0, 1)
+        job = f"{int(me.redis.lpop('queue'))}, attempt 1"
+        me.redis.zadd("queue:reserved", {job: 90})
+        me.redis.zrem("queue:reserved", job)
+        return job
+
+    def put(self, me, job):
+        me.redis.zadd("queue:delayed", {job: time.time() + 5})
+
+
+class InTable:
+    def setup(self, lab):
+        lab.shared.db = sqlite(
+            "CREATE TABLE jobs (id INTEGER PRIMARY KEY, payload TEXT, available_at INT)",
+            "INSERT INTO jobs VALUES (1, '7', NULL), (2, '8', NULL)",
+        )
+
+    def take(self, me):
+        take = "DELETE FROM jobs WHERE id = (SELECT MIN(id) FROM jobs) RETURNING payload"
+        return me.shared.db.execute(take).rows[0][0]
+
+    def put(self, me, job):
+        me.shared.db.execute("INSERT INTO jobs VALUES (3, ?, ?)", job, int(time.time()) + 5)
+
+
+each_queue = pytest.mark.parametrize(
+    "queue", [InList(), InDelayedSet(), InTable()], ids=["list", "delayed", "table"]
+)
+
+
+def run(queue, when_refused, check=correct_lock_fail_open):
+    def worker(me):
+        job = queue.take(me)
+        correct(count, lambda me: when_refused(me, job))(me)
+
+    return explore(worker, setup=queue.setup, check=check, pauses=0)
+
+
+@each_queue
+def test_a_refused_job_must_return_to_its_queue(queue):
+    assert run(queue, queue.put).verdict is Verdict.HOLDS
+    assert run(queue, lambda me, job: None).verdict is not Verdict.HOLDS
+
+
+@each_queue
+@pytest.mark.sample(2)
+@pytest.mark.parametrize("payload", ["Array", "7"], ids=["cast", "job of the holder"])
+def test_another_payload_is_undecided_until_the_queue_is_ignored(queue, payload):
+    def put_other(me, job):
+        queue.put(me, payload)
+
+    result = run(queue, put_other)
+    assert result.verdict is Verdict.UNDECIDED
+    assert "not the job that it took" in result.cause.problem
+    assert payload in result.cause.problem
+    ignoring = correct_lock_fail_open.ignoring(*result.cause.retry_with["ignore"])
+    assert run(queue, put_other, ignoring).verdict is Verdict.HOLDS
