@@ -85,8 +85,8 @@ CHECKS: list[tuple[str, Verdict, Callable[[Path], Measurement]]] = [
 def table_row(title: str, cost: Measurement) -> str:
     verdict = "Passes" if cost.result["verdict"] == Verdict.HOLDS else "Fails"
     return (
-        f"| {title} | {verdict} | {cost.elapsed_s:.1f} s | {cost.cpu_s:.1f} s "
-        f"| {cost.peak_mb:.0f} MB | {cost.result.get('program_runs', 0)} |"
+        f"| {title} | {verdict} | {cost.elapsed_s:.1f} | {cost.cpu_s:.1f} "
+        f"| {cost.peak_mb:.0f} | {cost.result.get('program_runs', 0)} |"
     )
 
 
@@ -111,7 +111,7 @@ def main() -> None:
     os.environ["CACHE_STORE"] = "redis"
     os.environ.pop("LABKIT_MYSQL_URL", None)  # Only a private server's costs can be counted.
     print(describe_machine(), end="\n\n")
-    print("| Check | Result | Time | CPU time | Memory | Program runs |")
+    print("| Check | Result | Time (s) | CPU time (s) | Memory (MB) | Program runs |")
     print("|---|---|--:|--:|--:|--:|")
     for title, expected, run in checks:
         with tempfile.TemporaryDirectory() as folder:

@@ -4,7 +4,7 @@ from dataclasses import asdict
 
 from lockcourse.checklist.review.documents import finding_markdown
 from lockcourse.checklist.review.loading import Cause, causes, opening
-from lockcourse.checklist.review.result import ANY_LOCK, LIKELY_CAUSES
+from lockcourse.checklist.review.result import ANY_LOCK
 from lockcourse.checklist.view.markdown import join_blocks
 
 _INTRODUCTION = """\
@@ -29,10 +29,10 @@ def page() -> str:
 
 
 def _symptoms() -> str:
-    rows = ["| What you see | Likely causes |", "|---|---|"]
+    rows = ["| What you see | Causes, the likeliest first |", "|---|---|"]
     ranking = opening().locks[ANY_LOCK].ranking
     for name, symptom in opening().symptoms.items():
-        links = [f"[{causes()[key].title}](#{key})" for key in ranking[name][:LIKELY_CAUSES]]
+        links = [f"[{causes()[key].title}](#{key})" for key in ranking[name]]
         if links:
             rows.append(f"| {symptom.label} | {'<br>'.join(links)} |")
     return "\n".join(rows)

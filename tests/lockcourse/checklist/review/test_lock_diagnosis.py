@@ -119,6 +119,11 @@ def test_the_manual_page_is_current():
     assert (ROOT / "docs/why-did-my-lock-fail.md").read_text("utf-8") == manual.page()
 
 
+def test_the_manuals_table_of_symptoms_leads_to_every_cause():
+    table = manual.page().partition("\n## ")[0]
+    assert [name for name in causes() if f"](#{name})" not in table] == []
+
+
 def test_a_review_is_saved_reopened_and_checked():
     code, text = converse(*STUCK_JOB, "s", "", "=Finish", start="review", interactive=True)
     assert code == 0 and "expireAfter" in text
