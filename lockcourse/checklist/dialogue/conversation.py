@@ -148,7 +148,7 @@ class Conversation:
             options[_NOT_MY_SITUATION] = _NOT_MY_SITUATION
             if case.redirected_from:
                 self.prompts.say("\n" + wrapped(f"Your situation is now: {case.recipe.symptom}"))
-        choice = self.prompts.choose(f"{fact.question} {fact.help}", options)
+        choice = self.prompts.choose(f"{fact.question}\n{fact.help}", options)
         if choice == _NOT_MY_SITUATION:
             self._start_again(rule)
         elif fact.id == "problem" and (self.interactive or rule.answers.get(RECIPE) == NO_RECIPE):

@@ -50,7 +50,7 @@ class Prompts:
         Raises:
             Command: the user typed b, s or q.
         """
-        self.say("\n" + wrapped(title))
+        self.say("\n" + "\n".join(map(wrapped, title.splitlines())))
         keys = {str(number): key for number, key in enumerate(options, start=1)}
         for number, key in keys.items():
             if headings and key in headings:
