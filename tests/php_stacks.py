@@ -7,6 +7,7 @@ PATH: on Debian 12, it has phpredis 5 and Laravel 8.
 """
 
 import os
+import re
 from pathlib import Path
 
 import pytest
@@ -25,6 +26,11 @@ UNUSED_PHP_EXTENSIONS = {
 
 def current_php() -> Path:
     return php_of(os.environ.get(SUITE, "testing"))
+
+
+def before_symfony_7_2(listing: str) -> str:
+    """Delete the argument that a listing's comment says to delete on those versions."""
+    return re.sub("retryDelay: .*", "", listing)
 
 
 def lean_php_ini() -> str:

@@ -16,8 +16,8 @@ import redis
 
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
-from tests.php_stacks import current_php
-from tests.reruns import rerun
+from tests.php_stacks import before_symfony_7_2, current_php
+from tests.reruns import TIMEOUT_S, rerun
 
 pytestmark = [pytest.mark.needs("current-php", "redis-server")]
 MESSENGER = Path(__file__).parent / "harness/messenger.php"
@@ -134,7 +134,7 @@ class TestMessenger:
         ) -> Any:
             listing, delay = render(request.param, "symfony", variant="requeue").source, 1000
             if before_7_2 or request.config.getoption("php") == "trixie":
-                listing = re.sub("retryDelay: .*", "", listing)
+                listing = before_symfony_7_2(listing)
                 [delay] = re.findall(r"`delay: (\d+)`", listing)
             worker = rf"""
                 require '{MESSENGER}';
@@ -205,5 +205,8 @@ def test_a_message_that_always_fails_or_loses_its_lock_is_kept(url: str, step: s
 
 @pytest.mark.repeat
 @pytest.mark.needs("laravel-10")
-def test_these_also_pass_on_debian_13() -> None:
-    rerun(__file__, "--php=trixie", "-k=not debian_13")
+@pytest.mark.timeout(TIMEOUT_S)
+def test_these_and_the_sweeps_also_pass_on_debian_13() -> None:
+    """The other databases and the second interruption run on the current Symfony."""
+    others = "debian_13 or postgresql or sqlite or mariadb or two_interruptions or recommended"
+    rerun(str(Path(__file__).parent), "--php=trixie", f"-k=symfony and not ({others})")

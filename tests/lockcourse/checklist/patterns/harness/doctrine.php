@@ -26,6 +26,12 @@ function entityManager(\PDO $pdo): ORM\EntityManager
     };
     $config = new ORM\Configuration();
     $config->setMetadataDriverImpl(new ORM\Mapping\Driver\AttributeDriver([]));
-    $config->enableNativeLazyObjects(true);
+    if (method_exists($config, 'enableNativeLazyObjects')) {
+        $config->enableNativeLazyObjects(true);
+    } else { // Debian 13's ORM generates proxy classes instead.
+        $config->setProxyDir(sys_get_temp_dir());
+        $config->setProxyNamespace('Proxies');
+        $config->setAutoGenerateProxyClasses(ORM\Proxy\ProxyFactory::AUTOGENERATE_EVAL);
+    }
     return new ORM\EntityManager(new DBAL\Connection(['pdo' => $pdo], $driver), $config);
 }

@@ -29,6 +29,8 @@ from tests.lockcourse.checklist.patterns.harness.framework_schema import (
 from tests.lockcourse.checklist.patterns.harness.php_runtime import PhpRuntime
 from tests.lockcourse.checklist.patterns.harness.python_runtime import PythonRuntime
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule, Scheduler, sweep
+from tests.php_stacks import before_symfony_7_2, current_php
+from tests.requirements import php_of
 
 RUNTIMES = {"python": PythonRuntime, "django": DjangoRuntime}
 START_TIME = 1_800_000_000.0
@@ -69,6 +71,8 @@ class Lab(ExitStack):
         for companion in case.companions:
             codes.append(render(companion, language, database, after=codes))
         self.sources = [self.edited(code.source) for code in codes]
+        if current_php() == php_of("trixie"):
+            self.sources = list(map(before_symfony_7_2, self.sources))
         self.models = [self.edited(one.migration) for one in codes if one.schema_kind == "models"]
         self.own_tables = own_tables("".join(code.schema for code in codes))
         scratch = tempfile.TemporaryDirectory(prefix="locklab-pattern-", dir=IN_MEMORY)
