@@ -484,6 +484,11 @@ class ChildProcess:
         nothing_to_read = not _readable([connection])
         return nothing_to_read or bool(connection.recv(1, socket.MSG_PEEK))
 
+    def has_given_up_connecting(self) -> bool:
+        """Return whether a database client has hung up before its handshake was answered."""
+        self._accept_connections()
+        return bool(_readable(self._awaiting_greeting, closed=True))
+
     def read_available(self, connection: socket.socket) -> bytes:
         """Read the data that has already arrived on a connection, without blocking."""
         ready = connection in self._connections and _readable([connection])
@@ -533,11 +538,15 @@ class ChildProcess:
             clock.remove_shared_memory(self.pid)
 
 
-def _readable(connections: Iterable[socket.socket]) -> list[socket.socket]:
-    """Return the readable sockets. Uses poll, because select rejects descriptors above 1023."""
+def _readable(connections: Iterable[socket.socket], *, closed: bool = False) -> list[socket.socket]:
+    """Return the readable sockets, or only those that the peer has `closed`.
+
+    This uses poll, because select rejects descriptors above 1023.
+    """
+    event = getattr(select, "POLLRDHUP", select.POLLHUP) if closed else select.POLLIN
     poll, by_fd = select.poll(), {sock.fileno(): sock for sock in connections}
     for fd in by_fd:
-        poll.register(fd, select.POLLIN)
+        poll.register(fd, event)
     return [by_fd[fd] for fd, _ in poll.poll(0)]
 
 

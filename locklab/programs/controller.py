@@ -158,6 +158,8 @@ class Controller:
             return False
         if self._greenlet and self.run.policy.files.lost_private_file(self.run.files):
             return False
+        if not self._greenlet and self.run.has_given_up_connecting():  # a spare that waited long
+            return False
         awaited = self.awaited_connection
         return not self.timers.is_overdue and (awaited is None or self.run.awaits_reply(awaited))
 

@@ -1,10 +1,14 @@
 """What makes the check of a program faster changes no verdict."""
 
+import os
+
 import pytest
 
-from locklab import correct_lock, explore, process
+from locklab import correct_lock, explore, process, serializable_outcome
 from locklab.engine.model.verdict import Verdict
 from locklab.programs.controller import Controller
+from locklab.programs.reply_tree import ReplyTree
+from locklab.stores import postgres
 
 pytestmark = pytest.mark.needs("php", "virtual-time")
 
@@ -79,3 +83,26 @@ def test_a_spare_that_is_never_used_changes_no_file_and_no_verdict(php, tmp_path
     assert with_spares.verdict is without.verdict is Verdict.HOLDS
     assert with_spares.program_runs > without.program_runs
     assert {file.name for file in tmp_path.glob("started-*")} == used
+
+
+@pytest.mark.needs("postgresql")
+def test_a_spare_whose_connection_has_timed_out_is_not_used(php, monkeypatch):
+    """libpq's timeout runs on the real clock, and nobody answers a spare until it is needed."""
+    source = """<?php
+    $dsn = 'pgsql:host=127.0.0.1;dbname=' . getenv('DB_DATABASE') . ';port=' . getenv('DB_PORT');
+    $db = new PDO($dsn, 'root', '', [PDO::ATTR_TIMEOUT => 2]);
+    $db->exec('INSERT INTO sale VALUES (1)');"""
+    prestart, late = ReplyTree.prestart, []
+
+    def start_one_early(tree):
+        prestart(tree)
+        if not late:
+            late.append(tree._root.suspended[-1].run.pid)
+            os.waitid(os.P_PID, late[0], os.WEXITED | os.WNOWAIT)
+
+    def setup(lab):
+        lab.shared.db = postgres("CREATE TABLE sale (item INT)")
+
+    monkeypatch.setattr(ReplyTree, "prestart", start_one_early)
+    result = explore(php(source, database="db"), setup=setup, check=serializable_outcome)
+    assert result.verdict is Verdict.HOLDS
