@@ -103,6 +103,7 @@ class Evidence:
         self.occupied_after_exit: set[tuple[int, int]] = set()
         self.long_pauses = False
         self.leases: set[str] = set()
+        self._removed_early: set[str] = set()  # keys that still had a TTL
         self.expired: set[str] = set()
         self.expired_in_section: set[str] = set()
         self._tracks_writes, self.with_ttl = bool(pauses), set[str]()
@@ -165,7 +166,9 @@ class Evidence:
             self.with_ttl.update(name for name, entry in after.items() if entry.expires_at_ms)
         removed = {key for key, _ in released(transition)}
         self.keys[REMOVED] |= removed
-        self.leases |= {key for key in removed if transition.before[key].expires_at_ms is not None}
+        early = {key for key in removed if transition.before[key].expires_at_ms is not None}
+        self._removed_early |= early
+        self.leases |= early
         self.keys[SET].update(written_keys(transition))
         self.keys[RENEWED] |= renewed_keys(transition)
         self.keys[RENEWED] |= {
@@ -188,8 +191,7 @@ class Evidence:
 
     def likely_locks(self, *, has_seen_end: bool) -> frozenset[str]:
         """Until a schedule has reached its end, any key with a TTL may yet be released."""
-        keys = self.keys
-        locks = self.leases & (keys[CONTENDED] | (keys[SET] & keys[REMOVED]))
+        locks = (self.leases & self.keys[CONTENDED]) | (self._removed_early & self.keys[SET])
         return frozenset(locks if locks or has_seen_end else self.with_ttl)
 
     def record_search(

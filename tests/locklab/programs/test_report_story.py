@@ -153,6 +153,14 @@ def test_a_search_that_gives_up_before_the_release_suggests_checking_the_lock(ph
     assert result.verdict == "gave up" and "k as a lock, check=correct_lock" in report(result)
 
 
+@pytest.mark.needs("php", "virtual-time")
+def test_a_queues_reserved_jobs_are_not_offered_as_a_lock(php):
+    code = "$redis->zAdd('reserved', time() + 90, 'job'); $redis->zRem('reserved', 'job');"
+    code += "foreach (range(1, 5) as $_) $redis->incr('n');"
+    result = explore(php(code), check=serializable_outcome, moves_max=4)
+    assert result.verdict == "gave up" and "as a lock" not in report(result)
+
+
 def test_a_log_gets_progress_once_per_stage_and_every_half_minute(monkeypatch, capsys):
     display = ProgressDisplay()
     for now_s in range(75):
