@@ -104,7 +104,9 @@ class SerialLab(Lab):
             "set": self.redis.scard,
             "zset": self.redis.zcard,
         }
-        keys = [(key, readers[self.redis.type(key)](key)) for key in self.redis.keys("*")]
+        # Symfony 6.4 tests the server with this key, which lives for only 1 ms.
+        names = set(self.redis.keys("*")) - {"symfony_check_support_time"}
+        keys = [(key, readers[self.redis.type(key)](key)) for key in names]
         files = [(str(one), one.read_bytes()) for one in self.folder.rglob("*") if one.is_file()]
         entries = [*self.rows().items(), *keys, *files, ("effects", self.effects)]
         return sorted(VARYING.sub("…", repr(entry)) for entry in entries)
