@@ -15,7 +15,7 @@ from tests.browser.test_stepper import SCHEDULER, button
 TIMED = """() => {
     window.drawn = [];
     const report = document.querySelectorAll('.jp-OutputArea-output .widget-html-content');
-    const last = report[report.length - 1];
+    const last = [...report].findLast(each => each.checkVisibility());
     let pressed = 0;
     const start = () => { pressed = performance.now(); };
     addEventListener('mousedown', start, true);
@@ -29,7 +29,7 @@ TIMED = """() => {
 KERNEL = """
 import time
 from labkit import stepper as view
-plain = view._View._after
+plain = view._View._apply
 
 
 def timed(self, change):
@@ -39,7 +39,7 @@ def timed(self, change):
         print(time.perf_counter() - begin, time.process_time() - cpu, file=file)
 
 
-view._View._after = timed
+view._View._apply = timed
 """
 SLIDERS = """
 import time
@@ -92,10 +92,11 @@ def test_a_click_on_the_stepper(open_notebook, tmp_path, present):
     path = tmp_path / "kernel.txt"
     widget = SCHEDULER.format(settings=f", present={present}")
     opened = open_notebook(notebook(tmp_path, KERNEL.format(path=str(path)), widget))
+    opened.page.set_default_timeout(30_000)
     opened.page.get_by_role("button", name="Undo").wait_for()
     opened.page.evaluate(TIMED)
     for _ in range(9):
-        for name in ("A: ", "B: ", "A~", "Undo", "Restart"):
+        for name in ("A: ", "B: ", "Undo", "Redo", "Restart"):
             before = opened.page.evaluate("window.drawn.length")
             button(opened, name).click()
             opened.page.wait_for_function("n => window.drawn.length > n", arg=before)
