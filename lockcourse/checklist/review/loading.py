@@ -82,7 +82,8 @@ def causes() -> dict[str, Cause]:
 def lock(name: str) -> Lock:
     """Read a lock's file, in which each cause replaces some fields of the general one.
 
-    With `like = "other_lock"`, a cause starts from that lock's version instead.
+    With `like = "other_lock"`, a cause starts from that lock's version instead. The fixes of
+    `in_a_job.causes` could make a queued job fail, so they also get `in_a_job.steps`.
     """
     table = dict(read(FOLDER / "locks" / f"{name}.toml"))
     syntax, own = table.pop("syntax", ""), {}
@@ -97,6 +98,9 @@ def lock(name: str) -> Lock:
             fields["code"], fields["steps"] = listings.snippet(**source)
         fields["code"] = fields.get("code", base.code).strip()
         own[key] = replace(base, **fields)
+    if in_a_job := table.pop("in_a_job", None):
+        for key in in_a_job["causes"]:
+            own[key] = replace(own[key], steps=[*own[key].steps, *in_a_job["steps"]])
     table["ranking"] = _ranking(table.get("ranking", {}), own)
     return Lock(causes=own, **table)
 
