@@ -13,7 +13,7 @@ function requestExport(\Redis $redis, int $accountId, callable $dispatch): bool
         $dispatch(['account_id' => $accountId, 'token' => $token]);
         return true;
     } catch (\RuntimeException) {
-        releaseLock($redis, $key, $token); // There is no job to release the lock.
+        releaseOrLog($redis, $key, $token); // There is no job to release the lock.
         return false;
     }
 }
@@ -25,6 +25,18 @@ function runExport(\Redis $redis, array $job, callable $export): void
     try {
         $export($job['account_id']);
     } finally {
-        releaseLock($redis, $key, $job['token']);
+        releaseOrLog($redis, $key, $job['token']);
+    }
+}
+
+/** Logs a lost lock or a Redis error, because neither must fail finished work. */
+function releaseOrLog(\Redis $redis, string $key, string $token): void
+{
+    try {
+        if (!releaseLock($redis, $key, $token)) {
+            error_log("$key was lost before its release.");
+        }
+    } catch (\RedisException $error) {
+        error_log("Could not release $key: {$error->getMessage()}");
     }
 }
