@@ -5,11 +5,11 @@ from urllib.parse import parse_qsl, urlencode
 
 import pytest
 
-from tests.lockcompat.recordings import covering, free_text, merged, recorded
+from tests.lockcompat.recordings import covering, distinct, free_text, merged, recorded
 
 WEBSITE, RECIPES, REVIEWS = recorded("website"), recorded("recipes"), recorded("reviews")
+JOBS = distinct({commit: release["job"] for commit, release in WEBSITE.items()})
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
-each_commit = pytest.mark.parametrize("commit", WEBSITE)
 
 #: Layout and painting would take most of the time of a test that only reads the elements.
 HIDE = """{
@@ -91,7 +91,7 @@ def broken(page, links, expected):
     return page.evaluate(BROKEN, [[urlencode(link) for link in links], expected])
 
 
-@each_commit
+@pytest.mark.parametrize("commit", WEBSITE)
 def test_every_page_keeps_its_address(commit, book):
     assert [name for name in WEBSITE[commit]["pages"] if not (book / name).is_file()] == []
 
@@ -128,11 +128,11 @@ def test_every_challenge_and_exercise_keeps_its_progress(page, book):
 
 @pytest.mark.parametrize(
     ("commit", "place"),
-    [(commit, place) for commit in WEBSITE for place in ("chapter", "link")]
-    + [(commit, "draft") for commit in WEBSITE if commit != "641deabd"],
+    [(commit, place) for commit in JOBS for place in ("chapter", "link")]
+    + [(commit, "draft") for commit in JOBS if commit != "641deabd"],
 )
 def test_a_job_opens_with_both_rules(commit, place, page, book):
-    job = WEBSITE[commit]["job"]
+    job = JOBS[commit]
     if place == "chapter":
         open_with(page, book, "notebooks/10-decide.html", job["storage"])
         page.locator("lab-checklist").scroll_into_view_if_needed()
@@ -164,9 +164,9 @@ def test_the_practice_rounds_remember_the_language(page, book):
         assert [shown.get_attribute("data-language")] == list(storage.values())
 
 
-@each_commit
+@pytest.mark.parametrize("commit", JOBS)
 def test_the_checklist_remembers_the_stack(commit, page, book):
-    job = WEBSITE[commit]["job"]
+    job = JOBS[commit]
     open_with(page, book, f"decide.html#view={RECIPES[commit]['patterns'][0]}", job["storage"])
     for key, value in job["records"][0]["answers"].items():
         if key.startswith("stack_"):

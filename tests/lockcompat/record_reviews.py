@@ -16,13 +16,12 @@ OPENINGS = {
 
 def reviews(site: Path, scratch: Path) -> dict[str, Any]:
     """Return every possible answer, and each kind of review as the terminal and `site` save it."""
-    from lockcourse.checklist import review
-    from lockcourse.checklist.failures.result import opening_questions
     from lockcourse.checklist.model import UNKNOWN
+    from lockcourse.checklist.review.loading import form, opening_questions
     from locklab.command.checkup import chromium
     from tests.browser.conftest import QUIET
 
-    six = {one.id: [*one.choices, UNKNOWN] for one in review.form().questions}
+    six = {one.id: [*one.choices, UNKNOWN] for one in form().questions}
     choices = {one.id: [*one.choices] for one in opening_questions()} | six
     # The last real choices overrule what the library fills in, so losing one changes the result.
     overruled = {key: values[-2] for key, values in six.items()}

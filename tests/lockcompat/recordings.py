@@ -13,6 +13,15 @@ def recorded(name: str) -> dict[str, Any]:
     return {path.parent.name: json.loads(path.read_text("utf-8")) for path in paths}
 
 
+def distinct(recordings: dict[str, Any]) -> dict[str, Any]:
+    """Keep the first of equal recordings, so that a release adds tests only for its changes."""
+    kept: dict[str, Any] = {}
+    for name, recording in recordings.items():
+        if recording not in kept.values():
+            kept[name] = recording
+    return kept
+
+
 def merged(recordings: Iterable[Any]) -> Any:
     """Unite nested mappings of lists, so that a slow test opens what commits share only once."""
     parts = list(recordings)

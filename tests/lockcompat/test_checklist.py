@@ -7,9 +7,9 @@ import pytest
 
 from locklab.command.build_site import decision
 from locklab.decision import load
-from tests.lockcompat.recordings import covering, recorded
+from tests.lockcompat.recordings import covering, distinct, recorded
 
-RECORDED = recorded("checklist")
+RECORDED = distinct(recorded("checklist"))
 pytestmark = pytest.mark.parametrize("old", RECORDED.values(), ids=RECORDED)
 
 

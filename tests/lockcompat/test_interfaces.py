@@ -15,7 +15,7 @@ from locklab.command.invariants import parse_invariant
 from locklab.programs.markers import EVENTS
 from tests.lockcompat import interfaces
 from tests.lockcompat.python_api import PACKAGES
-from tests.lockcompat.recordings import recorded
+from tests.lockcompat.recordings import distinct, recorded
 
 ROOT = Path(__file__).parents[2]
 RECORDED = recorded("interfaces")
@@ -29,12 +29,13 @@ def names(section):
 
 
 def entries(section):
-    """Return one test parameter for each key of a recorded mapping in each commit."""
-    return [
-        pytest.param(key, value, id=f"{commit}-{key}")
+    """Return one test parameter for each distinct entry of a recorded mapping."""
+    items = {
+        f"{commit}-{key}": (key, value)
         for commit, recording in RECORDED.items()
         for key, value in recording.get(section, {}).items()
-    ]
+    }
+    return [pytest.param(*item, id=name) for name, item in distinct(items).items()]
 
 
 @cache

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from lockcourse.browser.definitions import needed
-from tests.lockcompat.recordings import notebooks, recorded
+from tests.lockcompat.recordings import distinct, notebooks, recorded
 
 HERE = Path(__file__).parent
 CURRENT = notebooks(HERE.parents[1])
@@ -68,7 +68,7 @@ def test_every_version_of_a_cell_runs_without_errors(chapter, tmp_path):
     without_known_results(CURRENT.get(chapter, []), known)
     editions = {
         edition: without_known_results(cells, known)
-        for edition, cells in CHANGED.items()
+        for edition, cells in distinct(CHANGED).items()
         if edition.partition("-")[2] == chapter
     }
     result = run(editions, tmp_path)
@@ -76,7 +76,7 @@ def test_every_version_of_a_cell_runs_without_errors(chapter, tmp_path):
 
 
 @pytest.mark.repeat
-@pytest.mark.parametrize("notebook", CHANGED)
+@pytest.mark.parametrize("notebook", distinct(CHANGED))
 def test_an_old_notebook_runs_without_errors(notebook, tmp_path):
     result = run({notebook: CHANGED[notebook]}, tmp_path)
     assert result.returncode == 0, result.stderr

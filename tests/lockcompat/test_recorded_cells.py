@@ -9,7 +9,7 @@ from types import ModuleType
 import pytest
 
 from labkit.recorded import MODE_VARIABLE, PROGRAMS
-from tests.lockcompat.recordings import recorded
+from tests.lockcompat.recordings import distinct, recorded
 
 RECORDED_CALL = re.compile(r"\b(live_or_recorded|run_for_real)\(")
 DEFINITION = ast.Import | ast.ImportFrom | ast.FunctionDef | ast.ClassDef
@@ -42,7 +42,7 @@ def recorded_calls(cells, namespace):
 
 
 @pytest.mark.slow(portable=True)
-@pytest.mark.parametrize("edition", EDITIONS)
+@pytest.mark.parametrize("edition", distinct(EDITIONS))
 def test_a_released_notebook_finds_its_recordings(edition, monkeypatch):
     monkeypatch.delenv(MODE_VARIABLE, raising=False)
     for need, program in PROGRAMS.items():
