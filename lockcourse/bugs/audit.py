@@ -36,7 +36,7 @@ class Library:
         name: the label in the report.
         package: the distribution name on PyPI.
         key: the Redis key that the lock uses.
-        claims: a paraphrase of the library's documentation, with its source.
+        claims: a paraphrase of the library's documentation. The report does not print it.
         module: the import name. It is imported before the search, because an import that consumes
             random numbers would make the first run differ from the others.
         make: creates the lock object from a Redis client.
@@ -282,9 +282,6 @@ def _tables(libraries: list[Library]) -> Iterator[str]:
     for library in libraries:
         answers = " | ".join(_format_result(ask(library, question)) for question in QUESTIONS)
         yield f"| **{library.name}** {library.version} | {answers} |"
-    yield ""
-    yield "## What their documentation says\n"
-    yield from (f"* {library.name}: {library.claims}." for library in libraries)
     yield ""
 
 
