@@ -28,7 +28,7 @@ def current_php() -> Path:
     return php_of(os.environ.get(SUITE, "testing"))
 
 
-def before_symfony_7_2(listing: str) -> str:
+def before_symfony_7_3(listing: str) -> str:
     """Delete the argument that a listing's comment says to delete on those versions."""
     return re.sub("retryDelay: .*", "", listing)
 

@@ -1,25 +1,25 @@
 <?php
 
 require_once __DIR__ . '/../../code/includes/call_redis.php';
+require_once __DIR__ . '/../../code/includes/release_or_log.php';
+// if requeue
+require_once __DIR__ . '/../../code/includes/retry_during_outage.php';
+// endif
 
 const TTL_SECONDS = 60; // Longer than the slowest build.
 // if wait
 const WAIT_SECONDS = 10; // Longer than the usual work, and below the timeout of the caller.
 // elif requeue
-const RETRY_SECONDS = 15;
+const RETRY_SECONDS = 15; // About as long as the usual build.
 // endif
-
-// Delete the lock only if we still own it.
-const RELEASE = <<<'LUA'
-    if redis.call('GET', KEYS[1]) == ARGV[1] then
-        return redis.call('DEL', KEYS[1])
-    end
-    return 0
-    LUA;
 
 /** Returns true once the report is up to date. */
 function buildReport(
+    // if requeue
+    \Closure $connect, // Returns a new, connected \Redis.
+    // else
     \Redis $redis,
+    // endif
     object $reports,
     int $reportId,
     // if requeue
@@ -29,7 +29,7 @@ function buildReport(
     // Check under the lock, because the previous holder may have built it.
     $build = fn () => $reports->isStale($reportId) ? $reports->build($reportId) : null;
     // if requeue
-    if (!runLocked($redis, "lock:report:$reportId", $build)) {
+    if (!runLocked($connect, "lock:report:$reportId", $build)) {
         $job->requeue(RETRY_SECONDS); // Keep the message, because the holder may crash.
         return false;
     }
@@ -41,7 +41,11 @@ function buildReport(
 }
 
 /** $redis must not serialize or compress values. */
+// if requeue
+function runLocked(\Closure $connect, string $key, callable $work): bool
+// else
 function runLocked(\Redis $redis, string $key, callable $work): bool
+// endif
 {
     $token = bin2hex(random_bytes(16));
     // if wait
@@ -51,6 +55,15 @@ function runLocked(\Redis $redis, string $key, callable $work): bool
             throw new \RuntimeException("$key is still locked.");
         }
         usleep(random_int(100_000, 300_000));
+    }
+    // elif requeue
+    // Wait out a short Redis outage, which would otherwise fail every queued job.
+    $isOurs = retryDuringOutage(function () use ($connect, $key, $token, &$redis) {
+        $redis = $connect();
+        return callRedis($redis, fn () => $redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS]));
+    });
+    if (!$isOurs) {
+        return false; // Another worker holds the lock.
     }
     // else
     if (!callRedis($redis, fn () => $redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS]))) {
@@ -63,6 +76,6 @@ function runLocked(\Redis $redis, string $key, callable $work): bool
         }
         return true;
     } finally {
-        callRedis($redis, fn () => $redis->eval(RELEASE, [$key, $token], 1));
+        releaseOrLog($redis, $key, $token); // Deletes the lock only if we still own it.
     }
 }

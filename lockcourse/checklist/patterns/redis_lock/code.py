@@ -1,12 +1,18 @@
-from contextlib import suppress
+import logging
 
-from redis.exceptions import LockNotOwnedError
+from redis.exceptions import RedisError
+
+# if requeue
+from lockcourse.checklist.code.includes.retry_during_outage import retry_during_outage
+# endif
+
+logger = logging.getLogger(__name__)
 
 TTL_SECONDS = 60  # Longer than the slowest build.
 # if wait
 WAIT_SECONDS = 10  # Longer than the usual work, and below the timeout of the caller.
 # elif requeue
-RETRY_SECONDS = 15
+RETRY_SECONDS = 15  # About as long as the usual build.
 # endif
 
 
@@ -20,7 +26,10 @@ def build_report(
 ):
     """Return True once the report is up to date."""
     key = f"lock:report:{report_id}"
-    # if skip requeue
+    # if requeue
+    # Wait out a short Redis outage, which would otherwise fail every queued job.
+    lock = retry_during_outage(redis.lock(key, timeout=TTL_SECONDS, blocking=False))
+    # elif skip
     lock = redis.lock(key, timeout=TTL_SECONDS, blocking=False)
     # else
     lock = redis.lock(key, timeout=TTL_SECONDS, blocking_timeout=WAIT_SECONDS)
@@ -39,8 +48,10 @@ def build_report(
         if reports.is_stale(report_id) and reports.build(report_id) is False:
             raise RuntimeError("The build failed.")
     finally:
-        with suppress(LockNotOwnedError):  # It has already expired.
+        try:
             lock.release()
+        except RedisError as error:  # Also if it has expired. Do not fail finished work.
+            logger.warning("Could not release %s: %s", lock.name, error)
     # if requeue
     job.acknowledge()
     # endif

@@ -1,23 +1,27 @@
 # if requeue
-from contextlib import suppress
+import logging
 
 from celery import shared_task
 from celery.exceptions import Ignore
 from django.conf import settings
 from redis import Redis
-from redis.exceptions import LockNotOwnedError
+from redis.exceptions import RedisError
+
+from lockcourse.checklist.code.includes.retry_during_outage import retry_during_outage
 
 from .models import Report
 
 TTL_SECONDS = 60  # Longer than the slowest build.
-RETRY_SECONDS = 15
+RETRY_SECONDS = 15  # About as long as the usual build.
 
+logger = logging.getLogger(__name__)
 redis = Redis.from_url(settings.REDIS_URL, socket_timeout=5)
 
 
 @shared_task(bind=True)  # Keep your own options, such as max_retries and autoretry_for.
 def build_report(self, report_id):
-    lock = redis.lock(f"lock:report:{report_id}", timeout=TTL_SECONDS)
+    # Wait out a short Redis outage, which would otherwise fail every queued job.
+    lock = retry_during_outage(redis.lock(f"lock:report:{report_id}", timeout=TTL_SECONDS))
     has_no_queue = self.request.is_eager or self.request.called_directly  # As in your tests.
     is_nested = len(self.request_stack) > 1  # The task has called itself.
     if not lock.acquire(blocking=has_no_queue or is_nested):
@@ -30,8 +34,10 @@ def build_report(self, report_id):
         if report.is_stale():  # The previous holder may have done the work.
             report.build()
     finally:
-        with suppress(LockNotOwnedError):  # It has already expired.
+        try:
             lock.release()
+        except RedisError as error:  # Also if it has expired. Do not fail finished work.
+            logger.warning("Could not release %s: %s", lock.name, error)
 
 
 # endif

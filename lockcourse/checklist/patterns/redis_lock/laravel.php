@@ -1,14 +1,13 @@
 <?php
 
 use Illuminate\Support\Facades\Cache;
-
-require_once __DIR__ . '/../../code/includes/protect_redis_locks.php';
+use Illuminate\Support\Facades\Log;
 
 const TTL_SECONDS = 60; // Longer than the slowest build.
 // if wait
 const WAIT_SECONDS = 10; // Longer than the usual work, and below the timeout of the caller.
 // elif requeue
-const RETRY_SECONDS = 15;
+const RETRY_SECONDS = 15; // About as long as the usual build.
 // endif
 
 /** Returns true once the report is up to date. */
@@ -39,7 +38,9 @@ function buildReport(
             throw new \RuntimeException('The build failed.');
         }
     } finally {
-        $lock->release();
+        if (!rescue(fn () => $lock->release())) { // Do not fail finished work.
+            Log::warning("Could not release lock:report:$reportId. It may have expired.");
+        }
     }
     return true;
 }

@@ -1,25 +1,33 @@
 <?php
 
 use Symfony\Component\Lock\LockFactory;
-use Symfony\Component\Lock\Store\RedisStore;
 // if requeue
+use Symfony\Component\Lock\Store\StoreFactory;
 use Symfony\Component\Messenger\Exception\RecoverableMessageHandlingException;
 
 require_once __DIR__ . '/../../code/includes/keep_retries.php';
+require_once __DIR__ . '/../../code/includes/retry_during_outage.php';
 // endif
+require_once __DIR__ . '/../../code/includes/release_symfony_lock.php';
 
 const TTL_SECONDS = 60; // Longer than the slowest build.
 // if wait
 const WAIT_SECONDS = 10; // Longer than the usual work, and below the timeout of the caller.
 // elif requeue
-const RETRY_SECONDS = 15;
+const RETRY_SECONDS = 15; // About as long as the usual build.
 // endif
 
 /** Returns true once the report is up to date. */
-function buildReport(\Predis\Client $redis, object $reports, int $reportId): bool
+// if requeue
+function buildReport(string|\Predis\Client $lockDsn, object $reports, int $reportId): bool
+// else
+function buildReport(LockFactory $locks, object $reports, int $reportId): bool
+// endif
 {
-    $locks = new LockFactory(new RedisStore($redis, TTL_SECONDS));
-    $lock = $locks->createLock("lock:report:$reportId", TTL_SECONDS, autoRelease: false);
+    $key = "lock:report:$reportId";
+    // if skip wait
+    $lock = $locks->createLock($key, TTL_SECONDS, autoRelease: false);
+    // endif
     // if wait
     $deadline = microtime(true) + WAIT_SECONDS; // acquire(true) would wait without a limit.
     while (!$lock->acquire()) {
@@ -28,19 +36,25 @@ function buildReport(\Predis\Client $redis, object $reports, int $reportId): boo
         }
         usleep(random_int(100_000, 300_000));
     }
-    // else
-    if (!$lock->acquire()) {
-        // if requeue
+    // elif requeue
+    // Wait out a short Redis outage, which would otherwise fail every queued job.
+    $lock = retryDuringOutage(function () use ($lockDsn, $key) {
+        $locks = new LockFactory(StoreFactory::createStore($lockDsn)); // A new connection.
+        $lock = $locks->createLock($key, TTL_SECONDS, autoRelease: false);
+        return $lock->acquire() ? $lock : null;
+    });
+    if (!$lock) {
         // Messenger retries after this exception, even beyond max_retries.
         throw new RecoverableMessageHandlingException(
             KeepRetries::BUSY,
-            // Before Symfony 7.2, delete this argument, and set at least `delay: 10000` in the
+            // Before Symfony 7.3, delete this argument, and set at least `delay: 10000` in the
             // transport's retry_strategy. By default, the message would return twice a second.
             retryDelay: RETRY_SECONDS * 1000,
         );
-        // else
+    }
+    // else
+    if (!$lock->acquire()) {
         return false; // Skip this run. The next one catches up.
-        // endif
     }
     // endif
     try {
@@ -49,7 +63,7 @@ function buildReport(\Predis\Client $redis, object $reports, int $reportId): boo
             throw new \RuntimeException('The build failed.');
         }
     } finally {
-        $lock->release();
+        releaseOrLog($lock, $key); // Never fails finished work.
     }
     return true;
 }

@@ -2,8 +2,6 @@
 
 use Illuminate\Console\Scheduling\Schedule;
 
-require_once __DIR__ . '/../../code/includes/protect_redis_locks.php';
-
 /** Call this where you define your schedule. */
 function scheduleReport(Schedule $schedule, callable $work): void
 {

@@ -1,6 +1,10 @@
 <?php
 
 require_once __DIR__ . '/../../code/includes/call_redis.php';
+require_once __DIR__ . '/../../code/includes/release_or_log.php';
+// if requeue
+require_once __DIR__ . '/../../code/includes/retry_during_outage.php';
+// endif
 
 const TTL_SECONDS = 60; // Several times the slowest step.
 // if wait
@@ -17,19 +21,15 @@ const RENEW = <<<'LUA'
     return 0
     LUA;
 
-// Delete the lock only if we still own it.
-const RELEASE = <<<'LUA'
-    if redis.call('GET', KEYS[1]) == ARGV[1] then
-        return redis.call('DEL', KEYS[1])
-    end
-    return 0
-    LUA;
-
 /**
  * Returns true once the task is finished. $task stores its progress for all workers to see.
  * $redis must not serialize or compress values.
  */
+// if requeue
+function runTask(\Closure $connect, string $name, object $task): bool
+// else
 function runTask(\Redis $redis, string $name, object $task): bool
+// endif
 {
     $key = "lock:$name";
     $token = bin2hex(random_bytes(16));
@@ -41,38 +41,51 @@ function runTask(\Redis $redis, string $name, object $task): bool
         }
         usleep(random_int(100_000, 300_000));
     }
+    // elif requeue
+    // Wait out a short Redis outage, which would otherwise fail every queued job.
+    $isOurs = retryDuringOutage(function () use ($connect, $key, $token, &$redis) {
+        $redis = $connect();
+        return callRedis($redis, fn () => $redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS]));
+    });
+    if (!$isOurs) {
+        return false; // Another worker holds the lock.
+    }
     // else
     if (!callRedis($redis, fn () => $redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS]))) {
-        // if requeue
-        return false; // handleJob() requeues the message.
-        // else
         return false; // Skip this run.
-        // endif
     }
     // endif
     try {
         while (!$task->isFinished()) {
-            if (!callRedis($redis, fn () => $redis->eval(RENEW, [$key, $token, TTL_SECONDS], 1))) {
-                // if requeue
+            // if requeue
+            $isOurs = retryDuringOutage(function () use ($connect, $key, $token, &$redis) {
+                $redis = $connect();
+                $renew = fn () => $redis->eval(RENEW, [$key, $token, TTL_SECONDS], 1);
+                return callRedis($redis, $renew);
+            });
+            if (!$isOurs) {
                 return false; // The lock was lost, so stop and requeue.
-                // else
-                throw new \RuntimeException('The lock was lost. Run the task again.');
-                // endif
             }
+            // else
+            if (!callRedis($redis, fn () => $redis->eval(RENEW, [$key, $token, TTL_SECONDS], 1))) {
+                throw new \RuntimeException('The lock was lost. Run the task again.');
+            }
+            // endif
             if ($task->runNextStep() === false) {
                 throw new \RuntimeException('The step failed.');
             }
         }
     } finally {
-        callRedis($redis, fn () => $redis->eval(RELEASE, [$key, $token], 1));
+        releaseOrLog($redis, $key, $token); // Deletes the lock only if we still own it.
     }
     return true;
 }
 // if requeue
 
-function handleJob(\Redis $redis, string $name, object $task, object $job): void
+/** $connect returns a new, connected \Redis. */
+function handleJob(\Closure $connect, string $name, object $task, object $job): void
 {
-    $isFinished = runTask($redis, $name, $task);
+    $isFinished = runTask($connect, $name, $task);
     // Keep an unfinished job's message, because the holder may crash.
     $isFinished ? $job->acknowledge() : $job->requeue(RETRY_SECONDS);
 }

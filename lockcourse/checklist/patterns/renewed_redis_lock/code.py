@@ -1,6 +1,12 @@
-from contextlib import suppress
+import logging
 
-from redis.exceptions import LockNotOwnedError
+from redis.exceptions import LockNotOwnedError, RedisError
+
+# if requeue
+from lockcourse.checklist.code.includes.retry_during_outage import retry_during_outage
+# endif
+
+logger = logging.getLogger(__name__)
 
 TTL_SECONDS = 60  # Several times the slowest step.
 # if wait
@@ -13,7 +19,10 @@ RETRY_SECONDS = 60
 def run_task(redis, name, task):
     """Return True once the task is finished. `task` stores its progress for all workers to see."""
     key = f"lock:{name}"
-    # if skip requeue
+    # if requeue
+    # Wait out a short Redis outage, which would otherwise fail every queued job.
+    lock = retry_during_outage(redis.lock(key, timeout=TTL_SECONDS, blocking=False))
+    # elif skip
     lock = redis.lock(key, timeout=TTL_SECONDS, blocking=False)
     # else
     lock = redis.lock(key, timeout=TTL_SECONDS, blocking_timeout=WAIT_SECONDS)
@@ -36,8 +45,10 @@ def run_task(redis, name, task):
         return False  # The lock was lost, so stop and requeue.
     # endif
     finally:
-        with suppress(LockNotOwnedError):  # It has already expired.
+        try:
             lock.release()
+        except RedisError as error:  # Also if it has expired. Do not fail finished work.
+            logger.warning("Could not release %s: %s", lock.name, error)
     return True
 
 

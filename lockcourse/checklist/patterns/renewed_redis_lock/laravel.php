@@ -2,8 +2,7 @@
 
 use Illuminate\Contracts\Cache\Lock;
 use Illuminate\Support\Facades\Cache;
-
-require_once __DIR__ . '/../../code/includes/protect_redis_locks.php';
+use Illuminate\Support\Facades\Log;
 
 const TTL_SECONDS = 60; // Several times the slowest step.
 // if wait
@@ -41,7 +40,9 @@ function runTask(string $name, object $task): bool
             throw_if($task->runNextStep() === false, 'The step failed.');
         }
     } finally {
-        $lock->release();
+        if (!rescue(fn () => $lock->release())) { // Do not fail finished work.
+            Log::warning("Could not release lock:$name. It may have expired.");
+        }
     }
     return true;
 }

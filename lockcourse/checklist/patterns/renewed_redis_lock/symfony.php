@@ -1,12 +1,14 @@
 <?php
 
 use Symfony\Component\Lock\LockFactory;
-use Symfony\Component\Lock\Store\RedisStore;
 // if requeue
+use Symfony\Component\Lock\Store\StoreFactory;
 use Symfony\Component\Messenger\Exception\RecoverableMessageHandlingException;
 
 require_once __DIR__ . '/../../code/includes/keep_retries.php';
+require_once __DIR__ . '/../../code/includes/retry_during_outage.php';
 // endif
+require_once __DIR__ . '/../../code/includes/release_symfony_lock.php';
 
 const TTL_SECONDS = 60; // Several times the slowest step.
 // if wait
@@ -16,10 +18,16 @@ const RETRY_SECONDS = 60;
 // endif
 
 /** Returns true once the task is finished. $task stores its progress for all workers to see. */
-function runTask(\Predis\Client $redis, string $name, object $task): bool
+// if requeue
+function runTask(string|\Predis\Client $lockDsn, string $name, object $task): bool
+// else
+function runTask(LockFactory $locks, string $name, object $task): bool
+// endif
 {
-    $locks = new LockFactory(new RedisStore($redis, TTL_SECONDS));
-    $lock = $locks->createLock("lock:$name", TTL_SECONDS, autoRelease: false);
+    $key = "lock:$name";
+    // if skip wait
+    $lock = $locks->createLock($key, TTL_SECONDS, autoRelease: false);
+    // endif
     // if wait
     $deadline = microtime(true) + WAIT_SECONDS; // acquire(true) would wait without a limit.
     while (!$lock->acquire()) {
@@ -28,19 +36,25 @@ function runTask(\Predis\Client $redis, string $name, object $task): bool
         }
         usleep(random_int(100_000, 300_000));
     }
-    // else
-    if (!$lock->acquire()) {
-        // if requeue
+    // elif requeue
+    // Wait out a short Redis outage, which would otherwise fail every queued job.
+    $lock = retryDuringOutage(function () use ($lockDsn, $key) {
+        $locks = new LockFactory(StoreFactory::createStore($lockDsn)); // A new connection.
+        $lock = $locks->createLock($key, TTL_SECONDS, autoRelease: false);
+        return $lock->acquire() ? $lock : null;
+    });
+    if (!$lock) {
         // Messenger retries after this exception, even beyond max_retries.
         throw new RecoverableMessageHandlingException(
             KeepRetries::BUSY,
-            // Before Symfony 7.2, delete this argument, and set at least `delay: 10000` in the
+            // Before Symfony 7.3, delete this argument, and set at least `delay: 10000` in the
             // transport's retry_strategy. By default, the message would return twice a second.
             retryDelay: RETRY_SECONDS * 1000,
         );
-        // else
+    }
+    // else
+    if (!$lock->acquire()) {
         return false; // Skip this run. The next one catches up.
-        // endif
     }
     // endif
     try {
@@ -51,7 +65,7 @@ function runTask(\Predis\Client $redis, string $name, object $task): bool
             }
         }
     } finally {
-        $lock->release();
+        releaseOrLog($lock, $key); // Never fails finished work.
     }
     return true;
 }

@@ -97,6 +97,12 @@ function releaseRedisSlot(\Redis $redis, string $name, string $holder): void
 {
     // Unlike zRem(), a script bypasses the client's serializer, as the acquisition did.
     $script = "return redis.call('ZREM', KEYS[1], ARGV[1])";
-    callRedis($redis, fn () => $redis->eval($script, ["semaphore:$name", $holder], 1));
+    try {
+        if (!callRedis($redis, fn () => $redis->eval($script, ["semaphore:$name", $holder], 1))) {
+            error_log("A slot of $name was lost before its release.");
+        }
+    } catch (\RedisException $error) { // Do not fail finished work. The TTL frees the slot.
+        error_log("Could not release a slot of $name: {$error->getMessage()}");
+    }
 }
 // endif

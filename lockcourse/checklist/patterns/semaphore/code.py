@@ -1,4 +1,9 @@
-# if table
+# if redis
+import logging
+
+from redis.exceptions import RedisError
+
+# else
 from contextlib import closing
 
 from lockcourse.checklist.code.includes.transaction import transaction
@@ -63,6 +68,8 @@ def release_slot(db, name, holder):
 # else
 SLOTS = 5
 
+logger = logging.getLogger(__name__)
+
 # KEYS[1] is a sorted set of holders, scored by their expiry.
 # It returns 1 if the holder has a slot.
 ACQUIRE_SLOT = """
@@ -85,7 +92,11 @@ def acquire_redis_slot(redis, name, holder):
 
 def release_redis_slot(redis, name, holder):
     """Call this in a finally block. It never frees another holder's slot."""
-    redis.zrem(f"semaphore:{name}", holder)
+    try:
+        if not redis.zrem(f"semaphore:{name}", holder):
+            logger.warning("A slot of %s was lost before its release.", name)
+    except RedisError as error:  # Do not fail finished work. The TTL frees the slot.
+        logger.warning("Could not release a slot of %s: %s", name, error)
 
 
 # endif

@@ -3,8 +3,6 @@
 // if redis
 use Illuminate\Support\Facades\Cache;
 
-require_once __DIR__ . '/../../code/includes/protect_redis_locks.php';
-
 const SLOTS = 5;
 // else
 use Illuminate\Support\Facades\DB;

@@ -1,18 +1,11 @@
 <?php
 
 require_once __DIR__ . '/../../code/includes/call_redis.php';
+require_once __DIR__ . '/../../code/includes/release_or_log.php';
 
 const CACHE_SECONDS = 300;
 const TTL_SECONDS = 10; // Longer than the slowest computation.
 const WAIT_SECONDS = 20; // The TTL plus one computation, in case the holder crashes.
-
-// Delete the lock only if we still own it.
-const RELEASE = <<<'LUA'
-    if redis.call('GET', KEYS[1]) == ARGV[1] then
-        return redis.call('DEL', KEYS[1])
-    end
-    return 0
-    LUA;
 
 /** $compute returns a string. $redis must not serialize or compress values. */
 function getOrCompute(\Redis $redis, string $key, callable $compute): string
@@ -30,7 +23,7 @@ function getOrCompute(\Redis $redis, string $key, callable $compute): string
                 }
                 return $value;
             } finally {
-                callRedis($redis, fn () => $redis->eval(RELEASE, [$lock, $token], 1));
+                releaseOrLog($redis, $lock, $token); // Deletes the lock only if we still own it.
             }
         }
         if (microtime(true) >= $deadline) {

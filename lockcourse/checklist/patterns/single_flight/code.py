@@ -1,8 +1,10 @@
+import logging
 import random
 import time
-from contextlib import suppress
 
-from redis.exceptions import LockNotOwnedError
+from redis.exceptions import RedisError
+
+logger = logging.getLogger(__name__)
 
 CACHE_SECONDS = 300
 TTL_SECONDS = 10  # Longer than the slowest computation.
@@ -23,8 +25,10 @@ def get_or_compute(redis, key, compute):
                     redis.set(key, value, ex=CACHE_SECONDS)
                 return value
             finally:
-                with suppress(LockNotOwnedError):  # It has already expired.
+                try:
                     lock.release()
+                except RedisError as error:  # Also if it has expired. Do not fail finished work.
+                    logger.warning("Could not release %s: %s", lock.name, error)
         if time.monotonic() >= deadline:
             raise TimeoutError(f"Timed out waiting for {key}.")
         time.sleep(random.uniform(0.05, 0.15))

@@ -2,8 +2,6 @@
 
 use Illuminate\Support\Facades\Cache;
 
-require_once __DIR__ . '/../../code/includes/protect_redis_locks.php';
-
 const CACHE_SECONDS = 300;
 const TTL_SECONDS = 10; // Longer than the slowest computation.
 const WAIT_SECONDS = 20; // The TTL plus one computation, in case the holder crashes.

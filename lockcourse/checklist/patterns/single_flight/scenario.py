@@ -5,7 +5,7 @@ from functools import partial
 from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
 
 
-def compute(worker):
+def compute(worker, *symfony_arguments):
     worker.effect("Compute the value")
     return "top ten"
 
@@ -80,15 +80,15 @@ CASES = [
         report_failure,
         check_failure,
         workers="A",
-        languages=["python", "php", "symfony"],
+        languages=["python", "php"],
     ),
 ]
-FALSE_IS_VALID = ["get_or_compute"]  # Laravel can cache false. The other listings store strings.
+FALSE_IS_VALID = ["get_or_compute"]  # Laravel and Symfony can cache false.
 MUTANTS = [
     Mutant("python", "if value is None:", "if True:"),
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", '"lock:$key"', "bin2hex(random_bytes(16))"),
     Mutant("php", "!is_string($value)", "false"),
-    Mutant("symfony", "if ($value === null)", "if (true)"),
-    Mutant("symfony", "!is_string($value)", "false"),
+    Mutant("symfony", "return $cache->get($key, $compute)", "return $compute()"),
+    Mutant("symfony", "$lock->acquire()", "true"),
 ]

@@ -13,6 +13,7 @@ from lockcourse.checklist.code.rendering import INCLUDES, render
 from tests.faulty_proxy import FaultyProxy
 from tests.lockcourse.checklist.patterns.harness.lab import redis_url
 from tests.lockcourse.checklist.patterns.harness.network_faults import REDIS_DATABASE
+from tests.notebooks.contents import block
 from tests.php_stacks import current_php
 
 pytestmark = [pytest.mark.needs("current-php", "redis"), pytest.mark.slow]
@@ -22,6 +23,7 @@ LARAVELS_LOCKS = [
     *("Cache::lock()", "older lock object", "WithoutOverlapping"),
     *("onOneServer()", "withoutOverlapping()", "ShouldBeUnique"),
 ]
+FUNCTION = block("notes", "function protectRedisLocks").removeprefix("<?php")
 SETUP = "protectRedisLocks();"
 OPEN_FIRST = "Redis::connection(); Redis::connection('locks'); " + SETUP
 LOCK_CONNECTION = "cache.stores.redis.lock_connection"
@@ -62,10 +64,9 @@ def write_application(folder, config, boot, client, edit):
         (folder / name).mkdir(parents=True)
     (folder / "config/app.php").write_text("<?php return ['timezone' => 'UTC'];")
     (folder / "config.json").write_text(json.dumps(config))
-    setup = (INCLUDES / "protect_redis_locks.php").read_text()
-    assert edit[0] in setup
+    assert edit[0] in FUNCTION
     sources = [
-        setup.replace(*edit),
+        FUNCTION.replace(*edit),
         f"function bootProvider() {{ {boot} }} function clientForListing() {{ return {client}; }}",
         (INCLUDES / "dedicated_redis.php").read_text(),
         render("redis_lock/busy_reply", "php").source,
@@ -173,13 +174,13 @@ def test_laravel_refuses_to_boot_with_a_shared_connection(run, failure_event, co
 def test_laravel_refuses_to_boot_without_the_event(run):
     edit = ("Events\\CommandFailed;", "Events\\Missing as CommandFailed;")
     report = run(edit=edit) if has_failure_event() else run()
-    assert "REDIS_CLIENT=predis" in report["refusal"]
+    assert "CommandFailed" in report["refusal"]
 
 
 def test_laravel_boots_without_phpredis():
     """As in a CI job or an image build that never connects to Redis."""
     code = r"""require 'Illuminate/autoload.php';
-        require $argv[1];
+        eval($argv[1]);
         $app = new Illuminate\Foundation\Application();
         $app->instance('config', new Illuminate\Config\Repository());
         config(['database.redis.client' => 'phpredis']);
@@ -187,10 +188,10 @@ def test_laravel_boots_without_phpredis():
         echo extension_loaded('redis') ? 'phpredis is loaded' : 'booted';"""
     include_path = subprocess.check_output([current_php(), "-r", "echo get_include_path();"])
     command = [current_php(), "-n", "-c", os.devnull, "-d", f"include_path={include_path.decode()}"]
-    command += ["-r", code, INCLUDES / "protect_redis_locks.php"]
+    command += ["-r", code, FUNCTION]
     php = subprocess.run(command, capture_output=True, text=True, check=False)
     assert php.stdout + php.stderr == "booted"
 
 
 def test_laravel_refuses_to_boot_with_phpredis_5(run, failure_event):
-    assert "REDIS_CLIENT=predis" in run(edit=("phpversion('redis')", "'5.3.7'"))["refusal"]
+    assert "phpredis 6" in run(edit=("phpversion('redis')", "'5.3.7'"))["refusal"]

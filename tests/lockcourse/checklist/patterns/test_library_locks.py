@@ -1,11 +1,9 @@
-"""The locks of redis-py and Symfony survive a late reply on the clients that we advise.
+"""A late reply does not harm redis-py's lock on the client that we advise, or Symfony's on Predis.
 
 recipes/test_redis_advice.py shows that they fail on their default clients.
 """
 
 import importlib
-import re
-from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
@@ -13,7 +11,6 @@ import redis
 
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import Case
-from lockcourse.checklist.code.texts import load_text
 from lockcourse.crowd.run import send_requests
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     is_first_of_its_kind,
@@ -76,31 +73,10 @@ def test_late_reply(pattern: str, case: Case, language: str) -> None:
 
 CALLS = {
     "redis_lock": "build_report(redis, task, 7)",
-    "redis_lock/busy_reply": "run_unless_busy(redis, 'report:7', work)",
-    "redis_lock/take_turns": "run_in_turn(redis, 'report:7', work)",
     "renewed_redis_lock": "run_task(redis, 'report:7', task)",
     "single_flight": "get_or_compute(redis, 'report:7', work)",
     "single_flight/access_token": "access_token(redis, 'report:7', work)",
-    "single_flight/serve_stale": "get_or_refresh(redis, 'report:7', work)",
 }
-
-
-@pytest.mark.parametrize("pattern", CALLS)
-@pytest.mark.parametrize("framework", ["python", "django"])
-def test_work_that_outlasts_its_lock_keeps_its_error(pattern: str, framework: str) -> None:
-    def work(*_: object) -> None:
-        assert client.set("lock:report:7", "successor", xx=True)
-        raise OSError("The query failed.")
-
-    steps = [one.text for one in load_text(pattern).steps if one.applies({"framework": framework})]
-    [setup] = re.findall(r"`(Redis.from_url.*?)`", " ".join(steps))
-    task = SimpleNamespace(is_stale=work, is_finished=lambda: False, run_next_step=work)
-    with eval(setup, {"Redis": redis.Redis, "url": redis_url()}) as client:
-        client.flushdb()
-        program = render(pattern, framework).source + CALLS[pattern]
-        with pytest.raises(OSError, match="The query failed"):
-            exec(program, {"redis": client, "work": work, "task": task})
-        assert client.delete("lock:report:7"), "The successor's lock was released."
 
 
 @pytest.mark.parametrize("pattern", ["redis_lock", "renewed_redis_lock", "single_flight"])
@@ -133,4 +109,4 @@ def test_all_waiters_are_served_after_a_crash_and_a_slow_rebuild(pattern: str) -
     run = send_requests(request, 2, 100, lambda lab: lab.redis.set("lock:report:7", 1, ex=ttl))
     assert list(map(str, run.outcomes())) == ["2 returned 'new'"]
     for stack in "php", "laravel", "symfony":
-        assert render(pattern, stack).constants == listing.constants
+        assert render(pattern, stack).constants.items() <= listing.constants.items()

@@ -3,7 +3,6 @@
 import shlex
 import textwrap
 import tomllib
-from pathlib import Path
 
 import pytest
 
@@ -11,11 +10,14 @@ from lockcourse.checklist.code.folders import base_language, languages
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
-from tests.lockcourse.checklist.patterns.harness.catalogue import selected_patterns
+from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    WORKERS,
+    lock_calls,
+    selected_patterns,
+)
 from tests.lockcourse.checklist.pull_requests.application import PULL_REQUESTS, Application, needs
 from tests.tiers import repeat_unless
 
-WORKERS = tomllib.loads(Path(__file__).with_name("lock_workers.toml").read_text("utf-8"))
 LOCKS = [name for name in selected_patterns() if "correct-lock" in load_text(name).verify.options]
 IN_CI = {("redis_lock", "skip", "php"), ("single_flight/serve_stale", "", "php")}
 STUB = "--http API_URL=reply.json"
@@ -52,13 +54,13 @@ def explore_with_stub(shop, command, *options):
 def verify_listing(shop, pattern, variant, stack, edit=str):
     language = base_language(stack)
     suffix = {"php": "php", "python": "py"}[language]
-    calls = WORKERS["calls"][pattern] | WORKERS["calls"].get(f"{pattern} {variant}", {})
+    call, data = lock_calls(pattern, variant, stack)
     source = edit(render(pattern, stack, variant=variant).source)
-    for name, lines in ("worker", calls), ("setup", calls.get("setup")):
+    for name, lines in ("worker", call), ("setup", data):
         if lines:
-            program = script(source, stack, lines.get(stack, lines[language]))
+            program = script(source, stack, lines)
             (shop.folder / f"{name}.{suffix}").write_text(program)
-    setup = ["--setup", f"{language} setup.{suffix}"] if "setup" in calls else []
+    setup = ["--setup", f"{language} setup.{suffix}"] if data else []
     printed = load_text(pattern).verify
     return verify(shop, printed.text, printed.command(language), *setup)
 

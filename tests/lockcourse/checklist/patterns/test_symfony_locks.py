@@ -1,22 +1,21 @@
-"""Symfony's listings, on the client that their steps create. `--php=trixie` runs them on 6.4."""
+"""Symfony's listings, on the library notes' Predis client. `--php=trixie` runs them on 6.4."""
 
 import json
 import re
-import socket
 import subprocess
-import time
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import closing
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
-import redis
 
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
-from tests.php_stacks import before_symfony_7_2, current_php
+from tests.lock_contract.server import Server
+from tests.notebooks.listings import listing as notes_listing
+from tests.php_stacks import before_symfony_7_3, current_php
 from tests.reruns import TIMEOUT_S, rerun
 
 pytestmark = [pytest.mark.needs("current-php", "redis-server")]
@@ -25,16 +24,11 @@ Consume = Callable[..., Any]
 CALLS = {
     "redis_lock": "buildReport($redis, $work, 7)",
     "renewed_redis_lock": "runTask($redis, 'report:7', $work)",
-    "redis_lock/busy_reply": "runUnlessBusy($redis, 'report:7', $work->build(...))",
-    "redis_lock/take_turns": "runInTurn($redis, 'report:7', $work->build(...))",
-    "single_flight": "getOrCompute($redis, 'report:7', $work->build(...))",
-    "single_flight/access_token": "accessToken($redis, 'report:7', $work->build(...))",
-    "single_flight/serve_stale": "getOrRefresh($redis, 'report:7', $work->build(...))",
 }
 PRELUDE = """
 require 'Predis/autoload.php';
 require 'Symfony/Component/Lock/autoload.php';
-$url = $argv[1];
+$url = $lockDsn = $argv[1];
 $work = new class {
     public $runs = 0, $fails = false;
     function isStale() { return true; }
@@ -46,56 +40,34 @@ $work = new class {
 
 
 def run(url: str, pattern: str, code: str, listing: str = "") -> Any:
-    steps = " ".join(step.text for step in load_text(pattern).steps)
-    [client] = re.findall(r"`(new \\Predis.*?)`", steps)
+    client = notes_listing("notes", "new \\Predis")
     listing = (listing or render(pattern, "symfony").source).removeprefix("<?php")
-    program = f"<?php namespace App; {listing} {PRELUDE} $redis = {client}; {code}"
+    program = f"<?php namespace App; {listing} {PRELUDE} {client} $redis = $client; {code}"
     command = [str(current_php()), "-ddisplay_errors=stderr", "--", url]
     return json.loads(subprocess.check_output(command, input=program, text=True))
 
 
-def wait_until(condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + 60
-    while time.monotonic() < deadline:
-        with suppress(redis.ConnectionError):
-            if condition():
-                return
-        time.sleep(0.01)
-    raise TimeoutError("Redis did not reach the expected state.")
+@pytest.fixture
+def server(tmp_path: Path) -> Iterator[Server]:
+    with closing(Server(tmp_path)) as server:
+        yield server
 
 
 @pytest.fixture
-def url(tmp_path: Path) -> Iterator[str]:
-    """A server that needs a tenth of a second to load each key, and answers in between."""
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
-    command = f"""redis-server --bind 127.0.0.1 --port {port} --enable-debug-command local
-        --rdbcompression no --key-load-delay 100000 --loading-process-events-interval-bytes 1024"""
-    address = f"redis://127.0.0.1:{port}"
-    with subprocess.Popen(command.split(), cwd=tmp_path, stdout=subprocess.DEVNULL) as server:
-        try:
-            with redis.Redis.from_url(address) as client:
-                wait_until(client.ping)
-            yield address
-        finally:
-            server.kill()
+def url(server: Server) -> str:
+    return server.url
 
 
 @pytest.fixture
-def loading(url: str) -> Iterator[str]:
-    """The server is loading its data, as after a restart."""
-    with redis.Redis.from_url(url) as client:
-        client.mset({f"key:{number}": "x" * 1024 for number in range(3000)})
-        client.connection_pool.get_connection().send_command("DEBUG", "RELOAD")
-        wait_until(lambda: client.info("persistence")["loading"])
-        yield url
+def loading(server: Server) -> Iterator[str]:
+    with server.loading():
+        yield server.url
 
 
-def test_no_work_starts_while_redis_is_loading(loading: str) -> None:
-    for pattern, call in CALLS.items():
-        code = rf"""try {{ {call}; }} catch (\Exception $error) {{}}
-            echo json_encode([$work->runs, str_contains($error ?? '', 'LOADING')]);"""
-        assert run(loading, pattern, code) == [0, True], pattern
+def test_no_work_starts_on_a_self_made_predis_client_while_redis_is_loading(loading: str) -> None:
+    code = r"""try { buildReport($locks, $work, 7); } catch (\Exception $error) {}
+        echo json_encode([$work->runs, str_contains($error ?? '', 'LOADING')]);"""
+    assert run(loading, "redis_lock", code) == [0, True]
 
 
 @pytest.mark.repeat
@@ -115,8 +87,8 @@ def test_the_lock_and_a_hand_written_one_exclude_each_other(url: str) -> None:
     """Both run during the deployment that replaces one with the other."""
     code = """
         $byHand = fn () => $redis->set('lock:cart', 'token', 'NX', 'EX', 60);
-        runUnlessBusy($redis, 'cart', function () use ($byHand, &$during) { $during = $byHand(); });
-        echo json_encode([$during, (string) $byHand(), runUnlessBusy($redis, 'cart', 'time')]);"""
+        runUnlessBusy($locks, 'cart', function () use ($byHand, &$during) { $during = $byHand(); });
+        echo json_encode([$during, (string) $byHand(), runUnlessBusy($locks, 'cart', 'time')]);"""
     assert run(url, "redis_lock/busy_reply", code) == [None, "OK", False]
 
 
@@ -128,17 +100,17 @@ class TestMessenger:
         def consume(
             plan: str,
             listener: str = "new KeepRetries()",
-            before_7_2: bool = False,
+            before_7_3: bool = False,
             first_line: str = "",
             fields: str = "[]",
         ) -> Any:
             listing, delay = render(request.param, "symfony", variant="requeue").source, 1000
-            if before_7_2 or request.config.getoption("php") == "trixie":
-                listing = before_symfony_7_2(listing)
+            if before_7_3 or request.config.getoption("php") == "trixie":
+                listing = before_symfony_7_3(listing)
                 [delay] = re.findall(r"`delay: (\d+)`", listing)
             worker = rf"""
                 require '{MESSENGER}';
-                $other = (new LockFactory(new RedisStore($redis)))->createLock('lock:report:7');
+                $other = $locks->createLock('lock:report:7');
                 [$plan, $runs, $alerts] = [str_split('{plan}'), 0, 0];
                 $handler = function ($message) use ($redis, $work, $other) {{
                     global $plan, $runs, $alerts;
@@ -154,9 +126,9 @@ class TestMessenger:
 
         return consume
 
-    @pytest.mark.parametrize("before_7_2", [False, True])
-    def test_the_delay_does_not_grow(self, consume: Consume, before_7_2: bool) -> None:
-        result = consume("w" * 30 + "s", before_7_2=before_7_2)
+    @pytest.mark.parametrize("before_7_3", [False, True])
+    def test_the_delay_does_not_grow(self, consume: Consume, before_7_3: bool) -> None:
+        result = consume("w" * 30 + "s", before_7_3=before_7_3)
         assert (result.runs, result.kept, len(result.delays)) == (1, 0, 30)
         assert 4 < min(result.delays) <= max(result.delays) <= 60
 

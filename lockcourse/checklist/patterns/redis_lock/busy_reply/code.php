@@ -1,16 +1,9 @@
 <?php
 
 require_once __DIR__ . '/../../../code/includes/call_redis.php';
+require_once __DIR__ . '/../../../code/includes/release_or_log.php';
 
 const TTL_SECONDS = 120; // Longer than the timeout of the work.
-
-// Delete the lock only if we still own it.
-const RELEASE = <<<'LUA'
-    if redis.call('GET', KEYS[1]) == ARGV[1] then
-        return redis.call('DEL', KEYS[1])
-    end
-    return 0
-    LUA;
 
 /** Returns false if the resource is busy. $redis must not serialize or compress values. */
 function runUnlessBusy(\Redis $redis, string $resource, callable $work): bool
@@ -25,7 +18,7 @@ function runUnlessBusy(\Redis $redis, string $resource, callable $work): bool
             throw new \RuntimeException('The work failed.');
         }
     } finally {
-        callRedis($redis, fn () => $redis->eval(RELEASE, [$key, $token], 1));
+        releaseOrLog($redis, $key, $token); // Deletes the lock only if we still own it.
     }
     return true;
 }

@@ -1,6 +1,8 @@
-from contextlib import suppress
+import logging
 
-from redis.exceptions import LockNotOwnedError
+from redis.exceptions import RedisError
+
+logger = logging.getLogger(__name__)
 
 TTL_SECONDS = 120  # Longer than the timeout of the work.
 
@@ -14,6 +16,8 @@ def run_unless_busy(redis, resource, work):
         if work() is False:  # All of the work, including any streamed reply and the save.
             raise RuntimeError("The work failed.")
     finally:
-        with suppress(LockNotOwnedError):  # It has already expired.
+        try:
             lock.release()
+        except RedisError as error:  # Also if it has expired. Do not fail finished work.
+            logger.warning("Could not release %s: %s", lock.name, error)
     return True

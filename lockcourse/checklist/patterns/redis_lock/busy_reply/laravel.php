@@ -1,8 +1,7 @@
 <?php
 
 use Illuminate\Support\Facades\Cache;
-
-require_once __DIR__ . '/../../../code/includes/protect_redis_locks.php';
+use Illuminate\Support\Facades\Log;
 
 const TTL_SECONDS = 120; // Longer than the timeout of the work.
 
@@ -19,7 +18,9 @@ function runUnlessBusy(string $resource, callable $work): bool
             throw new \RuntimeException('The work failed.');
         }
     } finally {
-        $lock->release();
+        if (!rescue(fn () => $lock->release())) { // Do not fail finished work.
+            Log::warning("Could not release lock:$resource. It may have expired.");
+        }
     }
     return true;
 }

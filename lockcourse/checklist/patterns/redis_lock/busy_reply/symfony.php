@@ -1,14 +1,14 @@
 <?php
 
 use Symfony\Component\Lock\LockFactory;
-use Symfony\Component\Lock\Store\RedisStore;
+
+require_once __DIR__ . '/../../../code/includes/release_symfony_lock.php';
 
 const TTL_SECONDS = 120; // Longer than the timeout of the work.
 
-/** For example: runUnlessBusy($redis, "conversation:$id", fn () => $this->reply($id)) */
-function runUnlessBusy(\Predis\Client $redis, string $resource, callable $work): bool
+/** For example: runUnlessBusy($locks, "conversation:$id", fn () => $this->reply($id)) */
+function runUnlessBusy(LockFactory $locks, string $resource, callable $work): bool
 {
-    $locks = new LockFactory(new RedisStore($redis, TTL_SECONDS));
     $lock = $locks->createLock("lock:$resource", TTL_SECONDS, autoRelease: false);
     if (!$lock->acquire()) {
         return false; // Answer "busy" at once, for example with HTTP 409.
@@ -18,7 +18,7 @@ function runUnlessBusy(\Predis\Client $redis, string $resource, callable $work):
             throw new \RuntimeException('The work failed.');
         }
     } finally {
-        $lock->release();
+        releaseOrLog($lock, "lock:$resource"); // Never fails finished work.
     }
     return true;
 }

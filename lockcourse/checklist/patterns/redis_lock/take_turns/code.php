@@ -1,6 +1,7 @@
 <?php
 
 require_once __DIR__ . '/../../../code/includes/call_redis.php';
+require_once __DIR__ . '/../../../code/includes/release_or_log.php';
 
 const TTL_SECONDS = 30; // Several times the timeout of the work.
 const WAIT_SECONDS = 10; // Longer than the usual work, and below the timeout of the caller.
@@ -40,14 +41,6 @@ function loginToken(\Redis $redis, string $loginId, callable $refresh): ?string
 // supporting code
 
 // endif
-// Delete the lock only if we still own it.
-const RELEASE = <<<'LUA'
-    if redis.call('GET', KEYS[1]) == ARGV[1] then
-        return redis.call('DEL', KEYS[1])
-    end
-    return 0
-    LUA;
-
 /** Throws if the wait is too long. $redis must not serialize or compress values. */
 function runInTurn(\Redis $redis, string $resource, callable $work): mixed
 {
@@ -63,6 +56,6 @@ function runInTurn(\Redis $redis, string $resource, callable $work): mixed
     try {
         return $work(); // Load the state in here, make the calls, and save it.
     } finally {
-        callRedis($redis, fn () => $redis->eval(RELEASE, [$key, $token], 1));
+        releaseOrLog($redis, $key, $token); // Deletes the lock only if we still own it.
     }
 }

@@ -3,9 +3,11 @@ import json
 import time
 
 # endif
-from contextlib import suppress
+import logging
 
-from redis.exceptions import LockNotOwnedError
+from redis.exceptions import RedisError
+
+logger = logging.getLogger(__name__)
 
 TTL_SECONDS = 30  # Several times the timeout of the work.
 WAIT_SECONDS = 10  # Longer than the usual work, and below the timeout of the caller.
@@ -51,5 +53,7 @@ def run_in_turn(redis, resource, work):
     try:
         return work()  # Your code, from its first read to its last write.
     finally:
-        with suppress(LockNotOwnedError):  # It has already expired.
+        try:
             lock.release()
+        except RedisError as error:  # Also if it has expired. Do not fail finished work.
+            logger.warning("Could not release %s: %s", lock.name, error)

@@ -1,8 +1,7 @@
 <?php
 
 use Illuminate\Support\Facades\Cache;
-
-require_once __DIR__ . '/../../../code/includes/protect_redis_locks.php';
+use Illuminate\Support\Facades\Log;
 
 const TTL_SECONDS = 30; // Several times the timeout of the work.
 const WAIT_SECONDS = 10; // Longer than the usual work, and below the timeout of the caller.
@@ -41,5 +40,13 @@ function loginToken(string $loginId, callable $refresh): ?string
 function runInTurn(string $resource, callable $work): mixed
 {
     // All servers must use the same Redis cache store (CACHE_STORE=redis).
-    return Cache::lock("lock:$resource", TTL_SECONDS)->block(WAIT_SECONDS, $work);
+    $lock = Cache::lock("lock:$resource", TTL_SECONDS);
+    $lock->block(WAIT_SECONDS);
+    try {
+        return $work();
+    } finally {
+        if (!rescue(fn () => $lock->release())) { // Do not fail finished work.
+            Log::warning("Could not release lock:$resource. It may have expired.");
+        }
+    }
 }

@@ -92,7 +92,7 @@ CASES = [
 MUTANTS = [
     Mutant("python", "lock:{resource}", "lock:{id(work)}"),
     Mutant("php", "'nx', ", ""),
-    Mutant("laravel", "->block(WAIT_SECONDS, ", "->get("),
+    Mutant("laravel", "->block(WAIT_SECONDS)", "->get()"),
     Mutant("python", "run_in_turn(redis, key, renew)", "renew()"),
     Mutant("laravel", "            if ($isExpired($tokens))", "if (true)"),
     Mutant("symfony", "!$lock->acquire()", "false"),

@@ -1,7 +1,8 @@
 <?php
 
 use Symfony\Component\Lock\LockFactory;
-use Symfony\Component\Lock\Store\RedisStore;
+
+require_once __DIR__ . '/../../../code/includes/release_symfony_lock.php';
 
 const TTL_SECONDS = 30; // Several times the timeout of the work.
 const WAIT_SECONDS = 10; // Longer than the usual work, and below the timeout of the caller.
@@ -11,14 +12,18 @@ const LOGIN_SECONDS = 2592000; // The lifetime of a refresh token.
 
 // if refresh
 /** Returns null if the user is logged out. $refresh returns the provider's response, or throws. */
-function loginToken(\Predis\Client $redis, string $loginId, callable $refresh): ?string
-{
+function loginToken(
+    LockFactory $locks,
+    \Redis|\Predis\Client $redis,
+    string $loginId,
+    callable $refresh,
+): ?string {
     $key = "tokens:$loginId";
-    $load = fn () => json_decode($redis->get($key) ?? 'null', true);
+    $load = fn () => json_decode($redis->get($key) ?: 'null', true);
     $isExpired = fn (?array $tokens) => $tokens && $tokens['expires_at'] < time() + 30;
     $tokens = $load();
     if ($isExpired($tokens)) {
-        $tokens = runInTurn($redis, $key, function () use (
+        $tokens = runInTurn($locks, $key, function () use (
             $redis, $key, $load, $isExpired, $refresh,
         ) {
             $tokens = $load(); // The previous holder may have just refreshed them.
@@ -30,7 +35,7 @@ function loginToken(\Predis\Client $redis, string $loginId, callable $refresh): 
                     'refresh_token' => $new['refresh_token'] ?? $tokens['refresh_token'],
                     'expires_at' => time() + ($new['expires_in'] ?? 300),
                 ];
-                $redis->set($key, json_encode($tokens), 'EX', LOGIN_SECONDS);
+                $redis->setex($key, LOGIN_SECONDS, json_encode($tokens));
             }
             return $tokens;
         });
@@ -40,9 +45,8 @@ function loginToken(\Predis\Client $redis, string $loginId, callable $refresh): 
 
 // endif
 /** Throws if the wait is too long. */
-function runInTurn(\Predis\Client $redis, string $resource, callable $work): mixed
+function runInTurn(LockFactory $locks, string $resource, callable $work): mixed
 {
-    $locks = new LockFactory(new RedisStore($redis, TTL_SECONDS));
     $lock = $locks->createLock("lock:$resource", TTL_SECONDS, autoRelease: false);
     $deadline = microtime(true) + WAIT_SECONDS; // acquire(true) would wait without a limit.
     while (!$lock->acquire()) {
@@ -54,6 +58,6 @@ function runInTurn(\Predis\Client $redis, string $resource, callable $work): mix
     try {
         return $work(); // Load the state in here, make the calls, and save it.
     } finally {
-        $lock->release();
+        releaseOrLog($lock, "lock:$resource"); // Never fails finished work.
     }
 }

@@ -3,8 +3,6 @@
 use Illuminate\Support\Facades\Cache;
 use Illuminate\Support\Facades\Http;
 
-require_once __DIR__ . '/../../../code/includes/protect_redis_locks.php';
-
 const REMEMBER_SECONDS = 86400; // How late a duplicate can arrive.
 
 /** Returns false if another worker has claimed this event. */

@@ -1,18 +1,11 @@
 <?php
 
 require_once __DIR__ . '/../../../code/includes/call_redis.php';
+require_once __DIR__ . '/../../../code/includes/release_or_log.php';
 
 const EXPIRY_MARGIN_SECONDS = 60;
 const TTL_SECONDS = 15; // Longer than the timeout of the fetch.
 const WAIT_SECONDS = 30; // The TTL plus one fetch, in case the holder crashes.
-
-// Delete the lock only if we still own it.
-const RELEASE = <<<'LUA'
-    if redis.call('GET', KEYS[1]) == ARGV[1] then
-        return redis.call('DEL', KEYS[1])
-    end
-    return 0
-    LUA;
 
 /**
  * $fetch returns the provider's token response as an array, or throws.
@@ -34,7 +27,7 @@ function accessToken(\Redis $redis, string $key, callable $fetch, ?string $rejec
                 // Check again. cacheToken() keeps a new token until just before it expires.
                 return $usableToken() ?? cacheToken($redis, $key, $fetch());
             } finally {
-                callRedis($redis, fn () => $redis->eval(RELEASE, [$lock, $owner], 1));
+                releaseOrLog($redis, $lock, $owner); // Deletes the lock only if we still own it.
             }
         }
         if (microtime(true) >= $deadline) {

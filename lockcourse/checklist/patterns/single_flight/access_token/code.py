@@ -1,8 +1,10 @@
+import logging
 import random
 import time
-from contextlib import suppress
 
-from redis.exceptions import LockNotOwnedError
+from redis.exceptions import RedisError
+
+logger = logging.getLogger(__name__)
 
 EXPIRY_MARGIN_SECONDS = 60
 TTL_SECONDS = 15  # Longer than the timeout of the fetch.
@@ -25,8 +27,10 @@ def access_token(redis, key, fetch, rejected=None):
                     token = cache_token(redis, key, fetch())  # Until just before it expires.
                 return token
             finally:
-                with suppress(LockNotOwnedError):  # It has already expired.
+                try:
                     lock.release()
+                except RedisError as error:  # Also if it has expired. Do not fail finished work.
+                    logger.warning("Could not release %s: %s", lock.name, error)
         if time.monotonic() >= deadline:
             raise TimeoutError(f"Timed out waiting for {key}.")
         time.sleep(random.uniform(0.05, 0.15))

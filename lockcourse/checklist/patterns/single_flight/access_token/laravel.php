@@ -2,8 +2,6 @@
 
 use Illuminate\Support\Facades\Cache;
 
-require_once __DIR__ . '/../../../code/includes/protect_redis_locks.php';
-
 const EXPIRY_MARGIN_SECONDS = 60;
 const TTL_SECONDS = 15; // Longer than the timeout of the fetch.
 const WAIT_SECONDS = 30; // The TTL plus one fetch, in case the holder crashes.

@@ -1,7 +1,8 @@
 <?php
 
 use Symfony\Component\Lock\LockFactory;
-use Symfony\Component\Lock\Store\RedisStore;
+
+require_once __DIR__ . '/../../../code/includes/release_symfony_lock.php';
 
 const EXPIRY_MARGIN_SECONDS = 60;
 const TTL_SECONDS = 15; // Longer than the timeout of the fetch.
@@ -12,16 +13,16 @@ const WAIT_SECONDS = 30; // The TTL plus one fetch, in case the holder crashes.
  * $rejected is the token that the API has just refused, if any.
  */
 function accessToken(
-    \Predis\Client $redis,
+    LockFactory $locks,
+    \Redis|\Predis\Client $redis,
     string $key,
     callable $fetch,
     ?string $rejected = null,
 ): string {
-    $locks = new LockFactory(new RedisStore($redis, TTL_SECONDS));
     $lock = $locks->createLock("lock:$key", TTL_SECONDS, autoRelease: false);
     $deadline = microtime(true) + WAIT_SECONDS;
     $usableToken = function () use ($redis, $key, $rejected): ?string {
-        $token = $redis->get($key);
+        $token = $redis->get($key) ?: null;
         return $token === $rejected ? null : $token;
     };
     while (($token = $usableToken()) === null) {
@@ -30,7 +31,7 @@ function accessToken(
                 // Check again. cacheToken() keeps a new token until just before it expires.
                 return $usableToken() ?? cacheToken($redis, $key, $fetch());
             } finally {
-                $lock->release();
+                releaseOrLog($lock, "lock:$key"); // Never fails finished work.
             }
         }
         if (microtime(true) >= $deadline) {
@@ -43,11 +44,11 @@ function accessToken(
 
 // supporting code
 
-function cacheToken(\Predis\Client $redis, string $key, array $response): string
+function cacheToken(\Redis|\Predis\Client $redis, string $key, array $response): string
 {
     $token = $response['access_token'] ?? throw new \RuntimeException('No token was issued.');
     // OAuth makes expires_in optional. Use your provider's default lifetime.
     $seconds = max(1, (int) ($response['expires_in'] ?? 300) - EXPIRY_MARGIN_SECONDS);
-    $redis->set($key, $token, 'EX', $seconds);
+    $redis->setex($key, $seconds, $token);
     return $token;
 }

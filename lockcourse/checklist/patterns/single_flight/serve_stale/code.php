@@ -1,18 +1,11 @@
 <?php
 
 require_once __DIR__ . '/../../../code/includes/call_redis.php';
+require_once __DIR__ . '/../../../code/includes/release_or_log.php';
 
 const FRESH_SECONDS = 300;
 const KEEP_SECONDS = 86400; // The age of the oldest value that you would still serve.
 const TTL_SECONDS = 60; // Longer than the slowest computation.
-
-// Delete the lock only if we still own it.
-const RELEASE = <<<'LUA'
-    if redis.call('GET', KEYS[1]) == ARGV[1] then
-        return redis.call('DEL', KEYS[1])
-    end
-    return 0
-    LUA;
 
 /**
  * Returns null if there is no value yet and another worker is computing it.
@@ -35,7 +28,7 @@ function getOrRefresh(\Redis $redis, string $key, callable $compute): ?string
         }
         return $value;
     } finally {
-        callRedis($redis, fn () => $redis->eval(RELEASE, [$lock, $token], 1));
+        releaseOrLog($redis, $lock, $token); // Deletes the lock only if we still own it.
     }
 }
 

@@ -1,6 +1,8 @@
-from contextlib import suppress
+import logging
 
-from redis.exceptions import LockNotOwnedError
+from redis.exceptions import RedisError
+
+logger = logging.getLogger(__name__)
 
 FRESH_SECONDS = 300
 KEEP_SECONDS = 86400  # The age of the oldest value that you would still serve.
@@ -27,5 +29,7 @@ def get_or_refresh(redis, key, compute):
             redis.set(f"fresh:{key}", 1, ex=FRESH_SECONDS)
         return value
     finally:
-        with suppress(LockNotOwnedError):  # It has already expired.
+        try:
             lock.release()
+        except RedisError as error:  # Also if it has expired. Do not fail finished work.
+            logger.warning("Could not release %s: %s", lock.name, error)

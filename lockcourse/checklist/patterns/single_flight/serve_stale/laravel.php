@@ -1,8 +1,7 @@
 <?php
 
 use Illuminate\Support\Facades\Cache;
-
-require_once __DIR__ . '/../../../code/includes/protect_redis_locks.php';
+use Illuminate\Support\Facades\Log;
 
 const FRESH_SECONDS = 300;
 const KEEP_SECONDS = 86400; // The age of the oldest value that you would still serve.
@@ -30,6 +29,8 @@ function getOrRefresh(string $key, \Closure $compute): mixed
         }
         return $value;
     } finally {
-        $lock->release();
+        if (!rescue(fn () => $lock->release())) { // Do not fail finished work.
+            Log::warning("Could not release lock:$key. It may have expired.");
+        }
     }
 }

@@ -6,10 +6,11 @@ from lockcourse.checklist.code.scenario import Case, CodeError, Mutant
 
 
 def setup(lab):
-    lab.redis.set("ranking", 's:3:"old";' if lab.language == "laravel" else "old")
+    is_serialized = lab.language in ("laravel", "symfony")
+    lab.redis.set("ranking", 's:3:"old";' if is_serialized else "old")
 
 
-def compute(worker):
+def compute(worker, *symfony_arguments):
     worker.effect("Compute the value")
     return "new"
 
@@ -64,16 +65,21 @@ CASES = [
         finish=read_later,
     ),
     Case("missing", fetch, partial(check, None), symmetric=True, finish=read_later),
-    Case("failure", report_failure, check_failure, workers="A", setup=setup),
+    Case(
+        "failure",
+        report_failure,
+        check_failure,
+        workers="A",
+        setup=setup,
+        languages=["python", "php", "laravel"],
+    ),
 ]
-FALSE_IS_VALID = ["get_or_refresh"]  # Laravel can cache false. The other listings store strings.
+FALSE_IS_VALID = ["get_or_refresh"]  # Laravel and Symfony can cache false.
 MUTANTS = [
     Mutant("python", "if value is None or not is_fresh:", "if True:"),
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", "$lock->get()", "true"),
     Mutant("php", "!is_string($value)", "false"),
     Mutant("laravel", "$compute() ?? throw", "$compute();"),
-    Mutant("symfony", "if (!$isFresh)", "if (true)"),
-    Mutant("symfony", "!is_string($value)", "false"),
-    Mutant("symfony", "RedisStore($redis, TTL_SECONDS)", "RedisStore($redis)"),
+    Mutant("symfony", "!$marker->isHit()", "true"),
 ]

@@ -1,7 +1,10 @@
 <?php
 
+use Psr\Cache\CacheItemPoolInterface;
+use Symfony\Component\Lock\Exception\LockAcquiringException;
 use Symfony\Component\Lock\LockFactory;
-use Symfony\Component\Lock\Store\RedisStore;
+
+require_once __DIR__ . '/../../../code/includes/release_symfony_lock.php';
 
 const FRESH_SECONDS = 300;
 const KEEP_SECONDS = 86400; // The age of the oldest value that you would still serve.
@@ -9,42 +12,39 @@ const TTL_SECONDS = 60; // Longer than the slowest computation.
 
 /**
  * Returns null if there is no value yet and another worker is computing it.
- * $compute returns a string.
+ * Call this in place of $cache->get($key, $compute).
  */
-function getOrRefresh(\Predis\Client $redis, string $key, callable $compute): ?string
-{
-    $locks = new LockFactory(new RedisStore($redis, TTL_SECONDS));
+function getOrRefresh(
+    LockFactory $locks,
+    CacheItemPoolInterface $cache,
+    string $key,
+    callable $compute,
+): mixed {
     $lock = $locks->createLock("lock:$key", TTL_SECONDS, autoRelease: false);
-    [$value, $isFresh] = readEntry($redis, $key); // Reads $key and the marker "fresh:$key".
-    if ($isFresh || !$lock->acquire()) {
-        return $value; // Never wait for another worker's rebuild.
+    $item = $cache->getItem($key);
+    $isOurs = false;
+    try {
+        // The marker "fresh.$key" expires long before the value.
+        if (($item->isHit() && $cache->hasItem("fresh.$key")) || !($isOurs = $lock->acquire())) {
+            return $item->get(); // Never wait for another worker's rebuild.
+        }
+    } catch (LockAcquiringException $error) { // Redis has failed. An overlap only wastes work.
+        error_log("Rebuilding without the lock: {$error->getMessage()}");
     }
     try {
-        [$value, $isFresh] = readEntry($redis, $key); // It may have been rebuilt by now.
-        if (!$isFresh) {
-            $value = $compute(); // Your expensive work.
-            storeEntry($redis, $key, $value); // The value long outlives its marker.
+        $marker = $cache->getItem("fresh.$key"); // It may have been rebuilt by now.
+        $item = $cache->getItem($key);
+        if (!$marker->isHit() || !$item->isHit()) {
+            $save = true; // As with $cache->get(), your callback can turn this off.
+            $item->set($compute($item, $save)); // Your expensive work. It throws if it fails.
+            if ($save && $cache->save($item->expiresAfter(KEEP_SECONDS))) {
+                $cache->save($marker->set(true)->expiresAfter(FRESH_SECONDS));
+            }
         }
-        return $value;
+        return $item->get();
     } finally {
-        $lock->release();
+        if ($isOurs) {
+            releaseOrLog($lock, "lock:$key"); // Never fails finished work.
+        }
     }
-}
-
-// supporting code
-
-/** Returns the value or null, and whether it is fresh. */
-function readEntry(\Predis\Client $redis, string $key): array
-{
-    [$value, $marker] = $redis->mget([$key, "fresh:$key"]);
-    return $value === null ? [null, false] : [$value, $marker !== null];
-}
-
-function storeEntry(\Predis\Client $redis, string $key, mixed $value): void
-{
-    if (!is_string($value)) { // Predis would store false as "", and an array as "Array".
-        throw new \TypeError('The value must be a string. Use json_encode() for arrays.');
-    }
-    $redis->set($key, $value, 'EX', KEEP_SECONDS);
-    $redis->set("fresh:$key", '1', 'EX', FRESH_SECONDS);
 }

@@ -4,6 +4,8 @@ import functools
 import operator
 import os
 import runpy
+import tomllib
+from pathlib import Path
 
 import pytest
 
@@ -22,6 +24,7 @@ LANGUAGE_NEEDS = {"python": [], "php": ["current-php", "redis"]}
 USUAL_DATABASE = {"python": "postgresql", "php": "mysql"}
 #: Without a file of their own, these get their language's statements.
 ADAPTED = ("django", "symfony")
+WORKERS = tomllib.loads((Path(__file__).parents[1] / "lock_workers.toml").read_text("utf-8"))
 
 
 def selected_patterns():
@@ -46,6 +49,15 @@ def uses_library_lock(pattern: str, language: str, database: str = "") -> bool:
     """Whether the listing uses the lock of redis-py or Symfony."""
     source = render(pattern, language, database).source
     return "redis.lock(" in source or "LockFactory" in source
+
+
+def lock_calls(pattern, variant, stack):
+    """Return the code that calls a lock's listing, and the code that stores its initial data."""
+    calls = WORKERS["calls"].get(pattern, {}) | WORKERS["calls"].get(f"{pattern} {variant}", {})
+    return [
+        lines.get(stack, lines.get(base_language(stack), ""))
+        for lines in (calls, calls.get("setup", {}))
+    ]
 
 
 def stacks(pattern, case=None):

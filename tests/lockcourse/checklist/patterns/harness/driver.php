@@ -113,7 +113,7 @@ final class Driver
         } elseif (self::$symfony && self::$db) {
             self::$doctrine = entityManager(self::$db);
         }
-        if (str_contains(implode($sources), 'Predis\Client $redis')) {
+        if (str_contains(implode($sources), 'LockFactory')) {
             require_once __DIR__ . '/symfony_lock.php';
             self::$predis = predisClient($redis);
         }
@@ -136,6 +136,9 @@ final class Driver
             // Each call stands for a request, which starts with an empty, open entity manager.
             $shared = [self::$doctrine->getConnection(), self::$doctrine->getConfiguration()];
             array_unshift($arguments, new \Doctrine\ORM\EntityManager(...$shared));
+        }
+        if ($first?->name === 'connect') {
+            array_unshift($arguments, fn () => self::$redis);
         }
         return ("App\\$function")(...decode($arguments));
     }

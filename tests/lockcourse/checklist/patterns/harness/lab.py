@@ -3,6 +3,7 @@
 import atexit
 import functools
 import os
+import re
 import shutil
 import tempfile
 from contextlib import ExitStack, closing
@@ -29,7 +30,8 @@ from tests.lockcourse.checklist.patterns.harness.framework_schema import (
 from tests.lockcourse.checklist.patterns.harness.php_runtime import PhpRuntime
 from tests.lockcourse.checklist.patterns.harness.python_runtime import PythonRuntime
 from tests.lockcourse.checklist.patterns.harness.scheduler import Schedule, Scheduler, sweep
-from tests.php_stacks import before_symfony_7_2, current_php
+from tests.notebooks.contents import block
+from tests.php_stacks import before_symfony_7_3, current_php
 from tests.requirements import php_of
 
 RUNTIMES = {"python": PythonRuntime, "django": DjangoRuntime}
@@ -47,6 +49,11 @@ def redis_url():
     stack = ExitStack()
     atexit.register(stack.close)
     return stack.enter_context(running("started")).url
+
+
+@functools.cache
+def laravel_lock_setup():
+    return "<?php\n" + block("notes", "function protectRedisLocks")
 
 
 class Lab(ExitStack):
@@ -71,8 +78,10 @@ class Lab(ExitStack):
         for companion in case.companions:
             codes.append(render(companion, language, database, after=codes))
         self.sources = [self.edited(code.source) for code in codes]
+        if language == "laravel" and re.search("Cache::lock|onOneServer", "".join(self.sources)):
+            self.sources.append(self.edited(laravel_lock_setup()))
         if current_php() == php_of("trixie"):
-            self.sources = list(map(before_symfony_7_2, self.sources))
+            self.sources = list(map(before_symfony_7_3, self.sources))
         self.models = [self.edited(one.migration) for one in codes if one.schema_kind == "models"]
         self.own_tables = own_tables("".join(code.schema for code in codes))
         scratch = tempfile.TemporaryDirectory(prefix="locklab-pattern-", dir=IN_MEMORY)

@@ -47,7 +47,7 @@ final class Application extends Container
     }
 }
 
-/** All connections reconnect by Laravel's own rules. Older versions use Predis, as we advise. */
+/** All connections reconnect by Laravel's own rules. Versions that lack the event use Predis. */
 function bootLaravel(?array $pdoArguments, array $settings, \Closure $connectRedis): void
 {
     $app = Container::setInstance(new Application());
@@ -81,6 +81,7 @@ function bootLaravel(?array $pdoArguments, array $settings, \Closure $connectRed
             error_log($this->reported[] = $error->getMessage());
         }
     });
+    $app->instance('log', new \Psr\Log\NullLogger());
     $app->instance('events', new Dispatcher($app));
     $app->instance('redis', $redis = new GatedRedisManager($app, $settings, $connectRedis));
     $store = (new RedisStore($redis))->setLockConnection('locks');
@@ -109,7 +110,7 @@ function declareModel(string $class, array $columns): void
         }");
 }
 
-/** Does what the listing asks of a service provider. */
+/** Does what the library notes ask of a service provider. */
 function bootListing(): void
 {
     if (function_exists('App\protectRedisLocks')) {

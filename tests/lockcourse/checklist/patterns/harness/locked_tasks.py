@@ -6,6 +6,7 @@ loads, and its last one the message. test_workers_and_locks.py runs the tasks on
 
 from types import SimpleNamespace
 
+import redis
 from celery.exceptions import Ignore, Retry
 
 from tests.lockcourse.checklist.patterns.harness.python_runtime import Proxy
@@ -21,7 +22,7 @@ class LockedTasks:
         if name == "celery":
             return SimpleNamespace(shared_task=lambda **options: self._task)
         if name == "redis":
-            return SimpleNamespace(Redis=SimpleNamespace(from_url=lambda *_, **__: self.client()))
+            return Proxy(redis, Redis=SimpleNamespace(from_url=lambda *_, **__: self.client()))
         if name == "django.conf":
             return SimpleNamespace(settings=SimpleNamespace(REDIS_URL=""))
         if name == "models":
@@ -30,7 +31,7 @@ class LockedTasks:
         return None
 
     def _task(self, function):
-        def run(redis, *arguments):
+        def run(client, *arguments):
             values = [one for one in arguments if isinstance(one, int | str)]
             self.row, message = [one for one in arguments if one not in values]
             values += [1] * (function.__code__.co_argcount - 1 - len(values))  # The row's ID.
