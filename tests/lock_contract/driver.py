@@ -1,0 +1,91 @@
+"""Calls a Python listing on behalf of worker.py."""
+
+import json
+import os
+import sys
+import time
+from types import SimpleNamespace
+
+LISTING = SimpleNamespace(**json.loads(os.environ["LISTING"]))
+URL = f"redis://127.0.0.1:{LISTING.port}?socket_timeout={LISTING.timeout}"
+state = SimpleNamespace(now=0, steps=0)
+
+
+def report(event, value=None):
+    print(json.dumps([event, value]), flush=True)
+    return input()
+
+
+def sleep(seconds):
+    state.now += seconds
+    report("sleep", seconds)
+
+
+def fetch(*_):
+    if report("work") == "throw":
+        raise ArithmeticError("The work's own error")
+    state.steps += 1
+    return "100"
+
+
+def requeue(*_, **__):
+    raise LookupError("Requeued")
+
+
+work = SimpleNamespace(
+    is_stale=lambda *_: True,
+    build=fetch,
+    is_finished=lambda: state.steps >= 2,
+    run_next_step=fetch,
+    unfinished_steps=lambda: [SimpleNamespace(run=fetch)] * 2,
+    requeue=requeue,
+    acknowledge=lambda: None,
+)
+
+
+def deliver(task, *args):
+    """Run a task as Celery's worker does."""
+    task.push_request(id="1", args=args, kwargs={}, called_directly=False)
+    try:
+        task.run(*args)
+    finally:
+        task.pop_request()
+
+
+def boot_django():
+    from celery import Celery
+    from django.conf import settings
+    from django.core.cache import cache
+
+    backend = "django.core.cache.backends.locmem.LocMemCache"
+    settings.configure(REDIS_URL=URL, CACHES={"default": {"BACKEND": backend, "LOCATION": URL}})
+    model = SimpleNamespace(objects=SimpleNamespace(get=lambda pk: work))
+    sys.modules["shop"] = sys.modules["shop.models"] = SimpleNamespace(Report=model, Job=model)
+    return {"app": Celery(broker="memory://"), "cache": cache, "settings": settings}
+
+
+def main():
+    time.sleep, time.monotonic = sleep, lambda: state.now
+    from redis import Redis  # Only now, because it imports sleep() by name.
+
+    names = globals() | {"__package__": "shop", "tokens": lambda *_: {"access_token": fetch()}}
+    names["redis"] = names["client"] = Redis.from_url(URL, decode_responses=True)
+    names |= boot_django() if LISTING.stack == "django" else {}
+    exec(LISTING.source, names)
+    input()
+    while True:
+        state.steps, printed = 0, []
+        names["print"] = lambda *values, lines=printed: lines.append(values)
+        names.get("cache", {}).clear()
+        exec(LISTING.setup, names)
+        report("ready")
+        try:
+            exec(LISTING.call, names)
+        except Exception as error:
+            report("error", f"{type(error).__name__}: {error}")
+        else:
+            report("result", str(printed))
+
+
+if __name__ == "__main__":
+    main()

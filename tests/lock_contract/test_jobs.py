@@ -1,0 +1,75 @@
+"""The contract's fifth rule: a queued job survives a short outage, and gives up in a long one.
+
+Laravel's and Messenger's jobs run on their own workers, with the settings that our steps give.
+The others wait inside the job. The patterns' test_workers_and_locks.py has the killed workers.
+"""
+
+import re
+from contextlib import contextmanager
+from dataclasses import replace
+
+import pytest
+
+from lockcourse.checklist.shared_texts import shared_text
+from tests.lock_contract.listings import LISTINGS, find
+from tests.lock_contract.rules import FAULTS_BEFORE
+from tests.lock_contract.worker import Worker
+from tests.tiers import repeat_unless
+
+pytestmark = pytest.mark.needs("current-php", "redis-server")
+OUTAGE_SECONDS = 30
+
+
+def laravel_job(listing, members):
+    imports = r"use Illuminate\Queue\Middleware\WithoutOverlapping;"
+    job = f"{imports} class Job extends QueuedJob {{ public $accountId = 1; {members} }}"
+    return replace(listing, source=listing.source + job, call="drain(new Job());")
+
+
+def as_job(listing):
+    if listing.stack == "symfony":
+        handler = f"function () use ($dsn, $viaJob, $work) {{ {listing.call} }}"
+        consume = rf"\Harness\consume({handler}, new KeepRetries())"
+        return replace(listing, call=f"return {consume}['kept'] ? 'failed' : '';")
+    if listing.stack == "laravel":
+        limit, backoff, _, deadline, *_ = re.findall("`(.*?)`", shared_text("laravel_requeue"))
+        call = listing.call.replace("$work]", "$this]")
+        members = f"""public {limit}, {backoff};
+            function retryUntil() {{ return {deadline}; }}
+            function handle() {{ [$viaJob, $work] = [[], new Work()]; {call} }}"""
+        return laravel_job(listing, members)
+    return listing
+
+
+JOBS = {name: as_job(one) for name, one in LISTINGS.items() if "-requeue-" in name}
+JOBS["WithoutOverlapping"] = laravel_job(
+    replace(LISTINGS["redis_lock-requeue-laravel"], source="", released_by="framework"),
+    find("same_job_twice_at_once", "WithoutOverlapping") + "function handle() { fetch(); }",
+)
+
+
+@pytest.mark.parametrize(
+    "name", [pytest.param(one, marks=repeat_unless(one.startswith("redis_lock"))) for one in JOBS]
+)
+def test_an_outage(name, server):
+    @contextmanager
+    def down_until_the_lock_expires():
+        with server.down():
+            yield
+        server.client.flushall()
+
+    job = JOBS[name]
+    # A job that starts again must wait for the lock that it could not release.
+    during = down_until_the_lock_expires if job.stack in ("laravel", "symfony") else server.down
+    with Worker(job, server) as worker:
+        normal = worker.call()
+        assert normal.runs and not (normal.error or normal.log), normal
+        faults = [{"before": getattr(server, name)} for name in FAULTS_BEFORE]
+        for fault in [*faults, {"during": during}]:
+            outcome = worker.call(seconds=OUTAGE_SECONDS, **fault)
+            assert (outcome.error, outcome.result) == ("", normal.result), outcome
+            is_repeated = job.released_by == "framework" and "during" in fault
+            assert outcome.runs == normal.runs + is_repeated
+        # While its cache is down, Laravel's worker takes no jobs, with or without a lock.
+        endless = worker.call(before=server.refusing_writes)
+        assert not endless.runs and (endless.error or endless.result == "failed"), endless

@@ -1,0 +1,117 @@
+"""Every recommended lock keeps the contract. `--php=trixie` uses Laravel 10 and Symfony 6.4."""
+
+import re
+from contextlib import contextmanager
+from dataclasses import replace
+
+import pytest
+
+from lockcourse.checklist.code.folders import code_file, code_ids, languages, read
+from tests.lock_contract.listings import ENTRIES, LISTINGS, SNIPPETS, find
+from tests.lock_contract.rules import Contract
+from tests.lock_contract.worker import Worker
+from tests.reruns import TIMEOUT_S, rerun
+from tests.tiers import repeat_unless
+
+IN_CI = [f"redis_lock/busy_reply-{stack}" for stack in ("laravel", "symfony", "php", "python")]
+ACQUIRES = re.compile(r"Cache::lock|\.lock\(|createLock\(|= acquireLock\(")
+needs_servers = pytest.mark.needs("current-php", "redis-server")
+
+
+@pytest.fixture(params=[pytest.param(one, marks=repeat_unless(one in IN_CI)) for one in LISTINGS])
+def listing(request):
+    needs_new_laravel = request.param in ("03-Cache-lock", "06b-Cache-flexible")
+    if needs_new_laravel and request.config.getoption("php") == "trixie":
+        pytest.skip("Laravel 10 has neither refresh() nor flexible().")
+    listing = LISTINGS[request.param]
+    return replace(listing, source=re.sub(r"(OUTAGE_RETRIES =) \d+", r"\1 1", listing.source))
+
+
+@needs_servers
+def test_outages_expiry_and_idle_connections(listing, server):
+    with Worker(listing, server) as worker:
+        contract = Contract(listing, worker)
+        contract.check()
+        contract.idle_connection_is_harmless()
+
+
+@needs_servers
+@pytest.mark.repeat
+def test_stalls(listing, server):
+    with Worker(listing, server, timeout=0.3) as worker:
+        contract = Contract(listing, worker)
+        contract.fault_before_the_acquire("stalled")
+        contract.fault_during_the_work("stalled")
+
+
+@needs_servers
+@pytest.mark.repeat
+@pytest.mark.parametrize(
+    "name", [name for name in LISTINGS if name.endswith(("-laravel", "-symfony"))]
+)
+def test_on_predis(name, server, pytestconfig):
+    listing = LISTINGS[name]
+    if listing.stack == "symfony" and pytestconfig.getoption("php") == "trixie":
+        pytest.skip("Before Symfony 7.3, Predis must not come from a DSN.")
+    with Worker(listing, server, client="predis") as worker:
+        contract = Contract(listing, worker)
+        contract.check()
+        worker.call(during=server.idle)
+        assert listing.stack == "laravel" or not server.client.exists(listing.key)
+        contract.right_answers()
+
+
+@needs_servers
+def test_symfonys_waiters_take_a_value_while_the_lock_is_busy(server):
+    listing = LISTINGS["single_flight-symfony"]
+    with Worker(listing, server) as worker:
+        held = worker.call().data
+        cached = server.snapshot()
+
+        @contextmanager
+        def cached_meanwhile():
+            yield
+            server.restore(held | cached)
+
+        outcome = worker.call(data=held, before=cached_meanwhile, seconds=1)
+        assert (outcome.runs, outcome.result) == (0, "100")
+
+
+@needs_servers
+@pytest.mark.parametrize(
+    "stack, old, new, message",
+    [
+        ("laravel", "rescue(", "value(", "exception was lost"),
+        ("laravel", "$lock->get()", "rescue($lock->get(...))", "counted as busy"),
+        ("symfony", "!$lock->isAcquired()", "false", "nothing was logged"),
+        ("php", r"catch (\RedisException", r"catch (\Error", "exception was lost"),
+        ("python", "import RedisError", "import LockError as RedisError", "exception was lost"),
+    ],
+)
+def test_a_listing_without_its_safeguard_breaks_the_contract(server, stack, old, new, message):
+    listing = LISTINGS[f"redis_lock/busy_reply-{stack}"]
+    listing = replace(listing, source=listing.source.replace(old, new))
+    with Worker(listing, server) as worker, pytest.raises(AssertionError, match=message):
+        Contract(listing, worker).check()
+
+
+def test_no_snippet_is_left_out():
+    """A fragment, such as one line that sets a TTL, has no release to check."""
+    known = {find(one["place"], one.get("quote", "")) for one in ENTRIES["snippets"]}
+    known |= {find(*mistake) for mistake in ENTRIES["mistakes"]}
+    releases = re.compile(r"finally|with .*lock\(|block\(\s*\d+,")
+    whole = [one for one in SNIPPETS if ACQUIRES.search(one[1]) and releases.search(one[1])]
+    assert [(place, code) for place, code in whole if code not in known] == []
+
+
+def test_no_pattern_is_left_out():
+    for pattern in {*code_ids()} - {*ENTRIES["patterns"]}:
+        for stack in languages(pattern):
+            assert not ACQUIRES.search(read(pattern, code_file(pattern, stack))), pattern
+
+
+@pytest.mark.repeat
+@pytest.mark.needs("laravel-10")
+@pytest.mark.timeout(TIMEOUT_S)
+def test_on_debian_13():
+    rerun("tests/lock_contract", "--php=trixie", "-k=not (python or django)")
