@@ -10,7 +10,7 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
-from locklab.engine.invariants.ownership import decode_name
+from locklab.engine.invariants.ownership import decode_name, decode_value
 from locklab.engine.invariants.serial.net_changes import changed_locations, has_written
 from locklab.engine.invariants.serial.outcome.conflicts import DUPLICATE_KEY, failure_in
 from locklab.engine.model import resp
@@ -245,4 +245,4 @@ def _by_column(row: TableRow) -> Row:
 
 def _text(value: Any) -> str:
     """Normalize a value, since clients send 1 as '1' and most collations ignore case."""
-    return (decode_name(value) if isinstance(value, bytes) else str(value)).lower()
+    return decode_value(value).lower()

@@ -286,3 +286,8 @@ def _contains_token(data: bytes, token: bytes) -> bool:
 def decode_name(word: bytes) -> str:
     """Decode a key or member name in the same way as the keys of `Contents`."""
     return word.decode("utf-8", "backslashreplace")
+
+
+def decode_value(value: object) -> str:
+    """Convert a stored value or an argument to text."""
+    return decode_name(value) if isinstance(value, bytes) else str(value)

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command, Ended, Lost, Pending
-from locklab.engine.model.contents import overlay
+from locklab.engine.model.contents import differences, overlay
 from locklab.engine.model.events import Event
 from locklab.engine.model.schedule import Move, thread_name
 from locklab.engine.model.store import Contents, in_database, without_database
@@ -92,6 +92,16 @@ class Transition:
     store_state: int = -1
     may_start_webhooks: bool = False
     is_first: bool = False
+    _changes: tuple[Contents, Contents] | None = field(
+        default=None, init=False, compare=False, repr=False
+    )
+
+    @property
+    def changes(self) -> tuple[Contents, Contents]:
+        """`before` and `after` without the entries that they share, computed on first use."""
+        changes = self._changes or differences(self.before, self.after)
+        object.__setattr__(self, "_changes", changes)  # `cached_property` does not work with slots.
+        return changes
 
 
 # -- Effects on Redis keys -------------------------------------------------------------------------

@@ -10,9 +10,8 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from locklab.engine.invariants.locks.work import holds_jobs, timeless
-from locklab.engine.invariants.ownership import decode_name, members_of
+from locklab.engine.invariants.ownership import decode_name, decode_value, members_of
 from locklab.engine.invariants.serial.comparison.records import Kind, records_of
-from locklab.engine.model.contents import differences
 from locklab.engine.model.store import Contents
 from locklab.engine.model.transitions import Transition
 
@@ -24,7 +23,7 @@ class Payloads(NamedTuple):
     returned: frozenset[str] = frozenset()
 
     def after(self, step: Transition, *, is_refused: bool) -> Payloads:
-        old, new = (Counter(_payloads(side)) for side in differences(step.before, step.after))
+        old, new = (Counter(_payloads(side)) for side in step.changes)
         returned = self.returned.union(new - old) if is_refused else self.returned
         return Payloads(self.taken.union(old - new), returned)
 
@@ -41,8 +40,4 @@ def _payloads(contents: Contents) -> Iterator[str]:
         else:
             for member, value in members_of(key.value):
                 is_in_set = isinstance(value, int | float)  # Its value is True, or a score.
-                yield member if is_in_set else _text(value)
-
-
-def _text(value: object) -> str:
-    return decode_name(value) if isinstance(value, bytes) else str(value)
+                yield member if is_in_set else decode_value(value)

@@ -27,7 +27,6 @@ from locklab.engine.invariants.serial.net_changes import has_written, is_probe
 from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.model import resp, shapes
 from locklab.engine.model.commands import AWAITS_REPLY, Command, Waiting
-from locklab.engine.model.contents import differences
 from locklab.engine.model.events import Event, Output
 from locklab.engine.model.formatting import apply_display_names, shortened
 from locklab.engine.model.store import Key, without_database
@@ -223,7 +222,7 @@ class CommandReader(NamedTuple):
         return writes
 
     def _redis_writes(self, command: Command, step: Transition) -> list[Work]:
-        written = step.overwritten_keys.union(*differences(step.before, step.after))
+        written = step.overwritten_keys.union(*step.changes)
         writes = []
         for key in sorted(written - self.locks):
             entry = step.after.get(key) or step.before.get(key)
@@ -292,6 +291,6 @@ def _call(command: Command, step: Transition) -> Work:
         activity = Activity.REQUEST if command.effect else Activity.FETCH
         work = Work.of(activity, label, label, f"{target} {body}")
         return work._replace(message=_message(command.effect))
-    changes = command.effect or any(differences(step.before, step.after))
+    changes = command.effect or any(step.changes)
     activity = Activity.WRITE if changes else Activity.READ
     return Work.of(activity, f"{command.name} {command.store}", detail=str(command))
