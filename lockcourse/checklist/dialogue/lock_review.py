@@ -107,7 +107,7 @@ def _ask(prompts: Prompts, question: Question, answers: Mapping[str, str], cost:
     default = settled(answers).get(question.id, UNKNOWN)
     if default != UNKNOWN:
         options[default] += " (filled in for you: press Enter)"
-    return prompts.choose(f"{question.question} {why}".strip(), options, default=default)
+    return prompts.choose(f"{question.question}\n{why}", options, default=default)
 
 
 def _next_action(prompts: Prompts, view: View) -> str:
