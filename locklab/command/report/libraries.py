@@ -126,8 +126,9 @@ _CALLS = (
             Flaw.IGNORED_REFUSAL: "Do the work only if $lock->acquire() returns true.",
             Flaw.WORK_AFTER_ERROR: "If acquire() throws LockAcquiringException, stop or retry "
             "later.",
-            Flaw.RELEASED_EARLY: "Keep the lock in a variable, because Symfony releases it when "
-            "its object is destroyed. Call release() only after the work and any commit.",
+            Flaw.RELEASED_EARLY: "Pass autoRelease: false to createLock(), or Symfony releases the "
+            "lock when its object is destroyed. Call release() in a finally block, after the work "
+            "and any commit, and only log its exceptions.",
         },
         renewal="Or call $lock->refresh() before each batch, and let its exception stop the job.",
     ),
