@@ -8,13 +8,13 @@ import difflib
 import re
 from collections.abc import Collection, Iterable, Iterator
 
-from lockcourse.checklist.code.rendering import Code, laravel_lock_setup
+from lockcourse.checklist.code.rendering import Code
 from lockcourse.checklist.code.texts import Conditional, Loser, load_text
 from lockcourse.checklist.mechanisms import pattern_groups
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.model.schema import RECIPE, Fix, Use
 from lockcourse.checklist.model.selection import Values, possible
-from lockcourse.checklist.view.result import View, includes_lock_setup, pattern_view, with_php_names
+from lockcourse.checklist.view.result import View, pattern_view, with_lock_step, with_php_names
 from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.view.text import code_text, pattern_text, wrapped
 from locklab.engine.model.errors import LabkitError
@@ -97,7 +97,6 @@ def _pattern(key: str, stack: Values, mode: str) -> str:
     if stack["stack_database"] == "none" and Code(**part["code"]).schema:
         modes = f" Its modes are: {', '.join(_modes(key))}." if len(_modes(key)) > 1 else ""
         raise LabkitError(f"this code for {key} needs a database.{modes}")
-    setup = _add_laravel_lock_step(part) if stack["stack_framework"] == "laravel" else ""
     blocks = [
         "This advice applies only if your case meets the preconditions that follow it.",
         pattern_text(part | {"key_lines": [], "transaction": "", "caveat": ""}),
@@ -106,7 +105,6 @@ def _pattern(key: str, stack: Values, mode: str) -> str:
         _section("Other code for this pattern", _alternatives(key, stack, mode)),
         code_text(part),
         part["code"]["commands"] if stack["stack_framework"] == "other" else "",
-        setup,
     ]
     return "\n\n".join(block.rstrip() for block in blocks if block)
 
@@ -123,7 +121,7 @@ def _part(key: str, stack: Values, loser: Loser) -> View:
     known |= {fact: value for fact, value in selecting.items() if len(loser.when[fact]) == 1}
     part["steps"] = list(_with_conditions(text.steps, known))
     part["notes"] = list(_with_conditions(text.notes, known))
-    return with_php_names(part, [part])
+    return with_lock_step(with_php_names(part, [part]), stack)
 
 
 def _with_conditions(texts: Iterable[Conditional], known: Values) -> Iterator[str]:
@@ -188,15 +186,6 @@ def _alternatives(key: str, stack: Values, shown: str) -> Iterator[str]:
             )
             yield f"--mode {mode}: {next(examples, loser.text)}"
     yield from (f"{one.id}: {one.name}" for one in model.variants_of(key) if _uses(one.id, stack))
-
-
-def _add_laravel_lock_step(part: View) -> str:
-    """Add the step that Laravel's locks need, and return its code unless the listing has it."""
-    included = includes_lock_setup(part)
-    if not (included or load_text(part["code_id"]).equivalent_takes_laravel_lock):
-        return ""
-    part["steps"].append(strings()["laravel_locks"]["text"])
-    return "" if included else f"{strings()['labels']['setup']}\n\n{laravel_lock_setup()}"
 
 
 def _section(title: str, sentences: Iterable[str]) -> str:

@@ -74,13 +74,18 @@ def _dispatch(arguments: list[str] | None, prog: str, description: str | None, d
     return handler(options)
 
 
+def manual_folder() -> Path:
+    """Return the manual's folder, in an installed wheel or in a clone."""
+    root = Path(__file__).resolve().parents[2]
+    installed = root / "lockcourse/workbook/docs"
+    return installed if installed.is_dir() else root / "docs"
+
+
 def _locations() -> str:
-    """Say where the manual and the skill are, in an installed wheel or in a clone."""
+    """Say where the manual and the skill are."""
     package = Path(__file__).resolve().parents[1]
-    installed = package.parent / "lockcourse/workbook/docs"
-    manual = installed if installed.is_dir() else package.parent / "docs"
     return (
-        f"The manual:\n  {manual / 'README.md'}\n"
+        f"The manual:\n  {manual_folder() / 'README.md'}\n"
         "The Agent Skill, which teaches a coding assistant to reproduce and fix a race:\n"
         f"  {package / 'skills/race-conditions/SKILL.md'}"
     )

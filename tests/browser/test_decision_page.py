@@ -1,6 +1,7 @@
 """The checklist page in a browser, inside the site's frame."""
 
 import json
+import threading
 from pathlib import Path
 from urllib.parse import parse_qsl, urlencode
 
@@ -11,6 +12,7 @@ from lockcourse.checklist.model import catalogue, next_questions
 from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.strings import strings
+from lockcourse.checklist.web import serve_page
 from lockcourse.checklist.web.building import bundle
 from lockcourse.checklist.web.data import packed
 from lockcourse.site.build_site import decision
@@ -355,6 +357,23 @@ def test_the_page_links_to_the_errata(visit, tmp_path):
     (tmp_path / "decide.html").write_text(decision(book=True), "utf-8")
     visit(urlencode(ADVICE_WITHOUT_STACK)).reload()
     expect(page.get_by_role("link", name="errata")).to_have_attribute("href", "docs/errata.html")
+
+
+def test_the_served_page_links_to_the_setup_of_laravels_locks(visit, monkeypatch):
+    monkeypatch.setattr(serve_page, "DEFAULT_PORT", 0)
+    entry = "view=redis_lock&stack_framework=laravel&stack_redis=yes"
+    page = visit(entry)
+    step = page.locator("li", has_text="protectRedisLocks()")
+    expect(step).to_contain_text("library notes (docs/library-notes.md#laravel-locks). ")
+    with serve_page.server() as server, page.context.browser.new_page() as page:
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        try:
+            page.goto(f"http://127.0.0.1:{server.server_port}/#{entry}")
+            with page.expect_popup() as notes:
+                page.locator("li", has_text="protectRedisLocks()").get_by_role("link").click()
+            expect(notes.value.locator(":target")).to_have_text("Laravel locks")
+        finally:
+            server.shutdown()
 
 
 def test_old_link_keeps_all_operations_and_shows_names_as_text(visit):

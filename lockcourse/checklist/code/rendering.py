@@ -204,11 +204,6 @@ def _with_schema(code: Code, language: str, file: str, source_of: Callable[[str]
     return replace(code, migration=whole, schema_excerpt=_shown(own), schema_kind=kind)
 
 
-def laravel_lock_setup() -> str:
-    """The function that every Laravel application with Redis locks needs."""
-    return (INCLUDES / "protect_redis_locks.php").read_text("utf-8")
-
-
 def render(
     pattern: str,
     language: str,

@@ -93,7 +93,7 @@ class PatternText:
     databases: Sequence[str] = ()
     metrics: Sequence[str] = ()
     equivalents: Mapping[str, str] = field(default_factory=dict)
-    #: Whether Laravel's equivalent needs `protectRedisLocks()`, which the listing does not include.
+    #: Whether Laravel's equivalent takes one of its locks, although the listing takes none.
     equivalent_takes_laravel_lock: bool = False
     #: The frameworks, and optionally the variants, whose code changes the reader's rows without
     #: firing their model events. The first screen says so.

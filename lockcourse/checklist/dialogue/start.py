@@ -9,7 +9,7 @@ from lockcourse.checklist.model import UNKNOWN, catalogue
 from lockcourse.checklist.model.schema import NO_RECIPE, RECIPE
 from lockcourse.checklist.review.gaps import asks_about_a_lock
 from lockcourse.checklist.search import problems_of, recipes_of, search
-from lockcourse.checklist.view.result import pattern_view
+from lockcourse.checklist.view.result import pattern_view, with_lock_step
 from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.view.text import code_text, pattern_text
 
@@ -133,7 +133,8 @@ class StartMenu:
     def _pattern(self, key: str) -> Opening:
         """Show a pattern or variant, and offer the situations and problems that it solves."""
         model = catalogue()
-        part = pattern_view(key, self.stack())
+        stack = self.stack()
+        part = with_lock_step(pattern_view(key, stack), stack)
         self.prompts.say("\n" + pattern_text(part))
         problems = model.facts["problem"].choices
         options = {f"problem {one}": problems[one].label for one in problems_of(key)}

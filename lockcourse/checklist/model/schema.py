@@ -144,7 +144,7 @@ class Snippet:
         label: where it goes, such as "config/queue.php".
         when: the frameworks or databases that it is for.
         title, lock: replace those of the fix, if they would not fit.
-        takes_laravel_lock: if so, it comes with `protectRedisLocks()`.
+        takes_laravel_lock: if so, a step links to `protectRedisLocks()`.
         verify, command: how to check it, and the `locklab explore` command that does.
     """
 

@@ -69,7 +69,7 @@ def appendix(view: View, answers: Iterable[tuple[str, str]], evidence: Iterable[
             _paragraph("verify", [change["verify"]]),
         ]
     blocks += [block for part in listings(view) for block in _listing(part, view["steps"])]
-    return join_blocks([*blocks, fenced("php", view["setup"]), _list("evidence", evidence)])
+    return join_blocks([*blocks, _list("evidence", evidence)])
 
 
 def plan(view: View, user_fields: Answers, answers: Iterable[tuple[str, str]]) -> str:

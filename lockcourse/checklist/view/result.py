@@ -19,7 +19,7 @@ from lockcourse.checklist.code.renaming import (
     rename,
     rename_in_prose,
 )
-from lockcourse.checklist.code.rendering import SOURCE_FIELDS, Code, laravel_lock_setup, render
+from lockcourse.checklist.code.rendering import SOURCE_FIELDS, Code, render
 from lockcourse.checklist.code.texts import (
     TRANSACTION_CONTRACTS,
     Conditional,
@@ -115,10 +115,10 @@ def assemble(result: Recommendation, answers: Answers) -> View:
             for key in _questions_to_show(result, migrate(answers).answers)
         ],
         "pull_request": _pull_request(shown, facts) if isinstance(shown, Diff) else None,
-        "setup": "",
+        "setup": "",  # a released key, whose code is now in the library notes
     }
     view["lead"] = lead(result, shown, view)
-    _add_lock_setup(result, shown, view)
+    _add_lock_step(result, shown, view)
     return with_php_names(view, parts)
 
 
@@ -170,28 +170,39 @@ def _notes(shown: Shown, parts: list[View]) -> list[str]:
     return parts[0]["notes"] if shown == "listing" else []
 
 
-def includes_lock_setup(part: View) -> bool:
-    """A listing declares that it takes one of Laravel's locks by including their setup."""
-    return "protect_redis_locks" in part["code"]["includes"]
+def _has_laravel_locks(facts: Answers) -> bool:
+    return facts["stack_framework"] == "laravel" and facts.get("stack_redis") != "no"
 
 
-def _add_lock_setup(result: Recommendation, shown: Shown, view: View) -> None:
-    """Add `protectRedisLocks()` where it is declared. A diff contains its own setup."""
-    facts, locks, parts = result.facts, strings()["laravel_locks"], listings(view)
-    if facts["stack_framework"] != "laravel" or facts["stack_redis"] == "no":
+def _takes_laravel_lock(source: str) -> bool:
+    return bool(re.search(strings()["laravel_locks"]["matches"], source))
+
+
+def _add_lock_step(result: Recommendation, shown: Shown, view: View) -> None:
+    """Link to `protectRedisLocks()`, on the first screen if that is where the lock is."""
+    if not _has_laravel_locks(result.facts):
         return
-    place = result.fix.lock_setup if result.fix and not isinstance(shown, Diff) else ""
-    in_listing = any(map(includes_lock_setup, parts))
+    step, parts = strings()["laravel_locks"]["text"], listings(view)
+    if isinstance(shown, Diff):
+        place, source = "", shown.change.diff
+    else:
+        place = result.fix.lock_setup if result.fix else ""
+        source = "".join(part["code"]["source"] for part in parts)
     in_snippet = isinstance(shown, Snippet) and shown.takes_laravel_lock
     in_equivalent = any(load_text(one["code_id"]).equivalent_takes_laravel_lock for one in parts)
-    if in_listing or in_snippet or place == "first_screen":
-        view["lead"]["steps"].append(locks["text"])
+    if _takes_laravel_lock(source) or in_snippet or place == "first_screen":
+        view["lead"]["steps"].append(step)
     elif not (in_equivalent or place == "details"):
         return
-    view["steps"].append(locks["text"])
-    view["setup"] = setup = "" if in_listing else laravel_lock_setup()
-    if in_snippet:
-        view["lead"]["code"][0]["copy"] += setup.replace("<?php", f"\n\n// {locks['comment']}")
+    view["steps"].append(step)
+
+
+def with_lock_step(part: View, facts: Answers) -> View:
+    """A pattern that is shown alone, with the link to `protectRedisLocks()` if it needs that."""
+    in_equivalent = load_text(part["code_id"]).equivalent_takes_laravel_lock
+    if _has_laravel_locks(facts) and (in_equivalent or _takes_laravel_lock(part["code"]["source"])):
+        return part | {"steps": [*part["steps"], strings()["laravel_locks"]["text"]]}
+    return part
 
 
 def with_php_names(view: View, parts: list[View]) -> View:

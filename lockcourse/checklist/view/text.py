@@ -67,7 +67,6 @@ def details_text(view: View) -> str:
         _field("runner_up", view["runner_up"]["text"] if view["runner_up"] else ""),
         _verification(change or main or view["lead"]),
         *map(_chapter, view["parts"][:1]),
-        "" if view["parts"] else view["setup"],  # Otherwise it is part of the complete code.
     )
 
 
@@ -91,7 +90,7 @@ def complete_code_text(view: View) -> str:
     if change := view["pull_request"]:
         return f"{view['lead']['title']}\n\n{change['diff']}"
     snippets = view["lead"]["code"] if view["lead"]["is_snippet"] else []
-    return _lines(*map(_code_block, snippets), *map(code_text, listings(view)), view["setup"])
+    return _lines(*map(_code_block, snippets), *map(code_text, listings(view)))
 
 
 def code_text(part: View) -> str:

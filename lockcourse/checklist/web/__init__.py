@@ -4,6 +4,7 @@ data           everything that the JavaScript reads
 building       bundles the modules and assembles the page
 stories        the recorded timelines of all patterns
 serve_page     serves the page on a loopback address, for `locklab decide --page`
+manual_pages   renders the manual for that server
 
 logic/         ports of the Python model, which test_page_data.py compares with it
 screens/       one module per screen or component

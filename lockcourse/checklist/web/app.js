@@ -6,7 +6,7 @@ import { checkAnswers, isCurrent, migrate } from "./logic/migration.js";
 import { completed, nextQuestions } from "./logic/selection.js";
 import { resumed } from "./resume.js";
 import { catalogueScreen, patternScreen } from "./screens/catalogue.js";
-import { errataNote, h, linkButton } from "./screens/elements.js";
+import { errataNote, h, linkButton, linkLibraryNotes } from "./screens/elements.js";
 import { isStarted, operationName } from "./screens/job.js";
 import { questionScreen, stackSwitches } from "./screens/question.js";
 import { resultScreen } from "./screens/result.js";
@@ -135,6 +135,7 @@ export class App {
     const ignored = `These answers are not valid, so they are kept but not used: ${Object.keys(unused).join(", ")}.`;
     const errata = [startScreen, resultScreen, patternScreen].includes(screen) && errataNote(this);
     this.root.replaceChildren(this.#toolbar(screen), h("div", !isEmpty(unused) && h("p.notice", ignored), screen(this), errata));
+    linkLibraryNotes(this);
   }
 
   #screen() {

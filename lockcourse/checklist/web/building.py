@@ -13,9 +13,10 @@ _IMPORT = re.compile(r'^import .* from "(.+)";\n', re.M)
 _EXPORT = re.compile(r"^export (?!default)", re.M)
 
 
-def page() -> str:
-    """The complete HTML document."""
-    return Template(file("page.html")).substitute(title=TITLE, content=content(), scripts=scripts())
+def page(errata: str = "") -> str:
+    """The complete HTML document. `errata` is the URL of that page of the manual, if it has one."""
+    template = Template(file("page.html"))
+    return template.substitute(title=TITLE, content=content(errata=errata), scripts=scripts())
 
 
 def content(chapters: str = "", errata: str = "") -> str:

@@ -12,7 +12,7 @@ from typing import Any
 
 from lockcourse.checklist.code.folders import FRAMEWORKS, LANGUAGES, base_language
 from lockcourse.checklist.code.renaming import identifiers
-from lockcourse.checklist.code.rendering import SOURCE_FIELDS, Code, laravel_lock_setup, render
+from lockcourse.checklist.code.rendering import SOURCE_FIELDS, Code, render
 from lockcourse.checklist.code.texts import TRANSACTION_CONTRACTS, load_text
 from lockcourse.checklist.mechanisms import pattern_groups
 from lockcourse.checklist.migration import translation_table
@@ -64,7 +64,6 @@ def data() -> dict[str, Any]:
         "renderings": renderings,
         "timelines": timelines,
         "source_fields": SOURCE_FIELDS,
-        "laravel_lock_setup": laravel_lock_setup(),
         "frameworks": FRAMEWORKS,
         "code_blocks": list(blocks),
         "pull_requests": [_pull_request(one) for one in pull_requests().values()],

@@ -8,8 +8,11 @@ from __future__ import annotations
 import webbrowser
 from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from importlib.util import find_spec
+from pathlib import Path
 
 from lockcourse.checklist.web.building import page
+from locklab.command.commands import manual_folder
 from locklab.command.screen import is_headless
 
 #: Tried first, so that a link with answers still works the next time.
@@ -17,15 +20,25 @@ DEFAULT_PORT = 8867
 
 
 class _Handler(BaseHTTPRequestHandler):
-    def __init__(self, html: bytes, *args: object) -> None:
-        self.html = html
+    def __init__(self, html: str, manual: dict[str, Path], *args: object) -> None:
+        self.html, self.manual = html, manual
         super().__init__(*args)  # type: ignore[arg-type]
 
     def do_GET(self) -> None:
-        is_page = self.path.partition("?")[0] == "/"
-        text = self.html if is_page else b"There is only one page here: /"
-        self.send_response(200 if is_page else 404)
-        self.send_header("Content-Type", f"text/{'html' if is_page else 'plain'}; charset=utf-8")
+        address = self.path.partition("?")[0]
+        if address == "/":
+            self._reply(200, self.html)
+        elif address in self.manual:
+            from lockcourse.checklist.web.manual_pages import manual_page
+
+            self._reply(200, manual_page(self.manual[address]))
+        else:
+            self._reply(404, 'There is no such page. <a href="/">Open the checklist</a>.')
+
+    def _reply(self, status: int, html: str) -> None:
+        text = html.encode()
+        self.send_response(status)
+        self.send_header("Content-Type", "text/html; charset=utf-8")
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
         self.wfile.write(text)
@@ -36,7 +49,10 @@ class _Handler(BaseHTTPRequestHandler):
 
 def server() -> ThreadingHTTPServer:
     """Create the HTTP server, on a free port if the default one is in use."""
-    handler = partial(_Handler, page().encode())
+    # mistune comes with the workbook. Without it, the page names the manual's files instead.
+    files = manual_folder().glob("*.md") if find_spec("mistune") else ()
+    manual = {f"/docs/{path.name}": path for path in files}
+    handler = partial(_Handler, page("/docs/errata.md" if manual else ""), manual)
     try:
         return ThreadingHTTPServer(("127.0.0.1", DEFAULT_PORT), handler)
     except OSError:  # the port is in use

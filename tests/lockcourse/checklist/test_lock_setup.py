@@ -1,4 +1,4 @@
-"""Code and advice that name one of Laravel's locks must declare `protectRedisLocks()`."""
+"""Code and advice that name one of Laravel's locks must link to `protectRedisLocks()`."""
 
 import re
 
@@ -7,6 +7,7 @@ import pytest
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
+from lockcourse.checklist.pull_requests import pull_requests
 from lockcourse.checklist.view.lead import listings
 from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.strings import strings
@@ -17,7 +18,6 @@ from tests.lockcourse.checklist.recipes.paths import paths
 LOCKS = re.compile(
     r"Cache::lock|->block\(|[Ww]ithoutOverlapping|onOneServer|(?<!Never )ShouldBeUnique"
 )
-SETUP = "function protectRedisLocks"
 
 
 def names_a_lock(*texts):
@@ -29,7 +29,7 @@ def test_patterns_declare_their_locks():
         text = load_text(key)
         for variant in text.variants:
             source = render(key, "laravel", next(iter(text.databases), ""), variant).source
-            if SETUP not in source:
+            if not re.search(strings()["laravel_locks"]["matches"], source):
                 assert not names_a_lock(source, text.summary, text.steps), key
                 in_equivalent = names_a_lock(text.equivalents.get("laravel"))
                 assert text.equivalent_takes_laravel_lock == in_equivalent, key
@@ -42,7 +42,7 @@ def test_snippets_declare_their_locks():
 
 
 @pytest.mark.slow(portable=True)
-def test_results_have_the_setup_where_they_name_a_lock():
+def test_results_have_one_step_where_they_name_a_lock():
     step = strings()["laravel_locks"]["text"]
     for path in (path for recipe in catalogue().recipes for path in paths(recipe)):
         view = result_view(path)
@@ -50,17 +50,12 @@ def test_results_have_the_setup_where_they_name_a_lock():
         if re.search(
             r"Cache::lock\(|WithoutOverlapping|onOneServer\(", text.split("Tempting, ")[0]
         ):
-            # A diff has the listener itself.
-            assert re.search("protectRedisLocks|CommandFailed", text), path
-        if view["pull_request"]:
-            assert step not in view["steps"] and not view["setup"], path
-            continue
+            assert "library-notes.md#laravel-locks" in text, path
         lead, parts = view["lead"], listings(view)
         source = "".join(part["code"]["source"] for part in parts)
         on_first_screen = names_a_lock(lead["summary"], lead["code"], lead["steps"], source)
         in_details = names_a_lock(view["steps"], [part["equivalent"] for part in parts])
-        assert (step in lead["steps"]) == on_first_screen, path
-        assert (step in view["steps"]) == (on_first_screen or in_details), path
-        assert (source + view["setup"]).count(SETUP) == view["steps"].count(step), path
-        for block in lead["code"]:
-            assert SETUP in block["copy"] or not names_a_lock(block["source"]), path
+        if change := view["pull_request"]:  # Only those that need Redis give a worker a lock.
+            on_first_screen = in_details = pull_requests()[change["id"]].redis
+        assert lead["steps"].count(step) == on_first_screen, path
+        assert view["steps"].count(step) == (on_first_screen or in_details), path

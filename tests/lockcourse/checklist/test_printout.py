@@ -45,7 +45,7 @@ def test_every_mode_of_every_pattern_has_its_complete_code(decide, framework, da
             assert code.source.strip() in output, (pattern, mode)
             assert (code.migration or code.schema).strip() in output, (pattern, mode)
             if "Cache::lock" in code.source:
-                assert output.count("function protectRedisLocks") == 1, (pattern, mode)
+                assert output.count("library-notes.md#laravel-locks") == 1, (pattern, mode)
 
 
 def test_a_step_that_depends_on_an_answer_has_its_condition(decide):

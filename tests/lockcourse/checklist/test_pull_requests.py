@@ -5,6 +5,7 @@ import pytest
 from lockcourse.checklist import decide, record
 from lockcourse.checklist.pull_requests import pull_requests
 from lockcourse.checklist.view.result import result_view
+from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.view.text import complete_code_text
 from tests.lockcourse.checklist.recipes.paths import paths
 
@@ -45,7 +46,8 @@ def test_it_replaces_the_listing_and_everything_that_it_would_inherit(change):
         assert reaching, f"No answers to {entry.recipe} lead to it"
         decision = decide(reaching[0])
         view, listing = decision.view, decision.view["parts"][0]
-        assert view["steps"] == change.steps and view["notes"] == change.notes
+        setup = [strings()["laravel_locks"]["text"]] if change.redis else []
+        assert view["steps"] == change.steps + setup and view["notes"] == change.notes
         assert change.diff in complete_code_text(view)
         for text in (str(decision), record(decision).markdown):
             assert view["pull_request"]["command"] in text

@@ -73,7 +73,8 @@ def test_a_slots_delivery_id_does_not_depend_on_a_time_zone():
 
 def test_slots_in_the_database_need_no_redis_setup():
     views = [result_view(path) for path in paths("cron_on_every_server")]
-    assert {view["setup"] for view in views if "runDueSlots" in result_text(view)} == {""}
+    texts = [text for text in map(result_text, views) if "runDueSlots" in text]
+    assert texts and "protectRedisLocks" not in "".join(texts)
 
 
 def test_every_companion_has_a_summary_for_that_role():

@@ -80,7 +80,6 @@ function appendix(view, answers) {
     verifyParagraph(lead),
     ...(change ? [`## ${lead.title}`, paragraph("notes", view.notes), fenced("diff", change.diff), paragraph("verify", [change.verify])] : []),
     ...listings(view).flatMap((part) => listingBlocks(part, view.steps)),
-    fenced("php", view.setup),
   ]);
 }
 

@@ -49,7 +49,7 @@ export function resultView(answers) {
     setup: "",
   };
   view.lead = lead(result, shown, view);
-  addLockSetup(result, shown, view);
+  addLockStep(result, shown, view);
   return withPhpNames(view, parts);
 }
 
@@ -64,17 +64,24 @@ function allSteps({ fix, facts }, shown, parts) {
   return [...ownSteps, ...parts[0].steps, ...data.strings.steps.filter((one) => possible(one.when, facts)).map((one) => one.text)];
 }
 
-function addLockSetup({ fix, facts }, { diff, snippet }, view) {
-  if (diff || facts.stack_framework !== "laravel" || facts.stack_redis === "no") return;
-  const { text, comment } = data.strings.laravel_locks;
-  const inListing = listings(view).some((part) => part.code.includes.includes("protect_redis_locks"));
-  const inSnippet = snippet?.takes_laravel_lock;
-  const inEquivalent = listings(view).some((part) => data.content[part.code_id].equivalent_takes_laravel_lock);
-  if (inListing || inSnippet || fix?.lock_setup === "first_screen") view.lead.steps.push(text);
-  else if (!inEquivalent && fix?.lock_setup !== "details") return;
-  view.steps.push(text);
-  view.setup = inListing ? "" : data.laravel_lock_setup;
-  if (inSnippet) view.lead.code[0].copy += view.setup.replace("<?php", `\n\n// ${comment}`);
+const hasLaravelLocks = (facts) => facts.stack_framework === "laravel" && facts.stack_redis !== "no";
+const takesLaravelLock = (source) => new RegExp(data.strings.laravel_locks.matches).test(source);
+const equivalentTakesLock = (part) => data.content[part.code_id].equivalent_takes_laravel_lock;
+const stepsWithLock = ({ steps }) => [...steps, data.strings.laravel_locks.text];
+
+function addLockStep({ fix, facts }, { diff, snippet }, view) {
+  if (!hasLaravelLocks(facts)) return;
+  const parts = listings(view);
+  const place = diff ? "" : fix?.lock_setup;
+  const source = diff ? diff.change.diff : parts.map((part) => part.code.source).join("");
+  if (takesLaravelLock(source) || snippet?.takes_laravel_lock || place === "first_screen") view.lead.steps = stepsWithLock(view.lead);
+  else if (!parts.some(equivalentTakesLock) && place !== "details") return;
+  view.steps = stepsWithLock(view);
+}
+
+export function withLockStep(part, facts) {
+  const isNeeded = hasLaravelLocks(facts) && (equivalentTakesLock(part) || takesLaravelLock(part.code.source));
+  return isNeeded ? { ...part, steps: stepsWithLock(part) } : part;
 }
 
 function withPhpNames(view, parts) {

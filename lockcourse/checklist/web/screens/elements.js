@@ -15,8 +15,11 @@ export function h(selector, ...children) {
   return element;
 }
 
-// The catalogue's texts mark code with backticks.
-export const prose = (text) => text.split("`").map((piece, index) => (index % 2 ? h("code", piece) : piece));
+const LIBRARY_NOTES = /(library notes(?: \(`docs\/library-notes\.md[#\w-]*`\))?)/;
+const withCode = (text) => text.split("`").map((piece, index) => (index % 2 ? h("code", piece) : piece));
+
+// The catalogue's texts mark code with backticks. A mention of the library notes is marked for linkLibraryNotes().
+export const prose = (text) => text.split(LIBRARY_NOTES).flatMap((piece, index) => (index % 2 ? h("span.library-notes", piece) : withCode(piece)));
 export const heading = (text) => h("h1", { tabindex: -1 }, text);
 export const linkButton = (label, click, more = {}) => h("button.link", { type: "button", click, ...more }, label);
 export const fold = (title, ...children) => h("details", h("summary", title), children);
@@ -58,9 +61,15 @@ export function chapterLink(app, chapter) {
 }
 
 // The manual's other pages are beside the errata.
-export function manualLink(app, page, label) {
-  if (!app.errata) return prose(`${label} (\`docs/${page}.md\`)`);
-  return h("a", { href: app.errata.replace(/errata(?=\.\w+$)/, page), target: "_blank" }, label);
+export function manualLink(app, page, label, anchor = "") {
+  if (!app.errata) return h("span", withCode(`${label} (\`docs/${page}.md${anchor}\`)`));
+  return h("a", { href: app.errata.replace(/errata(?=\.\w+$)/, page) + anchor, target: "_blank" }, label);
+}
+
+export function linkLibraryNotes(app) {
+  for (const mention of app.root.querySelectorAll(".library-notes")) {
+    mention.replaceWith(manualLink(app, "library-notes", "library notes", mention.textContent.match(/#[\w-]+/)?.[0]));
+  }
 }
 
 export function errataNote(app) {

@@ -5,7 +5,7 @@ import { NO_CODE_RULE, denial } from "../logic/recommendation.js";
 import { changedAdvice } from "../logic/records.js";
 import { nextQuestions } from "../logic/selection.js";
 import { resultView } from "../logic/view.js";
-import { codeBlock, highlight, highlightDiff } from "./code.js";
+import { codeBlock, highlightDiff } from "./code.js";
 import { chapterLink, fold, h, heading, linkButton, prose, topic } from "./elements.js";
 import { otherFixes, replacementNotice, secondRule } from "./job.js";
 import { leadSection } from "./lead.js";
@@ -79,7 +79,6 @@ function patternFolds(app, view) {
   const name = (part) => (view.parts.length > 1 ? `: ${part.name}` : "");
   return [
     listings(view).map((part) => fold(`The complete code${name(part)}`, completeCode(part, part !== main))),
-    view.setup && fold(`The complete code: ${data.strings.labels.setup}`, codeBlock("Laravel", highlight(view.setup))),
     details(app, view, main),
     main && fold("The race, before and after", timeline(main)),
     main && fold("Verify your implementation", view.parts.map(verification)),

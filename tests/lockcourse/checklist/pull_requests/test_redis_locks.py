@@ -1,7 +1,6 @@
 """The pull requests that use Laravel's Redis locks: cache-stampede and lock-expires."""
 
 import re
-import subprocess
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -11,7 +10,6 @@ from lockcourse.checklist.pull_requests import pull_requests
 from locklab.servers import running
 from tests.faulty_proxy import FaultyProxy
 from tests.lockcourse.checklist.pull_requests.application import Application, needs
-from tests.php_stacks import current_php, lean_php_ini
 
 pytestmark = needs("redis")
 DASHBOARD = "app/Http/Controllers/DashboardController.php"
@@ -26,7 +24,7 @@ app('cache')->store('redis')->flexible('sales-report', [300, 86400], fn () => ['
 
 @pytest.fixture
 def env():
-    """Laravel's variables for a Redis server that the test may pause."""
+    """Laravel's variables for a Redis server that the test may reconfigure."""
     with running("started") as server:
         url = urlsplit(server.url)
         with FaultyProxy((url.hostname, url.port) if url.port else url.path) as proxy:
@@ -35,64 +33,6 @@ def env():
                 "REPORT_URL": "http://reports.test",
                 "SEARCH_URL": "http://search.test",
             }
-
-
-@pytest.mark.parametrize(
-    ("changes", "granted"),
-    [
-        pytest.param((), ["release", "pipeline"], marks=pytest.mark.upstream_bug),
-        (("cache-stampede",), []),
-        (("lock-expires",), []),
-    ],
-)
-def test_a_late_reply_grants_a_held_lock_only_before_the_change(changes, granted, env, tmp_path):
-    env["REDIS_URL"] += "?read_timeout=0.5"
-    application = Application(tmp_path, *changes)
-    # Imitates a package that uses a lock before the application's provider boots.
-    application.replace(
-        "app/Providers/AppServiceProvider.php",
-        "    public function boot(): void\n    {",
-        "    public function boot(): void\n    { app('cache')->store('redis')->lock('early');",
-    )
-    script = r"""
-        $admin = new \Redis;
-        $admin->connect('127.0.0.1', parse_url(getenv('REDIS_URL'), PHP_URL_PORT));
-        $lock = fn (string $name) => Cache::store('redis')->lock($name, 600);
-        same(true, $lock('held')->get());
-        $stalls = [
-            'release' => fn ($mine) => $mine->release(),
-            'pipeline' => fn () => app('redis')->pipeline(fn ($pipe) => $pipe->eval('return 1')),
-        ];
-        $granted = [];
-        foreach ($stalls as $name => $stall) {
-            [$mine, $free, $held] = [$lock("mine:$name"), $lock("free:$name"), $lock('held')];
-            same(true, $mine->get());
-            app('redis')->ping();
-            $admin->rawCommand('CLIENT', 'PAUSE', 2500, 'ALL');
-            same(true, thrown(fn () => $stall($mine)) instanceof RedisException);
-            $admin->ping(); // Waits for the end of the pause.
-
-            $free->get(); // If the replies are one behind, the next request reads this one's "OK".
-            if ($held->get()) {
-                $granted[] = $name;
-            }
-            array_map(app('redis')->purge(...), ['default', 'locks']);
-        }
-        echo json_encode($granted);
-    """
-    assert application.run(script, None, env) == granted
-
-
-@pytest.mark.parametrize("name", ["cache-stampede", "lock-expires"])
-def test_the_application_boots_without_phpredis(name, tmp_path):
-    ini = tmp_path / "php.ini"
-    ini.write_text(lean_php_ini().replace("extension=redis.so", ""), "utf-8")
-    prelude = Path(__file__).with_name("prelude.php")
-    script = f"require '{prelude}'; same(false, extension_loaded('redis')); echo 'booted';"
-    command = [current_php(), "-c", ini, "-r", script]
-    folder = Application(tmp_path, name).folder
-    done = subprocess.run(command, cwd=folder, env={}, capture_output=True, text=True)
-    assert done.stdout == "booted", done.stderr
 
 
 def test_the_dashboard_waits_only_for_its_first_report_and_survives_failures(env, tmp_path):
@@ -270,6 +210,43 @@ def test_the_job_stops_without_its_lock_and_a_later_attempt_finishes(env, tmp_pa
 
 
 @needs("mysql")
+def test_a_failed_release_is_logged_and_keeps_the_jobs_outcome(
+    env: dict[str, str], tmp_path: Path
+) -> None:
+    application = Application(tmp_path, "lock-expires")
+    application.replace("app/Jobs/IndexArticles.php", "sleep(20);", "")
+    script = r"""
+        $scripts = fn (string $rule) => app('redis')->acl('SETUSER', 'default', $rule);
+        $expire = fn () => Cache::store('redis')->lock('index-articles')->forceRelease();
+        $faults = [
+            [fn () => null, []],
+            [$expire, ['warning']],
+            [fn () => $scripts('-eval'), ['error', 'warning']], // The release throws.
+        ];
+        Log::listen(function ($entry) use (&$logged) {
+            $logged[] = $entry->level;
+        });
+        Http::fake(function () use (&$fault, &$status) {
+            $fault();
+
+            return Http::response([], $status);
+        });
+        DB::table('articles')->where('id', '>', 1)->delete();
+        foreach ($faults as [$fault, $expected]) {
+            foreach ([200 => null, 500 => 500] as $status => $errorCode) {
+                $logged = [];
+                DB::table('articles')->update(['indexed' => false]);
+                $error = thrown((new App\Jobs\IndexArticles)->handle(...));
+                $scripts('+eval');
+                $expire();
+                same([$errorCode, $expected], [$error?->getCode(), $logged]);
+            }
+        }
+    """
+    application.run(script, env=env)
+
+
+@needs("mysql")
 @pytest.mark.parametrize(
     ("store", "lock_options", "refreshes"),
     [
@@ -285,7 +262,7 @@ def test_the_notes_on_where_a_held_lock_can_be_refreshed(
         Illuminate\Support\Carbon::setTestNow(now());
         $config = ['options' => ['serializer' => \Redis::SERIALIZER_PHP]];
         $config += config('database.redis');
-        $config['locks'] += {lock_options};
+        $config['default'] += {lock_options};
         app()->instance('redis', new Illuminate\Redis\RedisManager(app(), 'phpredis', $config));
         Cache::purge('redis');
         $lock = Cache::store('{store}')->lock('index-articles', 60);

@@ -42,10 +42,6 @@ def faults(view):
         yield f"{len(lead['steps'])} steps"
     if len(set(lead["steps"])) < len(lead["steps"]):
         yield "a repeated step"
-    copied = "".join(block["copy"] for block in lead["code"])
-    needs_setup = not view["pull_request"] and view["setup"] and "Cache::lock(" in copied
-    if needs_setup and "function protectRedisLocks(" not in copied:
-        yield "Copy lacks the setup"
 
 
 if __name__ == "__main__":
