@@ -58,13 +58,9 @@ def test_php_blocks_have_the_opening_tag_that_jupyter_needs_to_highlight_them():
             assert code.startswith("<?php\n"), f"{path.name}: {code}"
 
 
-@pytest.mark.parametrize(
-    ("function", "file"),
-    [("callRedis", "call_redis"), ("protectRedisLocks", "protect_redis_locks")],
-)
-def test_the_library_notes_show_the_same_helpers_as_the_checklist(function, file):
-    include = (ROOT / f"lockcourse/checklist/code/includes/{file}.php").read_text("utf-8")
-    assert block("notes", f"function {function}") == include.removeprefix("<?php\n\n")
+def test_the_library_notes_show_the_same_helper_as_the_checklist():
+    include = (ROOT / "lockcourse/checklist/code/includes/call_redis.php").read_text("utf-8")
+    assert block("notes", "function callRedis") == include.removeprefix("<?php\n\n")
 
 
 def test_a_chapter_that_shows_laravels_lock_names_its_prerequisite_outside_any_fold():
@@ -72,8 +68,7 @@ def test_a_chapter_that_shows_laravels_lock_names_its_prerequisite_outside_any_f
         text = "\n".join(sources(path, "markdown"))
         if any("Cache::lock(" in code for code in fenced(text, "php")):
             visible = re.sub(r"(?s)<details>.*?</details>", "", text)
-            setup = r"(?i)`lock_connection`, or .*predis|library-notes\.md#laravel-locks"
-            assert re.search(setup, visible), path.name
+            assert "library-notes.md#laravel-locks" in visible, path.name
 
 
 def test_php_catch_clauses_still_match_when_pasted_into_a_namespace():

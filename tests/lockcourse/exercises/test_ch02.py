@@ -27,7 +27,8 @@ def edited(source, replacements):
 def grade_python(source):
     names = {}
     answer = source.partition("exercises.ch02")[0]
-    exec(f"import random, time, uuid\n{cell('RELEASE = ')}\n{answer}", names)
+    definitions = ["import random, time, uuid", cell("logger = "), cell("RELEASE = ")]
+    exec("\n".join([*definitions, answer]), names)
     return ch02.export_lock(names["request_export"], names["run_export"])
 
 
@@ -51,8 +52,10 @@ def test_the_feedback_names_the_starters_mistakes_one_by_one():
         ("stored the same value", ("key, account_id,", "key, token := me.token(),"),
          ("account_id})", 'account_id, "token": token})'),
          ('str(job["account_id"])', 'job["token"]')),
-        ("still contains the token", ("me.redis.delete(key)", UNDO)),
-        ("one atomic operation", ("me.redis.delete(key)", RELEASE)),
+        ("still contains the token",
+         ("me.redis.delete(key)", "me.redis.eval(RELEASE, 1, key, token)")),
+        ("one atomic operation",
+         ("me.redis.delete(key)", 'me.redis.eval(RELEASE, 1, key, job["token"])')),
         ("",),
     ]:  # fmt: skip
         assert_graded(grade_python(source), feedback)
@@ -60,10 +63,7 @@ def test_the_feedback_names_the_starters_mistakes_one_by_one():
 
 
 ACQUIRE = "me.redis.set(key, token, nx=True, ex=600)"
-UNDO, RELEASE = (
-    "me.redis.eval(RELEASE, 1, key, token)",
-    'me.redis.eval(RELEASE, 1, key, job["token"])',
-)
+UNDO, RELEASE = "release_or_log(me, key, token)", 'release_or_log(me, key, job["token"])'
 EXPORT, TOKEN = 'export(job["account_id"])', "me.token()"
 IN_PYTHON = {
     "UUID and milliseconds": ("", (TOKEN, "str(uuid.uuid4())"), ("ex=600", "px=600_000")),
@@ -108,7 +108,7 @@ def test_a_python_answer_is_graded(name):
 
 
 PHP_ACQUIRE = "acquireLock($redis, $key, 600_000)"
-PHP_RELEASE = "releaseLock($redis, $key, $job['token'])"
+PHP_RELEASE = "releaseOrLog($redis, $key, $job['token'])"
 SET = "$redis->set($key, $t = %s, ['nx', 'ex' => 600]) ? $t : null"
 LUA = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end"
 IN_PHP = {
@@ -119,7 +119,7 @@ IN_PHP = {
     "token in a global": ("left the lock", ("$token = ", "$GLOBALS['t'] = $token = "),
                           ("$job['token']", "$GLOBALS['t'] ?? ''")),
     "DEL without a job": ("dispatch hangs",
-                          ("releaseLock($redis, $key, $token)", "$redis->del($key)")),
+                          ("releaseOrLog($redis, $key, $token)", "$redis->del($key)")),
     "GET, then DEL": ("one atomic operation",
                       (PHP_RELEASE, "$redis->get($key) === $job['token'] && $redis->del($key)")),
     "renamed function": ("runExport", ("function runExport", "function handle")),
