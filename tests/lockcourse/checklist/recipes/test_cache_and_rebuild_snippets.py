@@ -3,6 +3,7 @@
 import re
 import secrets
 import subprocess
+import time
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
@@ -45,17 +46,12 @@ def cache(monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
 
 @pytest.mark.needs("redis")
 @pytest.mark.parametrize("listing", ["single_flight", "single_flight/serve_stale"])
-def test_django_builds_a_report_once(
-    listing: str, cache: Any, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    from redis import lock
-
+def test_django_builds_a_report_once(listing: str, cache: Any) -> None:
     code: dict[str, Any] = {}
     exec(snippet_replacing(listing, "django", "postgresql"), code)
     report, waiting = code["sales_report"], Event()
     rivals: list[Future[str]] = []
-    clock = SimpleNamespace(monotonic=lock.mod_time.monotonic, sleep=lambda _: waiting.set())
-    monkeypatch.setattr(lock, "mod_time", clock)
+    code["time"] = SimpleNamespace(monotonic=time.monotonic, sleep=lambda _: waiting.set())
 
     def build_beside_a_rival() -> str:
         code["build_report"] = lambda: "second"
@@ -77,6 +73,12 @@ def test_django_builds_a_report_once(
     code["build_report"] = lambda: code["redis"].delete("lock:sales") and "outlasted the lock"
     assert report() == "outlasted the lock"
 
+    # A waiting request takes the value as soon as it is cached, even if the lock stays busy.
+    cache.delete("sales")
+    code["redis"].set("lock:sales", "another request")
+    code["time"].sleep = lambda _: cache.set("sales", "from the previous holder")
+    assert report() == "from the previous holder"
+
 
 @pytest.mark.needs("redis")
 @pytest.mark.parametrize(
@@ -96,7 +98,7 @@ def test_django_raises_the_error_of_a_rebuild_that_outlasts_its_lock(
 
     code: dict[str, Any] = {"build_report": fail_late}
     source = snippet_replacing(listing, "django", "postgresql")
-    exec(re.sub(r"blocking_timeout=\d+", "blocking_timeout=0", source), code)
+    exec(re.sub(r"deadline = .*", "deadline = 0", source), code)
     if old_report:
         cache.set("sales", old_report)
     with pytest.raises(OSError, match="query failed"):

@@ -139,8 +139,11 @@ def run_unless_busy(redis, resource, work):
         use Symfony\Component\Lock\{LockFactory, Store\RedisStore};
         require_once 'Symfony/Component/Lock/autoload.php';
 
+        const TTL_SECONDS = 120;
+
         function runUnlessBusy(\Redis $redis, string $resource, callable $work): bool {
-            $lock = (new LockFactory(new RedisStore($redis)))->createLock($resource, 120, false);
+            $locks = new LockFactory(new RedisStore($redis));
+            $lock = $locks->createLock($resource, TTL_SECONDS, false);
             if (!$lock->acquire()) { return false; }
             try { $work(); } finally { $lock->release(); }
             return true;

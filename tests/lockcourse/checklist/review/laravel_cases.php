@@ -22,23 +22,58 @@ function checkWholeLock(string $fix, string $key = 'order:42'): void
         $scripts('+eval');
         return $error !== null;
     });
+    contains("Could not release $key", file_get_contents(storage_path('logs/laravel.log')));
+    checkBlockingJob($fix);
+}
+
+/** Returns the code in the cause's steps that starts with these characters. */
+function advised(string $start): string
+{
+    same(1, preg_match('/`(' . preg_quote($start) . '.*?)`/', getenv('STEPS'), $match), $start);
+    return $match[1];
+}
+
+/** In a job, the steps replace block(). */
+function checkBlockingJob(string $fix): void
+{
+    checkKilledJob($fix, str_replace('$lock->block(5);', advised('if ('), $fix));
+}
+
+/** Three tries survive a kill without a lock, but with one, the job needs the cause's steps. */
+function checkKilledJob(string $throwing, string $requeuing): void
+{
+    config(['queue.connections.redis.retry_after' => 90]);
+    $limits = sprintf(
+        'public %s, %s; function retryUntil() { return %s; }',
+        advised('$maxExceptions'), advised('$backoff'), advised('now()'),
+    );
+    $job = fn ($body, $members = '') => job("public \$tries = 3; $members
+        function handle(): void { \$id = 42; \$work = parent::handle(...); $body\n}");
+    $runsAfterKill = function ($job) {
+        redis()->flushall();
+        $job::dispatch();
+        crash(work(...));
+        for ($runs = 0; Queue::size(); elapse(15)) {
+            $runs += work();
+        }
+        return $runs;
+    };
+    $jobs = [$job('$work();'), $job($throwing), $job($requeuing, $limits)];
+    same([1, 0, 1], array_map($runsAfterKill, $jobs));
 }
 
 /** For the same fault in Cache::lock(), see tests/notebooks/test_redis_timeouts.py. */
-function addsBusyKeyAfterTimeout(string $client, string $message = 'Error while reading'): bool
+function addsBusyKeyAfterTimeout(): bool
 {
-    $settings = config('database.redis.cache') + ['read_timeout' => 1, 'read_write_timeout' => 1];
-    if ($client === 'predis' && !$settings['port']) {
-        $settings += ['scheme' => 'unix', 'path' => $settings['host']];
-    }
-    $manager = new Illuminate\Redis\RedisManager(app(), $client, ['default' => $settings]);
+    $settings = config('database.redis.cache') + ['read_timeout' => 1];
+    $manager = new Illuminate\Redis\RedisManager(app(), 'phpredis', ['default' => $settings]);
     $cache = Cache::repository(new Illuminate\Cache\RedisStore($manager));
     same(true, $cache->add('busy', true, 600));
     $server = redis()->info('server')['process_id'];
     posix_kill($server, SIGSTOP); // Laravel's attempt to reconnect must time out too.
     $error = thrown(fn () => $cache->add('free', true, 600));
     posix_kill($server, SIGCONT);
-    contains($message, $error?->getMessage());
+    contains('read error on connection', $error?->getMessage());
     return $cache->add('busy', true, 600);
 }
 
@@ -99,17 +134,20 @@ return [
             return $overlap;
         });
         run($fix, work: fn () => elapse(601));
-        contains('may have been lost', file_get_contents(storage_path('logs/laravel.log')));
+        contains('may have expired', file_get_contents(storage_path('logs/laravel.log')));
         checkWholeLock($fix);
     },
     'lock.dropped' => function ($fix) {
         acquire();
         $lock = Cache::lock('order:42', 600);
         same(false, $lock->get(fn () => 'done'));
-        same(LockTimeoutException::class, thrown(fn () => run($fix, lock: $lock))::class);
-        Sleep::whenFakingSleep(fn () => $lock->forceRelease());
-        run($fix, lock: $lock);
-        same(true, $lock->release());
+        eval('namespace App;' . str_replace('TTL_SECONDS = 60', 'TTL_SECONDS = 600', $fix));
+        checkKilledJob('Cache::lock("order:$id", 600)->block(5, $work);', 'buildReport(
+            new class ($work) {
+                function __construct(private $work) {}
+                function isStale() { return true; }
+                function build() { ($this->work)(); }
+            }, $id, $this);');
     },
     'lock.unheld' => function ($fix) {
         run('Cache::lock("order:42", 10); $work();', work: fn () => same([], ttls('*')));
@@ -147,6 +185,7 @@ return [
             run($code);
             return thrown(fn () => run($code, id: 43)) !== null;
         });
+        checkBlockingJob("$fix\n\$work();");
     },
     'lock.redelivered' => function ($fix) {
         compare('', $fix, [2, 1], function ($code) {
@@ -182,15 +221,18 @@ return [
     'lock.connection' => function ($fix) {
         require_once 'Predis/Autoloader.php';
         Predis\Autoloader::register();
-        same('phpredis', defaults('database')['redis']['client']);
-        same(false, addsBusyKeyAfterTimeout(defaults('database', $fix)['redis']['client']));
-        contains('to `read_write_timeout`', getenv('ADVICE'));
-        compare('read_timeout', 'read_write_timeout', [false, true], function ($option) {
-            $settings = config('database.redis.cache') + [$option => 0.3];
-            $settings += $settings['port'] ? [] : ['scheme' => 'unix', 'path' => $settings['host']];
+        $settings = config('database.redis.default');
+        $settings += $settings['port'] ? [] : ['scheme' => 'unix', 'path' => $settings['host']];
+        compare('1', '0', [false, true], function ($timeout) use ($fix, $settings) {
+            redis()->config('SET', 'timeout', $timeout);
             $manager = new Illuminate\Redis\RedisManager(app(), 'predis', ['default' => $settings]);
-            return thrown(fn () => $manager->connection()->client()->blpop('empty', 2)) !== null;
+            $lock = (new Illuminate\Cache\RedisStore($manager, Cache::getPrefix()))->lock('order:42', 600);
+            same([true, false], [$lock->get(), acquire()]);
+            sleep(3);
+            run($fix, lock: $lock);
+            return acquire();
         });
+        contains('Could not release order:42', file_get_contents(storage_path('logs/laravel.log')));
     },
 
     'job.abandoned' => function ($fix) {
@@ -425,7 +467,7 @@ return [
         });
     },
     'add.connection' => function () {
-        same(true, addsBusyKeyAfterTimeout('phpredis', 'read error on connection'));
+        same(true, addsBusyKeyAfterTimeout());
     },
     'add.expired' => function ($fix) {
         compare('$acquired = Cache::add("order:42", true, 10);', $fix, [true, false], function ($code) {
@@ -433,6 +475,8 @@ return [
             elapse(60);
             return run($code)['acquired'];
         });
+        $ifBusy = fn ($action) => "$fix if (!\$acquired) { $action; return; } \$work();";
+        checkKilledJob($ifBusy('throw new \Exception()'), $ifBusy(advised('$this->release')));
     },
     'add.check_first' => function ($fix) {
         same(false, Cache::add('order:42', true, 0));

@@ -31,7 +31,7 @@ def parameters() -> Iterator[object]:
     for name in CASES:
         database = "mysql" if re.search("DB::|^Order::", CAUSES[name].code) else None
         needs = pytest.mark.needs("current-php", "redis-server", *filter(None, [database]))
-        marks = [needs, *repeat_unless(name in ("job.dropped", "unique.dropped"))]
+        marks = [needs, *repeat_unless(name in ("lock.expired", "job.dropped", "unique.dropped"))]
         if name == "add.connection":
             marks.append(pytest.mark.upstream_bug)
         yield pytest.param(name, database, id=name, marks=marks)
@@ -44,6 +44,7 @@ def test_the_fix_removes_the_symptom(name: str, database: str | None, tmp_path: 
         url = urlsplit(redis.url)
         address = json.dumps({"host": url.hostname or url.path, "port": url.port or 0})
         env = {"REDIS_ADDRESS": address, "FIX": CAUSES[name].code, "ADVICE": CAUSES[name].fix}
+        env["STEPS"] = "\n".join(CAUSES[name].steps)
         assert Application(tmp_path).run(script, database, env)
 
 

@@ -1,6 +1,7 @@
 """The review that starts from a library and a symptom: its result, terminal and saved record."""
 
 import json
+import re
 from itertools import product
 from pathlib import Path
 
@@ -124,6 +125,26 @@ def test_the_manuals_table_of_symptoms_leads_to_every_cause():
     assert [name for name in causes() if f"](#{name})" not in table] == []
 
 
+def test_the_manual_prints_each_step_and_listing_once_and_every_fix_leads_to_its_own():
+    page = manual.page()
+    shared = dict(re.findall(r"(?m)^(\d+)\. (.*)", page.partition("## Shared steps")[2]))
+
+    def fold(cause, library):
+        section = page.partition(f'<a id="{cause}">')[2].partition("<a id=")[0]
+        return re.search(rf"(?s)<summary>[^<]*{re.escape(library)}.*?</details>", section)[0]
+
+    for lock in opening().locks.values():
+        for cause in (one for one in lock.causes.values() if one.code or one.steps):
+            text = fold(cause.id, lock.name)
+            numbers = re.findall(r"\d+", text.partition("[shared step")[2])
+            steps = re.findall(r"(?m)^- (.*)", text) + [shared[number] for number in numbers]
+            assert sorted(steps) == sorted(cause.steps)
+            assert all(page.count(step) == 1 for step in steps)
+            link = re.search(r"Use the code for (.*) under .*#(\w+)", text)
+            assert cause.code in (fold(link[2], link[1]) if link else text)
+            assert cause.code.count("\n") < 3 or page.count(cause.code) == 1
+
+
 def test_a_review_is_saved_reopened_and_checked():
     code, text = converse(*STUCK_JOB, "s", "", "=Finish", start="review", interactive=True)
     assert code == 0 and "expireAfter" in text
@@ -174,6 +195,7 @@ def test_requeuing_comes_with_its_safeguards():
         "symfony": ["TTL_SECONDS", "failure_transport", "class KeepRetries", "alert"],
         "redis_py": ["TTL_SECONDS", "signature_from_request", "alert"],
         "django_add": ["TTL_SECONDS", "signature_from_request", "alert"],
+        "laravel_lock": ["TTL_SECONDS", "retryUntil", "$maxExceptions", "$backoff"],
         "laravel_job": ["expireAfter", "retryUntil", "retry_after"],
         "laravel_unique": ["expireAfter", "retryUntil", "$uniqueFor"],
     }.items():

@@ -4,6 +4,7 @@ import json
 import re
 import subprocess
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -20,9 +21,9 @@ needs_php = pytest.mark.needs("current-php")
 PRELUDE = r"""
 namespace App;
 use Symfony\Component\{Console\Command, Messenger};
-use Symfony\Component\Lock\{Key, LockFactory, Store\RedisStore};
+use Symfony\Component\Lock\{Key, LockFactory, LockInterface, Store\RedisStore, Store\StoreFactory};
 require 'Predis/autoload.php';
-foreach (['Lock', 'Console', 'Messenger', 'EventDispatcher'] as $component) {
+foreach (['Lock', 'Cache', 'Console', 'Messenger', 'EventDispatcher'] as $component) {
     require_once "Symfony/Component/$component/autoload.php";
 }
 function see(...$values) { foreach ($values as $value) echo json_encode($value), "\n"; }
@@ -38,25 +39,17 @@ set_exception_handler(fn ($error) => see(name($error) . ': ' . $error->getMessag
 $factory = new LockFactory(new RedisStore($predis = new \Predis\Client($redisUrl)));
 [$lock, $other] = [$factory->createLock('order:42'), $factory->createLock('order:42')];
 """
-DOCTRINE = r"""
-use Doctrine\{DBAL, ORM, ORM\Mapping};
-require 'Doctrine/ORM/autoload.php';
+HARNESS = Path(__file__).parents[1] / "patterns/harness"
+DOCTRINE = f"require '{HARNESS}/doctrine.php';"
+DOCTRINE += r"""
+use Doctrine\ORM\Mapping;
 #[Mapping\Entity, Mapping\Table('orders')]
 class Order {
     #[Mapping\Id, Mapping\Column] public int $id;
     #[Mapping\Column] public int $total;
 }
-class Driver extends DBAL\Driver\Middleware\AbstractDriverMiddleware {
-    function connect(array $params): DBAL\Driver\Connection {
-        return new DBAL\Driver\PDO\Connection(new \PDO($GLOBALS['argv'][2]));
-    }
-}
-$config = new ORM\Configuration();
-$config->setMetadataDriverImpl(new Mapping\Driver\AttributeDriver([]));
-$config->enableNativeLazyObjects(true);
-$db = new DBAL\Connection([], new Driver(str_starts_with($argv[2], 'mysql')
-    ? new DBAL\Driver\PDO\MySQL\Driver() : new DBAL\Driver\PDO\PgSQL\Driver()));
-$em = new ORM\EntityManager($db, $config);
+$em = \Harness\entityManager(new \PDO($argv[2]));
+$db = $em->getConnection();
 $order = $em->find(Order::class, $id);
 $work = fn () => $order->total++;
 $total = fn () => $db->fetchOne('SELECT total FROM orders');
@@ -103,7 +96,7 @@ def test_unheld(run: Php) -> None:
             function isStale() { return true; }
             function build() { see(busy()); }
         };
-        <unheld> buildReport($predis, $reports, 42);
+        <unheld> buildReport($factory, $reports, 42);
     """) == [True, False, True]
 
 
@@ -113,7 +106,7 @@ def test_abandoned(run: Php) -> None:
     assert run("""
         $lock->acquire(); see(minutes()); $lock->release();
         $task = new class { function isFinished() { see(minutes()); return true; } };
-        <abandoned> runTask($predis, 'order:42', $task);
+        <abandoned> runTask($factory, 'order:42', $task);
     """) == [5, 1]
 
 
@@ -252,13 +245,12 @@ def test_connection(run: Php, proxy: FaultyProxy) -> None:
     """tests/facts/test_php.py covers the late reply on phpredis."""
     run("$factory->createLock('order:42', autoRelease: false)->acquire();")
     proxy.arm("delay", 1)
-    [client] = re.findall(r"`(new .*?)`", " ".join(CAUSES["connection"].steps))
-    factory = CAUSES["connection"].fix.split("`")[1]
-    assert factory in CAUSES["unshared"].fix
-    setup = f"$url = $redisUrl; $redis = {client}; $factory = {factory};"
-    code = """
-        try { $factory->createLock('free')->acquire(); }
-        catch (\\Exception $e) { see(name($e)); }
-        see(busy(), $factory->createLock('another')->acquire());
+    [factory] = re.findall(r"`(new LockFactory.*?)`", " ".join(CAUSES["connection"].steps))
+    code = f"""
+        $lockDsn = "$redisUrl?read_timeout=1";
+        foreach (['free', 'order:42', 'another'] as $key) {{
+            try {{ see(({factory})->createLock($key, autoRelease: false)->acquire()); }}
+            catch (\\Exception $e) {{ see(name($e)); }}
+        }}
     """
-    assert run(setup + code) == ["LockAcquiringException", True, True]
+    assert run(code) == ["LockAcquiringException", False, True]
