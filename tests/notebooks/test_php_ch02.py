@@ -6,7 +6,10 @@ from tests.notebooks.listings import listing
 
 pytestmark = pytest.mark.needs("current-php", "redis-server")
 
-SYMFONY = "require 'Symfony/Component/Lock/autoload.php';"
+SYMFONY = r"""require 'Symfony/Component/Lock/autoload.php';
+$store = new \Symfony\Component\Lock\Store\RedisStore($redis);
+$locks = new \Symfony\Component\Lock\LockFactory($store);
+"""
 # Symfony stores its lock as a sorted set, with each owner's expiry as the score.
 OTHER_OWNER = {
     "phpredis": "$redis->set('lock:credit', 'other');",
@@ -23,8 +26,11 @@ def checkout(client, work=""):
         $checkout = function () use ($redis, &$ran) {{ $ran = true; {work} return true; }};"""
     if client == "Laravel":
         return setup + "bootLaravel();" + listing("02", "Cache::lock(")
-    function, ttl = {"phpredis": ("withLock", 10_000), "Symfony": ("withSymfonyLock", 10)}[client]
-    call = f"""try {{ $bought = {function}($redis, 'lock:credit', {ttl}, $checkout); }}
+    function, first, ttl = {
+        "phpredis": ("withLock", "$redis", 10_000),
+        "Symfony": ("runWithLock", "$locks", 10),
+    }[client]
+    call = f"""try {{ $bought = {function}({first}, 'lock:credit', {ttl}, $checkout); }}
         catch (LockBusy) {{ $bought = false; }}"""
     return setup + SYMFONY + listing("02", f"function {function}") + call
 
@@ -97,7 +103,7 @@ def test_a_ttl_of_zero_creates_no_lock(php):
     assert php(listing("02", "function acquireLock"), code) == [None, 0]
 
 
-def test_symfonys_lock_never_has_a_longer_ttl_than_the_chosen_one(php):
+def test_symfonys_lock_has_the_stores_ttl_before_the_chosen_one(php):
     watch = """
     $observer = $redis;
     $redis = new class extends Redis {
@@ -108,13 +114,12 @@ def test_symfonys_lock_never_has_a_longer_ttl_than_the_chosen_one(php):
     };
     $redis->connect($redisHost, (int) $redisPort);
     """
-    assert 0 < php(watch, checkout("Symfony"), "echo max($ttls);") <= 10
+    assert 200 < php(watch, checkout("Symfony"), "echo max($ttls);") <= 300
 
 
 def test_symfony_releases_a_lock_that_is_not_kept_in_a_variable(php):
-    code = r"""
-    $store = new \Symfony\Component\Lock\Store\RedisStore($redis);
-    $acquired = (new \Symfony\Component\Lock\LockFactory($store))->createLock('lock')->acquire();
+    code = """
+    $acquired = $locks->createLock('lock')->acquire();
     echo json_encode([$acquired, $redis->exists('lock')]);
     """
     assert php(SYMFONY, code) == [True, 0]

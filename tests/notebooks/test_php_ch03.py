@@ -12,6 +12,8 @@ pytestmark = pytest.mark.needs("current-php")
 
 SYMFONY = r"""
 require 'Symfony/Component/Lock/autoload.php';
+require 'Symfony/Component/Cache/autoload.php';
+$lockDsn = $redisPort ? "redis://$redisHost:$redisPort" : "redis://$redisHost";
 $store = new \Symfony\Component\Lock\Store\RedisStore($redis);
 $factory = new \Symfony\Component\Lock\LockFactory($store);
 """

@@ -34,13 +34,6 @@ DRIVERS = {
     ),
     "02-Laravel": Driver("02", "Cache::lock(", "lock:credit", client="Laravel"),
     "one-hour-Laravel": Driver("one", "Cache::lock(", "lock:report", client="Laravel"),
-    "Symfony": Driver(
-        "notes",
-        "new LockFactory",
-        "lock",
-        "withSymfonyLock($redis, 'lock', 600, $work);",
-        "Symfony",
-    ),
     "importCatalog": Driver(
         "notes", "function importCatalog", "lock:import", "importCatalog($redis, [1], $work);"
     ),
@@ -76,6 +69,8 @@ DRIVERS = {
 }
 
 SETUP = ("notes", "function protectRedisLocks")
+OLDER_SETUP = ("notes", "$exceptions->report(")
+PREDIS_FACTORY = ("notes", "read_write_timeout")  # See test_predis.py.
 
 WORKER = r"""
 const TIMEOUT = 0.02;
@@ -102,11 +97,18 @@ $connect = function () use ($client, $port, $number, &$redis) {
     $redis->setOption(Redis::OPT_READ_TIMEOUT, TIMEOUT);
     if ($client === 'Symfony') {
         require_once 'Symfony/Component/Lock/autoload.php';
+        require_once 'Symfony/Component/Cache/autoload.php';
+        $GLOBALS['lockDsn'] = "redis://127.0.0.1:$port/$number?read_timeout=" . TIMEOUT;
     } elseif ($client !== 'phpredis') {
         $settings = ['host' => '127.0.0.1', 'port' => $port, 'database' => $number];
         $settings += ['read_timeout' => TIMEOUT, 'read_write_timeout' => TIMEOUT];
         bootLaravel($settings, client: $client === 'Predis' ? 'predis' : 'phpredis');
-        protectRedisLocks();
+        if ($client !== 'Laravel 10') {
+            return protectRedisLocks();
+        }
+        $handler = new \Illuminate\Foundation\Exceptions\Handler(app());
+        app()->instance(\Illuminate\Contracts\Debug\ExceptionHandler::class, $handler);
+        olderSetup($handler);
     }
 };
 $attempt = function (bool $isHeld) use ($observer, $key, $client, &$run, &$holders, &$held) {
@@ -117,14 +119,15 @@ $attempt = function (bool $isHeld) use ($observer, $key, $client, &$run, &$holde
             ? $observer->zAdd($key, 1e15, 'other', 1e15, '__write__')
             : $observer->set($key, 'other');
     }
-    try { $run(); } catch (Exception) {}
+    try { $run(); } catch (Exception $error) { $client === 'Laravel 10' && report($error); }
     return array_values(array_unique($holders));
 };
 $readsLateReply = function () use ($client, &$redis) {
     try {
-        $used = in_array($client, ['Laravel', 'Predis']) ? Cache::lockConnection() : $redis;
+        $used = in_array($client, ['phpredis', 'Symfony']) ? $redis : Cache::lockConnection();
         return $used->echo('probe') !== 'probe';
-    } catch (RedisException | \Predis\Connection\ConnectionException) {
+    } catch (RedisException | \Predis\Connection\ConnectionException $error) {
+        $client === 'Laravel 10' && report($error);
         return false;
     }
 };
@@ -132,16 +135,21 @@ $readsLateReply = function () use ($client, &$redis) {
 
 
 def cases():
+    older = DRIVERS["02-Laravel"]._replace(client="Laravel 10")
+    marks = pytest.mark.needs("laravel-10")
+    yield pytest.param(older, php_of("trixie"), id="older-setup", marks=marks)
     for name, driver in DRIVERS.items():
         marks = pytest.mark.needs("current-php")
         if driver.client == "Laravel":
-            # Laravel 10 has no CommandFailed event, so it needs Predis. It lacks two methods.
+            # Laravel 10 has no CommandFailed event, and lacks two methods.
             yield pytest.param(driver, php_of("testing"), id=name, marks=marks)
             program = php_of("testing") if name in ("03-Laravel", "06b-flexible") else None
             predis = driver._replace(client="Predis")
             yield pytest.param(predis, program, id=f"{name}-Predis", marks=marks)
             continue
         yield pytest.param(driver, None, id=name, marks=marks)
+        if driver.client == "Symfony":
+            continue  # It never reuses a connection.
         # phpredis 5 forgets its database after a timeout.
         marks = pytest.mark.needs("php", "laravel-framework")
         yield pytest.param(driver, "php", id=f"{name}-system-php", marks=marks)
@@ -160,6 +168,8 @@ def test_a_timeout_never_leads_to_a_wrong_answer(php_worker, real, proxy, driver
         f"[$client, $key, $port] = ['{driver.client}', '{driver.key}', {proxy.port}];",
         f"$number = {number};",
         listing(*SETUP),
+        "function olderSetup($exceptions) {",
+        listing(*OLDER_SETUP).replace("->report(", "->reportable(") + "}",
         WORKER,
         "$run = function () { extract($GLOBALS);",
         listing(driver.chapter, driver.quote),
@@ -189,7 +199,8 @@ def test_a_timeout_never_leads_to_a_wrong_answer(php_worker, real, proxy, driver
 
 
 def test_every_listing_that_uses_redis_has_a_driver():
-    entries = [block(*SETUP), *(block(driver.chapter, driver.quote) for driver in DRIVERS.values())]
+    entries = [block(*SETUP), block(*OLDER_SETUP), block(*PREDIS_FACTORY)]
+    entries += [block(driver.chapter, driver.quote) for driver in DRIVERS.values()]
     driven = {code for entry in entries for code in with_dependencies(entry)}
     assert {code for code in LISTINGS if USES_REDIS.search(code)} == {
         code for code in driven if USES_REDIS.search(code)
