@@ -226,7 +226,8 @@ return [
         compare('1', '0', [false, true], function ($timeout) use ($fix, $settings) {
             redis()->config('SET', 'timeout', $timeout);
             $manager = new Illuminate\Redis\RedisManager(app(), 'predis', ['default' => $settings]);
-            $lock = (new Illuminate\Cache\RedisStore($manager, Cache::getPrefix()))->lock('order:42', 600);
+            $key = Cache::getPrefix() . 'order:42';
+            $lock = new Illuminate\Cache\RedisLock($manager->connection(), $key, 600);
             same([true, false], [$lock->get(), acquire()]);
             sleep(3);
             run($fix, lock: $lock);

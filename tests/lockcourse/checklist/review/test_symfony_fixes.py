@@ -120,7 +120,9 @@ def test_unshared(run: Php) -> None:
             <unshared>
         }
         $other->acquire();
-        see((new Local())->lock('order:42'), (new Shared($factory))->lock('order:42'));
+        see((new Local())->lock('order:42'));
+        $takesFactory = property_exists(Local::class, 'lockFactory'); // Since Symfony 7.1.
+        see($takesFactory ? (new Shared($factory))->lock('order:42') : $lock->acquire());
     """) == [True, False]
 
 
