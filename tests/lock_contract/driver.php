@@ -123,6 +123,7 @@ namespace App {
             $locks = new LockFactory(StoreFactory::createStore($dsn));
             $cache = $redis = RedisAdapter::createConnection($dsn, ['lazy' => true]);
             [$pool, $via, $viaJob] = [new RedisAdapter($redis), [$locks], [$dsn]];
+            $redis = $listing->client === 'predis' ? new \Predis\Client($dsn) : $redis;
         } else {
             $connect = function () use ($listing) {
                 $redis = new \Redis();

@@ -1,10 +1,13 @@
 """Calls a Python listing on behalf of worker.py."""
 
 import json
+import logging
 import os
+import secrets
 import sys
 import time
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 LISTING = SimpleNamespace(**json.loads(os.environ["LISTING"]))
 URL = f"redis://127.0.0.1:{LISTING.port}?socket_timeout={LISTING.timeout}"
@@ -44,12 +47,22 @@ work = SimpleNamespace(
 
 
 def deliver(task, *args):
-    """Run a task as Celery's worker does."""
-    task.push_request(id="1", args=args, kwargs={}, called_directly=False)
-    try:
-        task.run(*args)
-    finally:
-        task.pop_request()
+    """Run a task as Celery's worker does, and again while it requeues itself after errors."""
+    from celery.exceptions import Ignore
+
+    sent = {"headers": {"lock_errors": 0}}
+    task.apply_async = lambda *_, **options: sent.update(options)
+    while True:
+        headers = sent["headers"]
+        task.push_request(id="1", args=args, kwargs={}, called_directly=False, **headers)
+        try:
+            return task.run(*args)
+        except Ignore:
+            if sent["headers"] == headers:
+                raise
+            sleep(sent["countdown"])
+        finally:
+            task.pop_request()
 
 
 def boot_django():
@@ -57,7 +70,7 @@ def boot_django():
     from django.conf import settings
     from django.core.cache import cache
 
-    backend = "django.core.cache.backends.locmem.LocMemCache"
+    backend = "django.core.cache.backends.redis.RedisCache"
     settings.configure(REDIS_URL=URL, CACHES={"default": {"BACKEND": backend, "LOCATION": URL}})
     model = SimpleNamespace(objects=SimpleNamespace(get=lambda pk: work))
     sys.modules["shop"] = sys.modules["shop.models"] = SimpleNamespace(Report=model, Job=model)
@@ -66,17 +79,20 @@ def boot_django():
 
 def main():
     time.sleep, time.monotonic = sleep, lambda: state.now
-    from redis import Redis  # Only now, because it imports sleep() by name.
+    from redis import Redis, RedisError  # Only now, because it imports sleep() by name.
+    from redis.lock import Lock
 
     names = globals() | {"__package__": "shop", "tokens": lambda *_: {"access_token": fetch()}}
+    names |= {"RedisError": RedisError, "logger": logging}  # As in a chapter's first cell.
     names["redis"] = names["client"] = Redis.from_url(URL, decode_responses=True)
+    names["me"] = Mock(redis=names["redis"], token=secrets.token_hex)
+    names["RELEASE"] = Lock.LUA_RELEASE_SCRIPT
     names |= boot_django() if LISTING.stack == "django" else {}
     exec(LISTING.source, names)
     input()
     while True:
         state.steps, printed = 0, []
         names["print"] = lambda *values, lines=printed: lines.append(values)
-        names.get("cache", {}).clear()
         exec(LISTING.setup, names)
         report("ready")
         try:

@@ -73,17 +73,17 @@ def find(place, quote=""):
     return code
 
 
-def snippet_listing(place, stack, quote="", before="", edits=None, call="", **fields):
-    """Without a `call`, the code is the body of a function."""
+def snippet_listing(place, stack, quote="", uses=(), before="", edits=None, call="", **fields):
+    """`uses` quotes other cells. Without a `call`, the code is the body of a function."""
     code = find(place, quote)
     is_php = base_language(stack) == "php"
-    helpers = with_dependencies(code)[:-1] if is_php else []
+    helpers = with_dependencies(code)[:-1] if is_php else [find(place, one) for one in uses]
     for old, new in (edits or {}).items():
         code, count = re.subn(old, new, code)
         assert count, f"{place} does not contain {old!r}"
     source = "\n".join(dict.fromkeys(helpers))
     if call:
-        source += f"{before}\n{code}"
+        source += f"\n{before}\n{code}"
     elif is_php:
         call = f"$id = 1; {before}\n{code}"
     else:

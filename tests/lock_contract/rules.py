@@ -11,19 +11,18 @@ from tests.lock_contract.worker import OWN_ERROR
 
 FAULTS_BEFORE = ["down", "loading", "refusing_writes"]
 FAULTS_DURING = ["expired", "refusing_releases", "down"]
+#: After a fault, one call may fail for the cache's connection, and one for the lock's.
+RECONNECTING_CALLS = 2
 
 
 class Contract:
-    """`errors` is how many calls may fail after a fault, while the worker reconnects."""
-
-    def __init__(self, listing, worker, errors=2):
+    def __init__(self, listing, worker):
         self.listing, self.worker, self.server = listing, worker, worker.server
-        self.errors = errors
         self.normal, self.busy = self.right_answers()
 
     def right_answers(self):
         """The worker gets a free lock and releases it, but does not get a busy one."""
-        for _ in range(self.errors + 1):
+        for _ in range(RECONNECTING_CALLS + 1):
             free = self.worker.call()
             if not (free.error or free.log):
                 break
@@ -33,7 +32,6 @@ class Contract:
         assert is_kept == (self.listing.released_by == "nobody"), "The lock was not released."
         busy = self.worker.call(data=free.data)
         assert not busy.runs or (self.listing.fails_open and busy.log), "A busy lock was granted."
-        assert busy.error or busy.runs or not busy.seconds, "A wait ran out without an error."
         return free, busy
 
     def _has_lock(self, data):
@@ -46,6 +44,8 @@ class Contract:
 
     def check(self):
         assert not self.busy.runs, "The work ran after its wait had run out."
+        is_refused = self.busy.error or self.busy.result != self.normal.result
+        assert is_refused or not self.busy.seconds, "A wait that ran out looks like a success."
         assert OWN_ERROR in self._call(work="throw").error, "The work's exception was lost."
         for fault in FAULTS_DURING:
             self.fault_during_the_work(fault)

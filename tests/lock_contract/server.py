@@ -78,6 +78,8 @@ class Server:
         self.process.send_signal(signal.SIGSTOP)
         yield
         self.process.send_signal(signal.SIGCONT)
+        for _ in range(3):  # Redis needs a turn to accept a connection, and one to read from it.
+            self.client.ping()
 
     @contextmanager
     def refusing_writes(self):

@@ -1,7 +1,7 @@
 """The contract's fifth rule: a queued job survives a short outage, and gives up in a long one.
 
 Laravel's and Messenger's jobs run on their own workers, with the settings that our steps give.
-The others wait inside the job. The patterns' test_workers_and_locks.py has the killed workers.
+test_celery.py has Celery's worker, and the patterns' test_workers_and_locks.py the killed ones.
 """
 
 import re

@@ -78,6 +78,28 @@ def test_symfonys_waiters_take_a_value_while_the_lock_is_busy(server):
 
 
 @needs_servers
+def test_symfonys_pool_does_not_rebuild_early_without_the_lock(server):
+    """After a build of weeks, get() would almost always rebuild an entry of a minute early."""
+    setup = r"""$pool->save((function ($item) {
+        $item->newMetadata = ['expiry' => time() + 60, 'ctime' => 2 ** 31 - 1];
+        return $item->set('cached');
+    })->call($item = $pool->getItem('report'), $item));"""
+    listing = replace(LISTINGS["single_flight-symfony"], setup=setup)
+    for call, result in (listing.call, "cached"), ("return $pool->get('report', $work);", "100"):
+        with Worker(replace(listing, call=call), server) as worker:
+            assert result in {worker.call().result, worker.call().result}
+
+
+@needs_servers
+@pytest.mark.parametrize("name", ["single_flight/access_token", "redis_lock/take_turns-refresh"])
+def test_tokens_are_not_read_through_a_client_that_returns_its_errors(name, server):
+    listing = LISTINGS[f"{name}-symfony"]
+    listing = replace(listing, call=f"$redis = $cache; {listing.call}")
+    with Worker(listing, server, client="predis") as worker:
+        assert "hides errors" in worker.call().error
+
+
+@needs_servers
 @pytest.mark.parametrize(
     "stack, old, new, message",
     [
@@ -114,4 +136,4 @@ def test_no_pattern_is_left_out():
 @pytest.mark.needs("laravel-10")
 @pytest.mark.timeout(TIMEOUT_S)
 def test_on_debian_13():
-    rerun("tests/lock_contract", "--php=trixie", "-k=not (python or django)")
+    rerun("tests/lock_contract", "--php=trixie", "-k=not (python or django or debian_13)")

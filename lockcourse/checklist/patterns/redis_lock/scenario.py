@@ -129,6 +129,6 @@ MUTANTS = [
     Mutant("python", "is False", "is ..."),
     Mutant("php", "$work() === false", "$work() === 0"),
     Mutant("laravel", ") === false", ") === 0"),
-    Mutant("django", "self.signature_from_request().apply_async(countdown=RETRY_SECONDS)", ""),
+    Mutant("django", "job.apply_async", "lambda: None"),
     Mutant("symfony", "throw new Recoverable", "return false; new Recoverable"),
 ]

@@ -89,6 +89,6 @@ MUTANTS = [
     Mutant("php", "'nx', ", ""),
     Mutant("laravel", '"lock:$key"', "bin2hex(random_bytes(16))"),
     Mutant("php", "!is_string($value)", "false"),
-    Mutant("symfony", "return $cache->get($key, $compute)", "return $compute()"),
+    Mutant("symfony", "return $cache->get($key, $compute, beta: 0)", "return $compute()"),
     Mutant("symfony", "$lock->acquire()", "true"),
 ]

@@ -1,10 +1,10 @@
 <?php
 
 use Psr\Cache\CacheItemPoolInterface;
-use Symfony\Component\Lock\Exception\LockAcquiringException;
 use Symfony\Component\Lock\LockFactory;
 use Symfony\Contracts\Cache\CacheInterface;
 
+require_once __DIR__ . '/../../code/includes/acquire_for_rebuild.php';
 require_once __DIR__ . '/../../code/includes/release_symfony_lock.php';
 
 const TTL_SECONDS = 10; // Longer than the slowest computation.
@@ -19,22 +19,22 @@ function getOrCompute(
 ): mixed {
     $lock = $locks->createLock("lock:$key", TTL_SECONDS, autoRelease: false);
     $deadline = microtime(true) + WAIT_SECONDS;
-    $isOurs = false;
-    try {
-        while (!$cache->hasItem($key) && !($isOurs = $lock->acquire())) {
-            if (microtime(true) >= $deadline) {
-                throw new \RuntimeException("Timed out waiting for $key.");
+    // Not get(), which would rebuild an entry before it expires, without our lock.
+    while (!($item = $cache->getItem($key))->isHit()) {
+        $isOurs = acquireForRebuild($lock); // Null if Redis has failed: rebuild without it.
+        if ($isOurs !== false) {
+            try {
+                return $cache->get($key, $compute, beta: 0); // This reads again first.
+            } finally {
+                if ($isOurs) {
+                    releaseOrLog($lock, "lock:$key"); // Never fails finished work.
+                }
             }
-            usleep(random_int(50_000, 150_000));
         }
-    } catch (LockAcquiringException $error) { // Redis has failed. An overlap only wastes work.
-        error_log("Rebuilding without the lock: {$error->getMessage()}");
-    }
-    try {
-        return $cache->get($key, $compute); // This reads again before it computes.
-    } finally {
-        if ($isOurs) {
-            releaseOrLog($lock, "lock:$key"); // Never fails finished work.
+        if (microtime(true) >= $deadline) {
+            throw new \RuntimeException("Timed out waiting for $key.");
         }
+        usleep(random_int(50_000, 150_000));
     }
+    return $item->get();
 }

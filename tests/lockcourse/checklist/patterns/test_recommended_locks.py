@@ -25,7 +25,7 @@ STUB = "--http API_URL=reply.json"
 
 @pytest.fixture
 def shop(tmp_path):
-    """The example application, with the setup that Laravel's locks need."""
+    """The example application, and a reply for the stub."""
     application = Application(tmp_path, "cache-stampede")
     (application.folder / "reply.json").write_text('{"access_token": "new", "expires_in": 3600}')
     return application

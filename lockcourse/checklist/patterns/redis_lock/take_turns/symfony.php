@@ -18,6 +18,9 @@ function loginToken(
     string $loginId,
     callable $refresh,
 ): ?string {
+    if ($redis instanceof \Predis\Client && !$redis->getOptions()->exceptions) {
+        throw new \LogicException('This client hides errors. Pass new \Predis\Client($dsn).');
+    }
     $key = "tokens:$loginId";
     $load = fn () => json_decode($redis->get($key) ?: 'null', true);
     $isExpired = fn (?array $tokens) => $tokens && $tokens['expires_at'] < time() + 30;

@@ -19,6 +19,9 @@ function accessToken(
     callable $fetch,
     ?string $rejected = null,
 ): string {
+    if ($redis instanceof \Predis\Client && !$redis->getOptions()->exceptions) {
+        throw new \LogicException('This client hides errors. Pass new \Predis\Client($dsn).');
+    }
     $lock = $locks->createLock("lock:$key", TTL_SECONDS, autoRelease: false);
     $deadline = microtime(true) + WAIT_SECONDS;
     $usableToken = function () use ($redis, $key, $rejected): ?string {

@@ -1,12 +1,12 @@
 <?php
 
 use Psr\Cache\CacheItemPoolInterface;
-use Symfony\Component\Lock\Exception\LockAcquiringException;
 use Symfony\Component\Lock\LockFactory;
 
+require_once __DIR__ . '/../../../code/includes/acquire_for_rebuild.php';
 require_once __DIR__ . '/../../../code/includes/release_symfony_lock.php';
 
-const FRESH_SECONDS = 300;
+const FRESH_SECONDS = 300; // This replaces your callback's expiresAfter().
 const KEEP_SECONDS = 86400; // The age of the oldest value that you would still serve.
 const TTL_SECONDS = 60; // Longer than the slowest computation.
 
@@ -22,14 +22,12 @@ function getOrRefresh(
 ): mixed {
     $lock = $locks->createLock("lock:$key", TTL_SECONDS, autoRelease: false);
     $item = $cache->getItem($key);
-    $isOurs = false;
-    try {
-        // The marker "fresh.$key" expires long before the value.
-        if (($item->isHit() && $cache->hasItem("fresh.$key")) || !($isOurs = $lock->acquire())) {
-            return $item->get(); // Never wait for another worker's rebuild.
-        }
-    } catch (LockAcquiringException $error) { // Redis has failed. An overlap only wastes work.
-        error_log("Rebuilding without the lock: {$error->getMessage()}");
+    if ($item->isHit() && $cache->hasItem("fresh.$key")) { // The marker expires first.
+        return $item->get();
+    }
+    $isOurs = acquireForRebuild($lock); // Null if Redis has failed: rebuild without it.
+    if ($isOurs === false) {
+        return $item->get(); // Never wait for another worker's rebuild.
     }
     try {
         $marker = $cache->getItem("fresh.$key"); // It may have been rebuilt by now.

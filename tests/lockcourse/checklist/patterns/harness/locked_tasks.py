@@ -4,9 +4,12 @@ The scenario calls it like the function in code.py. Its first object becomes the
 loads, and its last one the message. test_workers_and_locks.py runs the tasks on a real worker.
 """
 
+from functools import partial
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import redis
+from celery.app.task import Context
 from celery.exceptions import Ignore, Retry
 
 from tests.lockcourse.checklist.patterns.harness.python_runtime import Proxy
@@ -49,8 +52,8 @@ def _bound_task(message):
         return Retry()
 
     return SimpleNamespace(
-        request=SimpleNamespace(is_eager=False, called_directly=False),
+        request=Context(called_directly=False),
         request_stack=[message],
-        signature_from_request=lambda: SimpleNamespace(apply_async=requeue),
+        signature_from_request=lambda **options: Mock(apply_async=partial(requeue, **options)),
         retry=requeue,
     )
