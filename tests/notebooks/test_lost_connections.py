@@ -12,7 +12,9 @@ from tests.faulty_proxy import FaultyProxy
 from tests.notebooks.contents import block
 from tests.notebooks.listings import LISTINGS, listing, with_dependencies
 
-USES_LARAVELS_DATABASE = re.compile(r"DB::|Illuminate\\Database|Models|::(query|find|where|create)")
+USES_LARAVELS_DATABASE = re.compile(
+    r"DB::|Illuminate\\Database|Models|(?<!StoreFactory)::(query|find|where|create)"
+)
 TABLES = {
     "customers (id INT PRIMARY KEY, credit INT, version INT, fence BIGINT)": "(1, 100, 1, 0)",
     "products (id INT PRIMARY KEY, stock INT)": "(1, 10)",
