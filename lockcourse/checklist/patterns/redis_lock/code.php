@@ -41,12 +41,15 @@ function buildReport(
 }
 
 /** $redis must not serialize or compress values. */
-// if requeue
-function runLocked(\Closure $connect, string $key, callable $work): bool
-// else
-function runLocked(\Redis $redis, string $key, callable $work): bool
-// endif
-{
+function runLocked(
+    // if requeue
+    \Closure $connect,
+    // else
+    \Redis $redis,
+    // endif
+    string $key,
+    callable $work,
+): bool {
     $token = bin2hex(random_bytes(16));
     // if wait
     $deadline = microtime(true) + WAIT_SECONDS;

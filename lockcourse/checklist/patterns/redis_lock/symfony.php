@@ -18,12 +18,15 @@ const RETRY_SECONDS = 15; // About as long as the usual build.
 // endif
 
 /** Returns true once the report is up to date. */
-// if requeue
-function buildReport(string|\Predis\Client $lockDsn, object $reports, int $reportId): bool
-// else
-function buildReport(LockFactory $locks, object $reports, int $reportId): bool
-// endif
-{
+function buildReport(
+    // if requeue
+    string|\Predis\Client $lockDsn,
+    // else
+    LockFactory $locks,
+    // endif
+    object $reports,
+    int $reportId,
+): bool {
     $key = "lock:report:$reportId";
     // if skip wait
     $lock = $locks->createLock($key, TTL_SECONDS, autoRelease: false);

@@ -25,12 +25,15 @@ const RENEW = <<<'LUA'
  * Returns true once the task is finished. $task stores its progress for all workers to see.
  * $redis must not serialize or compress values.
  */
-// if requeue
-function runTask(\Closure $connect, string $name, object $task): bool
-// else
-function runTask(\Redis $redis, string $name, object $task): bool
-// endif
-{
+function runTask(
+    // if requeue
+    \Closure $connect,
+    // else
+    \Redis $redis,
+    // endif
+    string $name,
+    object $task,
+): bool {
     $key = "lock:$name";
     $token = bin2hex(random_bytes(16));
     // if wait

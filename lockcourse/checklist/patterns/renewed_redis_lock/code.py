@@ -1,8 +1,10 @@
 import logging
 
-from redis.exceptions import LockNotOwnedError, RedisError
+from redis.exceptions import RedisError
 
 # if requeue
+from redis.exceptions import LockNotOwnedError
+
 from lockcourse.checklist.code.includes.retry_during_outage import retry_during_outage
 # endif
 

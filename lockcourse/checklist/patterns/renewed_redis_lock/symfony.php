@@ -18,12 +18,15 @@ const RETRY_SECONDS = 60;
 // endif
 
 /** Returns true once the task is finished. $task stores its progress for all workers to see. */
-// if requeue
-function runTask(string|\Predis\Client $lockDsn, string $name, object $task): bool
-// else
-function runTask(LockFactory $locks, string $name, object $task): bool
-// endif
-{
+function runTask(
+    // if requeue
+    string|\Predis\Client $lockDsn,
+    // else
+    LockFactory $locks,
+    // endif
+    string $name,
+    object $task,
+): bool {
     $key = "lock:$name";
     // if skip wait
     $lock = $locks->createLock($key, TTL_SECONDS, autoRelease: false);

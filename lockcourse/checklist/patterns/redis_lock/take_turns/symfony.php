@@ -46,6 +46,8 @@ function loginToken(
     return $tokens['access_token'] ?? null;
 }
 
+// supporting code
+
 // endif
 /** Throws if the wait is too long. */
 function runInTurn(LockFactory $locks, string $resource, callable $work): mixed
