@@ -106,6 +106,17 @@ class RedisTimeoutLab(FaultyLab):
         options |= {"password": self.settings.get("password"), "decode_responses": True}
         return self.enter_context(redis.Redis("127.0.0.1", db=REDIS_DATABASE, **options))
 
+    def _job(self, worker, *arguments):
+        """A release that times out is only logged, and leaves its lock to the TTL."""
+        result = super()._job(worker, *arguments)
+        logs_release = re.search("releaseOrLog|Could not release", "".join(self.sources))
+        if logs_release and self.proxy.fired and worker.name == self.case.workers[0]:
+            self.after_error(worker)
+            for key in self.redis.keys("lock:*"):
+                if self.redis.ttl(key) > 0:
+                    self.redis.delete(key)
+        return result
+
     def after_error(self, worker):
         """A probe that times out proves nothing, so repeat it until the stall is over."""
         for _ in range(MAX_ATTEMPTS):
