@@ -34,10 +34,10 @@ def build_report(self, report_id):
             logger.warning("Could not release %s: %s", lock.name, error)
 
 
-def acquire_or_requeue(task, lock):
-    has_no_queue = task.request.is_eager or task.request.called_directly  # As in your tests.
-    has_caller = has_no_queue or len(task.request_stack) > 1  # Or the task has called itself.
-    errors = task.request.get("lock_errors", 0)
+def acquire_or_requeue(current, lock):
+    has_no_queue = current.request.is_eager or current.request.called_directly  # As in your tests.
+    has_caller = has_no_queue or len(current.request_stack) > 1  # Or it has called itself.
+    errors = current.request.get("lock_errors", 0)
     try:
         if lock.acquire(blocking=has_caller):
             return
@@ -47,8 +47,8 @@ def acquire_or_requeue(task, lock):
             raise
         logger.warning("Could not acquire %s: %s", lock.name, error)
     # Requeue with the same ID, queue and chain. Unlike retry(), this uses up no retry.
-    job = task.signature_from_request(countdown=RETRY_SECONDS)
-    job.set(headers={**(task.request.headers or {}), "lock_errors": errors})
+    job = current.signature_from_request(countdown=RETRY_SECONDS)
+    job.set(headers={**(current.request.headers or {}), "lock_errors": errors})
     # The broker and the result backend may be on the same Redis.
     retry_over_time(job.apply_async, (OperationalError, RedisError, RuntimeError), max_retries=8)
     raise Ignore
