@@ -324,7 +324,7 @@ class TestCelery:
 LARAVEL_JOB = r"""<?php
 namespace App;
 use Illuminate\Queue\Middleware\WithoutOverlapping;
-use Illuminate\Support\Facades\{Cache, Queue};
+use Illuminate\Support\Facades\{Cache, Log, Queue};
 
 require 'APPLICATION';
 config(['cache.stores.redis.driver' => 'array', 'queue.connections.jobs.retry_after' => 600]);
@@ -367,7 +367,7 @@ def laravel_job(design):
         body, listing = "handleJob('sync:42', $this, $this);", lead["code"][0]["copy"]
     else:
         lead = screen("laravel", "lock_expires_mid_job", harm="waste")
-        body, listing = re.sub("(?m)^(@@.*|[+])", "", lead["code"][0]["source"]), None
+        body, listing = re.sub("(?m)^(@@.*|-.*|[+])", "", lead["code"][0]["source"]), None
     members = f"""
         public {quoted(lead, "$maxExceptions")};
         public {quoted(lead, "$backoff")};
