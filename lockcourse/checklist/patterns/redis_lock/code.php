@@ -61,6 +61,7 @@ function runLocked(
     }
     // elif requeue
     // Wait out a short Redis outage, which would otherwise fail every queued job.
+    // If your queue limits the time of a job, add a minute for this.
     $isOurs = retryDuringOutage(function () use ($connect, $key, $token, &$redis) {
         $redis = $connect();
         return callRedis($redis, fn () => $redis->set($key, $token, ['nx', 'ex' => TTL_SECONDS]));
