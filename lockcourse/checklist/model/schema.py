@@ -144,7 +144,6 @@ class Snippet:
         label: where it goes, such as "config/queue.php".
         when: the frameworks or databases that it is for.
         title, lock: replace those of the fix, if they would not fit.
-        takes_laravel_lock: if so, a step links to `protectRedisLocks()`.
         verify, command: how to check it, and the `locklab explore` command that does.
     """
 
@@ -154,7 +153,6 @@ class Snippet:
     when: Condition = field(default_factory=dict)
     title: str = ""
     lock: dict[str, str] = field(default_factory=dict)
-    takes_laravel_lock: bool = False
     verify: str = ""
     command: str = ""
 

@@ -170,37 +170,34 @@ def _notes(shown: Shown, parts: list[View]) -> list[str]:
     return parts[0]["notes"] if shown == "listing" else []
 
 
-def _has_laravel_locks(facts: Answers) -> bool:
-    return facts["stack_framework"] == "laravel" and facts.get("stack_redis") != "no"
-
-
-def _takes_laravel_lock(source: str) -> bool:
-    return bool(re.search(strings()["laravel_locks"]["matches"], source))
+def _lock_step_place(facts: Answers, parts: list[View], code: str = "", declared: str = "") -> str:
+    """Where to link to `protectRedisLocks()`: "first_screen", "details", or "" for nowhere."""
+    if facts["stack_framework"] != "laravel" or facts.get("stack_redis") == "no":
+        return ""
+    code += "".join(part["code"]["source"] for part in parts)
+    if re.search(strings()["laravel_locks"]["matches"], code):
+        return "first_screen"
+    in_equivalent = any(load_text(one["code_id"]).equivalent_takes_laravel_lock for one in parts)
+    return declared or ("details" if in_equivalent else "")
 
 
 def _add_lock_step(result: Recommendation, shown: Shown, view: View) -> None:
-    """Link to `protectRedisLocks()`, on the first screen if that is where the lock is."""
-    if not _has_laravel_locks(result.facts):
-        return
-    step, parts = strings()["laravel_locks"]["text"], listings(view)
     if isinstance(shown, Diff):
-        place, source = "", shown.change.diff
+        code, declared = shown.change.diff if shown.change.redis else "", ""
     else:
-        place = result.fix.lock_setup if result.fix else ""
-        source = "".join(part["code"]["source"] for part in parts)
-    in_snippet = isinstance(shown, Snippet) and shown.takes_laravel_lock
-    in_equivalent = any(load_text(one["code_id"]).equivalent_takes_laravel_lock for one in parts)
-    if _takes_laravel_lock(source) or in_snippet or place == "first_screen":
+        code = shown.source if isinstance(shown, Snippet) else ""
+        declared = result.fix.lock_setup if result.fix else ""
+    place = _lock_step_place(result.facts, listings(view), code, declared)
+    step = strings()["laravel_locks"]["text"]
+    if place == "first_screen":
         view["lead"]["steps"].append(step)
-    elif not (in_equivalent or place == "details"):
-        return
-    view["steps"].append(step)
+    if place:
+        view["steps"].append(step)
 
 
 def with_lock_step(part: View, facts: Answers) -> View:
     """A pattern that is shown alone, with the link to `protectRedisLocks()` if it needs that."""
-    in_equivalent = load_text(part["code_id"]).equivalent_takes_laravel_lock
-    if _has_laravel_locks(facts) and (in_equivalent or _takes_laravel_lock(part["code"]["source"])):
+    if _lock_step_place(facts, [part]):
         return part | {"steps": [*part["steps"], strings()["laravel_locks"]["text"]]}
     return part
 

@@ -35,10 +35,11 @@ def test_patterns_declare_their_locks():
                 assert text.equivalent_takes_laravel_lock == in_equivalent, key
 
 
-def test_snippets_declare_their_locks():
+def test_the_locks_of_snippets_are_recognized():
     for recipe in catalogue().recipes.values():
         for snippet in (one for fix in recipe.fixes for one in fix.snippets):
-            assert snippet.takes_laravel_lock == names_a_lock(snippet.source), recipe.id
+            match = re.search(strings()["laravel_locks"]["matches"], snippet.source)
+            assert bool(match) == names_a_lock(snippet.source), recipe.id
 
 
 @pytest.mark.slow(portable=True)

@@ -64,25 +64,24 @@ function allSteps({ fix, facts }, shown, parts) {
   return [...ownSteps, ...parts[0].steps, ...data.strings.steps.filter((one) => possible(one.when, facts)).map((one) => one.text)];
 }
 
-const hasLaravelLocks = (facts) => facts.stack_framework === "laravel" && facts.stack_redis !== "no";
-const takesLaravelLock = (source) => new RegExp(data.strings.laravel_locks.matches).test(source);
-const equivalentTakesLock = (part) => data.content[part.code_id].equivalent_takes_laravel_lock;
+function lockStepPlace(facts, parts, code = "", declared = "") {
+  if (facts.stack_framework !== "laravel" || facts.stack_redis === "no") return "";
+  const allCode = code + parts.map((part) => part.code.source).join("");
+  if (new RegExp(data.strings.laravel_locks.matches).test(allCode)) return "first_screen";
+  const inEquivalent = parts.some((part) => data.content[part.code_id].equivalent_takes_laravel_lock);
+  return declared || (inEquivalent ? "details" : "");
+}
+
 const stepsWithLock = ({ steps }) => [...steps, data.strings.laravel_locks.text];
 
 function addLockStep({ fix, facts }, { diff, snippet }, view) {
-  if (!hasLaravelLocks(facts)) return;
-  const parts = listings(view);
-  const place = diff ? "" : fix?.lock_setup;
-  const source = diff ? diff.change.diff : parts.map((part) => part.code.source).join("");
-  if (takesLaravelLock(source) || snippet?.takes_laravel_lock || place === "first_screen") view.lead.steps = stepsWithLock(view.lead);
-  else if (!parts.some(equivalentTakesLock) && place !== "details") return;
-  view.steps = stepsWithLock(view);
+  const [code, declared] = diff ? [diff.change.redis ? diff.change.diff : "", ""] : [snippet?.source, fix?.lock_setup];
+  const place = lockStepPlace(facts, listings(view), code, declared);
+  if (place === "first_screen") view.lead.steps = stepsWithLock(view.lead);
+  if (place) view.steps = stepsWithLock(view);
 }
 
-export function withLockStep(part, facts) {
-  const isNeeded = hasLaravelLocks(facts) && (equivalentTakesLock(part) || takesLaravelLock(part.code.source));
-  return isNeeded ? { ...part, steps: stepsWithLock(part) } : part;
-}
+export const withLockStep = (part, facts) => (lockStepPlace(facts, [part]) ? { ...part, steps: stepsWithLock(part) } : part);
 
 function withPhpNames(view, parts) {
   const source = parts.map((part) => part.code.source).join("");
