@@ -28,6 +28,7 @@ dependencies:
   - h11>=0.16
   - greenlet>=3.2
   - matplotlib-base>=3.10  # without Qt, which would double the download
+  - mistune>=3.1
   - numpy>=2.0
   - prometheus_client>=0.20
   - psycopg>=3.2

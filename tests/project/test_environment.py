@@ -107,10 +107,8 @@ def test_every_imported_package_is_a_declared_dependency():
         ROOT / "lockcourse" / name: {r.name for r in requirements(project, name)}
         for name in ("book", "kit")
     }
-    # The checklist serves the manual only if the kit's Markdown renderer is installed.
-    by_file = {"build_hook.py": {"hatchling"}, "manual_pages.py": extras[ROOT / "lockcourse/kit"]}
     for path in modules():
-        extra = by_file.get(path.name) or extras.get(path.parent, set())
+        extra = {"hatchling"} if path.name == "build_hook.py" else extras.get(path.parent, set())
         assert imported(path.read_text("utf-8")) - known - optional - extra == set(), path
 
 
