@@ -19,18 +19,18 @@ COVERED_BY: dict[str, set[str]] = {
     "CONTRIBUTING.md": set(),
     "README.md": {"website", "programs", "packaging"},
     "docs/": {"course", "website", "checklist", "engine", "programs", "packaging"},
-    "docs/library-notes.md": CHAPTERS | {"checklist", "packaging"},
+    "docs/library-notes.md": CHAPTERS | {"checklist", "contract", "packaging"},
     "examples/": {"workbook", "checklist", "programs", "packaging"},
-    "notebooks/": CHAPTERS,
-    "notebooks/php/": CHAPTERS | {"graders"},
+    "notebooks/": CHAPTERS | {"contract"},
+    "notebooks/php/": CHAPTERS | {"graders", "contract"},
     "labkit/": CHAPTERS | {"graders", "widgets", "releases", "packaging"},
     "lockcompat/": CHAPTERS | {"checklist", "releases"},
     "lockcourse/": ALL - {"patterns"},
     "lockcourse/book/": {"course", "website", "widgets", "releases", "packaging"},
     "lockcourse/checklist/": ALL - {"graders", "stores"},
-    PATTERNS: {"patterns", "checklist"},
+    PATTERNS: {"patterns", "checklist", "contract"},
     "lockcourse/exercises/": CHAPTERS | {"graders", "releases"},
-    "tests/lockcourse/checklist/patterns/": {"patterns", "checklist"},
+    "tests/lockcourse/checklist/patterns/": {"patterns", "checklist", "contract"},
 }
 
 

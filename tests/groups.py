@@ -28,7 +28,8 @@ GROUPS = {
         "tests/project/test_first_run.py",  # a chapter can need a package that learners lack
     ),
     "graders": ("tests/lockcourse/exercises/", "tests/lockcourse/browser/test_sql"),
-    "checklist": ("tests/lockcourse/checklist/", "tests/facts/", "tests/lock_contract/"),
+    "checklist": ("tests/lockcourse/checklist/", "tests/facts/"),
+    "contract": ("tests/lock_contract/",),
     "patterns": ("tests/lockcourse/checklist/patterns/",),
     "course": ("tests/lockcourse/", "tests/browser/test_kit.py"),
     # Publishing waits for this group, so it may need only what `.ci/install website` provides.

@@ -65,6 +65,7 @@ jobs:
           - workbook
           - graders
           - checklist
+          - contract
           - course
           - website
           - widgets
