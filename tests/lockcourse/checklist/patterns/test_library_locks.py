@@ -50,6 +50,12 @@ class AdvisedClientLab(RedisTimeoutLab):
         client.ping()  # Otherwise, the first fault would hit the handshake.
         return self.enter_context(client)
 
+    def _job(self, worker, *arguments):
+        """Symfony's pool returns false from a save that times out, so the next request rebuilds."""
+        result = super()._job(worker, *arguments)
+        self.crashed |= bool(self.proxy.fired) and "$cache->save(" in "".join(self.sources)
+        return result
+
 
 @pytest.mark.parametrize(
     "pattern, case, language",

@@ -4,7 +4,6 @@ import json
 import re
 import subprocess
 from collections.abc import Callable, Iterator
-from contextlib import closing
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -13,6 +12,7 @@ import pytest
 
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
+from tests.lock_contract.conftest import server as server
 from tests.lock_contract.server import Server
 from tests.notebooks.listings import listing as notes_listing
 from tests.php_stacks import before_symfony_7_3, current_php
@@ -45,12 +45,6 @@ def run(url: str, pattern: str, code: str, listing: str = "") -> Any:
     program = f"<?php namespace App; {listing} {PRELUDE} {client} $redis = $client; {code}"
     command = [str(current_php()), "-ddisplay_errors=stderr", "--", url]
     return json.loads(subprocess.check_output(command, input=program, text=True))
-
-
-@pytest.fixture
-def server(tmp_path: Path) -> Iterator[Server]:
-    with closing(Server(tmp_path)) as server:
-        yield server
 
 
 @pytest.fixture
