@@ -6,6 +6,7 @@ injected faults. Workers must be deterministic and communicate only through the 
 
     explore         the entry point: search all schedules and return a verdict
     replay          run one schedule
+    run_once        run one schedule without ever restarting a worker
     dry_run         run each worker alone, to find the cost of a search and its obstacles
     program         validate the workers, setup and invariants
     stages          search without pauses first, and then with them

@@ -245,6 +245,7 @@ class ReplyTree:
         timed_steps: see `Timing`.
         resumes_latest: whether the latest run goes on even if its globals cannot be compared. A
             replay for each step would make a long wait take quadratic time.
+        single_run: whether each worker follows one path and is never restarted; see `run_once`.
         start, crashed: each worker's initial local state, and its local state after a crash.
         runs: how many times a worker has been run from the start.
         reductions: decides whether new nodes may be merged.
@@ -257,6 +258,7 @@ class ReplyTree:
         reductions: Mode = "auto",
         server: FakeRedis | None = None,
         timed_steps: Mapping[str, Container[int]] | None = None,
+        single_run: bool = False,
     ) -> None:
         self.reductions = ReductionPolicy(reductions)
         self.workers = dict(workers)
@@ -269,6 +271,7 @@ class ReplyTree:
         self.read_time_sensitive: Container[str] = ()
         self.timed_steps = timed_steps
         self.resumes_latest = False
+        self.single_run = single_run
         self._latest: Node | None = None
         self._representatives: dict[Hashable, Node] = {}  # by `Node.equivalence_key`
         self._ids: dict[tuple[Node, tuple[int | None, ...]], int] = {}
@@ -414,6 +417,9 @@ class ReplyTree:
         they are known to be unchanged. External programs do not share variables.
         """
         suspended, saved_globals = self._suspended.pop(node, (None, None))
+        if self.single_run:
+            assert suspended is not None, "a single run cannot branch"
+            return suspended
         if suspended is not None:
             if self.is_external(node.worker) or (self.resumes_latest and node is self._latest):
                 return suspended
@@ -450,7 +456,8 @@ class ReplyTree:
         """Cache a suspended run so that it can be resumed, evicting the oldest if necessary."""
         self._latest = node
         if not node.ended:
-            self._suspended[node] = process, try_fingerprint_globals(process.function)
+            saved_globals = None if self.single_run else try_fingerprint_globals(process.function)
+            self._suspended[node] = process, saved_globals
         if len(self._suspended) > SUSPENDED_MAX:
             oldest = next(iter(self._suspended))
             self._suspended.pop(oldest)[0].close()

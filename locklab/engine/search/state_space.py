@@ -117,6 +117,7 @@ class StateSpace:
         stores_of: another machine, whose store states and reduction mode this one shares.
         reductions: when to merge local states; see `locklab.engine.reduction.policy`.
         timing: how time passes. By default, clocks are exact and time stops at every deadline.
+        single_run: never restart a worker. The caller must then follow one path, with `take`.
     """
 
     start: State
@@ -135,6 +136,7 @@ class StateSpace:
         stores_of: StateSpace | None = None,
         reductions: Mode = "auto",
         timing: Timing | None = None,
+        single_run: bool = False,
     ) -> None:
         validate(reductions)
         self.worker_names = tuple(workers)
@@ -153,7 +155,7 @@ class StateSpace:
             reductions = stores_of.reply_tree.reductions.mode
         stores, self.timing = self.store_states, timing or Timing(self.store_states)
         self.reply_tree: ReplyTree = ReplyTree(
-            workers, stores.resources, reductions, stores.redis, self.timing.timed_steps
+            workers, stores.resources, reductions, stores.redis, self.timing.timed_steps, single_run
         )
         #: Store state -> local state -> possible steps, ignoring the budget.
         self._options = MemoTable[int, MemoTable[int, tuple[Option, ...]]](
@@ -688,10 +690,14 @@ class StateSpace:
         """Describe everything that happens during an enabled step."""
         if move == PASS_TIME:
             return self.time_transition(state, self.deadline(state) or 0)
+        return self.take(state, move)[0]
+
+    def take(self, state: State, move: Move) -> tuple[Transition, State]:
+        """Take an enabled step other than `t`, leaving budget and monitors unchanged."""
         applied = self._apply(state, move)
         assert applied is not None
         after, changes = applied
-        return self._describe(state[STORE_STATE], move, changes, after[STORE_STATE])
+        return self._describe(state[STORE_STATE], move, changes, after[STORE_STATE]), tuple(after)
 
     def _apply(self, state: State, move: Move) -> tuple[list[Any], tuple[LocalChange, ...]] | None:
         """Apply a worker's step or a server fault, leaving budget and monitors unchanged.
