@@ -11,6 +11,7 @@ timeline.js has a port of `find_damage`.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -75,6 +76,7 @@ def _suspects(story: Story) -> Iterator[Damage]:
     yield from _repeated_requests(story)
     yield from _deleted_locks(story)
     yield from _interruptions(story)
+    yield from _renewed_locks(story)
 
 
 def _stale_writes(story: Story) -> Iterator[Damage]:
@@ -93,13 +95,45 @@ def _stale_writes(story: Story) -> Iterator[Damage]:
             if same_data and other.worker != worker and read_at < changed_at < committed_at:
                 subject = column or key.rpartition(".")[2]
                 label = f"overwrites {other.worker}'s write"
-                yield Damage(
+                yield _repeated_work(story, key, changed_at, at) or Damage(
                     _sent_at(story, worker, at),
                     label if action == "overwrite" else "acts on a stale read",
                     f"{worker} read {subject} in step {read_at}, "
                     f"before {other.worker}'s change took effect in step {changed_at}.",
                 )
                 break
+
+
+def _repeated_work(story: Story, key: str, created_at: int, at: int) -> Damage | None:
+    """Two workers find a key missing and store the same result, as in a cache stampede.
+
+    The second write loses nothing, so the damage is the first write that both send after the miss.
+    A number is the exception, because two workers that both count from 0 to 1 do lose an update.
+    """
+    pair = [write for write in story.writes.get(key, []) if write.at in (created_at, at)]
+    if len(pair) < 2 or pair[0].before or pair[0].after != pair[1].after:
+        return None
+    missed_at = {
+        access.worker: step
+        for step, access in story.accesses
+        if step < created_at and any(access[:3] == (write.worker, "read", key) for write in pair)
+    }
+    if len(missed_at) < 2 or re.fullmatch(r"[-.0-9]+", pair[0].after):
+        return None
+    written = {write.at for writes in story.writes.values() for write in writes if write.accepted}
+    commands = sorted(
+        (mark.at, worker, mark.command)
+        for worker, since in missed_at.items()
+        for mark in story.marks[worker]
+        if mark.at > since and mark.at in written
+    )
+    first_sender: dict[str, str] = {}
+    for step, worker, command in commands:
+        if (other := first_sender.setdefault(command, worker)) != worker:
+            first, second = sorted(missed_at.values())
+            reason = f"Both workers found {key} missing, in steps {first} and {second}."
+            return Damage(step, f"repeats {other}'s work", reason)
+    return None
 
 
 def _committed_at(story: Story, worker: str, key: str, at: int) -> int:
@@ -133,6 +167,15 @@ def _deleted_locks(story: Story) -> Iterator[Damage]:
         for lease in leases:
             if lease.end and lease.workers and lease.ending.startswith(DELETED_BY):
                 yield Damage(lease.end, f"deletes {lease.workers}'s lock")
+
+
+def _renewed_locks(story: Story) -> Iterator[Damage]:
+    """A new TTL starts a new span of the same owner, even if another worker has set it."""
+    for leases in story.leases.values():
+        for lease in leases:
+            worker = lease.workers and story.trace.steps[lease.start - 1].move.worker
+            if worker and worker != lease.workers:
+                yield Damage(lease.start, f"renews {lease.workers}'s lock")
 
 
 def _interruptions(story: Story) -> Iterator[Damage]:

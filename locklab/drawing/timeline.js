@@ -366,7 +366,7 @@ function changes({ worker, accepted, before, after, rewritten = [] }) {
 function findDamage(story, violation) {
   if (!violation && !story.pending.length) return stoppedSteps(story).next().value ?? null;
   if (!violation?.at) return null;
-  const suspects = [...staleWrites(story), ...repeatedRequests(story), ...deletedLocks(story), ...interruptions(story)];
+  const suspects = [...staleWrites(story), ...repeatedRequests(story), ...deletedLocks(story), ...interruptions(story), ...renewedLocks(story)];
   if (violation.at < story.steps.length || story.pending.some(canContinue)) {
     return suspects.find(({ at }) => at === violation.at) ?? { at: violation.at, label: "violates the invariant" };
   }
@@ -391,12 +391,32 @@ function* staleWrites(story) {
       other[1] !== worker && readAt < other[0] && other[0] < committedAt);
     if (!change) continue;
     const [changedAt, other] = change, subject = column || key.split(".").at(-1);
-    yield {
+    yield repeatedWork(story, key, changedAt, at) ?? {
       at: sentAt(story, worker, at),
       label: action === "overwrite" ? `overwrites ${other}'s write` : "acts on a stale read",
       reason: `${worker} read ${subject} in step ${readAt}, before ${other}'s change took effect in step ${changedAt}.`,
     };
   }
+}
+
+function repeatedWork(story, key, createdAt, at) {
+  const pair = (new Map(story.writes).get(key) ?? []).filter((write) => [createdAt, at].includes(write.at));
+  if (pair.length < 2 || pair[0].before || pair[0].after !== pair[1].after) return null;
+  const missedAt = new Map(story.accesses
+    .filter(([step, worker, action, name]) => step < createdAt && action === "read" && name === key && pair.some((write) => write.worker === worker))
+    .map(([step, worker]) => [worker, step]));
+  if (missedAt.size < 2 || /^[-.0-9]+$/.test(pair[0].after)) return null;
+  const written = new Set(story.writes.flatMap(([, writes]) => writes).filter((write) => write.accepted).map((write) => write.at));
+  const commands = [...missedAt].flatMap(([worker, since]) => story.marks.get(worker)
+    .filter((mark) => mark.at > since && written.has(mark.at)).map((mark) => [mark.at, worker, mark.command]))
+    .sort((a, b) => a[0] - b[0]);
+  for (const [step, worker, command] of commands) {
+    const [, other] = commands.find((sent) => sent[2] === command);
+    if (other === worker) continue;
+    const [first, second] = [...missedAt.values()].sort((a, b) => a - b);
+    return { at: step, label: `repeats ${other}'s work`, reason: `Both workers found ${key} missing, in steps ${first} and ${second}.` };
+  }
+  return null;
 }
 
 function* repeatedRequests(story) {
@@ -411,6 +431,13 @@ function* repeatedRequests(story) {
 function* deletedLocks(story) {
   for (const { end, workers, ending } of story.leases.flatMap(([, spans]) => spans)) {
     if (end && workers && ending.startsWith(CONSTANTS.DELETED_BY)) yield { at: end, label: `deletes ${workers}'s lock` };
+  }
+}
+
+function* renewedLocks(story) {
+  for (const { start, workers } of story.leases.flatMap(([, spans]) => spans)) {
+    const worker = workers && story.steps[start - 1].worker;
+    if (worker && worker !== workers) yield { at: start, label: `renews ${workers}'s lock` };
   }
 }
 

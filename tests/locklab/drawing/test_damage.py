@@ -77,6 +77,38 @@ def test_a_violation_is_marked_while_the_workers_are_still_working():
     assert marked(replay(work, "A B", check=mutual_exclusion)) == (2, "violates the invariant")
 
 
+@pytest.mark.parametrize(
+    ("schedule", "before", "value", "expected"),
+    [
+        ("A B A A B B", None, "report", (5, "repeats A's work")),
+        ("A B B A A B", None, "report", (4, "repeats B's work")),
+        ("A B A A B B", None, "1", (6, "overwrites A's write")),
+        ("A B A A B B", None, "item of {}", (6, "overwrites A's write")),
+        ("A B A A B B", "credit=100", "credit=70", (6, "overwrites A's write")),
+    ],
+)
+def test_repeated_work_is_told_from_a_lost_update(schedule, before, value, expected):
+    def setup(lab):
+        if before:
+            lab.redis.set("result", before)
+
+    def build(me):
+        me.redis.get("result")
+        me.redis.incr("builds")
+        me.redis.set("result", value.format(me.name))
+
+    assert marked(replay(build, schedule, setup=setup, check=violated)) == expected
+
+
+def test_only_the_renewal_of_another_workers_lock_is_marked():
+    def renew(me):
+        me.redis.set("lock", me.name, nx=True, ex=10)
+        me.redis.expire("lock", 20)
+
+    assert marked(replay(renew, "A t B A B", check=violated)) == (4, "renews B's lock")
+    assert marked(replay(renew, "A A t B B", check=violated)) is None
+
+
 def test_a_crash_between_two_writes_is_marked():
     trace = replay(take_then_expire, "A A! B", check=violated)
     assert marked(trace) == (2, "crashes halfway")
