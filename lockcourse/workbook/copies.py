@@ -30,10 +30,13 @@ def update(source: Path, copies: Path) -> list[str]:
     """Create or update the working copies, and return messages for the reader."""
     notebooks, folder = originals(source), _WorkingCopies(source, copies)
     with folder.changing():
+        new = [original.name for original in notebooks if folder.is_new(original.name)]
         for original in notebooks:
             folder.update(original)
         folder.copy_starters()
         folder.retire_old_folder()
+    if 0 < len(new) < len(notebooks):  # on the first run, all of them are new
+        folder.messages.append(f"New in your workbook: {', '.join(new)}.")
     return folder.messages
 
 
@@ -103,6 +106,11 @@ class _WorkingCopies:
                 "that the disk has free space, then try again."
             )
             raise WorkbookError(" ".join([problem, *self.messages])) from error
+
+    def is_new(self, name: str) -> bool:
+        """Whether the reader has never had this notebook, as opposed to having deleted it."""
+        recorded = name in self._record or OLD_FOLDER + name in self._record
+        return not recorded and not (self._folder / name).exists()
 
     def copy_starters(self, resetting: str | None = None) -> None:
         """Copy the PHP files of all chapters, or of the one that is being reset."""

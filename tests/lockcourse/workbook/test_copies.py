@@ -84,6 +84,15 @@ def test_an_untouched_copy_is_updated(project):
     assert project.aside() == {}
 
 
+def test_a_new_chapter_is_announced_last_and_only_once(project):
+    project.update()
+    project.publish("print(2)")
+    (project.source / "00-new.ipynb").write_text(notebook("print(0)"))
+    assert project.update()[1:] == ["New in your workbook: 00-new.ipynb."]
+    (project.copies / "00-new.ipynb").unlink()
+    assert project.update() == []
+
+
 def test_a_copy_that_was_only_run_is_updated_and_backed_up(project):
     project.update()
     ran = notebook("print(1)", "my result\n")
