@@ -13,6 +13,7 @@
     sliders, ttl      lease expiry and choosing a TTL
     contention        charts and sliders for a busy lock
     charts            duration charts
+    dashboards        a lock's metrics during four incidents
     stored_widget     widgets that also have a static form
     fold              collapsible output
 
@@ -36,6 +37,7 @@ if TYPE_CHECKING:
     from labkit.checklist_widget import checklist as checklist
     from labkit.contention.chart import contention_chart as contention_chart
     from labkit.contention.sliders import contention_sliders as contention_sliders
+    from labkit.dashboards import incident_dashboards as incident_dashboards
     from labkit.database_setting import choose_database as choose_database
     from labkit.database_setting import my_database as my_database
     from labkit.database_setting import my_language as my_language
@@ -126,6 +128,7 @@ _EXPORTS = locklab.EXPORTS | {
     "show_source": "locklab.drawing.tables",
     "collisions_chart": "labkit.charts",
     "durations_chart": "labkit.charts",
+    "incident_dashboards": "labkit.dashboards",
     "lease_sliders": "labkit.sliders",
     "lease_picture": "lockcourse.bugs.lease_picture",
     "contention_chart": "labkit.contention.chart",

@@ -5,6 +5,7 @@ Learning:
     questions  the prediction questions
     shop       the running example's data and invariants
     crowd      the picture of many requests that go through one function
+    incidents  traffic through a lock that records its metrics, while something goes wrong
     stress     random testing in virtual time, for comparison with an exhaustive search
 
 Reference:

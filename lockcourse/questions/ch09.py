@@ -2,9 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
+from redis.exceptions import LockNotOwnedError
+
 from lockcourse.exercises.ch09 import checkout, credit_adds_up, customer
+from lockcourse.incidents import Incident, measure
 from lockcourse.questions import Choice, Question
 from lockcourse.stress import stress_test
+from locklab.engine.runtime.handles import Me
 
 
 def _stress_test_result() -> str:
@@ -13,6 +19,20 @@ def _stress_test_result() -> str:
         worker, setup=customer, check=credit_adds_up, runs=5_000, mean_delay_ms=20
     )
     return "none" if failures == 0 else "few" if failures < 100 else "many"
+
+
+def _with_long_ttl(me: Me, key: str, work: Callable[[], None], record: Callable[..., None]) -> None:
+    try:
+        with me.redis.lock(key, timeout=10, blocking=False):
+            work()
+    except LockNotOwnedError:
+        record("lost")
+
+
+def _still_losing_locks() -> tuple[int, ...]:
+    return tuple(
+        number for number in (1, 3) if measure(_with_long_ttl, Incident(number)).times("lost")
+    )
 
 
 QUESTIONS = {
@@ -40,5 +60,35 @@ QUESTIONS = {
             ),
         ],
         _stress_test_result,
+    ),
+    "09-incidents": Question(
+        "First write down the cause of each incident. Incidents 1 and 3 both lose locks, so a "
+        "colleague raises the TTL from 2 to 10 seconds. Which of them still loses locks?",
+        [
+            Choice(
+                (),
+                "Neither",
+                "A longer TTL saves only locks that expire. In incident 1, no hold time comes "
+                "close to the TTL.",
+            ),
+            Choice(
+                (1,),
+                "Only incident 1",
+                "Its locks are deleted with the cache, whatever their TTL. The slow call in "
+                "incident 3 now fits into the lease, but it is still getting slower.",
+            ),
+            Choice(
+                (3,),
+                "Only incident 3",
+                "Its slowest purchases take under 4 seconds, so they now finish in time.",
+            ),
+            Choice(
+                (1, 3),
+                "Both",
+                "Compare their hold times. Incident 3 loses only the locks that are held for "
+                "longer than the TTL, and none is held for 10 seconds.",
+            ),
+        ],
+        _still_losing_locks,
     ),
 }

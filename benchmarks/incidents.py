@@ -1,0 +1,42 @@
+"""Measures chapter 09's dashboards, and whether their cost grows linearly with the traffic.
+
+    python -m benchmarks.incidents
+
+The chapter's own function runs through all four incidents. Each figure is a median of three CPU
+times. The goal is that ten minutes of traffic cost at most 15 times as much as one.
+"""
+
+from __future__ import annotations
+
+import statistics
+import time
+import timeit
+from collections.abc import Callable
+from contextlib import redirect_stdout
+from pathlib import Path
+from typing import Any
+
+from labkit import incident_dashboards
+from lockcourse.incidents import Incident, measure
+from lockcourse.kit.chapter import Chapter
+
+
+def cpu_s(run: Callable[[], object]) -> float:
+    with redirect_stdout(None):
+        times = timeit.repeat(run, "gc.enable()", time.process_time, repeat=3, number=1)
+    return statistics.median(times)
+
+
+def main() -> None:
+    chapter = Chapter(Path(__file__).parents[1] / "notebooks/09-test-and-watch.ipynb")
+    names: dict[str, Any] = {}
+    exec(f"{chapter.code_cells[0].source}\n{chapter.python('with_measured_lock')}", names)
+    with_lock = names["with_measured_lock"]
+    print(f"The dashboards, with drawing: {cpu_s(lambda: incident_dashboards(with_lock)):.1f} s")
+    one = cpu_s(lambda: [measure(with_lock, incident, 60) for incident in Incident])
+    ten = cpu_s(lambda: [measure(with_lock, incident, 600) for incident in Incident])
+    print(f"One minute: {one:.1f} s. Ten minutes: {ten:.1f} s, or {ten / one:.1f} times as much.")
+
+
+if __name__ == "__main__":
+    main()

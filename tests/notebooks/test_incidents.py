@@ -1,0 +1,82 @@
+"""Chapter 09's dashboards match its answers, and follow the reader's edits of its function."""
+
+from statistics import median
+
+import pytest
+from redis import DataError
+
+from labkit import LabkitError, incident_dashboards
+from lockcourse import questions
+from lockcourse.incidents import Incident, measure
+from tests.notebooks.contents import NOTEBOOKS, sources
+
+(CHAPTER,) = (path for path in NOTEBOOKS if path.name.startswith("09-"))
+
+
+def edited(old="", new=""):
+    setup, *cells = sources(CHAPTER, "code")
+    (source,) = (cell for cell in cells if cell.startswith("def with_measured_lock"))
+    assert old in source
+    exec(f"{setup}\n{source.replace(old, new)}", names := {})
+    return names["with_measured_lock"]
+
+
+def symptoms(metrics):
+    signs = {
+        "busy": len(metrics.times("busy")) > len(metrics.times("acquired")) / 2,
+        "slow": any(seconds > 2 for seconds in metrics.values("held")),
+        "lost": metrics.times("lost"),
+        "error": metrics.times("error"),
+    }
+    return {name for name, is_present in signs.items() if is_present}
+
+
+@pytest.mark.repeat  # nbval already compares the printed figures.
+@pytest.mark.parametrize(
+    "number, expected", [(1, {"lost"}), (2, {"busy"}), (3, {"slow", "lost"}), (4, {"error"})]
+)
+def test_each_incident_has_the_symptoms_in_its_answer(number, expected):
+    metrics = measure(edited(), Incident(number))
+    before, during = metrics.between(0, 30), metrics.between(30, 60)
+    assert (symptoms(before), symptoms(during)) == (set(), expected)
+    held = during.values("held")
+    assert (not held) if number == 4 else round(median(held), 1) == 0.3
+
+
+@pytest.mark.repeat
+def test_a_longer_ttl_has_the_predicted_result():
+    lines = incident_dashboards(edited("timeout=2", "timeout=10")).text.splitlines()[2:]
+    losing = tuple(number for number, line in enumerate(lines, 1) if " 0 lost" not in line)
+    assert losing == questions.find("09-incidents").answer() == (1,)
+
+
+def test_the_lock_code_decides_how_often_the_lock_is_busy():
+    waiting, original, never_released = (
+        len(measure(edited(*edit), Incident.COARSE_KEY, 6).times("busy"))
+        for edit in [("blocking=False", ""), (), ("lock.release()", "pass")]
+    )
+    assert 0 == waiting < original < never_released
+
+
+def test_only_the_first_printed_lines_are_shown(capsys):
+    measure(edited("return work()", "print(key)"), Incident.SLOW_CALL, 4)
+    output = capsys.readouterr().out
+    assert output.count("lock:stock:") == 5 and "more lines" in output
+
+
+@pytest.mark.parametrize(
+    "old, new, error, message",
+    [
+        ("lock.release", "lock.relase", AttributeError, "relase"),
+        ("lock(key", "lock(None", DataError, "NoneType"),
+        ('"held"', '"hold"', LabkitError, "no metric 'hold'.*'held'"),
+        (", me.now() - started", "", LabkitError, "seconds, not None"),
+        ('else "busy"', 'else "busy", 2', LabkitError, "no value"),
+        ("def ", "async def ", LabkitError, "ordinary function"),
+        ("return work()", "while True: work()", LabkitError, "time limit"),
+        ("work()", "me.redis.blpop('jobs')", LabkitError, "time limit"),
+    ],
+)
+def test_a_mistake_is_reported_instead_of_drawn(old, new, error, message):
+    with pytest.raises(error, match=message):
+        measure(edited(old, new), Incident.SLOW_CALL, 2)
