@@ -317,9 +317,11 @@ class Story:
             if start and (state in (WAITS, TIMED) or (state == PAUSE and time_passed)):
                 yield Span(start, step.number, worker, state)
             start, time_passed = step.number, False
-        state = {Command: PAUSE, Waiting: WAITS}.get(type(self.trace.pending[worker]))
-        if start and (state == WAITS or (state == PAUSE and time_passed)):
-            yield Span(start, None, worker, state)
+        pending = self.trace.pending[worker]
+        if start and isinstance(pending, Waiting):
+            yield Span(start, None, worker, vocabulary.WORKS if pending.why == "works" else WAITS)
+        elif start and isinstance(pending, Command) and time_passed:
+            yield Span(start, None, worker, PAUSE)
 
     def _keys(self) -> list[str]:
         """The keys that the workers touch or change, in order of appearance."""

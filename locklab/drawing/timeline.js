@@ -2,7 +2,7 @@
    see site/stepper/walk.js), and a test checks that the SVG is identical to Python's. The script
    that includes this file defines CONSTANTS, the values from vocabulary.py. site/graph.py documents
    the arrays in walk.graph, and timeline.css the classes. */
-const { LABEL_WIDTH, MARGIN, MONO_EM, SANS_EM, LINE_HEIGHT, PAUSE, TIMED, WAITS } = CONSTANTS;
+const { LABEL_WIDTH, MARGIN, MONO_EM, SANS_EM, LINE_HEIGHT, PAUSE, TIMED, WAITS, WORKS } = CONSTANTS;
 
 /* --- SVG as text, as in svg.py --------------------------------------------------------------- */
 
@@ -303,7 +303,7 @@ class Story {
     const spans = [];
     let start = 0, timePassed = false;
     const close = (end, text) => {
-      if (start && (text === WAITS || text === TIMED || (text === PAUSE && timePassed))) spans.push({ start, end, workers: worker, text });
+      if (start && ([WAITS, WORKS, TIMED].includes(text) || (text === PAUSE && timePassed))) spans.push({ start, end, workers: worker, text });
       [start, timePassed] = [end, false];
     };
     this.steps.forEach((step, index) => {
@@ -311,7 +311,7 @@ class Story {
       else timePassed ||= step.move === "t";
     });
     const next = this.pending.find(([letter]) => letter === worker);
-    if (next) close(null, { command: PAUSE, waiting: WAITS }[next[1]]);
+    if (next) close(null, { command: PAUSE, waiting: next[2].startsWith("works ") ? WORKS : WAITS }[next[1]]);
     return spans;
   }
 

@@ -66,6 +66,8 @@ CRASHES, CRASHES_BEFORE, NONE, REFUSED = "crashes", "crashes before", "(none)", 
 EXISTS, DELETED, CREATED, DELAYED = "(exists)", "deleted", "new:", "(request delayed)"
 #: The state of a worker that resumes after a fixed time. It is labeled with that time.
 TIMED = "timed"
+#: The label of a `me.work()` that is still running when the trace ends.
+WORKS = "working"
 NO_TTL, DELETED_BY = "no TTL", "deleted by"
 SERVER_STEPS = {"f": "failover", "e": "eviction", "d": "Redis down", "u": "Redis up"}
 #: Why a lock disappeared without being deleted, by kind of step.

@@ -205,7 +205,7 @@ def test_outputs_are_legible_on_a_phone(visit):
     scales = page.locator(".timeline svg:visible").evaluate_all(
         "pictures => pictures.map((picture) => picture.getScreenCTM().a)"
     )
-    assert len(scales) == 2 and min(scales) > 0.85
+    assert len(scales) == 3 and min(scales) > 0.85
     output = page.locator(".saved pre", has_text="SIGSTOP")
     expect(output).to_have_css("white-space", "pre")
     expect(output).to_have_attribute("tabindex", "0")

@@ -10,7 +10,7 @@ import pytest
 
 from lockcourse import bugs as faults
 from lockcourse.site import build_graph, build_site, embedding, previews
-from locklab import LabkitError
+from locklab import LabkitError, only_the_owner_renews
 from locklab.drawing.stepper import page
 from locklab.drawing.stepper.model import Stepper
 from locklab.drawing.stepper.page import rows, store_rows
@@ -209,11 +209,32 @@ def test_the_page_matches_the_python_stepper_after_every_step(name, scripts):
             assert_same(stepper, seen)
 
 
-def test_the_page_shortens_long_lane_names_as_python_does(scripts):
-    case = replace(faults.named("take-then-expire"), buggy=prefixed_keys, workers="A")
+def build_report(me):
+    me.redis.get("report")
+    me.redis.incr("builds")
+    me.redis.set("report", "new")
+
+
+def renew_blindly(me):
+    me.redis.set("lock", me.name, nx=True, ex=10)
+    me.redis.expire("lock", 20)
+    me.work(1)
+
+
+@pytest.mark.parametrize(
+    ("schedule", "changes"),
+    [
+        ("AAAA", {"buggy": prefixed_keys, "workers": "A"}),
+        ("ABBAAB", {"buggy": build_report, "check": lambda lab: "built twice"}),
+        ("ABB", {"buggy": renew_blindly, "check": only_the_owner_renews}),
+    ],
+    ids=["long lane names", "repeated work", "blind renewal"],
+)
+def test_the_page_labels_a_timeline_as_python_does(scripts, schedule, changes):
+    case = replace(faults.named("take-then-expire"), **changes)
     stepper = stepper_of(case)
-    stepper.set_schedule("A A A A")
-    walk = json.dumps([build_graph(case), list("AAAA"), LOOKS])
+    stepper.set_schedule(schedule)
+    walk = json.dumps([build_graph(case), list(schedule), LOOKS])
     assert_same(stepper, json.loads(scripts.evaluate("(text) => walkThrough(text)", walk))[-1])
 
 

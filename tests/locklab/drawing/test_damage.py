@@ -74,7 +74,9 @@ def test_a_violation_is_marked_while_the_workers_are_still_working():
         with me.critical_section():
             me.work(1)
 
-    assert marked(replay(work, "A B", check=mutual_exclusion)) == (2, "violates the invariant")
+    trace = replay(work, "A B", check=mutual_exclusion)
+    assert marked(trace) == (2, "violates the invariant")
+    assert ">working<" in timeline(trace).svg
 
 
 @pytest.mark.parametrize(
