@@ -3,7 +3,8 @@
 import ast
 import re
 from collections.abc import Callable
-from functools import partial
+from contextlib import redirect_stdout
+from io import StringIO
 from typing import Any
 
 from pygments import highlight
@@ -15,7 +16,6 @@ from lockcourse.book.widgets import Place, Widget
 from lockcourse.book.widgets.figure import responsive
 from lockcourse.crowd import picture as crowd
 from locklab.drawing import timeline as drawing
-from locklab.drawing.sheet import Picture
 from locklab.drawing.svg import escape
 
 #: In pixels. The text column is slightly narrower, but this fits most schedules into one row.
@@ -24,18 +24,24 @@ _COLUMN_WIDTH = 780
 _RECORDING_LABEL = re.compile(r"\A<p><b>Recorded result\.</b>.*?</p>")
 
 
-def _picture(draw: Callable[..., Picture], place: Place, *arguments: Any, **options: Any) -> Widget:
-    """Draw a picture in the page's colours."""
+def timeline(place: Place, *arguments: Any, **options: Any) -> Widget:
+    """Draw a timeline in the page's colours."""
+    return _picture(
+        lambda width: drawing.timeline(*arguments, theme="live", width=width, **options).svg
+    )
 
-    def svg(width: int) -> str:
-        return draw(*arguments, theme="live", width=width, **options).svg
 
-    html = f'<div class="widget timeline">{responsive(svg, _COLUMN_WIDTH)}</div>'
+def many_requests(place: Place, *arguments: Any, **options: Any) -> Widget:
+    """Send the requests once, and show what they print above their picture."""
+    with redirect_stdout(StringIO()) as printed:
+        picture = crowd.many_requests(*arguments, theme="live", **options)
+    return _picture(picture.svg_at, printed.getvalue())
+
+
+def _picture(svg_at: Callable[[int], str], printed: str = "") -> Widget:
+    html = _output({"text": printed}) if printed else ""
+    html += f'<div class="widget timeline">{responsive(svg_at, _COLUMN_WIDTH)}</div>'
     return Widget(html, ("widgets.css",))
-
-
-timeline = partial(_picture, drawing.timeline)
-many_requests = partial(_picture, crowd.many_requests)
 
 
 def listing(source: str) -> str:

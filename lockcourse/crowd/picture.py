@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field
 from itertools import count, cycle
 from math import ceil
 
-from lockcourse.crowd.run import Handler, Outcome, Request, Run, Status, send_requests
+from lockcourse.crowd.run import DEFAULT_NOUN, Handler, Outcome, Request, Run, Status, send_requests
 from locklab.drawing.sheet import Picture, Sheet
 from locklab.drawing.svg import number, path, wrap
 from locklab.drawing.vocabulary import SANS_EM
@@ -29,6 +30,14 @@ _MARKERS = {
     Status.FAILED: [("m-3.5-3.5l7 7m0-7l-7 7", "frame")],
     Status.UNFINISHED: [("m-3.5-3.5l7 3.5-7 3.5", "frame")],
 }
+_SOLID, _HOLLOW = "full wA", "open thin wA"
+
+
+@dataclass(frozen=True, repr=False)
+class RequestsPicture(Picture):
+    """`svg_at(width)` draws the same runs at another width, without sending the requests again."""
+
+    svg_at: Callable[[int], str] = field(compare=False)
 
 
 def many_requests(
@@ -37,11 +46,13 @@ def many_requests(
     requests: int = 20,
     per_second: float = 8,
     setup: Setup | Mapping[str, Setup] | None = None,
-    work: str = "build",
+    work: str | None = DEFAULT_NOUN,
     theme: str = "card",
     width: int = _WIDTH,
-) -> Picture:
+) -> RequestsPicture:
     """Send requests through a function, and draw when each one waits, works, returns or fails.
+
+    Each request runs once. They share Python variables, which separate servers would not.
 
     >>> def report(me):
     ...     if not me.redis.get("report"):
@@ -57,7 +68,7 @@ def many_requests(
         per_second: their rate of arrival.
         setup: called as `setup(lab)` to store the initial data. A mapping gives some of the
             titles a setup of their own.
-        work: the noun for one call of `me.work`.
+        work: the noun for one call of `me.work`, or None to leave the calls uncounted.
         theme, width: as for `timeline`.
     """
     if not isinstance(handlers, Mapping):
@@ -72,16 +83,23 @@ def many_requests(
         for title, handler in handlers.items()
     }
     description = "\n".join(_describe(title, run, work) for title, run in runs.items())
-    sheet = _Panels(runs, work, width)
-    sheet.draw()
-    return Picture(sheet.svg("What each request does", description, theme), description)
+    for title, run in runs.items():
+        if run.printed:
+            print(f"{title}:", *run.printed, sep="\n")
+
+    def svg_at(width: int) -> str:
+        sheet = _Panels(runs, work, width)
+        sheet.draw()
+        return sheet.svg("What each request does", description, theme)
+
+    return RequestsPicture(svg_at(width), description, svg_at)
 
 
-def _describe(title: str, run: Run, noun: str) -> str:
+def _describe(title: str, run: Run, noun: str | None) -> str:
     parts = [*run.totals(noun), *map(str, run.outcomes())]
     if run.expiries_ms:
         parts.append(f"Expired locks: {len(run.expiries_ms)}")
-    return f"{title}: {'. '.join(parts)}. {run.warning}".rstrip()
+    return f"{title}: {'. '.join(parts)}. {run.warning}{run.hint(noun)}".rstrip()
 
 
 def _ticks_ms(end_ms: int) -> range:
@@ -103,14 +121,14 @@ class _Panels(Sheet):
         axis_width: the width of one panel without its padding.
     """
 
-    def __init__(self, runs: Mapping[str, Run], noun: str, width: int) -> None:
+    def __init__(self, runs: Mapping[str, Run], noun: str | None, width: int) -> None:
         super().__init__(1, ("A",))  # All work is drawn in worker A's colour.
         self.runs, self.noun = runs, noun
         rows = ceil(len(runs) / max(1, width // _PANEL_WIDTH_MIN))
         self.per_row = ceil(len(runs) / rows)
         self.column = min(_PANEL_WIDTH_MAX, width // self.per_row)
         self.width = self.per_row * self.column
-        self.end_ms = max(100, *(each.end_ms for run in runs.values() for each in run.requests))
+        self.end_ms = max(100, *(run.end_ms for run in runs.values()))
         self.left, self.axis_width = _PADDING, self.column - 2 * _PADDING
 
     def draw(self) -> None:
@@ -153,17 +171,18 @@ class _Panels(Sheet):
         for outcome, marker in _with_markers(run):
             for request in outcome.requests:
                 y = self.y + 2 + (run.requests.index(request) + 0.5) * row_height
-                self._row(request, y)
+                self._row(request, y, _HOLLOW if run.is_partly_locked else _SOLID)
                 self.front.append(_stroke(self._x_at(request.end_ms), y, *marker))
         self.y += height + 14
 
-    def _row(self, request: Request, y: float) -> None:
+    def _row(self, request: Request, y: float, unlocked_class: str) -> None:
         start, end = self._x_at(request.arrival_ms), self._x_at(request.end_ms)
         self.back.append(_stroke(start, y, f"H{number(end)}", "thin w"))
         for span in request.work:
-            left, right = map(self._x_at, span)
+            left, right = self._x_at(span.start_ms), self._x_at(span.end_ms)
+            class_ = _SOLID if span.is_locked else unlocked_class
             # The gap separates one attempt from the next.
-            self.back.append(self.rect(left, y - 4, max(1, right - left - 1.5), 8, "full wA"))
+            self.back.append(self.rect(left, y - 4, max(1, right - left - 1.5), 8, class_))
 
     def _outcomes(self, title: str) -> None:
         run = self.runs[title]
@@ -172,18 +191,23 @@ class _Panels(Sheet):
             class_ = "label" if outcome.status is Status.ANSWERED else "label damage"
             self._text(str(outcome), class_, indent=15)
         self._text(run.warning, "label damage")
+        self._text(run.hint(self.noun), "label")
 
     def _legend(self) -> None:
         self.left = _PADDING
         self._text("Each row is one request or job.", "quiet", 12)
         x, y = _PADDING, self.y + 10
-        self.back.append(self.rect(x, y - 4, 24, 8, "full wA"))
+        self.back.append(self.rect(x, y - 4, 24, 8, _SOLID))
         self.draw_text("working", x + 30, y + 4, "quiet start")
         self.back.append(_stroke(x + 100, y, "h24", "thin w"))
         self.draw_text("waiting", x + 130, y + 4, "quiet start")
         if any(run.expiries_ms for run in self.runs.values()):
             self.back.append(_stroke(x + 200, y - 8, "v17", "arrow later"))
             self.draw_text("the lock expires", x + 208, y + 4, "quiet start")
+        if any(run.is_partly_locked for run in self.runs.values()):
+            self.back.append(self.rect(x, y + _TEXT_LINE - 4, 24, 8, _HOLLOW))
+            self.draw_text("working outside the lock", x + 30, y + _TEXT_LINE + 4, "quiet start")
+            self.y += _TEXT_LINE
         self.y += 26
 
 

@@ -1,30 +1,32 @@
 """Simulate requests that arrive at a steady rate, and read from the trace what each one did.
 
 This is one schedule, not a search. Commands take no time, and `me.work(2)` takes two seconds
-however many requests are working.
+however many requests are working. Each request runs exactly once.
 """
 
 from __future__ import annotations
 
 import inspect
+import re
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from enum import Enum
 from string import ascii_uppercase
 from typing import Any, NamedTuple
 
 from locklab.drawing.vocabulary import LOCK_KEYS
-from locklab.engine.model.commands import RAISED, RETURNED, Ended, Waiting
+from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended, Waiting
 from locklab.engine.model.contents import removed_names
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import shortened
 from locklab.engine.model.schedule import TIME
 from locklab.engine.model.trace import Trace
-from locklab.engine.model.transitions import matches
+from locklab.engine.model.transitions import Transition, Turn, matches, written_keys
 from locklab.engine.program import Setup
-from locklab.engine.replay import simulate
+from locklab.engine.run_once import run_once
 from locklab.engine.runtime.handles import Me
+from locklab.engine.runtime.process import call
 
 Handler = Callable[[Me], Any]
 
@@ -34,6 +36,8 @@ MAX_STEPS = 4_000
 _LEAD_MS = 1
 #: More different results or errors than this are counted together.
 _MAX_GROUPS = 3
+_MAX_PRINTED_LINES, _MAX_LINE_LENGTH = 40, 200
+DEFAULT_NOUN = "build"
 
 
 class Status(Enum):
@@ -43,8 +47,11 @@ class Status(Enum):
 
 
 class Span(NamedTuple):
+    """One call of `me.work`. `is_locked` says whether its request then held a Redis lock."""
+
     start_ms: int
     end_ms: int
+    is_locked: bool
 
 
 @dataclass(eq=False)
@@ -53,6 +60,7 @@ class Request:
 
     Attributes:
         end_ms: when it finished, or else when the simulation stopped.
+        work: includes that of its threads, which can go on after its end.
         detail: its return value or its exception.
     """
 
@@ -81,17 +89,35 @@ class Run:
     Attributes:
         expiries_ms: the times at which a lock expired.
         warning: why some requests did not finish, or "" if all did.
+        printed: the first lines that they printed, each with its time and its request.
     """
 
     requests: list[Request]
     expiries_ms: list[int]
     warning: str
+    printed: list[str]
 
-    def totals(self, noun: str) -> list[str]:
+    @property
+    def spans(self) -> list[Span]:
+        return [span for request in self.requests for span in request.work]
+
+    @property
+    def end_ms(self) -> int:
+        return max([each.end_ms for each in self.requests] + [each.end_ms for each in self.spans])
+
+    @property
+    def is_partly_locked(self) -> bool:
+        """Whether some of the work is under a lock, and some outside it."""
+        return len({span.is_locked for span in self.spans}) == 2
+
+    def totals(self, noun: str | None) -> list[str]:
         """Sum up the work and the waiting. `noun` names one call of `me.work`, such as "build"."""
-        spans = [span for request in self.requests for span in request.work]
-        work_ms = sum(span.end_ms - span.start_ms for span in spans)
-        work = f"{len(spans)} {noun}{'s' * (len(spans) != 1)}, {seconds(work_ms)} of work"
+        work = f"{_total_time(self.spans)} of work"
+        if noun:
+            work = f"{_counted(len(self.spans), noun)}, {work}"
+        if self.is_partly_locked:
+            locked = [span for span in self.spans if span.is_locked]
+            work += f" ({_total_time(locked)} under the lock)"
         if self.warning:
             return [f"INCOMPLETE: {work} so far"]
         durations = [request.end_ms - request.arrival_ms for request in self.requests]
@@ -100,6 +126,16 @@ class Run:
             work,
             f"Time taken: {seconds(average)} on average, {seconds(max(durations))} at most",
         ]
+
+    def hint(self, noun: str | None) -> str:
+        """Explain a total that may surprise the reader, or return ""."""
+        if self.warning:
+            return ""
+        if not self.spans and any(each.end_ms > each.arrival_ms for each in self.requests):
+            return "A sleep counts as waiting. For slow work, call me.work(seconds)."
+        if noun == DEFAULT_NOUN and any(len(each.work) > 1 for each in self.requests):
+            return f"Each call of me.work() counts as one {noun}."
+        return ""
 
     def outcomes(self) -> list[Outcome]:
         """Group the requests that ended alike."""
@@ -127,6 +163,23 @@ def seconds(ms: float) -> str:
     return f"{round(ms / 1000, 1 if ms >= 1000 else 2):g} s"
 
 
+def _total_time(spans: list[Span]) -> str:
+    return seconds(sum(span.end_ms - span.start_ms for span in spans))
+
+
+def _counted(count: int, noun: str) -> str:
+    """Put a number before a regular English noun.
+
+    >>> _counted(1, "query"), _counted(16, "query"), _counted(2, "fetch"), _counted(0, "delay")
+    ('1 query', '16 queries', '2 fetches', '0 delays')
+    """
+    if count == 1:
+        return f"1 {noun}"
+    if re.search("[^aeiou]y$", noun):
+        return f"{count} {noun[:-1]}ies"
+    return f"{count} {noun}{'es' if noun.endswith(('s', 'x', 'ch', 'sh')) else 's'}"
+
+
 def send_requests(handler: Handler, count: int, per_second: float, setup: Setup | None) -> Run:
     """Run `handler` once for each request, all against the same stores."""
     _validate(handler, count, per_second)
@@ -134,12 +187,14 @@ def send_requests(handler: Handler, count: int, per_second: float, setup: Setup 
         name: round(1000 * index / per_second) for index, name in enumerate(ascii_uppercase[:count])
     }
 
-    def request(me: Me) -> Any:
+    def request(me: Me) -> str:
         me.sleep((_LEAD_MS + arrivals_ms[me.name]) / 1000)
-        return handler(me)
+        return repr(call(handler, me))  # now, because a later request may change the object
 
-    trace = simulate(request, workers="".join(arrivals_ms), setup=setup, moves_max=MAX_STEPS)
-    return Run(_requests(trace, arrivals_ms), _expiries_ms(trace), _warning(trace))
+    trace = run_once(request, workers="".join(arrivals_ms), setup=setup, moves_max=MAX_STEPS)
+    locks = _lock_keys(trace)
+    requests = _requests(trace, arrivals_ms, locks)
+    return Run(requests, _expiries_ms(trace, locks), _warning(trace), _printed(trace))
 
 
 def _validate(handler: object, count: object, per_second: object) -> None:
@@ -154,33 +209,79 @@ def _validate(handler: object, count: object, per_second: object) -> None:
         raise LabkitError(f"per_second={per_second!r}: choose a number above 0, such as 8.")
 
 
-def _requests(trace: Trace, arrivals_ms: dict[str, int]) -> list[Request]:
+def _requests(trace: Trace, arrivals_ms: dict[str, int], locks: set[str]) -> list[Request]:
     last_ms = trace.steps[-1].at_ms - _LEAD_MS
     requests = {name: Request(at_ms, max(at_ms, last_ms)) for name, at_ms in arrivals_ms.items()}
-    for step in trace.steps:
-        now_ms = step.at_ms - _LEAD_MS
-        for turn in step.transition.turns:
-            request = requests[turn.worker]
-            match turn.ended or turn.pending:
-                case Waiting(ms=int(ms), why="works"):
-                    request.work.append(Span(now_ms, min(now_ms + ms, last_ms)))
-                case Ended(how, value) if how == RETURNED:
+    # A daemon thread's work stops when its process exits.
+    exits_ms = {turn.worker: now_ms for now_ms, turn, _ in _turns(trace) if turn.ended}
+    for now_ms, turn, held in _turns(trace):
+        request = requests[turn.worker]
+        for thread, pending in turn.ran.items():
+            match thread, pending:
+                case _, Waiting(ms=int(ms), why="works"):
+                    end_ms = min(now_ms + ms, exits_ms.get(turn.worker, last_ms))
+                    request.work.append(Span(now_ms, end_ms, bool(held & locks)))
+                case 1, Ended(how, value) if how == RETURNED:
                     request.end_ms, request.status = now_ms, Status.ANSWERED
-                    request.detail = shortened(repr(value), 60)
-                case Ended(how, reason=reason) if how == RAISED:
+                    request.detail = shortened(value, 60)
+                case 1, Ended(how, reason=reason) if how == RAISED:
                     request.end_ms, request.status = now_ms, Status.FAILED
                     request.detail = shortened(reason, 160)
     return list(requests.values())
 
 
-def _expiries_ms(trace: Trace) -> list[int]:
+def _turns(trace: Trace) -> Iterator[tuple[int, Turn, set[str]]]:
+    """Yield the time of each turn, the turn, and the claimed keys that its request still holds."""
+    claims: set[tuple[str | None, str]] = set()
+    for step in trace.steps:
+        claims |= {(step.move.worker, key) for key in _claimed_keys(step.transition)}
+        claims = {(worker, key) for worker, key in claims if key in step.transition.after}
+        for turn in step.transition.turns:
+            held = {key for worker, key in claims if worker == turn.worker}
+            yield step.at_ms - _LEAD_MS, turn, held
+
+
+def _claimed_keys(transition: Transition) -> set[str]:
+    """Return the keys that a step sets with NX, or that it sets and that are named like a lock."""
+    match transition.command:
+        case Command(argvs, store="redis"):
+            is_nx = any(word.upper() in (b"NX", b"SETNX") for argv in argvs for word in argv)
+            keys = transition.overwritten_keys.union(written_keys(transition))
+            return {key for key in keys if is_nx or matches(key, LOCK_KEYS)}
+    return set()
+
+
+def _lock_keys(trace: Trace) -> set[str]:
+    """Return the claimed keys whose holder works or waits, unlike one that only fills a cache."""
+    return {
+        key
+        for _, turn, held in _turns(trace)
+        if any(isinstance(pending, Waiting) for pending in turn.ran.values())
+        for key in held
+    }
+
+
+def _expiries_ms(trace: Trace, locks: set[str]) -> list[int]:
     return [
         step.at_ms - _LEAD_MS
         for step in trace.steps
         if step.move.kind == TIME
         for key in removed_names(step.transition.before, step.transition.after)
-        if matches(key, LOCK_KEYS)
+        if key in locks or matches(key, LOCK_KEYS)
     ]
+
+
+def _printed(trace: Trace) -> list[str]:
+    lines = [
+        f"{now_ms / 1000:7.3f} s  {turn.worker}: {shortened(line, _MAX_LINE_LENGTH)}"
+        for now_ms, turn, _ in _turns(trace)
+        for event in turn.events
+        if event.printed
+        for line in event["text"].splitlines()
+    ]
+    if omitted := len(lines[_MAX_PRINTED_LINES:]):
+        lines[_MAX_PRINTED_LINES:] = [f"  ... and {_counted(omitted, 'more line')}"]
+    return lines
 
 
 def _warning(trace: Trace) -> str:

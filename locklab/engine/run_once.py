@@ -9,18 +9,26 @@ from __future__ import annotations
 
 import contextlib
 import math
-from collections.abc import Mapping
+import threading
+from _thread import LockType
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
+from types import SimpleNamespace
 
 from locklab.engine.model.commands import to_ms
-from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.engine.model.schedule import DOWN, UP, Move
 from locklab.engine.model.timestamps import StoredDeadlines
 from locklab.engine.model.trace import Trace
 from locklab.engine.program import Program, Setup
+from locklab.engine.reduction.global_state import reachable_objects
 from locklab.engine.replay import Execution
 from locklab.engine.search.reply_tree import Worker
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, StateSpace
+
+#: `virtual_time` would replace plain aliases. From Python 3.13, these two are the same class.
+_REAL_LOCK = SimpleNamespace(factory=threading.Lock, type=LockType)
 
 
 def run_once(
@@ -78,12 +86,19 @@ class _SingleRun(Execution):
     def __init__(self, program: Program, space: StateSpace, faults: list[tuple[int, Move]]) -> None:
         super().__init__(program, space)
         self.faults = faults
+        self._python_locks = list(_python_locks(program))
 
     def is_complete(self) -> bool:
         space, state = self.space, self.state
         return space.has_ended(state) or not (space.can_run(state) or self._deadlines())
 
     def step(self) -> None:
+        if any(lock.locked() for locks in self._python_locks for lock in locks):
+            # All workers run on one real thread, which the next `acquire` would block forever.
+            raise NotModelled(
+                "A worker holds a shared threading.Lock while it works or waits. Workers stand for "
+                "separate processes, which such a lock cannot keep apart. Use me.redis.lock()."
+            )
         if move := self._next_move():
             self._record_step(*self.space.take(self.state, move))
         else:
@@ -101,3 +116,12 @@ class _SingleRun(Execution):
     def _deadlines(self) -> list[int]:
         times_ms = self.space.deadline(self.state), *(at_ms for at_ms, _ in self.faults)
         return [at_ms for at_ms in times_ms if at_ms is not None]
+
+
+def _python_locks(program: Program) -> Iterator[Iterable[LockType]]:
+    """Yield the real locks that the workers can reach. A `defaultdict` may create more later."""
+    for obj in reachable_objects(program.functions):
+        if isinstance(obj, _REAL_LOCK.type):
+            yield [obj]
+        elif isinstance(obj, defaultdict) and obj.default_factory is _REAL_LOCK.factory:
+            yield obj.values()

@@ -1,11 +1,14 @@
 """The picture of many requests shows what the function did, and admits what it did not finish."""
 
+import threading
+import time
 from dataclasses import astuple
 from xml.etree import ElementTree
 
 import pytest
 
 from labkit import LabkitError, many_requests
+from lockcourse.book import outputs
 from lockcourse.crowd import run
 from lockcourse.crowd.run import Status, send_requests
 
@@ -30,8 +33,8 @@ def visible_text(picture):
 
 def test_each_request_has_its_arrival_work_and_outcome():
     first, second, third = send_requests(in_turn, 3, 5, None).requests
-    assert astuple(first) == (0, 1_000, [(0, 1_000)], Status.ANSWERED, "'done'")
-    assert astuple(second) == (200, 2_200, [(1_200, 2_200)], Status.ANSWERED, "'done'")
+    assert astuple(first) == (0, 1_000, [(0, 1_000, True)], Status.ANSWERED, "'done'")
+    assert astuple(second) == (200, 2_200, [(1_200, 2_200, True)], Status.ANSWERED, "'done'")
     assert (third.end_ms, third.work, third.status) == (1_400, [], Status.FAILED)
 
 
@@ -43,6 +46,77 @@ def test_only_an_expired_lock_is_marked():
         me.work(1)
 
     assert send_requests(handler, 1, 1, None).expiries_ms == [101]
+
+
+def test_a_lock_can_have_any_name_but_a_cache_entry_is_no_lock():
+    def handler(me):
+        if me.name == "A":
+            with me.redis.lock("rebuilding", timeout=1, raise_on_release_error=False):
+                me.work(2)
+            me.redis.set("report", "new", nx=True, ex=1)
+
+    assert send_requests(handler, 2, 0.1, None).expiries_ms == [1_001]
+
+
+def test_requests_share_variables_as_in_one_process():
+    cache, builds = {}, []
+
+    def report(me):
+        if not cache:
+            me.work(2)
+            builds.append(me.name)
+            cache["report"] = "new"
+
+    assert "16 builds" in many_requests(report).alt and len(builds) == 16
+
+
+def test_the_website_runs_each_request_once_and_shows_what_it_printed_and_returned():
+    names = []
+
+    def handler(me):
+        names.append(me.name)
+        print("<b>")
+        return names
+
+    html = outputs.many_requests(None, handler, requests=2).html
+    assert names == ["A", "B"] and html.count("<svg") == 2
+    assert "0.125 s  B: &lt;b&gt;</pre>" in html and "1 returned [&#x27;A&#x27;]" in html
+
+
+def test_printing_has_a_limit(capsys):
+    many_requests({"Quiet": in_turn, "Loud": lambda me: print(f"{'x' * 999}\n" * 30)}, requests=2)
+    title, *lines, rest = capsys.readouterr().out.splitlines()
+    assert (title, len(lines), rest) == ("Loud:", 40, "  ... and 20 more lines")
+    assert max(map(len, lines)) < 220
+
+
+@pytest.mark.parametrize(("daemon", "end_ms"), [(False, 2_000), (True, 500)])
+def test_a_thread_can_work_after_its_request_has_returned(daemon, end_ms):
+    def handler(me):
+        threading.Thread(target=me.work, args=[2], daemon=daemon).start()
+        me.sleep(0.5)
+
+    result = send_requests(handler, 2, 1, None)
+    assert astuple(result.requests[0]) == (0, 500, [(0, end_ms, False)], Status.ANSWERED, "None")
+    assert result.end_ms == 1_000 + end_ms
+
+
+def test_work_outside_the_lock_is_told_apart():
+    picture = many_requests(lambda me: (me.work(2), in_turn(me), me.work(2)), requests=2, work=None)
+    assert ": 10 s of work (2 s under the lock)" in picture.alt
+    assert [len(elements(picture, bar)) for bar in ("full wA", "open thin wA")] == [2 + 1, 4 + 1]
+
+
+@pytest.mark.parametrize(
+    ("handler", "hint"),
+    [
+        (lambda me: time.sleep(2), "call me.work(seconds)"),
+        (lambda me: (me.work(1), me.work(1)), "counts as one build"),
+    ],
+)
+def test_a_surprising_count_is_explained(handler, hint):
+    picture = many_requests(handler, requests=1)
+    assert hint in picture.alt and hint in visible_text(picture)
 
 
 @pytest.mark.parametrize("width", [360, 980])

@@ -7,7 +7,7 @@ keys a step affected, using its command, its reply and the store contents before
 from __future__ import annotations
 
 import fnmatch
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -38,6 +38,7 @@ class Turn:
             too.
         is_first: whether this is the worker's first turn.
         pending: what the resumed thread does next.
+        ran: what each thread that has run does next, by its number.
     """
 
     worker: str
@@ -47,6 +48,7 @@ class Turn:
     thread: int = 1
     is_first: bool = False
     pending: Pending | None = field(default=None, compare=False, repr=False)
+    ran: Mapping[int, Pending] = field(default_factory=dict, compare=False, repr=False)
 
     @property
     def who(self) -> str:

@@ -21,6 +21,7 @@ Lock Lab, redis-py and the standard library are assumed to keep no worker state,
 
 from __future__ import annotations
 
+import contextlib
 import dis
 import functools
 import re
@@ -95,6 +96,21 @@ def try_fingerprint_globals(function: Any) -> tuple[Any, ...] | None:
         return fingerprint_globals(function)
     except NotComparable:
         return None
+
+
+def reachable_objects(root: Any) -> Iterator[Any]:
+    """Yield what `root` refers to, directly or not, skipping whatever cannot be inspected."""
+    seen, unvisited = {}, [root]
+    while unvisited:
+        obj = unvisited.pop()
+        if type(obj) in SCALAR_TYPES or id(obj) in seen or _is_stateless(obj):
+            continue
+        seen[id(obj)] = obj  # the reference prevents reuse of the ID
+        yield obj
+        if not _is_stateless_module(type(obj).__module__):
+            unvisited += type(obj), getattr(obj, "__dict__", None)
+        with contextlib.suppress(NotComparable):
+            unvisited.extend(_referents(obj))
 
 
 class _Fingerprinter:

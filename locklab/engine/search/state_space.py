@@ -800,6 +800,7 @@ class StateSpace:
                     node.thread,
                     node.parent is None,
                     node.pending_actions[max(node.thread - 1, 0)],
+                    {thread: node.pending_actions[thread - 1] for thread in node.ran if thread},
                 )
             )
             node = node.parent

@@ -2,6 +2,7 @@
 
 import math
 import threading
+from collections import defaultdict
 
 import pytest
 from redis import ConnectionError
@@ -69,6 +70,28 @@ def test_an_outage_ends_a_blocked_command():
 def test_an_outage_cannot_end_before_it_starts():
     with pytest.raises(LabkitError, match="a later end"):
         run_once(polling, outage=(2, 1))
+
+
+class Cache:
+    def __init__(self, locks):
+        self.locks = locks
+
+
+@pytest.mark.parametrize("locks", [{"report": threading.Lock()}, defaultdict(threading.Lock)])
+def test_a_python_lock_is_refused_only_if_it_could_block_the_simulation(locks):
+    cache = Cache(locks)
+
+    def holding_for(seconds):
+        def worker(me):
+            me.redis.get("report")
+            with cache.locks["report"]:
+                me.work(seconds)
+
+        return worker
+
+    with pytest.raises(LabkitError, match="holds a shared threading.Lock"):
+        run_once(holding_for(1), workers="A")
+    assert run_once(holding_for(0)).complete
 
 
 def test_nothing_runs_beyond_the_last_step():
