@@ -176,7 +176,7 @@ def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapte
 
     page.get_by_text("2 cells hidden").click()
     output = page.locator(".jp-RenderedSVG")
-    expect(output.locator("img")).to_be_visible()
+    expect(output.get_by_role("img", name="INCR count")).to_be_visible()
     assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
 
 

@@ -76,6 +76,21 @@
     check();
   }
 
+  // -- text alternatives --------------------------------------------------------------------------
+
+  /** Jupyter shows SVG in an `img` without `alt`, which hides its description from screen readers. */
+  function describePictures(notebookNode) {
+    const describe = () => {
+      for (const image of notebookNode.querySelectorAll(".jp-RenderedSVG img:not([alt])")) {
+        const source = decodeURIComponent(image.src.slice(image.src.indexOf(",") + 1));
+        const svg = new DOMParser().parseFromString(source, "image/svg+xml");
+        image.alt = svg.querySelector("desc")?.textContent ?? "A picture without a description";
+      }
+    };
+    new MutationObserver(describe).observe(notebookNode, { childList: true, subtree: true });
+    describe();
+  }
+
   // -- Shift+Enter --------------------------------------------------------------------------------
 
   /**
@@ -227,6 +242,7 @@
       await context.ready;
       if (context.model.sharedModel.cells.some(({ source }) => /\blabkit\b/.test(source))) {
         panel.addClass(WORKBOOK);
+        describePictures(panel.content.node);
         await watchKernel(context);
       }
     });
