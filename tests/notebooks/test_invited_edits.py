@@ -19,7 +19,7 @@ RESULTS = {
     "04": "PASSED",
     "05": "FAILED.*spent 60 of 100, but 70 is left",
     "05b": "Parent row: violated.*134 of 148",
-    "06": "FAILED.*sold 2 items",
+    "06": "check inside.*20 returned True.*check outside",
     "06b": "Short TTL: 4 builds.*20 returned",
     "07": "FAILED.*charged 2 times",
     "08": "FAILED.*sold 2 items",
