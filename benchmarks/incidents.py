@@ -2,8 +2,8 @@
 
     python -m benchmarks.incidents
 
-The chapter's own function runs through all four incidents. Each figure is a median of three CPU
-times. The goal is that ten minutes of traffic cost at most 15 times as much as one.
+The chapter's own function runs through all four incidents. The figures are CPU times, as medians
+of three except for the long run. Ten minutes of traffic should cost at most 15 times one minute.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ from lockcourse.incidents import Incident, measure
 from lockcourse.kit.chapter import Chapter
 
 
-def cpu_s(run: Callable[[], object]) -> float:
+def cpu_s(run: Callable[[], object], repeat: int = 3) -> float:
     with redirect_stdout(None):
-        times = timeit.repeat(run, "gc.enable()", time.process_time, repeat=3, number=1)
+        times = timeit.repeat(run, "gc.enable()", time.process_time, repeat=repeat, number=1)
     return statistics.median(times)
 
 
@@ -34,7 +34,7 @@ def main() -> None:
     with_lock = names["with_measured_lock"]
     print(f"The dashboards, with drawing: {cpu_s(lambda: incident_dashboards(with_lock)):.1f} s")
     one = cpu_s(lambda: [measure(with_lock, incident, 60) for incident in Incident])
-    ten = cpu_s(lambda: [measure(with_lock, incident, 600) for incident in Incident])
+    ten = cpu_s(lambda: [measure(with_lock, incident, 600) for incident in Incident], repeat=1)
     print(f"One minute: {one:.1f} s. Ten minutes: {ten:.1f} s, or {ten / one:.1f} times as much.")
 
 

@@ -30,9 +30,9 @@ def _with_long_ttl(me: Me, key: str, work: Callable[[], None], record: Callable[
 
 
 def _still_losing_locks() -> tuple[int, ...]:
-    return tuple(
-        number for number in (1, 3) if measure(_with_long_ttl, Incident(number)).times("lost")
-    )
+    # A shorter run is enough, because the slow call reaches the same duration by its end.
+    runs = {number: measure(_with_long_ttl, Incident(number), duration_s=20) for number in (1, 3)}
+    return tuple(number for number, metrics in runs.items() if metrics.times("lost"))
 
 
 QUESTIONS = {
@@ -75,7 +75,8 @@ QUESTIONS = {
                 (1,),
                 "Only incident 1",
                 "Its locks are deleted with the cache, whatever their TTL. The slow call in "
-                "incident 3 now fits into the lease, but it is still getting slower.",
+                "incident 3 now fits into the lease, but it is still getting slower. "
+                "Check your four causes against the answer below.",
             ),
             Choice(
                 (3,),
