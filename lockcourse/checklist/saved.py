@@ -34,6 +34,11 @@ REPAIRS = re.compile(r'("(?:[^"\\]|\\.)*"?)|\u00a0|,(?=\s*[}\]])', re.S)
 MAX_BYTES, MAX_ANSWERS, MAX_DEPTH = 5_000_000, 500, 100
 _MAX_PROBLEMS = 10  #: the number of invalid answers that are described individually
 UNCHANGED, CHANGED, UNREADABLE = 0, 1, 2
+_NOT_COMPARED = (
+    "This compares only the design, not the code or steps that you copied. Some of those could "
+    "lose data and have been corrected, so look yours up in the errata (docs/errata.md). "
+    "`locklab --help` says where the manual is."
+)
 
 
 @dataclass(slots=True)
@@ -163,8 +168,9 @@ def changes(saved: Saved) -> tuple[int, list[str]]:
     """An exit code (0 unchanged, 1 changed, 2 unreadable) and the explanation."""
     if saved.review:
         if saved.review.get("result") == review_record(saved.review["answers"])["result"]:
-            return UNCHANGED, ["The review's verdict and findings are unchanged."]
-        return CHANGED, ["The review's verdict or findings have changed. See them with --open."]
+            return UNCHANGED, ["The review's verdict and findings are unchanged.", _NOT_COMPARED]
+        changed = "The review's verdict or findings have changed. See them with --open."
+        return CHANGED, [changed, _NOT_COMPARED]
     now, old, lines = saved.decision, dict(saved.result), list(saved.problems)
     if now is None:
         return UNREADABLE, lines
@@ -190,7 +196,7 @@ def changes(saved: Saved) -> tuple[int, list[str]]:
     lines += [
         f"Open question: {catalogue().answerable[key].question}" for key in now.open_questions
     ]
-    return code, list(map(printable, lines))
+    return code, [*map(printable, lines), _NOT_COMPARED]
 
 
 def load_file(path: str | Path) -> Saved:

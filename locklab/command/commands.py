@@ -209,7 +209,7 @@ def decide_arguments(parser: argparse.ArgumentParser) -> None:
     add("--review", dest="start", action="store_const", const="review", help="review your lock")
     add("--page", action="store_true", help="open the checklist in your browser")
     add("--open", metavar="FILE", help="continue from a saved record")
-    add("--check", metavar="FILE", help="exit with 1 if the advice for a saved record has changed")
+    add("--check", metavar="FILE", help="exit with 1 if the design for a saved record has changed")
     add = parser.add_argument_group(
         "without prompts",
         "Give both --framework and --database to print a pattern's preconditions, steps and "
