@@ -77,6 +77,9 @@ class GeneratedIds:
     def __bool__(self) -> bool:
         return bool(self._generated - self._chosen)
 
+    def sources(self, *, with_cells: bool) -> dict[Location, Command]:
+        return self.counters | (self.counter_cells if with_cells else {})
+
     def record(self, position: Position, number: str, *, generated: bool) -> None:
         (self._generated if generated else self._chosen).add(position)
         if generated:

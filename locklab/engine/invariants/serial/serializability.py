@@ -493,8 +493,8 @@ class SerialExecutions:
 
     def reseeded_runs(self) -> RunsByOrder:
         """Run the workers in every order with other IDs and other random values."""
-        counters = self.ids.counters | self.ids.counter_cells
-        return _probe(lambda: self._experiment(self._reseeded_space(True), counters, 0)) or {}
+        counters = self.comparison.confirmed_counters
+        return _probe(lambda: self._experiment(self._reseeded_space(True), counters(), 0)) or {}
 
     def _experiment(
         self,

@@ -64,11 +64,19 @@ class References:
 
     Args:
         marked: the records and outputs that the workers produced after `skip_ids`.
+        with_cells: whether that also advanced `ids.counter_cells`.
     """
 
-    def __init__(self, ids: GeneratedIds, initial: Contents, marked: Iterable[Record]) -> None:
-        self._ids, self._initial = ids, initial
-        counters = {*ids.counters, *((row, "") for row, _ in ids.counter_cells)}
+    def __init__(
+        self,
+        ids: GeneratedIds,
+        initial: Contents,
+        marked: Iterable[Record],
+        *,
+        with_cells: bool = True,
+    ) -> None:
+        self._ids, self._initial, self.with_cells = ids, initial, with_cells
+        counters = {*ids.counters, *((row, "") for row, _ in ids.counter_cells if with_cells)}
         records = [record for record in marked if record.location not in counters]
         keys = sorted(pair for record in records for pair in numbers_in(record) if pair[0] in ids)
         self._markers = {

@@ -425,12 +425,21 @@ class Comparison:
         serial, ids = self._serial, self._serial.ids
         if not serial.results(serial.worker_names) or not ids:
             return References(ids, self._initial, ())
-        while True:
-            runs = serial.varied_runs(ids.counters | ids.counter_cells)
-            references = References(ids, self._initial, self._records_after(runs))
-            if not (references.unconfirmed and ids.counter_cells):
-                return references
-            ids.counter_cells.clear()  # advancing a quantity may have stopped the workers
+        references = self._trace_ids(with_cells=True)
+        if references.unconfirmed and ids.counter_cells:
+            # A cell may be a quantity instead, and advancing it may have stopped the workers.
+            return self._trace_ids(with_cells=False)
+        return references
+
+    def _trace_ids(self, *, with_cells: bool) -> References:
+        ids = self._serial.ids
+        runs = self._serial.varied_runs(ids.sources(with_cells=with_cells))
+        return References(ids, self._initial, self._records_after(runs), with_cells=with_cells)
+
+    def confirmed_counters(self) -> dict[Location, Command]:
+        """Return what to advance for other IDs. An experiment decides whether the cells count."""
+        ids = self._serial.ids
+        return ids.sources(with_cells=bool(ids.counter_cells) and self._references.with_cells)
 
     def _is_renamable(self, atom: Atom, elapsed_ms: int) -> bool:
         if atom.kind != TOKEN or self._is_initial_token(atom.text):
@@ -440,8 +449,7 @@ class Comparison:
 
     def _find_stable_tokens(self, elapsed_ms: int) -> set[str]:
         """Return the tokens that depend on neither IDs, randomness nor time, such as checksums."""
-        ids = self._serial.ids
-        usual, later = self._usual_and_later(ids.counters | ids.counter_cells, elapsed_ms)
+        usual, later = self._usual_and_later(self.confirmed_counters(), elapsed_ms)
         return _tokens(usual) & _tokens(later)
 
     def _exact_fields(
