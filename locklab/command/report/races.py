@@ -201,8 +201,9 @@ def _sql_operations(exchange: Exchange, later: list[Exchange]) -> Iterator[Opera
         if any(each.sign for each in access.assignments):  # an ORM adds the time to an increment
             overwrites = {name: new for name, new in overwrites.items() if not find_timestamps(new)}
         commit = _commit_of(exchange, later)
-        for table in sorted(access.tables_written):
-            rows = tuple(_changed_rows(commit, table))
+        joined = {table: tuple(_changed_rows(commit, table)) for table in access.tables_written}
+        changed = {table: rows for table, rows in joined.items() if rows}
+        for table, rows in sorted((changed or joined).items()):
             yield Operation(exchange, table, True, commit.completed.number, where, rows, overwrites)
 
 

@@ -260,11 +260,22 @@ def _transient_conflict(
 
 
 def _deadlock_message(worker: str, a: LockFootprint, other: str, b: LockFootprint) -> str:
+    accesses = (each.source.statement.access for each in (a, b))
+    if any(access.locks and len(access.tables) > 1 for access in accesses):
+        advice = (
+            "The code may be correct, but the checker cannot tell in which order a join locks its "
+            "tables. For a verdict, split the locking join into one locking query per table, each "
+            "by its primary key."
+        )
+    else:
+        advice = (
+            "Make both lock the same row first, in a transaction: "
+            "SELECT ... WHERE <its key> FOR UPDATE."
+        )
     return (
         f'"{a.text}" of {worker} and "{b.text}" of {other} can overlap. Each may then '
         "lock a row that the other needs, and the server aborts one of them with error 1213 "
-        "(deadlock). This was not checked. Make both lock the same row first, in a transaction: "
-        "SELECT ... WHERE <its key> FOR UPDATE. If a library such as a queue sends these "
+        f"(deadlock). This was not checked. {advice} If a library such as a queue sends these "
         "statements, call your own code directly for this check."
     )
 
