@@ -95,7 +95,8 @@ def measure(name: str, rounds: int) -> tuple[int, float]:
 
 def example_source() -> str:
     page = (Path(__file__).parent.parent / "docs" / "databases.md").read_text()
-    return page.partition("```php\n")[2].partition("```")[0]
+    source = page.partition("```php\n")[2].partition("```")[0]
+    return source.replace("'mysql:", "getenv('DB_CONNECTION') . ':")
 
 
 def shop_schema(size: str, row_count: int = ROWS) -> list[str]:
@@ -133,7 +134,7 @@ def run_example(database, size: str) -> tuple[float, float, float]:
 
     with tempfile.TemporaryDirectory() as folder:
         script = Path(folder, "worker.php")
-        script.write_text(example_source().replace("'mysql:", "getenv('DB_CONNECTION') . ':"))
+        script.write_text(example_source())
         started = cpu_seconds()
         database(*schema).store().close()  # the search reuses the loaded tables
         loaded = cpu_seconds()

@@ -54,10 +54,10 @@ def laravel_request(folder: Path, fix: str = "", option: str = "--first") -> Mea
     return explore([*REDEEM, option], folder, LIMIT_S)
 
 
-def large_table(folder: Path, rows: int) -> Measurement:
+def large_table(folder: Path, rows: int, dialect: str = "mariadb") -> Measurement:
     (folder / "worker.php").write_text(databases.example_source())
     (folder / "schema.sql").write_text(";\n".join(databases.shop_schema("touched", rows)))
-    arguments = ["php worker.php", "--sql=schema.sql", "--dialect=mariadb", "--first"]
+    arguments = ["php worker.php", "--sql=schema.sql", f"--dialect={dialect}", "--first"]
     return explore(arguments, folder, LIMIT_S)
 
 
@@ -79,6 +79,11 @@ CHECKS: list[tuple[str, Verdict, Callable[[Path], Measurement]]] = [
     ),
     ("A PHP script on 10,000 rows", Verdict.VIOLATED, partial(large_table, rows=10_000)),
     ("A PHP script on 100,000 rows", Verdict.VIOLATED, partial(large_table, rows=100_000)),
+    (
+        "A PHP script on 10,000 rows in PostgreSQL",
+        Verdict.VIOLATED,
+        partial(large_table, rows=10_000, dialect="postgresql"),
+    ),
 ]
 
 
