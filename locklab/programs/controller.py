@@ -101,6 +101,9 @@ class Controller:
             starts after its task was due.
     """
 
+    #: How many such processes a reply tree keeps suspended. Each can save a replay from the root.
+    max_suspended = 60
+
     def __init__(
         self,
         name: str,

@@ -37,8 +37,6 @@ from locklab.programs.known_values import KnownValues
 from locklab.programs.restarts import with_restarts
 from locklab.programs.seeded_tokens import Step, TokenFinder
 
-#: How many processes to keep suspended per tree. Each one can save a replay from the root.
-MAX_SUSPENDED = 60
 #: After how many of its starts a tree keeps one spare process ready, and two. The last spares are
 #: never used, which would be a large part of the cost of a short search.
 _SPARES_AFTER = 5, 12
@@ -281,7 +279,7 @@ class ReplyTree:
     def _keep_suspended(self, node: Node, controller: Controller) -> None:
         node.suspended.append(controller)
         self._suspended[controller] = node
-        if len(self._suspended) > MAX_SUSPENDED:
+        if len(self._suspended) > controller.max_suspended:
             oldest = next(iter(self._suspended))
             self._suspended.pop(oldest).suspended.remove(oldest)
             oldest.terminate()

@@ -80,6 +80,7 @@ class RequestController(Controller):
 
     run: ServerProcess
     start_control: Callable[[], Controller]  # starts another run of the same server
+    max_suspended = 12  # servers are large, and more of them save hardly any starts
 
     def __init__(
         self, converse: Callable[[ServerProcess], Conversation], *arguments: Any, **options: Any
