@@ -85,6 +85,15 @@ def test_the_guides_walkthrough_prints_the_documented_output(typed, tmp_path, ph
     assert code == 0, fixed.out
 
 
+@pytest.mark.slow
+def test_the_guides_python_function_passes_only_with_its_second_check():
+    [source], results = blocks("python"), []
+    buggy = source.replace('        if client.get("rates") is None', "        if True")
+    for code in source, buggy:
+        exec(code, {"print": results.append})
+    assert [result.verdict for result in results] == ["holds within bounds", "violated"]
+
+
 def test_the_readme_example_fails_as_shown_and_its_first_fix_works(
     typed, monkeypatch, tmp_path, php
 ):
