@@ -91,6 +91,20 @@ def test_a_general_problem_first_lists_its_situations(visit):
     assert page.url.endswith("#recipe=none&problem=deadlock")
 
 
+def test_a_search_offers_the_review_for_any_lock_and_when_nothing_matches(visit):
+    page, review = visit(), strings()["review_link"]
+    search, cards = page.get_by_label("Describe what goes wrong"), page.locator(".hits button")
+    for query, position in (
+        ("php redis lock two requests both get through", 0),
+        ("coupon code redeemed beyond its usage limit, add a lock?", -2),
+        ("zzzz", 0),
+    ):
+        search.fill(query)
+        expect(cards.nth(position)).to_have_text(review)
+    search.fill("deadlock")
+    expect(cards.filter(has_text=review)).to_have_count(0)
+
+
 def answer_with_first_choices(page):
     while (choices := page.locator(".choices button")).count():
         expect(page.locator(".situation")).to_contain_text("This is not my situation")
@@ -463,7 +477,7 @@ def test_another_cause_opens_in_place_and_its_design_knows_the_cost(visit):
     expect(page.get_by_role("alert")).to_have_count(0)
     cause = page.locator("details", has_text="The lock expires before the work ends")
     expect(cause.locator("pre")).to_be_hidden()
-    cause.locator("summary").press("Enter")
+    cause.locator("summary").first.press("Enter")
     press(cause, "Get a complete design")
     expect(page.locator("h1")).to_contain_text("What should a run do")
 

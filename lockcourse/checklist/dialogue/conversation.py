@@ -23,8 +23,9 @@ from lockcourse.checklist.dialogue.start import Opening, StartMenu
 from lockcourse.checklist.draft import Draft
 from lockcourse.checklist.model import UNKNOWN, catalogue
 from lockcourse.checklist.model.case import case_of
-from lockcourse.checklist.model.schema import NO_RECIPE, RECIPE, Fact
+from lockcourse.checklist.model.schema import NO_RECIPE, RECIPE, Fact, Recipe
 from lockcourse.checklist.model.selection import completed
+from lockcourse.checklist.review.loading import opening as review_opening
 from lockcourse.checklist.review.result import known_cost
 from lockcourse.checklist.view.markdown import brief, plan
 from lockcourse.checklist.view.rules import replacement
@@ -40,6 +41,7 @@ _Actions = dict[str, Callable[[], object]]
 _Snapshot = list[tuple[Draft, dict[str, Any]]]
 
 _NOT_MY_SITUATION = "This is not my situation"
+_FIND_THE_CAUSE = "Our lock is in Redis or a cache: find the cause in our lock library"
 
 
 class Conversation:
@@ -145,12 +147,15 @@ class Conversation:
         elif "other" not in options:
             options |= NONE
         if case.recipe and fact.kind != "stack":
-            options[_NOT_MY_SITUATION] = _NOT_MY_SITUATION
+            options = _recipe_options(case.recipe, fact, options)
             if case.redirected_from:
                 self.prompts.say("\n" + wrapped(f"Your situation is now: {case.recipe.symptom}"))
         choice = self.prompts.choose(f"{fact.question}\n{fact.help}", options)
         if choice == _NOT_MY_SITUATION:
             self._start_again(rule)
+        elif choice == _FIND_THE_CAUSE:
+            self._start_again(rule)
+            self.next_start = "review"
         elif fact.id == "problem" and (self.interactive or rule.answers.get(RECIPE) == NO_RECIPE):
             # A script that begins with a family's number keeps its released prompts.
             self._choose_within(rule, choice)
@@ -328,6 +333,15 @@ class Conversation:
                 self.prompts.say(f"Saved {', '.join(map(str, files))}.")
                 self.saved.append(rule)
                 return typed or default
+
+
+def _recipe_options(recipe: Recipe, fact: Fact, options: dict[str, str]) -> dict[str, str]:
+    """Add the ways out of a recipe. The released options come first, and keep their numbers."""
+    added = [key for one in recipe.questions if one.fact.id == fact.id for key in one.added]
+    options = options | {_NOT_MY_SITUATION: _NOT_MY_SITUATION}
+    if any(recipe.id in symptom.recipes for symptom in review_opening().symptoms.values()):
+        options[_FIND_THE_CAUSE] = _FIND_THE_CAUSE
+    return {key: options[key] for key in sorted(options, key=lambda key: key in added)}
 
 
 def _open(rule: Draft, opening: Opening) -> None:

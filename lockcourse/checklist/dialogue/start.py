@@ -85,8 +85,8 @@ class StartMenu:
 
     def _search(self, query: str) -> Opening:
         self.description = query
-        review = {"review": strings()["review_link"]} if asks_about_a_lock(query) else {}
-        while (hits := search(query)) or review:
+        review = {"review": strings()["review_link"]}
+        while (hits := search(query)) or asks_about_a_lock(query):
             options = {f"{hit.kind} {hit.id}": _HIT_PREFIXES[hit.kind] + hit.title for hit in hits}
             title = "Which is your situation? Choose one, or describe it in other words."
             choices = options | NONE | _SITUATIONS | review
@@ -108,11 +108,13 @@ class StartMenu:
 
     def _situations(self) -> Opening:
         model = catalogue()
-        groups = model.recipe_groups | NONE
+        groups = model.recipe_groups | NONE | {"review": strings()["review_link"]}
         title = "Where does it go wrong? Choose a group, or describe it."
         while (group := self.prompts.choose(title, groups, free_text=True)) != UNKNOWN:
             if group not in groups:
                 return self._search(group)
+            if group == "review":
+                return self.review()
             options = {key: one.symptom for key, one in model.recipes.items() if one.group == group}
             options |= NONE | {"groups": "Choose another group"}
             choice = self.prompts.choose(f"{groups[group]}: which is your situation?", options)

@@ -53,6 +53,7 @@ def _fix(recipe: str, table: dict[str, Any]) -> Fix:
 def _question(recipe: str, name: str, table: dict[str, Any]) -> RecipeQuestion:
     when = _qualified(recipe, table.pop("when", {}))
     asks_only_cost = table.pop("asks_only_cost", False)
+    added = table.pop("added", [])
     choices, implies, redirects = {}, {}, {}
     for value, entry in table.pop("choices").items():
         texts = dict(entry)
@@ -64,7 +65,7 @@ def _question(recipe: str, name: str, table: dict[str, Any]) -> RecipeQuestion:
     if table["cautious"] not in staying:
         raise ValueError(f"questions.{name}.cautious must be a choice that does not redirect")
     fact = Fact(f"{recipe}.{name}", choices=choices, typical=staying[0], kind="recipe", **table)
-    return RecipeQuestion(fact, when, implies, redirects, asks_only_cost)
+    return RecipeQuestion(fact, when, implies, redirects, asks_only_cost, added)
 
 
 def _qualified(recipe: str, condition: Condition) -> Condition:

@@ -16,7 +16,7 @@ NO_RECIPE = "none"
 Answers = Mapping[str, Any]
 #: Holds when every fact has one of its listed values.
 Condition = dict[str, list[str]]
-#: A text for everyone, or a table with the `text` and `when` it applies: a framework or a database.
+#: A text for everyone, or a table with the `text` and `when`: a `framework`, `database` or `redis`.
 StackText = str | dict[str, Any]
 #: Where advice that recommends one of Laravel's locks says to call `protectRedisLocks()`.
 LockSetup = Literal["", "details", "first_screen"]
@@ -127,6 +127,7 @@ class RecipeQuestion:
         implies: for each choice, the facts that follow from it.
         redirects: for each choice that describes another situation, that recipe's ID.
         asks_only_cost: whether it is skipped if an earlier answer has given an overlap's cost.
+        added: the choices that the terminal lists last, so that released numbers stay the same.
     """
 
     fact: Fact
@@ -134,6 +135,7 @@ class RecipeQuestion:
     implies: dict[str, dict[str, str]]
     redirects: dict[str, str]
     asks_only_cost: bool = False
+    added: list[str] = field(default_factory=list)
 
 
 @dataclass(frozen=True)

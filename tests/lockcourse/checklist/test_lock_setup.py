@@ -14,9 +14,9 @@ from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.view.text import result_text
 from tests.lockcourse.checklist.recipes.paths import paths
 
-# A job that says "Never ShouldBeUnique" takes no lock.
+# A job that says "Never ShouldBeUnique" takes no lock, and "Keep `->block()`" adds none.
 LOCKS = re.compile(
-    r"Cache::lock|->block\(|[Ww]ithoutOverlapping|onOneServer|(?<!Never )ShouldBeUnique"
+    r"Cache::lock|(?<!Keep `)->block\(|[Ww]ithoutOverlapping|onOneServer|(?<!Never )ShouldBeUnique"
 )
 
 

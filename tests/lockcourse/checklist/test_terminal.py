@@ -59,8 +59,28 @@ def test_a_repeated_webhook_ends_in_a_saved_record():
     )
     assert code == 0 and "\nIdempotent consumer\n" in text and "DB::" in text
     assert Path("wallet.md").read_text() == "mine"
-    assert check_file("second-plan.md")[0] == 0
+    code, lines = check_file("second-plan.md")
+    assert code == 0 and "only the design" in lines[-1] and "docs/errata.md" in lines[-1]
     assert "\nIdempotent consumer\n" in converse(run=terminal.reopen, path="second.md")[1]
+
+
+@pytest.mark.parametrize("recipe", ["vote_counted_twice", "invoice_number_repeated"])
+def test_an_added_choice_leaves_the_released_numbers_alone(recipe):
+    text = converse(catalogue().recipes[recipe].symptom, "1", "5")[1]
+    assert "3  I don't know\n  4  This is not my situation\n  5  " in text
+    assert "Your situation is now" in text
+
+
+@pytest.mark.parametrize(
+    "replies",
+    [
+        ("zzzz", "=Review it"),
+        ("php redis lock two requests both get through", "=Review it"),
+        ("stale lock after a crash", "=After a crash or deployment", "=find the cause"),
+    ],
+)
+def test_a_lock_owner_reaches_the_review(replies):
+    assert "Start from our lock library" in converse(*replies)[1]
 
 
 def test_one_word_searches():

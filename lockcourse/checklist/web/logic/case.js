@@ -12,7 +12,7 @@ export function caseFacts({ assumed, stated }) {
 export const holds = (condition, values) => Object.entries(condition).every(([key, allowed]) => allowed.includes(values[key]));
 
 export function forStack(texts, facts) {
-  const stack = { framework: facts.stack_framework, database: facts.stack_database };
+  const stack = { framework: facts.stack_framework, database: facts.stack_database, redis: facts.stack_redis };
   return [texts].flat().filter((one) => holds(one.when ?? {}, stack)).map((one) => one.text ?? one);
 }
 

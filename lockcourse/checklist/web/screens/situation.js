@@ -19,15 +19,20 @@ export function situationsScreen(app) {
       card(data.strings.labels.none, "Answer general questions instead.", () => app.answer({}))));
 }
 
+// The review's symptom for a recipe about a failed lock. Other recipes have none.
+export const reviewSymptom = (id) => Object.keys(data.review.symptoms).find((key) => data.review.symptoms[key].recipes.includes(id));
+
 export function situationLines(app, recipe) {
   const isRedirected = recipe.id !== app.answers[RECIPE];
-  const [symptom] = Object.entries(data.review.symptoms).find(([, { recipes }]) => recipes.includes(recipe.id)) ?? [];
+  const symptom = reviewSymptom(recipe.id);
   const review = () => app.go({ view: "review", review: { ...app.state.review, symptom } });
-  return h("p",
+  const situation = h("p",
     h("b", isRedirected ? "Your answer points to a different situation: " : "Your situation: "),
     prose(`${recipe.symptom} `),
-    linkButton("This is not my situation", () => app.begin()),
-    symptom && [" · ", linkButton("Find the cause in your lock library", review)]);
+    linkButton("This is not my situation", () => app.begin()));
+  return [situation, symptom && h("p",
+    h("b", "Is your lock in Redis or a cache? "),
+    h("button.primary", { click: review }, "Find the cause in your lock library"))];
 }
 
 // A reopened question can belong to a recipe that a redirect has since replaced.

@@ -8,7 +8,7 @@ import { search } from "../logic/search.js";
 import { rememberedDraft } from "../storage.js";
 import { card, h, heading, linkButton, optionList, prose } from "./elements.js";
 import { isStarted, problemOf } from "./job.js";
-import { situationCard, viewAfter } from "./situation.js";
+import { reviewSymptom, situationCard, viewAfter } from "./situation.js";
 
 export function startScreen(app) {
   const isFurther = app.state.others.some(isStarted);
@@ -55,15 +55,26 @@ function hitCard(app, { kind, id, title, detail }) {
   return card(title, `General problem: ${detail}`, () => app.begin({ [RECIPE]: NO_RECIPE, problem: id }, { view: viewAfter(id) }));
 }
 
+const reviewCard = (app) => card(data.strings.review_link, "", () => app.go({ view: "review" }));
+
+// Every search that mentions a lock offers the review. It comes first if the reader seems to have one.
+function matchingCards(app, query) {
+  const hits = search(query);
+  const cards = hits.map((hit) => hitCard(app, hit));
+  const mentionsALock = /(\b|_|red|un)lock|mutex|setnx/i.test(query);
+  if (asksAboutALock(query) || (mentionsALock && hits.some(({ id }) => reviewSymptom(id)))) return [reviewCard(app), ...cards];
+  return mentionsALock ? [...cards, reviewCard(app)] : cards;
+}
+
 function searchBox(app) {
   const list = h("div.hits");
   const status = h("p.soft", { role: "status" });
   const update = (query) => {
     app.state.description = query;
-    const hits = search(query).map((hit) => hitCard(app, hit));
-    if (asksAboutALock(query)) hits.unshift(card(data.strings.review_link, "", () => app.go({ view: "review" })));
-    list.replaceChildren(hits.length ? optionList(hits, noneOfThese(app)) : "");
-    const message = query.trim().length > 2 ? matchCount(hits.length) : "";
+    const cards = matchingCards(app, query);
+    const message = query.trim().length > 2 ? matchCount(cards.length) : "";
+    if (message && !cards.length) cards.push(reviewCard(app));
+    list.replaceChildren(cards.length ? optionList(cards, noneOfThese(app)) : "");
     if (status.textContent !== message) status.textContent = message; // or a screen reader repeats it after every key
   };
   const keydown = (event) => {

@@ -10,7 +10,7 @@ def assign_key(order_id):
     """
     if order_id is None:  # The filter below would match a free key.
         raise ValueError("Save the order first.")
-    with transaction.atomic(durable=True):
+    with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use non_atomic_requests.
         # if sqlite
         # SQLite waits only with "transaction_mode": "IMMEDIATE" in OPTIONS (Django 5.1).
         # endif
