@@ -1,6 +1,7 @@
 """The checklist in JupyterLab: keyboard use, and synchronization with Python."""
 
 import pytest
+from playwright.sync_api import Locator, expect
 
 from tests.browser.helpers import complaints, notebook
 
@@ -43,4 +44,28 @@ def test_answers_are_synchronized_in_both_directions(open_notebook, tmp_path):
     assert opened.page.evaluate(RUN_THE_SECOND) == "conditional_update\n"
     shown.get_by_role("heading", name="No recommendation").wait_for(state="attached")
     assert "mysql" in opened.page.evaluate("localStorage.getItem('lock-lab-stack')")
+    check_that_a_review_folds_fixes_and_setup(shown)
     assert opened.page_errors == [] and opened.requests_elsewhere() == []
+
+
+def check_that_a_review_folds_fixes_and_setup(shown: Locator) -> None:
+    for button in "Start over", "Review a lock":
+        shown.get_by_role("button", name=button).press("Enter")
+    for label in "Symfony Lock", "at the same time", "Wasted work":
+        shown.get_by_label(label).press("Space")
+    shown.get_by_role("button", name="Continue").press("Enter")
+    cards = shown.locator(".gaps > li")
+
+    def counts() -> list[int]:
+        text = " ".join(cards.all_inner_texts())
+        return [text.count(one) for one in ("How to tell:", "Fix:", "delayed retries", "7.3")]
+
+    assert counts() == [4, 1, 1, 0]
+    third = cards.nth(2)
+    third.get_by_text("How to fix it").press("Enter")
+    assert counts() == [4, 2, 1, 0]
+    expect(third.get_by_text("Make each step safe to repeat")).to_be_visible()
+    third.get_by_text("In a queued job").press("Space")
+    expect(third.get_by_text("delayed retries")).to_be_visible()
+    shown.page.emulate_media(media="print")
+    assert counts() == [4, 4, 4, 3]

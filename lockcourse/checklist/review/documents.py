@@ -2,10 +2,11 @@
 
 import json
 import textwrap
-from collections.abc import Mapping
+from collections import Counter
+from collections.abc import Iterator, Mapping
 
 from lockcourse.checklist.records import Record
-from lockcourse.checklist.review.loading import form, opening
+from lockcourse.checklist.review.loading import form, opening, setup_steps
 from lockcourse.checklist.review.result import (
     View,
     review_record,
@@ -25,7 +26,7 @@ def review_text(view: View) -> str:
     if others := view["sections"].get("other"):
         lines = [wrapped(f"- {cause_line(cause)}", "  ") for cause in others]
         paragraphs.append("\n".join([f"{opening().texts['other']}:", *lines]))
-    return join_blocks([*paragraphs, wrapped(_setup_note(), "")]).rstrip()
+    return join_blocks(paragraphs).rstrip()
 
 
 def cause_line(cause: View) -> str:
@@ -33,9 +34,33 @@ def cause_line(cause: View) -> str:
 
 
 def section_text(view: View, key: str) -> str:
-    findings = enumerate(view["sections"][key], start=1)
+    findings = enumerate(_with_setup_once(view["sections"][key]), start=1)
     blocks = [f"{number}. {finding_text(finding)}" for number, finding in findings]
     return "\n\n".join([f"{opening().texts[key]}:", *blocks])
+
+
+def _with_setup_once(findings: list[View]) -> Iterator[View]:
+    """Number each setup step that recurs, so that later findings need only refer to it."""
+    uses = Counter(step for finding in findings for step in finding.get("steps", []))
+    numbers: dict[str, int] = {}
+    for finding in findings:
+        steps, earlier = [], []
+        for step in finding.get("steps", []):
+            if step in numbers:
+                earlier.append(numbers[step])
+            elif step in setup_steps() and uses[step] > 1:
+                numbers[step] = len(numbers) + 1
+                steps.append(f"Setup step {numbers[step]}: {step}")
+            else:
+                steps.append(step)
+        if earlier:
+            steps.append(f"This fix also needs setup {step_numbers(earlier)}, above.")
+        yield {**finding, "steps": steps}
+
+
+def step_numbers(numbers: list[int]) -> str:
+    *others, last = map(str, sorted(numbers))
+    return f"steps {', '.join(others)} and {last}" if others else f"step {last}"
 
 
 def finding_text(finding: View) -> str:
@@ -70,13 +95,9 @@ def review_markdown(view: View) -> str:
         blocks.append(f"## {opening().texts[key]}")
         for finding in findings:
             blocks += [f"### {finding['title']}", *finding_markdown(finding)]
-    return join_blocks([*blocks, _setup_note()])
+    return join_blocks(blocks)
 
 
 def saved_review(answers: Mapping[str, str]) -> Record:
     source = json.dumps(review_record(answers), indent=1)
     return Record(review_markdown(review_view(answers)), source + "\n")
-
-
-def _setup_note() -> str:
-    return f"{opening().texts['setup']} library notes (`docs/library-notes.md`)."

@@ -40,6 +40,7 @@ class Lock:
         ranking: the likely causes of each symptom. Its file has those that differ from the usual.
         settles: for some of the six questions, the library's `answer` if it has one, and `why`.
         framework: the checklist's name for its framework, if the lock implies one.
+        job_steps: what some of its fixes also need in a queued job.
     """
 
     name: str
@@ -49,6 +50,7 @@ class Lock:
     ranking: dict[str, list[str]] = field(default_factory=dict)
     settles: dict[str, dict[str, str]] = field(default_factory=dict)
     framework: str = ""
+    job_steps: list[str] = field(default_factory=list)
 
 
 @dataclass(frozen=True)
@@ -99,6 +101,7 @@ def lock(name: str) -> Lock:
         fields["code"] = fields.get("code", base.code).strip()
         own[key] = replace(base, **fields)
     if in_a_job := table.pop("in_a_job", None):
+        table["job_steps"] = in_a_job["steps"]
         for key in in_a_job["causes"]:
             own[key] = replace(own[key], steps=[*own[key].steps, *in_a_job["steps"]])
     table["ranking"] = _ranking(table.get("ranking", {}), own)
@@ -144,6 +147,14 @@ def opening() -> Opening:
         table["texts"],
         table["harmless"],
     )
+
+
+@cache
+def setup_steps() -> dict[str, str]:
+    """The steps that a screen shows only once, each with the key of its label in `texts`."""
+    jobs = {step: "job_steps" for one in opening().locks.values() for step in one.job_steps}
+    clients = read(FOLDER / "questions.toml")["setup"]["client_steps"]
+    return jobs | dict.fromkeys(clients, "client_steps")
 
 
 @dataclass(frozen=True)

@@ -3,7 +3,7 @@
 from collections import Counter
 from dataclasses import asdict
 
-from lockcourse.checklist.review.documents import finding_markdown
+from lockcourse.checklist.review.documents import finding_markdown, step_numbers
 from lockcourse.checklist.review.loading import Cause, causes, opening
 from lockcourse.checklist.review.result import ANY_LOCK, View
 from lockcourse.checklist.view.markdown import join_blocks
@@ -77,9 +77,7 @@ def _fold(names: list[str], added: View, code_link: str, shared_steps: list[str]
 def _steps_link(numbers: list[int]) -> str:
     if not numbers:
         return ""
-    *others, last = map(str, numbers)
-    steps = f"steps {', '.join(others)} and {last}" if others else f"step {last}"
-    return f"**This fix also needs [shared {steps}](#shared-steps).**"
+    return f"**This fix also needs [shared {step_numbers(numbers)}](#shared-steps).**"
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@ from lockcourse.checklist.review.loading import (
     form,
     opening,
     opening_questions,
+    setup_steps,
 )
 from lockcourse.checklist.review.validation import RECORD_HEADER, validate
 from lockcourse.checklist.view.lock_verdict import lock_verdict
@@ -114,6 +115,7 @@ def review_data() -> View:
         "opening": [asdict(question) for question in opening_questions()],
         "priorities": PRIORITIES,
         "likely_causes": LIKELY_CAUSES,
+        "setup_steps": setup_steps(),
         "record": RECORD_HEADER,
     }
 

@@ -48,9 +48,10 @@ export function knownCost(answers) {
   return UNKNOWN;
 }
 
+export const isOverlapHarmless = (answers) => ({ ...settledAnswers(answers), ...answers }).invariant === "efficiency";
+
 export function carriedAnswers(answers, recipe) {
-  const isHarmless = { ...settledAnswers(answers), ...answers }.invariant === "efficiency";
-  return { [RECIPE]: recipe, ...pick(data.review.harmless, (key) => isHarmless && key.startsWith(`${recipe}.`)) };
+  return { [RECIPE]: recipe, ...pick(data.review.harmless, (key) => isOverlapHarmless(answers) && key.startsWith(`${recipe}.`)) };
 }
 
 export const hasNoFindings = (sections) => Object.keys(sections).every((key) => key === "other");
@@ -110,7 +111,6 @@ export function reviewMarkdown({ lock, answers, right, sections }) {
     right,
     hasNoFindings(sections) && data.review.no_gaps,
     ...Object.entries(sections).flatMap(([key, findings]) => [`## ${data.review.texts[key]}`, ...findings.flatMap(blocksOf)]),
-    `${data.review.texts.setup} library notes (\`docs/library-notes.md\`).`,
   ]);
 }
 

@@ -1,9 +1,9 @@
 // The review of an existing lock: three questions, six more if it has no symptom, and the result.
 import { RECIPE, UNKNOWN, data, isEmpty, own } from "../logic/data.js";
-import { NO_SYMPTOM, findingParts, hasNoFindings, hasSymptom, knownCost, carriedAnswers, reviewMarkdown, reviewRecord, reviewView, reviewedLock, settledAnswers, validReview } from "../logic/review.js";
+import { NO_SYMPTOM, findingParts, hasNoFindings, hasSymptom, isOverlapHarmless, knownCost, carriedAnswers, reviewMarkdown, reviewRecord, reviewView, reviewedLock, settledAnswers, validReview } from "../logic/review.js";
 import { nextQuestions } from "../logic/selection.js";
 import { codeBlock, highlight } from "./code.js";
-import { card, chapterLink, fold, form, h, heading, linkButton, manualLink, optionList, prose, radioGroup } from "./elements.js";
+import { card, chapterLink, fold, form, h, heading, linkButton, optionList, prose, radioGroup } from "./elements.js";
 import { isStarted } from "./job.js";
 import { briefBox, downloadButton } from "./record.js";
 
@@ -68,7 +68,7 @@ export function gapsScreen(app) {
   const folded = (cause) => fold([prose(`${cause.title}. `), h("span.soft", prose(cause.sign))], findingBody(app, cause));
   const section = ([key, findings]) => [
     h("h2", texts[key]),
-    key === "other" ? h("div.folds.other-causes", findings.map(folded)) : h("ol.gaps", findings.map((finding) => findingCard(app, finding))),
+    key === "other" ? h("div.folds.other-causes", findings.map(folded)) : h("ol.gaps", findings.map((finding, index) => findingCard(app, finding, key === "likely" && index > 0))),
   ];
   return h("div.review",
     damageNotice(app),
@@ -78,8 +78,7 @@ export function gapsScreen(app) {
         view.recipes.length > 0 && linkButton("Choose the protection", () => app.jumpTo(".design")))),
     view.right && h("p", prose(view.right)),
     hasNoFindings(view.sections) && h("p", prose(data.review.no_gaps)),
-    Object.entries(view.sections).map(section),
-    h("p.caption", `${texts.setup} `, manualLink(app, "library-notes", "library notes"), "."),
+    withFoldedSetup(view.sections, isOverlapHarmless(answers)).map(section),
     view.recipes.length > 0 && designSection(app, view.recipes),
     h("h2.section", "Your answers"),
     h("ul.answer-list", view.answers.map(([question, answer]) => h("li", h("span.soft", question), h("span", prose(answer))))),
@@ -91,20 +90,45 @@ export function gapsScreen(app) {
     briefBox(app, [], () => [reviewMarkdown(view)]));
 }
 
-function findingCard(app, finding) {
-  const { priority, title } = finding;
+// Returns the entries of `sections`, with some of each finding's `steps` moved to its `folds`: the setup
+// that an earlier finding has, and the client's setup if an overlap is harmless.
+function withFoldedSetup(sections, isHarmless) {
+  const earlier = new Set();
+  const divide = (finding) => {
+    const [steps, folds] = [[], {}];
+    for (const step of finding.steps ?? []) {
+      const kind = data.review.setup_steps[step];
+      const isForClient = kind === "client_steps";
+      const isTheFix = isForClient && finding.id === "connection";
+      if (kind && !isTheFix && (earlier.has(step) || (isForClient && isHarmless))) (folds[kind] ??= []).push(step);
+      else steps.push(step);
+    }
+    for (const step of steps) earlier.add(step);
+    return { ...finding, steps, folds };
+  };
+  return Object.entries(sections).map(([key, findings]) => [key, findings.map(divide)]);
+}
+
+const findingTexts = (finding) => findingParts(finding).map(([label, text]) => h("p", h("b", `${label}: `), prose(text)));
+const stepList = (steps) => steps.length > 0 && h("ul", steps.map((step) => h("li", prose(step))));
+
+function findingCard(app, finding, isFixFolded) {
+  const { priority, title, tell, ...remedy } = finding;
+  const label = data.review.texts.open_fix;
   return h(priority ? `li.${priority}` : "li",
     priority && h("p.eyebrow", `${priority} priority`),
     h("h3", prose(title)),
-    findingBody(app, finding));
+    findingTexts({ tell }),
+    isFixFolded ? h("details", h("summary", { "aria-label": `${label}: ${title}` }, label), findingBody(app, remedy)) : findingBody(app, remedy));
 }
 
 function findingBody(app, finding) {
-  const { code, steps = [], recipe, pattern, chapter } = finding;
+  const { code, steps, folds, recipe, pattern, chapter } = finding;
   return [
-    findingParts(finding).map(([label, text]) => h("p", h("b", `${label}: `), prose(text))),
+    findingTexts(finding),
     code && codeBlock("Example", highlight(code)),
-    steps.length > 0 && h("ul", steps.map((step) => h("li", prose(step)))),
+    stepList(steps),
+    Object.entries(folds).map(([kind, setup]) => fold(data.review.texts[kind], stepList(setup))),
     recipe && h("p.caption", linkButton("Get a complete design for this", () => continueWith(app, carriedAnswers(validReview(app.state.review), recipe)))),
     pattern && h("p", linkButton(data.patterns[pattern].name, () => app.go({ view: pattern })), " · ", chapterLink(app, chapter)),
   ];

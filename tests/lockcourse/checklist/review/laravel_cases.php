@@ -247,6 +247,18 @@ return [
         });
         contains('has been attempted too many times', Job::$failure);
     },
+    'job.contended' => function () { // A new TTL does not free an old key.
+        $middleware = '(new WithoutOverlapping($key))->shared()->dontRelease()';
+        lockedJob("return [$middleware];")::dispatch();
+        crash(work(...));
+        $job = lockedJob("return [{$middleware}->expireAfter(600)];");
+        elapse(601);
+        $job::dispatch();
+        same(0, work());
+        redis()->del(redis()->keys('*laravel-queue-overlap:*'));
+        $job::dispatch();
+        same(1, work());
+    },
     'job.expired' => function ($fix) {
         $short = lockedJob('return [(new WithoutOverlapping($key))->expireAfter(10)];');
         compare($short, lockedJob($fix), [true, false], fn ($job) => overlaps($job, $job, 60));
@@ -324,6 +336,11 @@ return [
             App\SyncOrder::dispatch();
             DB::transaction(fn () => [run($code), same(1, work())]);
             return work();
+        });
+        $orphans = (int) version_compare(app()->version(), '11', '<');
+        compare('SyncOrder::dispatch($id)->afterCommit();', $fix, [$orphans, 0], function ($code) {
+            thrown(fn () => DB::transaction(fn () => [run($code), throw new Exception()]));
+            return count(ttls('*laravel_unique_job:*'));
         });
     },
     'unique.foreign_release' => function () {

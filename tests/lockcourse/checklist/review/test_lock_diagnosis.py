@@ -11,7 +11,7 @@ from lockcourse.checklist import check_file, load, terminal
 from lockcourse.checklist.model import catalogue, next_questions
 from lockcourse.checklist.model.case import case_of
 from lockcourse.checklist.review import manual
-from lockcourse.checklist.review.documents import review_text
+from lockcourse.checklist.review.documents import review_markdown, review_text
 from lockcourse.checklist.review.gaps import asks_about_a_lock, form
 from lockcourse.checklist.review.loading import causes, opening
 from lockcourse.checklist.review.result import carried_answers, known_cost, review_view
@@ -143,6 +143,21 @@ def test_the_manual_prints_each_step_and_listing_once_and_every_fix_leads_to_its
             link = re.search(r"Use the code for (.*) under .*#(\w+)", text)
             assert cause.code in (fold(link[2], link[1]) if link else text)
             assert cause.code.count("\n") < 3 or page.count(cause.code) == 1
+
+
+def test_the_terminal_prints_setup_once_and_a_saved_review_has_it_under_every_fix():
+    view = review_view({"lock": "laravel_lock", "symptom": "overlap"})
+    text = review_text(view)
+    assert text.count("Requeuing uses up") == text.count("Setup step 2: Requeuing") == 1
+    assert "needs setup steps 1 and 2, above" in text.partition("\n3. ")[2].partition("\n4. ")[0]
+    assert "Requeuing uses up" in review_markdown(view).split("\n### ")[3]
+    text = review_text(review_view({"lock": "symfony", "symptom": "vanished"}))
+    assert text.count("Load the data after acquiring") == 2  # It prevents lost updates.
+
+
+def test_a_fix_that_could_hide_a_stuck_lock_says_to_delete_its_key():
+    fix = opening().locks["laravel_job"].causes["dropped"].fix
+    assert "delete that one key once" in fix.partition("dontRelease()")[2]
 
 
 def test_a_review_is_saved_reopened_and_checked():

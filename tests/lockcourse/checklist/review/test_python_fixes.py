@@ -344,3 +344,19 @@ def test_the_holder_reads_again(orm: Callable[..., list[str]], cause: Cause) -> 
     assert orm(other_holder, "work(order)", other_holder, cause.code) == ["1", "11"]
     nested = f"try: transaction.atomic(lambda: exec({cause.code!r}))()"
     assert orm(nested, "except RuntimeError: print('refused')") == ["refused"]
+
+
+@repeat
+@pytest.mark.needs("postgresql")
+@fixes(REDIS_PY["stale_read"])
+def test_a_view_opts_out_of_atomic_requests(orm: Callable[..., list[str]], cause: Cause) -> None:
+    decorator = cause.steps[0].partition("`@")[2].partition("`")[0]
+    assert orm(
+        "from django.core.handlers.base import BaseHandler",
+        "from django.views import View",
+        "transaction.get_connection().settings_dict['ATOMIC_REQUESTS'] = True",
+        f"class Pay(View): dispatch = lambda self, request: exec({cause.code!r})",
+        f"for view in Pay.as_view(), {decorator}(Pay.as_view()):",
+        "    try: BaseHandler().make_view_atomic(view)(None)",
+        "    except RuntimeError: print('refused')",
+    ) == ["refused", "1"]

@@ -123,7 +123,11 @@ def test_unshared(run: Php) -> None:
         see((new Local())->lock('order:42'));
         $takesFactory = property_exists(Local::class, 'lockFactory'); // Since Symfony 7.1.
         see($takesFactory ? (new Shared($factory))->lock('order:42') : $lock->acquire());
-    """) == [True, False]
+        foreach (['flock', $redisUrl] as $dsn) {
+            $locks = new LockFactory(StoreFactory::createStore($dsn));
+            see($locks->createLock('order:42')->acquire());
+        }
+    """) == [True, False, True, False]
 
 
 @needs_php
