@@ -17,6 +17,13 @@ PANEL = "jupyterapp.shell.currentWidget"
 NOTE = "To continue, choose Run > Run All Cells."
 PROSE = "A paragraph.\n\n" * 40
 STEPPER = "import labkit\nlabkit.exercises.nb00.by_hand()"
+CHART = """
+from matplotlib.figure import Figure
+from labkit.charts import Chart
+
+print("An earlier output")
+Chart(Figure(), "18 lost locks")
+"""
 TIMELINE = """
 def count(me):
     for _ in range(5):
@@ -176,8 +183,15 @@ def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapte
 
     page.get_by_text("2 cells hidden").click()
     output = page.locator(".jp-RenderedSVG")
-    expect(output.get_by_role("img", name="INCR count")).to_be_visible()
+    expect(output.get_by_role("img", name="A runs INCRBY count")).to_be_visible()
     assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
+
+
+@pytest.mark.repeat
+def test_a_chart_is_described_by_its_data(page, open_chapter):
+    open_chapter(new_code_cell(CHART))
+    page.evaluate(RUN_ALL)
+    page.get_by_role("img", name="18 lost locks").wait_for()
 
 
 @pytest.mark.repeat
