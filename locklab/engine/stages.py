@@ -105,12 +105,12 @@ class Stages:
                 invariant, self._space, self._bounds.moves_max, self._bounds.states_max
             )
             self._lock_searches.append(search)
-            if search.missing_lock:  # Another invariant may still be violated.
-                return len(self._program.checks.all) > 1
             search.run(self._report_lock_search)
             if search.path is not None:
                 self._lock_failure = self._replayable(search, search.path)
                 return False
+            if search.missing_lock:  # Another invariant may still be violated.
+                return len(self._program.checks.all) > 1
         if self._lock_searches and len(self._lock_searches) == len(self._program.checks.all):
             self._space.busy_locks = busy_locks  # No other invariant needs the rest of a wait.
             polls = max(search.polls for search in self._lock_searches)

@@ -17,6 +17,7 @@ class Cause(enum.StrEnum):
     EXPIRED = enum.auto()
     FOREIGN_RELEASE = enum.auto()
     OTHER_KEY = enum.auto()
+    REPEATED = enum.auto()
     STALE_READ = enum.auto()
     UNHELD = enum.auto()
 
@@ -108,6 +109,11 @@ class Advice(enum.Enum):
         "Even a correct lock can expire while its holder works, so rely on it only where a rare "
         "overlap is tolerable.",
     )
+    SINGLE_FLIGHT = (
+        "single_flight",
+        "06b-when-a-lock-is-right",
+        "One worker computes the entry while the others wait, which prevents a cache stampede.",
+    )
     RENEWAL = (
         "renewed_redis_lock",
         "03-outlive-your-lease",
@@ -146,6 +152,20 @@ class Advice(enum.Enum):
         "07-handle-an-unknown-answer",
         "Insert the ID of the message or operation first, under a unique index, and make its "
         "changes in the same transaction only if that succeeded.",
+    )
+    KEY_PER_PERIOD = (
+        "redis_time_slot",
+        "06b-when-a-lock-is-right",
+        "For a scheduled job, name the key after the scheduled time, give it a TTL that outlasts "
+        "the latest start, and never release it (in Laravel, use onOneServer()). A failure can "
+        "still lose or repeat a run, so for payments and for retries, see idempotency_key instead.",
+    )
+    RECORDED_RUN = (
+        "once_per_time_slot",
+        "06b-when-a-lock-is-right",
+        "For a scheduled job, store its next due time, and advance that in the same transaction as "
+        "the work. If a rare lost or repeated run is tolerable, a Redis key per period is enough "
+        "(redis_time_slot, or onOneServer() in Laravel).",
     )
     MIDDLEWARE = (
         "",

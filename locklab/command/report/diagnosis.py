@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from locklab.command.report import remedies
 from locklab.command.report.advice import Advice, Cause
 from locklab.command.report.divergence import Divergence, find_divergences, steps_as_in_serial_runs
+from locklab.command.report.late_start import repeated_run
 from locklab.command.report.libraries import feature_of
 from locklab.command.report.locks import (
     Misuse,
@@ -89,7 +90,7 @@ class Diagnosis:
         """Further reading. After the fix for a lock, a pattern without it is an alternative."""
         misuse, pattern = self.causing_misuse, self.advice.pattern
         lines = self.advice.lines("Pattern") if misuse and pattern else []
-        if lines and not pattern.endswith("redis_lock"):
+        if lines and not pattern.endswith(("redis_lock", "single_flight")):
             lines.insert(0, _ALTERNATIVE)
         if cause := misuse.cause if misuse else self.lock_cause:
             lines.append(f"More on this cause: {cause.link}")
@@ -111,10 +112,15 @@ def diagnose(trace: Trace) -> Diagnosis:
     diagnosis = _expired_lease(trace, accesses, race, deadlock) or deadlock or race
     if diagnosis is None or any(step.move.is_fault for step in trace.steps):
         diagnosis = _unnamed(trace, accesses)
+    damage = [each for each in accesses if each.is_write and is_mentioned(each, trace)]
     if not any(lock.has_expired for lock in locks_in(trace)):
         racing = [each for each in accesses if race and race.anomaly and each.step in race.steps]
-        damage = [each for each in accesses if each.is_write and is_mentioned(each, trace)]
         diagnosis = _with_misuse(trace, diagnosis, next(misuses(trace, racing, damage), None))
+    if not (diagnosis.anomaly or diagnosis.misuse) and (run := repeated_run(trace, damage)):
+        shown = diagnosis.steps | run.steps
+        diagnosis = Diagnosis(
+            shown, run.advice, "repeated run", run.explanation, lock_cause=run.cause
+        )
     steps = _disturbances(trace) | _steps_with(trace, "effect")
     if trace.steps and not trace.complete:
         steps.add(len(trace.steps))
@@ -311,6 +317,8 @@ def _named_mistake(trace: Trace, mistake: Mistake) -> Diagnosis:
     steps = {*misuse.steps, *_disturbances(trace), *_steps_with(trace, "effect", "enter")}
     can_renew = mistake.flaw is Flaw.OUTLASTED and not feature_of(mistake.key)
     advice = Advice.RENEWAL if can_renew else Advice.REPAIRED_LOCK
+    if mistake.flaw is Flaw.STAMPEDE:
+        advice = Advice.SINGLE_FLIGHT
     return Diagnosis(steps, advice, pause=longest_pause(trace), misuse=misuse)
 
 

@@ -32,6 +32,7 @@ CAUSES = {
     Flaw.WORK_AFTER_ERROR: Cause.UNHELD,
     Flaw.RELEASED_EARLY: Cause.UNHELD,
     Flaw.NO_SECOND_CHECK: Cause.STALE_READ,
+    Flaw.STAMPEDE: None,  # No lock has failed.
 }
 _WORK_STEPS_SHOWN = 3
 
@@ -48,7 +49,7 @@ class Misuse(NamedTuple):
 
     problem: str
     fix: str
-    cause: Cause
+    cause: Cause | None
     steps: Set[int]
     flaw: Flaw | None = None
     key: str = ""
@@ -149,6 +150,8 @@ def _changed_by(write: Operation, trace: Trace) -> set[str]:
 def explain_mistake(mistake: Mistake, trace: Trace) -> Misuse:
     """Select the lock's commands, and the work too unless the mistake is in those commands."""
     key = mistake.key
+    if mistake.flaw is Flaw.STAMPEDE:
+        return Misuse.of(mistake.flaw, key, "", set(_fill_steps(key, trace)))
     leases = [
         each for each in lease_spans(step.transition for step in trace.steps) if each.key == key
     ]
@@ -162,6 +165,16 @@ def explain_mistake(mistake: Mistake, trace: Trace) -> Misuse:
         offer=mistake.acceptance.offer if mistake.acceptance else "",
         expired_ttl_ms=next(lost, None) or 0,
     )
+
+
+def _fill_steps(key: str, trace: Trace) -> Iterator[int]:
+    """Yield each worker's uses of a cache entry, and the start of its work between them."""
+    uses = uses_of(key, trace)
+    for worker in {each.worker for each in uses}:
+        own = [each.sent.number for each in uses if each.worker == worker]
+        between = [step for step in trace.steps[own[0] : own[-1] - 1] if step.move.worker == worker]
+        between.sort(key=lambda step: not _works(worker, step, any(step.transition.changes)))
+        yield from (*own, *(step.number for step in between[:_WORK_STEPS_SHOWN]))
 
 
 def _without_polls(key: str, trace: Trace) -> Iterator[int]:
@@ -295,10 +308,16 @@ def _different_keys(guarding: list[LeaseSpan]) -> Iterator[Misuse]:
     pairs = [(a, b) for a, b in permutations(guarding, 2) if a.worker < b.worker]
     if pairs and all(a.key != b.key for a, b in pairs):
         a, b = pairs[0]
+        fix = "Build the key only from the data that they share."
+        if not (a.is_released or b.is_released):
+            fix = (
+                "Keep them apart with one lock that they share, and release it after the work. If "
+                "these keys claim the periods of a scheduled job, keep them as well."
+            )
         yield Misuse(
             f"{a.worker} locked {_quoted(a.key)} (step {a.start}), but {b.worker} locked "
             f"{_quoted(b.key)} (step {b.start})",
-            "Build the key only from the data that they share.",
+            fix,
             Cause.OTHER_KEY,
             {a.start, b.start},
         )

@@ -10,12 +10,13 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from locklab.engine.invariants.data_access import Write
+from locklab.engine.invariants.data_access import DataAccess, Write
 from locklab.engine.invariants.incidental import printed_error, substantial_writes
 from locklab.engine.invariants.name_guesses import (
     explain_guess,
     is_bookkeeping,
     is_failed_job,
+    is_session,
     leave_out,
 )
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
@@ -26,11 +27,6 @@ from locklab.engine.model.option_names import has_flag
 from locklab.engine.model.transitions import matches
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.sql import Statement
-
-_OTHER_INVARIANT_HINT = (
-    "To test that data itself, choose an invariant about it, such as correct-lock for a lock "
-    "around a cache, or a check of the final state."
-)
 
 
 class DataNeed(ABC):
@@ -101,7 +97,7 @@ class BusinessData(AnyData):
                 "the workers changed only locks, logs, queues, cache fills, heartbeats, "
                 f"failure records or ignored data ({names})"
             )
-            yield _doubt(cause, f"{_reach_hint()} {_OTHER_INVARIANT_HINT}", discounted=written)
+            yield _doubt(cause, _other_invariant_hint(data), discounted=written)
         elif not has_rows and data.found.isdisjoint(unchanged):
             empty = (write.record for write in _not_ignored(invariant, tables))
             leave_out(empty, is_bookkeeping, evidence.findings, "no worker had to find a row there")
@@ -179,6 +175,16 @@ def _reach_hint() -> str:
         "Add the initial rows or keys that the job needs, and check that no error or condition "
         f"on the date or time makes it stop early.{dry_run}"
     )
+
+
+def _other_invariant_hint(data: DataAccess) -> str:
+    check = "--check correct-lock" if has_flag("pauses") else "check=correct_lock"
+    cache = f"To check a cache for a stampede, with or without a lock, use {check}."
+    other = "To test that data itself, check the final state."
+    records = (write.record for writes in data.solo_writes for write in writes)
+    if any(each.expires_at_ms and not is_session(each) for each in records):
+        return f"{cache} If the job should change other data, a{_reach_hint()[1:]}"
+    return f"{_reach_hint()} {other} {cache}"
 
 
 def _doubt(cause: str, hint: str = "", discounted: Iterable[Write] = ()) -> Doubt:

@@ -48,6 +48,7 @@ _OBSTACLES = _FAILURES | {
 #: These name a mistake in the code.
 _MISTAKES = {
     Reason.UNGUARDED_WORK,
+    Reason.LOCK_BYPASSED,
     Reason.LEASE_OUTLASTED,
     Reason.IGNORED_FAILURE,
     Reason.SWALLOWED_FAILURE,
@@ -66,6 +67,7 @@ _SYMPTOMS = {
     Reason.LOG_OR_WORK,
     Reason.REPEATED_CALL,
     Reason.CRASH_WHEN_REFUSED,
+    Reason.EMPTY_WHEN_REFUSED,
     Reason.WORK_AFTER_RELEASE,
     Reason.DIFFERENT_LOCKS,
 }

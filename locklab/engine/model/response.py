@@ -34,6 +34,8 @@ _UNCOMPARED_HEADER = re.compile(
 )
 #: A JSON object in URL-safe Base64, such as the payload of a JWT, and in standard Base64.
 _ENCODED_JSON = re.compile(r"eyJ[\w-]+={0,2}"), re.compile(r"eyJ[A-Za-z0-9+/]+={0,2}")
+#: A part with only empty values and flags. phpredis returns false for a missing key.
+_NO_DATA = re.compile(r'((\[\d+\] )*(null|true|false|\[\]|\{\}|"")(, )?)*')
 #: Where frameworks put the explanation in a JSON error.
 _MESSAGE_FIELDS = ("message", "detail", "error", "title")
 
@@ -109,6 +111,32 @@ class Response:
             for name, text in parts
             if text and self.output != "ignore"
         }
+
+    def lacks(self, usual: Response) -> set[str]:
+        """Return the parts that are empty, but have data in a response with the same status.
+
+        >>> usual = Response.of(200, [], b'{"rates": {"EUR": 2}, "fresh": true}')
+        >>> Response.of(200, [], b'{"rates": null, "fresh": false}').lacks(usual)
+        {'response.rates'}
+        """
+        if self.status != usual.status:
+            return set()
+        ours, theirs = self._body_parts(), usual._body_parts()
+        data = [name for name, text in theirs.items() if not _NO_DATA.fullmatch(text)]
+        return {
+            part
+            for part, text in ours.items()
+            if _NO_DATA.fullmatch(text) and "true" not in text
+            if any(part == BODY or f"{name}.".startswith(f"{part}.") for name in data)
+        }
+
+    def _body_parts(self) -> dict[str, str]:
+        parts = {
+            name: text
+            for name, text in self.compared_parts().items()
+            if name.partition(".")[0] in (BODY, FIELD) and not name.endswith(KEY_ORDER)
+        }
+        return parts or {BODY: ""}
 
     @property
     def is_redirect(self) -> bool:

@@ -152,6 +152,8 @@ class Reason(StrEnum):
     UNBOUNDED_RETRY = auto()
     LEASE_OUTLASTED = auto()
     UNGUARDED_WORK = auto()
+    LOCK_BYPASSED = auto()
+    EMPTY_WHEN_REFUSED = auto()
     LOCK_GUARDS_NOTHING = auto()
     WORK_WHEN_REFUSED = auto()
     CRASH_WHEN_REFUSED = auto()
@@ -278,7 +280,12 @@ _OPPOSITES = {
 }
 _VACUOUS = "The invariant was not exercised: "
 #: The hints of these doubts say more about the problem. Other hints say what to do.
-_EXPLAINED_BY_HINT = {Reason.BOOKKEEPING_DIFFERS, Reason.JOB_ORDER_DIFFERS, Reason.NO_LOCK}
+_EXPLAINED_BY_HINT = {
+    Reason.BOOKKEEPING_DIFFERS,
+    Reason.JOB_ORDER_DIFFERS,
+    Reason.NO_LOCK,
+    Reason.LOCK_BYPASSED,
+}
 #: What happened and, after a line break, what to do.
 _MESSAGES = {
     Reason.SIMULATION_ERROR: "{message}",
@@ -324,7 +331,8 @@ _MESSAGES = {
     Reason.SIMILAR_EFFECTS: (
         '"{first}" and "{second}" count as different operations, but one may repeat the other.\n'
         "Add --check serializable-outcome, which compares the number of effects with a serial "
-        "run."
+        "run. If a serial run would repeat the work too, as with a scheduled job, also print "
+        '"labkit: effect NAME" in that work.'
     ),
     Reason.OPAQUE_VALUE: (
         '"{data}" contains binary data that differs in every run, so it cannot be compared with '
@@ -419,12 +427,13 @@ _MESSAGES = {
     Reason.NO_LOCK: (
         "No lock was found: no worker uses {target}.\n"
         "If there is one, name its key, including any prefix, as in --check "
-        '"correct-lock:*orders*" or correct_lock.on("*orders*").'
+        '"correct-lock:*orders*" or correct_lock.on("*orders*"). To find a cache stampede, start '
+        'without the entry, and print "labkit: effect NAME" where it is computed.'
     ),
     Reason.KEY_PER_WORKER: (
         "The workers use different keys, so none keeps another out: {keys}.\n"
         "They must share one key. Build it only from the data that they share, without a task's "
-        "ID, a time or a random value."
+        "ID or a random value. A scheduled job's key must also contain its period."
     ),
     Reason.LOCK_NOT_CONTENDED: (
         "The workers do not share a lock: none asked for {key} while another held it.\n"
@@ -433,13 +442,22 @@ _MESSAGES = {
     Reason.DIFFERENT_LOCKS: (
         "Workers can overlap, because they hold different keys or share a semaphore. Worker "
         "{worker} does this while another holds {key}: {work}.\n"
-        "Build the key only from the data that they share, without a time or a random value. For "
-        "a lock per item, give them the same item. For a semaphore, check at-most."
+        "For a lock per item, give them the same item. For a semaphore, check at-most."
     ),
     Reason.UNGUARDED_WORK: (
         "Worker {worker} did not get {key}, but went on as if it had: {work}.\n"
         "If that is the work, stop when the lock is busy. Otherwise, show where the work is: print "
         '"labkit: effect NAME" in it.'
+    ),
+    Reason.LOCK_BYPASSED: (
+        "Worker {worker} did a holder's work without asking for {key}: {work}.\n"
+        "Acquire the lock on every path to that work. For a cache, read the entry once and use "
+        "that value, because a second read can miss."
+    ),
+    Reason.EMPTY_WHEN_REFUSED: (
+        "Worker {worker} did not get {key}, and its response has status {status} but no data in "
+        "{part}. It would have data if the workers ran one at a time.\n"
+        "Wait for the value, serve an old copy, or answer with 503."
     ),
     Reason.WORK_WHEN_REFUSED: (
         "Worker {worker} did not get {key}, and then did something that no holder does: {work}.\n"
@@ -570,6 +588,7 @@ _USUAL_STEPS = {
 }
 #: The placeholders receive the options in `retry_with`, and then the one in `_OPPOSITES`.
 _ADVICE = {
+    Reason.EMPTY_WHEN_REFUSED: "If your clients expect an empty answer, add {}.",
     Reason.SHARED_FILE: "If a file cannot affect any worker, exclude it: {}.",
     Reason.BOOKKEEPING_DIFFERS: (
         "If your application relies on this data, fix the race. Only if your application is "

@@ -14,6 +14,7 @@ Start with `rules` and `allowances`, which decide every verdict. The others prep
     What the serial runs show
         critical_section  which work a lock guards
         recognition       which keys are locks
+        fills             if there is no lock, which work a cache entry saves
     Judging a schedule
         observation       what each worker has done so far
         findings          the mistakes, and the risks that a user may accept

@@ -74,6 +74,15 @@ def call_under_accepted_risk(end: End, repeat: Finding) -> bool:
     return repeat.kind is Reason.REPEATED_CALL and any(e.took_risk for e in end.workers.values())
 
 
+def copy_of_entry(end: End, repeat: Finding) -> bool:
+    """A holder whose second check finds `report` may still copy it to `report:old`.
+
+    If it built the report again, it would also repeat the write to `report`, which still counts.
+    """
+    work, copies = repeat.work, end.locks.sections[repeat.worker].copies
+    return bool(work and work.activity is Activity.WRITE and work.data in copies)
+
+
 # -- What the comparison with serial runs leaves out, since few of them have a refused worker ------
 
 
@@ -283,7 +292,7 @@ class Allowances(NamedTuple):
 ALLOWANCES = Allowances(
     stalls=[stalled_holder, timeout_used_up_lease, waiter_saw_expiry],
     findings=[accepted_risk, log_entry],
-    repeats=[retry_after_fault, call_under_accepted_risk],
+    repeats=[retry_after_fault, call_under_accepted_risk, copy_of_entry],
     comparison=[
         holder_did_the_work,
         private_data,

@@ -31,8 +31,10 @@ from locklab.engine.invariants.locks.work import (
     Activity,
     CommandReader,
     Work,
+    key_name,
     names_in,
     shape_of,
+    stored_keys,
     work_in_turn,
     work_of_event,
 )
@@ -41,7 +43,8 @@ from locklab.engine.invariants.serial.serializability import SoloRun
 from locklab.engine.model.commands import READ_STEP_DONE, WRITE_STEP, Command
 from locklab.engine.model.transitions import Transition
 
-_BLIND_WRITES = {"SET", "SETEX", "PSETEX", "HSET", "INCR", "INCRBY", "HINCRBY", "LPUSH", "RPUSH"}
+_SETS = {"SET", "SETEX", "PSETEX"}
+_BLIND_WRITES = {*_SETS, "HSET", "INCR", "INCRBY", "HINCRBY", "LPUSH", "RPUSH"}
 
 
 class Context(NamedTuple):
@@ -158,6 +161,8 @@ class CriticalSection:
         allowed: for each shape, how often one run has it outside the locks.
         locked_alone: the shapes that its run alone has only under a lock.
         touched, read: the shapes of the tables and keys that it names, and that it reads.
+        stored: the shapes of those in which it stores something under a lock.
+        copies: the shapes of the keys that it sets to the value of an entry that it checks twice.
     """
 
     def __init__(self, observer: Observer, runs: Sequence[SoloRun]) -> None:
@@ -183,7 +188,23 @@ class CriticalSection:
             self.guards[action.work.shape].add(action.leases.holds)
         self.keys = {key for action in self.under for key in action.leases.holds}
         self.targets = {work.target for work, _ in self.under if work.is_lasting}
+        writes = (each for each, _ in self.under if each.activity is Activity.WRITE)
+        self.stored = {each.data for each in writes if not each.is_deletion}
         self._checked = _read_by(self.under)
+        self.copies = set(self._copies_in(runs[0])) if runs else set()
+
+    def _copies_in(self, run: SoloRun) -> Iterator[str]:
+        """The entry is the first of the holder's keys that it misses before the lock."""
+        reads = (w for w, c in self.outside if w.activity is Activity.READ and not c.leases.had)
+        entry = next((w.data for w in reads if w.is_routine and w.data in self.stored), None)
+        if entry not in self._checked:
+            return
+        values = defaultdict(list)
+        for step in run.steps:
+            if step.command and step.command.name in _SETS and not is_atomic(step.command):
+                for key in filter(step.after.__contains__, stored_keys(step)):
+                    values[shape_of(key_name(key))].append(step.after[key].value)
+        yield from (name for name in values if name != entry and values[name] == values.get(entry))
 
     def _learn(self, actions: list[Action], commands: Iterable[Command]) -> None:
         self.under += (each for each in actions if each.leases.holds)
@@ -229,9 +250,7 @@ class CriticalSection:
 
     def resembles(self, work: Work) -> bool:
         """Whether a holder acts on the same target, or stores something in the same place."""
-        writes = (each for each, _ in self.under if each.activity is Activity.WRITE)
-        stored = {each.data for each in writes if not each.is_deletion}
-        return work.is_lasting and (work.target in self.targets or work.data in stored)
+        return work.is_lasting and (work.target in self.targets or work.data in self.stored)
 
     def lacks_lock(self, action: Action) -> bool:
         """Whether the worker holds no lock, or was refused one that it needs beside the others."""

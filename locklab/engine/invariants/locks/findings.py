@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import glob
 import re
+from collections.abc import Container
 from enum import Enum, StrEnum, auto
 from typing import NamedTuple
 
@@ -32,6 +33,7 @@ class Flaw(Enum):
     WORK_AFTER_ERROR = auto()
     RELEASED_EARLY = auto()
     NO_SECOND_CHECK = auto()
+    STAMPEDE = auto()
 
 
 #: A correct lock avoids these even in a schedule in which a lease expires.
@@ -64,7 +66,21 @@ FIXES = {
         "Read and check again under the lock, and skip the work if it is no longer needed. Store "
         "its result before the release."
     ),
+    Flaw.STAMPEDE: (
+        "If a repeat only wastes work, acquire a lock after the miss, check the cache again under "
+        "it, and store the entry before the release. A lock is not enough for a payment, an email "
+        "or a new row, which need an idempotency key or a constraint in the database."
+    ),
 }
+_SHARE_THE_KEY = (
+    "Otherwise, build the key only from the data that they share, without a time or a random value."
+)
+#: Without its time, a key that is never released would make a scheduled job skip its later runs.
+_KEEP_THE_PERIOD = (
+    "If the key claims one period of a scheduled job, keep the period in it, and check the job "
+    """with a late second server: "A=JOB" "B=sh -c 'sleep 5; JOB'" --check one-effect-per-key """
+    "--pauses 0. See docs/scheduled-jobs.md."
+)
 
 
 class Risk(StrEnum):
@@ -145,14 +161,19 @@ class Finding(NamedTuple):
         mistake.acceptance = Acceptance.for_key(self.risk, self.key) if self.risk else None
         return mistake
 
-    def as_doubt(self) -> Doubt:
+    def as_doubt(self, unreleased: Container[str] = ()) -> Doubt:
         assert isinstance(self.kind, Reason) and self.work
         details = {"worker": self.worker, "key": key_name(self.key), "work": self.work.label}
+        if self.kind is Reason.LOCK_BYPASSED:
+            return Doubt(self.kind, details, hint=self.text or None)
         if self.text:
             details["difference"] = self.text
         if self.kind is Reason.LOG_OR_WORK:
             log = self.work.place
             return Doubt(self.kind, details | {"data": log}, retry_with={"ignore": (log,)})
+        if self.kind is Reason.DIFFERENT_LOCKS:
+            hint = _KEEP_THE_PERIOD if self.key in unreleased else _SHARE_THE_KEY
+            return Doubt(self.kind, details, hint=hint)
         return Doubt(self.kind, details)
 
 

@@ -48,6 +48,7 @@ def watch_locks(
         rules.acquired_atomically(step),
         rules.changed_only_by_owner(step),
         rules.no_work_without_lock(step),
+        rules.no_stampede(step),
     )
     findings = list(_softened(strict, invariant.accepted))
     is_stalled = memory.history is None or any(each(step, findings) for each in ALLOWANCES.stalls)
@@ -95,7 +96,7 @@ class LockCheck(SerialCheck):
                 return repeat.as_mistake()
         doubts = [own.doubt for own in end.workers.values() if own.doubt] + repeats
         if doubts and compared.verdict is not VIOLATED:
-            return doubts[0].as_doubt()
+            return doubts[0].as_doubt(end.locks.unreleased)
         return compared.finding
 
 

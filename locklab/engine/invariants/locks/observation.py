@@ -7,6 +7,7 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from locklab.engine.invariants.locks.critical_section import Action, Context, CriticalSection
+from locklab.engine.invariants.locks.fills import Fill
 from locklab.engine.invariants.locks.findings import Acceptance, Finding, Risk
 from locklab.engine.invariants.locks.jobs import Payloads
 from locklab.engine.invariants.locks.leases import (
@@ -18,14 +19,14 @@ from locklab.engine.invariants.locks.leases import (
     advance,
 )
 from locklab.engine.invariants.locks.recognition import Locks
-from locklab.engine.invariants.locks.work import Activity, Work, work_in_turn
+from locklab.engine.invariants.locks.work import Activity, Work, key_name, shape_of, work_in_turn
 from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.invariants.serial.judge import Judge
 from locklab.engine.invariants.serial.options import Options
 from locklab.engine.invariants.serial.outcome.history import History, track_history
-from locklab.engine.model.commands import Waiting
+from locklab.engine.model.commands import Ended, Waiting
 from locklab.engine.model.redaction import describe_ending
-from locklab.engine.model.schedule import LATE_START
+from locklab.engine.model.schedule import LATE_START, TIME
 from locklab.engine.model.transitions import Transition
 from locklab.engine.search.findings import Refusal
 from locklab.engine.search.state_space import STORE_STATE, WORKERS, State
@@ -58,6 +59,8 @@ class Progress(NamedTuple):
         late_ms: when it started, if that was late and it has not asked for a lock.
         just_acquired: the lock that it has acquired, if it has used only that key since.
         ended_late: whether it finished in that state, and after some time had passed.
+        hits: its reads that found what a holder stores, until it asks for a lock or ends.
+        expired_hit: the label of one whose key has expired since.
         doubt: the first one that the rules had about it.
         took_risk: whether it has worked without the lock, as the user accepts.
         risked_messages: how many requests, effects and emails that work had.
@@ -77,6 +80,8 @@ class Progress(NamedTuple):
     late_ms: int = 0
     just_acquired: str = ""
     ended_late: bool = False
+    hits: frozenset[Work] = frozenset()
+    expired_hit: str = ""
     doubt: Finding | None = None
     took_risk: bool = False
     risked_messages: int = 0
@@ -101,6 +106,7 @@ class LockMemory(NamedTuple):
         history: for the comparison with serial runs. It is None after a stall that no lock
             survives, and the following fields are then empty; see `allowances`.
         others, expired_others: the leases of `Locks.others`, and the keys of those that expired.
+        fills: how far each of `Locks.fills` has come.
     """
 
     locks: Locks | None = None
@@ -109,6 +115,7 @@ class LockMemory(NamedTuple):
     workers: tuple[tuple[str, Progress], ...] = ()
     others: Leases = Leases()
     expired_others: frozenset[str] = frozenset()
+    fills: tuple[Fill, ...] = ()
 
 
 class PlacedAction(NamedTuple):
@@ -148,7 +155,7 @@ def observe(memory: LockMemory, locks: Locks, step: Transition) -> Step:
     if memory.history is None:
         return Step(step, locks, memory, after, events, placed)
 
-    workers = dict(memory.workers)
+    workers = {worker: _after_expiries(own, step) for worker, own in memory.workers}
     active = {step.move.worker, *(turn.worker for turn in step.turns)}
     for worker in sorted(locks.sections.keys() & active):
         own, section = workers.get(worker, Progress()), locks.sections[worker]
@@ -160,17 +167,31 @@ def observe(memory: LockMemory, locks: Locks, step: Transition) -> Step:
             placement = _placement(action, own, section, locks)
             own = _after_action(own, action, placement, section, locks)
             placed.append(PlacedAction(worker, action, placement, own))
-        if any(turn.worker == worker and turn.ended for turn in step.turns):
+        if has_ended := any(turn.worker == worker and turn.ended for turn in step.turns):
             own = own._replace(ended_late=bool(own.just_acquired and step.at_ms))
+        if own.hits and (has_ended or own.leases != OwnLeases()):
+            own = own._replace(hits=frozenset(), expired_hit="")
         workers[worker] = own
     history = track_history(memory.history, step)
-    after = after._replace(history=history, workers=tuple(sorted(workers.items())))
+    fills = tuple(
+        fill.after(step, (each.action.work for each in placed if each.worker == fill.worker))
+        for fill in memory.fills or locks.fills
+    )
+    after = after._replace(history=history, workers=tuple(sorted(workers.items())), fills=fills)
 
     if locks.others.names:
         others, changes = advance(memory.others, step, locks.others)
         expired = {each.key for each in changes if each.change is Change.EXPIRED}
         after = after._replace(others=others, expired_others=memory.expired_others | expired)
     return Step(step, locks, memory, after, events, placed)
+
+
+def _after_expiries(own: Progress, step: Transition) -> Progress:
+    if not own.hits or step.move.kind != TIME:
+        return own
+    expired = {shape_of(key_name(key)) for key in step.changes[0] if key not in step.after}
+    labels = (work.label for work in own.hits if work.data in expired)
+    return own._replace(expired_hit=min(labels, default=own.expired_hit))
 
 
 def _after_own_step(own: Progress, step: Transition, events: list[LeaseEvent]) -> Progress:
@@ -219,6 +240,8 @@ def _after_action(
 ) -> Progress:
     work, refused = action.work, action.leases.refused
     own = own._replace(jobs=own.jobs + work.jobs)
+    if work.activity is Activity.READ and not work.is_routine and work.data in section.stored:
+        own = own._replace(hits=own.hits | {work})
     if work.is_call:
         own = own._replace(calls=(*own.calls, work))
     if work.activity is Activity.SLEEP and placement is not Placement.LOCKED:
@@ -286,27 +309,32 @@ class End(NamedTuple):
             if not own.has_worked and (key := own.busy or min(own.leases.had, default=""))
         }
 
+    @property
+    def endings(self) -> dict[str, Ended]:
+        nodes = (self.judge.space.reply_tree.nodes[local] for local in self.state[WORKERS:])
+        return {node.worker: node.ended for node in nodes if node.ended}
+
     def refusals(self, options: Options) -> Iterator[Refusal]:
         """Say what each worker did after it had found a lock busy."""
         space, locks = self.judge.space, self.locks
         now_ms = space.store_states.now_ms(self.state[STORE_STATE])
         has_stalled = now_ms > locks.shortest_ttl_ms and not locks.renewed
-        for node in (space.reply_tree.nodes[local] for local in self.state[WORKERS:]):
-            own = self.workers.get(node.worker)
-            if not (own and own.busy and node.ended) or own.doubt:
+        for worker, ended in self.endings.items():
+            own = self.workers.get(worker)
+            if not (own and own.busy) or own.doubt:
                 continue
-            has_fault = self.history.conflicts_of(node.worker).faulted
+            has_fault = self.history.conflicts_of(worker).faulted
             has_acquired = own.busy not in own.leases.refused
             # Otherwise, any work was that of another lock.
             went_on = has_acquired or own.took_risk or own.context.has_other_key
             yield Refusal(
-                node.worker,
+                worker,
                 own.busy,
-                is_disturbed=has_stalled or has_fault or node.worker in options.may_stop,
+                is_disturbed=has_stalled or has_fault or worker in options.may_stop,
                 has_waited=own.busy in own.waited_for,
                 has_worked=own.has_worked and went_on,
                 has_acquired=has_acquired,
                 instead=tuple(sorted({work.label for work in own.fallback})),
-                ending=describe_ending(node.ended),
+                ending=describe_ending(ended),
                 left_out=options.ignored,
             )

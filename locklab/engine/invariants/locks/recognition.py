@@ -26,6 +26,7 @@ from locklab.engine.invariants.locks.critical_section import (
     CriticalSection,
     Observer,
 )
+from locklab.engine.invariants.locks.fills import Fill, find_fills
 from locklab.engine.invariants.locks.leases import (
     Change,
     Leases,
@@ -77,6 +78,7 @@ class Locks:
         renewed: whether a holder sets the TTL again after some time.
         sections: each worker's critical section.
         repeated: the requests, effects and emails that a second holder repeats unchanged.
+        fills: the cache entries that the workers fill, if they have no lock at all.
     """
 
     keys: frozenset[str] = frozenset()
@@ -91,6 +93,11 @@ class Locks:
     observer: Observer = field(default_factory=Observer)
     sections: Mapping[str, CriticalSection] = field(default_factory=dict)
     repeated: tuple[Work, ...] = ()
+    fills: tuple[Fill, ...] = ()
+
+    @property
+    def unreleased(self) -> frozenset[str]:
+        return self.left_to_expire | self.failed_releases
 
     @property
     def shortest_ttl_ms(self) -> int:
@@ -179,7 +186,15 @@ def find_locks(space: StateSpace, pattern: str = "*", ignored: tuple[str, ...] =
             for worker in space.worker_names
         },
         repeated=tuple(work for pair in pairs for work in _repeated(observer, *pair)),
+        fills=() if found else tuple(_fills(observer, alone, [second for _, second in pairs])),
     )
+
+
+def _fills(observer: Observer, alone: list[SoloRun], later: list[SoloRun]) -> Iterator[Fill]:
+    """A worker that fails by itself may not have reached its lock."""
+    for run in alone:
+        if run.ended.how != RAISED:
+            yield from find_fills(observer, run, [r for r in later if r.worker == run.worker])
 
 
 def _frees(step: Transition, key: str) -> bool:

@@ -1,15 +1,17 @@
 """The five questions of a lock's review, each as one rule.
 
-Rules 1 to 3 look at every step, and rules 4 and 5 at the end of every schedule. The rules are
-strict. Whatever makes a verdict milder is in `allowances`.
+Rules 1 to 3 look at every step, and rules 4 and 5 at the end of every schedule. A program without
+a lock is held to `no_stampede` instead. The rules are strict.
+Whatever makes a verdict milder is in `allowances`.
 """
 
 from __future__ import annotations
 
+import glob
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
-from itertools import product
+from itertools import permutations, product
 
 from locklab.engine.invariants.locks.findings import Acceptance, Finding, Flaw, Risk
 from locklab.engine.invariants.locks.leases import Change
@@ -22,7 +24,9 @@ from locklab.engine.invariants.serial.options import Options
 from locklab.engine.invariants.serial.outcome.check import times
 from locklab.engine.invariants.serial.outcome.endings import SERIALLY
 from locklab.engine.invariants.serial.outcome.excuses import Ruling
+from locklab.engine.invariants.serial.outcome.response_summary import responses_in
 from locklab.engine.model.formatting import format_value, shortened
+from locklab.engine.model.response import BODY, Response, response_in
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.search.findings import Refusal
 
@@ -142,6 +146,9 @@ def _guarded_work_without_lock(step: Step, placed: PlacedAction) -> Iterator[Fin
     if work.is_change and leases.refused:
         text = f"{worker} {cause}, and worked without it: {work.label}"
         yield Finding(flaw, worker, key, text, work, risk)
+    elif work.is_change and key not in leases.had:
+        expiry = f"{worker}'s {own.expired_hit} had found the entry, which then expired."
+        yield Finding(Reason.LOCK_BYPASSED, worker, key, expiry if own.expired_hit else "", work)
     else:
         yield Finding(Reason.UNGUARDED_WORK, worker, key, work=work, risk=risk)
 
@@ -172,7 +179,7 @@ def unseen_overlaps(locks: Locks) -> Iterator[Doubt]:
             yield Doubt(Reason.WORK_AFTER_RELEASE, {"key": key_name(key), "work": later[0].label})
     for findings in _under_own_keys(locks), _bypassing(locks):
         if first := next(findings, None):
-            yield first.as_doubt()
+            yield first.as_doubt(locks.unreleased)
 
 
 def _under_own_keys(locks: Locks) -> Iterator[Finding]:
@@ -247,6 +254,30 @@ def no_repeated_work(end: End, compared: Case) -> Iterator[Finding]:
             yield Finding(Reason.REPEATED_CALL, worker, min(locks.keys), counts, work)
 
 
+def no_stampede(step: Step) -> Iterator[Finding]:
+    """If there is no lock at all, no two workers fill the same cache entry concurrently.
+
+    This is a violation, provided that the checker can see something of `build`; see `fills`:
+
+        if not redis.get("report"):        # Both workers find none,
+            redis.set("report", build())   # and B replaces the report that A has just built.
+    """
+    complete = [fill for fill in step.after.fills if fill.is_complete]
+    earlier = {(fill.worker, fill.key) for fill in step.before.fills if fill.is_complete}
+    for first, second in permutations(complete, 2):
+        worker, key = second.worker, second.key
+        if first.key != key or (worker, key) in earlier or key not in step.transition.before:
+            continue
+        shapes = {work.shape for work in first.saved}
+        if work := next((each for each in second.saved if each.shape in shapes), None):
+            text = (
+                f"{' and '.join(sorted([first.worker, worker]))} both missed {key_name(key)}, and "
+                f"no Redis lock kept them from repeating the work: {work.label}. Only one would "
+                f"do that {SERIALLY}"
+            )
+            yield Finding(Flaw.STAMPEDE, worker, key, text, work)
+
+
 def _excess(
     done: list[tuple[str, Work]], locks: Locks, case: Case, *, including_new: bool = False
 ) -> Iterator[tuple[str, Work, str]]:
@@ -284,9 +315,11 @@ def same_data(
 
     A refused worker may throw on purpose. But an error such as `TypeError` is "undecided", because
     it suggests that the worker lacked a value. So is a requeued job with a new payload, which may
-    have lost its data or only counted an attempt.
+    have lost its data or only counted an attempt, and a successful response without its data.
     """
     case = end.judge.review(end.history, end.state, options, allowances)
+    if case.verdict is not VIOLATED and (empty := next(_empty_answers(end, case), None)):
+        return case._replace(finding=empty)
     if case.verdict is not HOLDS:
         return _with_stale_value_offer(end, case)
     for each in refusals:
@@ -294,6 +327,30 @@ def same_data(
             details = {"worker": each.worker, "key": key_name(each.key), "ending": each.ending}
             return case._replace(finding=Doubt(Reason.CRASH_WHEN_REFUSED, details))
     return case._replace(finding=next(_altered_jobs(end), case.finding))
+
+
+def _empty_answers(end: End, case: Case) -> Iterator[Doubt]:
+    """Null is not an old value, so accepting `stale-value` does not allow it."""
+    serial = case.serial
+    for worker, response in responses_in(end.endings).items():
+        if worker not in end.idle or not end.workers[worker].busy or response.status >= 300:
+            continue
+        results = serial.results(serial.worker_names, case.elapsed_ms)
+        usual = [response_in(r.ended) for each in results for r in each.runs if r.worker == worker]
+        missing = [response.lacks(each) if each else set() for each in usual]
+        for part in sorted(set.intersection(*missing) if missing else ()):
+            if not serial.comparison.ignored.covers_part(part):
+                yield _empty_answer(worker, end.idle[worker], response, part)
+
+
+def _empty_answer(worker: str, key: str, response: Response, part: str) -> Doubt:
+    details = {"worker": worker, "key": key_name(key), "status": str(response.status)}
+    doubt = Doubt(Reason.EMPTY_WHEN_REFUSED, details | {"part": part})
+    if part == BODY:
+        return replace(
+            doubt, details=details | {"part": "its body"}, retry_with={"output": "ignore"}
+        )
+    return replace(doubt, retry_with={"ignore": (glob.escape(part),)})
 
 
 def _altered_jobs(end: End) -> Iterator[Doubt]:

@@ -8,6 +8,8 @@ It tries every interleaving without a pause, and then each with one disturbance:
 
 A disturbance is one edge, however many steps it has; see `waits`. From its end, every
 interleaving is tried again.
+
+A program without a lock cannot pass. It is searched only for a stampede, with one preemption.
 """
 
 from __future__ import annotations
@@ -133,6 +135,8 @@ class LockSearch:
 
     def run(self, on_progress: Callable[[int], None]) -> None:
         """Search, and keep telling `on_progress` how many states have been seen."""
+        if self.missing_lock and not self._locks.fills:
+            return
         seen: set[tuple[State, _Disturbance]] = set()
         self._push(_Prefix(), [((), self.space.start)])
         while self._queue:
@@ -149,6 +153,8 @@ class LockSearch:
             if len(seen) > self._states_max:
                 self.stop = Stop(StopReason.STATE_LIMIT, self._states_max)
                 return
+        if self.missing_lock:
+            return
         self.is_complete = not (self.stop or self._waits.doubt)
         self.doubts += filter(None, [self._waits.doubt])
         self._add_final_doubts()
@@ -165,6 +171,8 @@ class LockSearch:
 
     def _push(self, prefix: _Prefix, edges: Iterable[Edge]) -> None:
         """Among equals, the longest schedule comes first, so that a running program can finish."""
+        if self.missing_lock and prefix.detours > 1:
+            return
         rank = prefix.disturbance, prefix.detours, -next(self._order)
         heapq.heappush(self._queue, (rank, prefix, edges))
 
@@ -181,7 +189,7 @@ class LockSearch:
             cause = "{} can sleep or wait until {} has expired".format(*min(lost))
             self._doubt(Reason.LEASE_OUTLASTED, cause=cause)
         if not runnable and space.after(state, PASS_TIME) is None:
-            return self.checks.final_violation(space, state) is not None
+            return not self.missing_lock and self.checks.final_violation(space, state) is not None
         if (polling := space.polling(state)) and space.can_run(state) <= polling:
             prefix = prefix._replace(polls=prefix.polls + 1)
             self.polls = max(self.polls, prefix.polls)

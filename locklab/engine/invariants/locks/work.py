@@ -30,7 +30,7 @@ from locklab.engine.model.commands import AWAITS_REPLY, Command, Waiting
 from locklab.engine.model.events import Event, Output
 from locklab.engine.model.formatting import apply_display_names, shortened
 from locklab.engine.model.store import Key, without_database
-from locklab.engine.model.transitions import Transition, Turn
+from locklab.engine.model.transitions import Transition, Turn, written_keys
 from locklab.engine.model.value_guesses import UUID
 
 _LABEL_LENGTH = 70
@@ -152,6 +152,11 @@ def names_in(command: Command) -> set[str]:
     if command.statement:
         return set(map(shape_of, command.statement.access.tables))
     return {shape_of(decode_name(word)) for argv in command.argvs for word in argv[1:]}
+
+
+def stored_keys(step: Transition) -> frozenset[str]:
+    """Return the Redis keys that a command wrote, even if their value stayed the same."""
+    return step.overwritten_keys.union(written_keys(step))
 
 
 def work_in_turn(turn: Turn) -> Iterator[Work]:

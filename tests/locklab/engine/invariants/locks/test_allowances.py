@@ -66,6 +66,11 @@ def rebuilds_after_waiting(work):
     return unless_cached(correct(rebuild, rebuild, acquire=wait))
 
 
+def keeps_an_old_copy(me):
+    unless_cached(fill)(me)
+    me.redis.set("report:old", "total")
+
+
 def requeues(me, name="queue"):
     job = me.redis.lpop(name)
     correct(count, lambda me: me.redis.rpush(name, job))(me)
@@ -132,6 +137,7 @@ PROGRAMS = {
     "log_entry": (correct(lambda me: fill(me) or audit(me), audit), UNDECIDED),
     "retry_after_fault": (starts_again_after_a_timeout, HOLDS),
     "call_under_accepted_risk": (rebuilds_after_waiting(fetch), HOLDS, AFTER_WAIT),
+    "copy_of_entry": (unless_cached(correct(keeps_an_old_copy)), HOLDS),
     "holder_did_the_work": (lambda me: correct(send)(me) or "done", HOLDS),
     "private_data": (correct(count, lambda me: me.redis.incr("skipped")), HOLDS),
     "requeued_job": (requeues, HOLDS, correct_lock_fail_open),
