@@ -5,6 +5,7 @@ races       finds the reads in a trace that missed another worker's write
 snapshots   finds a row lock that came too late for MySQL's snapshot
 pauses      measures how long a worker stalls
 locks       finds an expired lease, or work outside a lock
+late_start  explains why a worker that starts late repeats the work
 libraries   gives the fix for a lock in the terms of the user's library
 declarations  finds the user's line for a lock that Laravel acquires on its own
 lock_review searches for a mistake in the lock that an expiry hides

@@ -39,14 +39,14 @@ def words(text):
     return " ".join(text.split())
 
 
-def run_search(name, program, folder):
+def run_search(name, program, folder, instead=None):
     """Follow the guide up to one search, skip the earlier ones, and run `program` as locklab."""
     clone = folder / "clone"
     clone.mkdir()
     (clone / "examples").symlink_to(ROOT / "examples")
     *earlier, search = blocks("sh")[: SEARCHES.index(name) + 2]
     locklab = f'locklab() {{ {program} "$@"; }}'
-    script = "\n".join(["locklab() { :; }", *earlier, locklab, search])
+    script = "\n".join(["locklab() { :; }", *earlier, locklab, instead or search])
     return subprocess.run(["bash", "-ec", script], cwd=clone, capture_output=True, text=True)
 
 
@@ -86,6 +86,37 @@ def run_phpunit(shop, locklab_folder):
 @pytest.mark.parametrize("name", SEARCHES)
 def test_a_search_prints_the_report_that_follows_it(name, tmp_path, current_php_on_path):
     assert_prints_its_report(name, tmp_path)
+
+
+def command_with(text):
+    """Return the shell block that contains a text, without its prompts."""
+    [block] = (each for each in blocks("sh") + blocks("console") if text in each)
+    return re.sub(r"(?m)^\$ ", "", block)
+
+
+RESTORE_JOB = "cp ../clone/examples/laravel-app/app/Jobs/PlaceOrder.php app/Jobs"
+EDIT_TASK = "sed -i 's/->onOneServer()/%s/' app/Console/Kernel.php"
+
+
+@pytest.mark.repeat
+@pytest.mark.needs("current-php", "mariadb", "virtual-time")
+@pytest.mark.parametrize(
+    ("command", "bug", "cause"),
+    [
+        pytest.param("--ignore", RESTORE_JOB, "Check-then-act", id="job-fix"),
+        pytest.param("stock < 0", RESTORE_JOB, "Check-then-act", id="job-query"),
+        pytest.param("schedule:run", EDIT_TASK % "", "No record of A's run", id="every-server"),
+        pytest.param(
+            "schedule:run", EDIT_TASK % "->withoutOverlapping()", "already released", id="released"
+        ),
+        pytest.param("order()", "", "stock -1", id="pull-request"),
+    ],
+)
+def test_a_passing_search_fails_on_its_bug(command, bug, cause, tmp_path, current_php_on_path):
+    """The search "fix" is not listed, because it has the same command as "race"."""
+    script = f'first() {{ {LOCKLAB} "$@" --first; }}\n{bug}\n{command_with(command)}'
+    result = run_search("scheduler", "first", tmp_path, instead=script)
+    assert result.returncode == 1 and cause in words(result.stdout), result.stdout + result.stderr
 
 
 @pytest.mark.repeat

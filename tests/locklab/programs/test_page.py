@@ -115,17 +115,18 @@ def test_the_readme_example_fails_as_shown_and_its_first_fix_works(
 
 
 @pytest.mark.repeat
-def test_the_commands_of_the_ci_example_pass(typed, tmp_path, php):
+@pytest.mark.parametrize("is_fixed", [False, True])
+def test_the_commands_of_the_ci_example_pass_only_after_the_fix(is_fixed, typed, tmp_path, php):
     workflow = dict(blocks_of("docs/ci.md"))["yaml"]
     steps = yaml.safe_load(workflow)["jobs"]["every-schedule"]["steps"]
     given = [step["with"] for step in steps if "with" in step]
     lock, worker, repaired, _ = blocks("php")
     (tmp_path / "RedisLock.php").write_text(
-        lock[: lock.index("    public function rel")] + repaired + "}"
+        lock[: lock.index("    public function rel")] + repaired + "}" if is_fixed else lock
     )
     (tmp_path / "worker.php").write_text(worker)
     for inputs in given:
         program = inputs["worker"].replace("tests/lock/", "")
         result, code = typed(["explore", program, *shlex.split(inputs["options"])])
-        assert code == 0, result
+        assert code == (0 if is_fixed else 1), result
     assert len(given) == 2

@@ -1,4 +1,4 @@
-"""Every recommended Redis lock passes the `correct-lock` command that the checklist prints."""
+"""Every recommended Redis lock passes the command that the checklist prints."""
 
 import shlex
 import textwrap
@@ -89,7 +89,7 @@ def test_a_listing_holds(shop, pattern, variant, stack):
         for recipe in catalogue().recipes.values()
         for n, fix in enumerate(recipe.fixes)
         for snippet in fix.snippets
-        if snippet.command
+        if "correct-lock" in snippet.command
     ],
 )
 def test_a_snippet_holds(shop, snippet):
@@ -101,6 +101,21 @@ def test_a_snippet_holds(shop, snippet):
         source = snippet.source.partition("// Anywhere else")[0]
         (shop.folder / "routes/console.php").write_text(template.replace("SNIPPET", source))
     verify(shop, snippet.verify, snippet.command).expect("holds", "API_URL/")
+
+
+@pytest.mark.repeat
+@needs()
+@pytest.mark.parametrize(
+    ("lock", "verdict"),
+    [("->onOneServer()", "holds"), ("->withoutOverlapping()", "violated"), ("", "violated")],
+)
+def test_a_scheduled_task_passes_only_on_one_server(shop, lock, verdict):
+    [snippet] = catalogue().recipes["cron_on_every_server"].fixes[0].snippets
+    [marker] = (code for code in snippet.verify.split("`") if "labkit: effect" in code)
+    source = snippet.source.replace("->onOneServer()", lock + marker)
+    console = WORKERS["console"]["schedule"].replace("SNIPPET", source)
+    (shop.folder / "routes/console.php").write_text(console)
+    verify(shop, snippet.verify, snippet.command).expect(verdict)
 
 
 def filled_in(recipe, syntax, comment, work):

@@ -59,11 +59,14 @@ def test_the_database_guide_prints_the_documented_output(typed, tmp_path, php): 
     output, code = typed(words)
     assert starts_as_shown(output.out, broken) and code == 1, output.out
     assert first_fix(output.out).startswith("Conditional update")  # which `repaired` is
+    with_query = shlex.split(PAGE[6][1])[1:]
+    output, code = typed([*with_query, "--first"])
+    assert code == 1, output
     first, last = worker.index("$stock = "), worker.index("if ($redis->get")
     (tmp_path / "worker.php").write_text(worker[:first] + repaired + worker[last:])
     output, code = typed(words)
     assert output.out.startswith(holds) and code == 0, output.out
-    output, code = typed(shlex.split(PAGE[6][1])[1:])  # with faults and a query
+    output, code = typed(with_query)
     assert code == 0, output
 
 

@@ -1,0 +1,86 @@
+"""Explain why a worker that starts late, like a scheduled job's second server, repeats the work."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from locklab.command.report.advice import Advice, Cause
+from locklab.command.report.races import Operation
+from locklab.drawing.captions import duration
+from locklab.engine.invariants.builtin import one_effect_per_key
+from locklab.engine.invariants.locks.leases import lease_spans
+from locklab.engine.invariants.locks.work import key_name
+from locklab.engine.model import schedule as moves
+from locklab.engine.model.trace import Step, Trace
+
+
+class RepeatedRun(NamedTuple):
+    explanation: str
+    steps: set[int]
+    advice: Advice
+    cause: Cause | None
+
+
+def repeated_run(trace: Trace, damage: list[Operation]) -> RepeatedRun | None:
+    """`damage` has the writes to the data that the violation mentions."""
+    if len(trace.worker_names) != 2 or any(step.move.is_fault for step in trace.steps):
+        return None
+    for first, late in trace.worker_names, trace.worker_names[::-1]:
+        if not (start := _late_start(trace, late)):
+            continue
+        if one_effect_per_key.name in str(trace.rule) and _repeats_effect(trace, first, late):
+            advice = Advice.KEY_PER_PERIOD
+        elif _repeats_write(damage, first, start):
+            advice = Advice.RECORDED_RUN
+        else:
+            continue
+        why, steps, cause = _why_no_key_helped(trace, first, late)
+        text = f"{late} started {duration(start.at_ms)} late, and did {first}'s work again. {why}"
+        return RepeatedRun(text, steps, advice, cause)
+    return None
+
+
+def _late_start(trace: Trace, worker: str) -> Step | None:
+    """Return the step in which the worker wakes, if it has sent no command before."""
+    for step in trace.steps:
+        if step.move.worker == worker:
+            break
+        if step.move.kind == moves.TIME and f"{worker} wakes" in step.notes:
+            return step
+    return None
+
+
+def _repeats_effect(trace: Trace, first: str, late: str) -> bool:
+    """Ask the violation, because an effect before a worker's first command belongs to no step."""
+    return str(trace.broken).startswith(late) and f"which {first} had" in str(trace.broken)
+
+
+def _repeats_write(damage: list[Operation], first: str, start: Step) -> bool:
+    """Whether both workers sent the same kinds of write, one before the start and one after it."""
+    before = [(e.target, e.exchange.command.name) for e in damage if e.worker == first]
+    after = [(e.target, e.exchange.command.name) for e in damage if e.worker != first]
+    is_serial = all(each.visible_at < start.number for each in damage if each.worker == first)
+    return is_serial and before == after and any(e.exchange.command.statement for e in damage)
+
+
+def _why_no_key_helped(trace: Trace, first: str, late: str) -> tuple[str, set[int], Cause | None]:
+    claims = [e for e in lease_spans(step.transition for step in trace.steps) if e.is_atomic]
+    earlier, later = ({e.key: e for e in claims if e.worker == name} for name in (first, late))
+    # A key that was meant to stay explains more than a lock that is held beside it.
+    for old in sorted(earlier.values(), key=lambda claim: claim.is_released):
+        name = f'"{key_name(old.key)}"'
+        if (new := later.get(old.key)) and old.end:
+            text = (
+                f"{name} had already expired (step {old.end}), so its TTL is too short."
+                if old.has_expired
+                else f"{first} had already released {name} (step {old.end}), and a lock prevents "
+                "only an overlap."
+            )
+            return text, {old.start, old.end, new.start}, Cause.REPEATED
+        if new := next((claim for key, claim in later.items() if key not in earlier), None):
+            text = (
+                f"They claimed different keys, {name} (step {old.start}) and "
+                f'"{key_name(new.key)}" (step {new.start}).'
+            )
+            return text, {old.start, new.start}, None
+    return f"No record of {first}'s run stopped it.", set(), None
