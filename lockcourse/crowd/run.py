@@ -24,7 +24,8 @@ from locklab.engine.model.schedule import TIME
 from locklab.engine.model.trace import Trace
 from locklab.engine.model.transitions import Transition, Turn, matches, written_keys
 from locklab.engine.program import Setup
-from locklab.engine.run_once import run_once
+from locklab.engine.replay import simulate
+from locklab.engine.run_once import SharedLockHeld, run_once
 from locklab.engine.runtime.handles import Me
 from locklab.engine.runtime.process import call
 
@@ -90,12 +91,14 @@ class Run:
         expiries_ms: the times at which a lock expired.
         warning: why some requests did not finish, or "" if all did.
         printed: the first lines that they printed, each with its time and its request.
+        was_restarted: whether a `threading.Lock` kept the requests from running only once.
     """
 
     requests: list[Request]
     expiries_ms: list[int]
     warning: str
     printed: list[str]
+    was_restarted: bool
 
     @property
     def spans(self) -> list[Span]:
@@ -131,6 +134,11 @@ class Run:
         """Explain a total that may surprise the reader, or return ""."""
         if self.warning:
             return ""
+        if self.was_restarted:
+            return (
+                "A threading.Lock has no effect across servers. The requests were restarted to "
+                "show that, so do not trust your Python variables. Use me.redis.lock()."
+            )
         if not self.spans and any(each.end_ms > each.arrival_ms for each in self.requests):
             return "A sleep counts as waiting. For slow work, call me.work(seconds)."
         if noun == DEFAULT_NOUN and any(len(each.work) > 1 for each in self.requests):
@@ -191,10 +199,17 @@ def send_requests(handler: Handler, count: int, per_second: float, setup: Setup 
         me.sleep((_LEAD_MS + arrivals_ms[me.name]) / 1000)
         return repr(call(handler, me))  # now, because a later request may change the object
 
-    trace = run_once(request, workers="".join(arrivals_ms), setup=setup, moves_max=MAX_STEPS)
+    names, was_restarted = "".join(arrivals_ms), False
+    try:
+        trace = run_once(request, workers=names, setup=setup, moves_max=MAX_STEPS)
+    except SharedLockHeld:  # Restarting the holder frees it, as if each request had its own.
+        trace = simulate(request, workers=names, setup=setup, moves_max=MAX_STEPS)
+        was_restarted = True
     locks = _lock_keys(trace)
     requests = _requests(trace, arrivals_ms, locks)
-    return Run(requests, _expiries_ms(trace, locks), _warning(trace), _printed(trace))
+    return Run(
+        requests, _expiries_ms(trace, locks), _warning(trace), _printed(trace), was_restarted
+    )
 
 
 def _validate(handler: object, count: object, per_second: object) -> None:

@@ -31,6 +31,10 @@ from locklab.engine.search.state_space import STORE_STATE, WORKERS, StateSpace
 _REAL_LOCK = SimpleNamespace(factory=threading.Lock, type=LockType)
 
 
+class SharedLockHeld(NotModelled):
+    """A suspended worker holds a real lock, on which the next one would block the whole process."""
+
+
 def run_once(
     worker: Worker | Mapping[str, Worker],
     *,
@@ -94,8 +98,7 @@ class _SingleRun(Execution):
 
     def step(self) -> None:
         if any(lock.locked() for locks in self._python_locks for lock in locks):
-            # All workers run on one real thread, which the next `acquire` would block forever.
-            raise NotModelled(
+            raise SharedLockHeld(
                 "A worker holds a shared threading.Lock while it works or waits. Workers stand for "
                 "separate processes, which such a lock cannot keep apart. Use me.redis.lock()."
             )

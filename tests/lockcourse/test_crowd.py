@@ -2,6 +2,7 @@
 
 import threading
 import time
+from collections import defaultdict
 from dataclasses import astuple
 from xml.etree import ElementTree
 
@@ -193,3 +194,15 @@ def test_an_endless_run_never_looks_complete(monkeypatch, handler, reason):
 def test_bad_arguments_are_explained(handlers, options, message):
     with pytest.raises(LabkitError, match=message):
         many_requests(handlers, **options)
+
+
+@pytest.mark.parametrize("locks", [{"report": threading.Lock()}, defaultdict(threading.Lock)])
+def test_a_threading_lock_is_drawn_without_effect(locks):
+    def report(me):
+        with locks["report"]:
+            if not me.redis.get("report"):
+                me.work(2)
+                me.redis.set("report", "new")
+
+    description = repr(many_requests(report, requests=3))
+    assert "3 builds" in description and "A threading.Lock has no effect" in description
