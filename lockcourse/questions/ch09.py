@@ -63,7 +63,8 @@ QUESTIONS = {
     ),
     "09-incidents": Question(
         "First write down the cause of each incident. Incidents 1 and 3 both lose locks, so a "
-        "colleague raises the TTL from 2 to 10 seconds. Which of them still loses locks?",
+        "colleague raises the TTL from 2 to 10 seconds. Which of them still loses locks "
+        "during this minute?",
         [
             Choice(
                 (),

@@ -78,16 +78,23 @@
 
   // -- text alternatives --------------------------------------------------------------------------
 
-  /** Jupyter shows SVG in an `img` without `alt`, which hides its description from screen readers. */
-  function describePictures(notebookNode) {
+  /** An SVG describes itself, and a chart comes with its data as plain text. */
+  function descriptionOf({ data }) {
+    const svg = data["image/svg+xml"] && new DOMParser().parseFromString(data["image/svg+xml"], "image/svg+xml");
+    return svg?.querySelector("desc")?.textContent ?? data["text/plain"] ?? "A picture without a description";
+  }
+
+  /** Jupyter shows a picture in an `img` without `alt`, which screen readers cannot describe. */
+  function describePictures(notebook) {
     const describe = () => {
-      for (const image of notebookNode.querySelectorAll(".jp-RenderedSVG img:not([alt])")) {
-        const source = decodeURIComponent(image.src.slice(image.src.indexOf(",") + 1));
-        const svg = new DOMParser().parseFromString(source, "image/svg+xml");
-        image.alt = svg.querySelector("desc")?.textContent ?? "A picture without a description";
+      for (const { outputArea } of notebook.widgets) {
+        outputArea?.widgets.forEach(({ node }, index) => {
+          const image = node.querySelector(":is(.jp-RenderedSVG, .jp-RenderedImage) img:not([alt])");
+          if (image) image.alt = descriptionOf(outputArea.model.get(index));
+        });
       }
     };
-    new MutationObserver(describe).observe(notebookNode, { childList: true, subtree: true });
+    new MutationObserver(describe).observe(notebook.node, { childList: true, subtree: true });
     describe();
   }
 
@@ -242,7 +249,7 @@
       await context.ready;
       if (context.model.sharedModel.cells.some(({ source }) => /\blabkit\b/.test(source))) {
         panel.addClass(WORKBOOK);
-        describePictures(panel.content.node);
+        describePictures(panel.content);
         await watchKernel(context);
       }
     });
