@@ -22,21 +22,20 @@ WIDTH = 80
 OK = "OK"
 PROBLEMS = MISSING, TOO_OLD, TOO_NEW, BROKEN = "Missing", "Too old", "Too new", "Cannot be loaded"
 OLDEST_PYTHON = (3, 11)
-#: For each package: its module, its minimum version and, optionally, the first untested version. A
-#: test keeps these in sync with pyproject.toml.
-NEEDED = {
-    "jupyterlab": ("jupyterlab", "4.4"),
-    "notebook": ("notebook", "7.4"),
-    "ipywidgets": ("ipywidgets", "8.1"),
-    "matplotlib": ("matplotlib", "3.10"),
-    "nbval": ("nbval", "0.11"),
-    "pytest": ("pytest", "9.0"),
-    "redis": ("redis", "8.0", "8.3"),
-    "hiredis": ("hiredis", "3.2"),
-    "fakeredis": ("fakeredis", "2.40", "2.42"),
-    "lupa": ("lupa", "2.1"),
-    "greenlet": ("greenlet", "3.2"),
-}
+#: The packages to import. Lock Lab's own metadata has the versions that it accepts.
+NEEDED = (
+    "jupyterlab",
+    "notebook",
+    "ipywidgets",
+    "matplotlib",
+    "nbval",
+    "pytest",
+    "redis",
+    "hiredis",
+    "fakeredis",
+    "lupa",
+    "greenlet",
+)
 JUPYTER = {"jupyterlab", "notebook", "nbval"}
 WORKBOOK = {*JUPYTER, "ipywidgets", "matplotlib", "pytest"}
 PHP_EXTENSIONS = {"redis": "phpredis", "pdo_mysql": "pdo_mysql", "pdo_pgsql": "pdo_pgsql"}
@@ -68,7 +67,7 @@ def report(labkit_version: str) -> tuple[list[str], int]:
     Args:
         labkit_version: the version of Lock Lab to display.
     """
-    states = {package: _state(package, *NEEDED[package]) for package in NEEDED}
+    states = {package: _state(package, *_bounds(package)) for package in NEEDED}
     missing = {package for package in states if states[package][0] == MISSING}
     if checker_only := JUPYTER <= missing <= WORKBOOK:  # installed without the workbook extra
         states = {package: states[package] for package in states if package not in WORKBOOK}
@@ -122,7 +121,21 @@ def _readers_choice() -> tuple[list[str], bool]:
     return [f"{choice}, and a trial answer ran."], True
 
 
-def _state(package: str, module: str, oldest: str, untested: str = "") -> tuple[str, str, str]:
+def _bounds(package: str) -> tuple[str, str]:
+    """Return the minimum version and the first untested one, or "" where there is no bound.
+
+    `packaging` may be missing, so this reads only the `>=` and `<` that pyproject.toml uses.
+    """
+    try:
+        requirements = importlib.metadata.requires("locklab") or []
+    except importlib.metadata.PackageNotFoundError:  # a clone that has not been installed
+        requirements = []
+    requirement = next((line for line in requirements if re.match(rf"{package}[\[<>]", line)), "")
+    bounds = dict(re.findall(r"(>=|<)([\d.]+)", requirement))
+    return bounds.get(">=", ""), bounds.get("<", "")
+
+
+def _state(package: str, oldest: str, untested: str) -> tuple[str, str, str]:
     """Return a package's (status, version, details).
 
     This also imports the package, because a build for the wrong platform still has valid metadata.
@@ -136,7 +149,7 @@ def _state(package: str, module: str, oldest: str, untested: str = "") -> tuple[
     if untested and _numbers(version) >= _numbers(untested):
         return TOO_NEW, version, f"{version}, requires a version below {untested}"
     try:
-        importlib.import_module(module)
+        importlib.import_module(package)
     except Exception as error:  # omit the message, which may contain a local path
         return BROKEN, version, type(error).__name__
     return OK, version, ""

@@ -11,7 +11,6 @@ import tomllib
 from pathlib import Path
 
 import pytest
-from packaging.specifiers import SpecifierSet
 
 import labkit
 from labkit import __main__
@@ -54,7 +53,7 @@ def break_package(monkeypatch, kind: str, name: str) -> None:
         return "0.0.1rc1" if kind == checkup.TOO_OLD else "99.0"
 
     def loaded(module: str):
-        if module == checkup.NEEDED[name][0]:
+        if module == name:
             raise OSError("/home/jane/lib/x.so: cannot open shared object file")
         return load(module)
 
@@ -101,14 +100,16 @@ def test_an_old_package_is_reported_with_the_minimum_version(monkeypatch):
     break_package(monkeypatch, checkup.TOO_OLD, "redis")
     shown, code = screen()
     assert code == 1
-    assert "Too old: redis (0.0.1rc1, requires 8.0)." in shown
+    assert f"Too old: redis (0.0.1rc1, requires {checkup._bounds('redis')[0]})." in shown
 
 
 def test_a_too_new_package_is_reported_with_the_upper_bound(monkeypatch):
     break_package(monkeypatch, checkup.TOO_NEW, "redis")
     shown, code = screen()
     assert code == 1
-    assert "Too new: redis (99.0, requires a version below 8.3)." in shown
+    assert (
+        f"Too new: redis (99.0, requires a version below {checkup._bounds('redis')[1]})." in shown
+    )
 
 
 def test_an_import_error_is_reported_without_its_path(monkeypatch):
@@ -279,11 +280,12 @@ def test_missing_optional_programs_get_install_advice_and_pass(monkeypatch, syst
 def test_accepted_versions_match_pyproject():
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
     asked = {r.name: r.specifier for r in requirements(project, "workbook")}
-    assert checkup.NEEDED.keys() - {"lupa"} <= asked.keys()
-    for package, (_, oldest, *untried) in checkup.NEEDED.items():
-        known = SpecifierSet(",".join([f">={oldest}", *(f"<{version}" for version in untried)]))
-        assert asked.get(package, known) == known
-    assert checkup.NEEDED.keys() <= locked((ROOT / "requirements.lock").read_text("utf-8")).keys()
+    assert {*checkup.NEEDED} - {"lupa"} <= asked.keys()
+    for package in checkup.NEEDED:
+        bounds = {bound.operator: bound.version for bound in asked.get(package, ())}
+        assert checkup._bounds(package) == (bounds.pop(">=", ""), bounds.pop("<", ""))
+        assert not bounds
+    assert {*checkup.NEEDED} <= locked((ROOT / "requirements.lock").read_text("utf-8")).keys()
 
 
 def test_check_is_the_default_command(capsys):
