@@ -40,7 +40,7 @@ dependencies:
   - pip:
       - redis==8.2.1
       - hiredis==3.5.0
-      - fakeredis==2.41.0
+      - fakeredis==2.42.1
       - lupa==2.8  # optional dependency of fakeredis, needed for Lua scripts
       - sqlglot==30.41.0
       - --editable .  # Lock Lab itself, including the labkit package that the notebooks import

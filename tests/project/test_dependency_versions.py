@@ -1,4 +1,4 @@
-"""Run tests against the newest and the oldest packages that pyproject.toml allows.
+"""Run tests against the newest and the oldest packages.
 
 Users who install with pip do not get the versions in requirements.lock.
 """
@@ -14,6 +14,11 @@ from tests.project.source import ROOT
 from tests.project.test_images import empty_environment, uv
 
 pytestmark = pytest.mark.needs("downloads")
+#: The project's own options need plugins that a small environment does not have.
+PRIVATE_APIS = [
+    "--override-ini=addopts=--import-mode=importlib",
+    "tests/locklab/engine/redis/test_private_apis.py",
+]
 
 
 def assert_tests_pass(folder, install, arguments):
@@ -48,9 +53,14 @@ def test_the_private_apis_that_we_use_exist_in_the_oldest_packages(tmp_path):
             "pytest>=9.0",
             *bounded,
         ],
-        # The project's own options need plugins that this environment does not have.
-        arguments=[
-            "--override-ini=addopts=--import-mode=importlib",
-            "tests/locklab/engine/redis/test_private_apis.py",
-        ],
+        arguments=PRIVATE_APIS,
     )
+
+
+@pytest.mark.needs("newest-packages")
+def test_the_private_apis_that_we_use_exist_beyond_our_upper_bounds(tmp_path):
+    """A failure affects no user yet. It shows what to adapt before the bounds can rise."""
+    overrides = tmp_path / "overrides.txt"
+    overrides.write_text("redis\nfakeredis[lua]\n")
+    install = ["--requirements=pyproject.toml", f"--overrides={overrides}", "pytest"]
+    assert_tests_pass(tmp_path / "environment", install, PRIVATE_APIS)
