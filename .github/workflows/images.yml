@@ -1,5 +1,6 @@
 # Builds and tests the Binder, offline workbook and checker images. It runs weekly, because Binder
 # resolves its conda packages on every build and can break without a change to this repository.
+# Started on a release's tag, it also publishes the checker under that version.
 name: images
 
 on:
@@ -52,6 +53,9 @@ jobs:
       - run: >
           docker run --rm --cap-add SYS_PTRACE -v "$PWD/examples/php":/app lock-lab-checker explore
           "php phpredis.php" --set balance=100 --check mutual-exclusion --pauses 0
+      - name: A release's tag must match its version
+        if: github.ref_type == 'tag'
+        run: test "$(docker run --rm lock-lab-checker --version)" = "locklab ${GITHUB_REF_NAME#v}"
       - run: docker save lock-lab-checker | gzip > checker.tar.gz
       - uses: actions/upload-artifact@v7
         with:
@@ -78,4 +82,7 @@ jobs:
           docker load --input checker.tar.gz
           docker tag lock-lab-checker "$image"
           docker login ghcr.io --username "$ACTOR" --password-stdin <<<"$TOKEN"
-          docker push "$image"
+          if [[ $GITHUB_REF_TYPE == tag ]]; then
+            docker tag lock-lab-checker "$image:${GITHUB_REF_NAME#v}"
+          fi
+          docker push --all-tags "$image"
