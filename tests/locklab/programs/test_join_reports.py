@@ -51,4 +51,5 @@ def test_a_locking_join_gets_a_verdict_once_it_is_split():
     report = " ".join(str(check(READ)).split())
     assert "split the locking join" in report and "<its key> FOR UPDATE" not in report
     customer = "SELECT wallet_id FROM customers WHERE id = 1"
-    assert check(customer, "SELECT points FROM wallets WHERE id = 1").verdict == "holds within bounds"
+    wallet = "SELECT points FROM wallets WHERE id = 1"
+    assert check(customer, wallet).verdict == "holds within bounds"
