@@ -45,12 +45,16 @@ def explored(run):
     return interfaces.explore([mode], *options)
 
 
-def test_the_version_is_the_packages_and_greater_than_every_released_one():
+def test_the_version_is_the_packages_and_agrees_with_the_changelog():
     version = interfaces.version()
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
     assert version == project["version"]
     released = [Version(old["version"]) for old in RECORDED.values() if "version" in old]
-    assert Version(version) > max(released), "Raise the version after each release."
+    heading = (ROOT / "CHANGELOG.md").read_text("utf-8").partition("\n## ")[2].split()[0]
+    if heading == "Unreleased":
+        assert Version(version) > max(released), "Raise the version after each release."
+    else:
+        assert version == heading == str(max(released)), "Follow 'Release' in CONTRIBUTING.md."
 
 
 @pytest.mark.slow(portable=True)
