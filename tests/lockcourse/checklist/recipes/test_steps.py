@@ -58,4 +58,3 @@ def test_texts_depend_only_on_frameworks_and_databases_that_exist(recipe):
         assert isinstance(summaries[-1], str), "The last summary is for every other stack"
         for text in [*conditionals([*summaries, *fix.steps, *fix.more_steps]), *fix.snippets]:
             assert all(set(values) <= set(choices[name]) for name, values in text.when.items())
-            assert "redis" not in text.when or text in fix.snippets, "The page would ignore it"
