@@ -161,12 +161,14 @@ class RepeatedPath:
 
     @property
     def warning(self) -> str:
+        commands = (step.transition.command for step in self.writes.values())
+        may_be_cache = all(command and command.store == "redis" for command in commands)
         return (
             f"Warning: {' and '.join(self.workers)} can both take the branch below, which only the "
             "first takes if they run one at a time. The data ends up the same, but anything else "
             "in that branch, such as sending an email, happens twice. If that matters, claim the "
             "work first with a conditional write."
-        )
+        ) + " If it fills a cache, check it for a stampede with correct-lock." * may_be_cache
 
     def __str__(self) -> str:
         return "\n  ".join([self.warning, *self.writes])

@@ -42,6 +42,7 @@ from locklab.engine.search.timed_schedule import Oversleep, TimedSchedule
 from locklab.engine.soundness.gaps import find_gaps
 from locklab.engine.soundness.real_clock import on_real_clock
 from locklab.engine.soundness.timed_work import TimedWork
+from locklab.engine.soundness.unsimulated import find_unsimulated_resources
 
 
 class Stages:
@@ -105,7 +106,9 @@ class Stages:
                 invariant, self._space, self._bounds.moves_max, self._bounds.states_max
             )
             self._lock_searches.append(search)
-            search.run(self._report_lock_search)
+            # Without a Redis lock, a file lock or another server may still keep the workers apart.
+            if not (search.missing_lock and find_unsimulated_resources(self._program.functions)):
+                search.run(self._report_lock_search)
             if search.path is not None:
                 self._lock_failure = self._replayable(search, search.path)
                 return False

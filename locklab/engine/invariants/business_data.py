@@ -183,7 +183,9 @@ def _other_invariant_hint(data: DataAccess) -> str:
     other = "To test that data itself, check the final state."
     records = (write.record for writes in data.solo_writes for write in writes)
     if any(each.expires_at_ms and not is_session(each) for each in records):
-        return f"{cache} If the job should change other data, a{_reach_hint()[1:]}"
+        return (
+            f"{cache} If the job should change other data, it has not reached it. {_reach_hint()}"
+        )
     return f"{_reach_hint()} {other} {cache}"
 
 

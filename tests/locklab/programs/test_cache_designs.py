@@ -112,3 +112,24 @@ def test_the_manuals_command_judges_each_design(tmp_path, monkeypatch, capsys, l
     main(shlex.split(" ".join([command, *options])))
     report = capsys.readouterr().out
     assert re.match(headline, report), report
+
+
+@pytest.mark.parametrize(
+    "on_miss, options, code, text",
+    [
+        (
+            "flock($file = fopen('lock', 'c'), LOCK_EX) && $remember()",
+            ["--check=correct-lock"],
+            2,
+            "No lock was found",
+        ),
+        ("$redis->set('report', $fetch())", [], 0, "for a stampede with correct-lock"),
+    ],
+    ids=["a-file-lock-is-undecided", "a-default-pass-points-to-correct-lock"],
+)
+def test_other_caches(tmp_path, monkeypatch, capsys, on_miss, options, code, text):
+    monkeypatch.chdir(tmp_path)
+    Path("api.json").write_text('{"sales": 5}')
+    Path("report.php").write_text(PHP.replace("ON_MISS", on_miss))
+    assert main(["explore", "php report.php", "--http=API_URL=api.json", *options]) == code
+    assert text in capsys.readouterr().out
