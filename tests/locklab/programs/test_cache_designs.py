@@ -123,7 +123,12 @@ def test_the_manuals_command_judges_each_design(tmp_path, monkeypatch, capsys, l
             2,
             "No lock was found",
         ),
-        ("$redis->set('report', $fetch())", [], 0, "for a stampede with correct-lock"),
+        (
+            "$redis->set('report', $fetch())",
+            ["--output=ignore"],
+            0,
+            "for a stampede with correct-lock",
+        ),
     ],
     ids=["a-file-lock-is-undecided", "a-default-pass-points-to-correct-lock"],
 )
