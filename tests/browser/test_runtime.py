@@ -63,6 +63,7 @@ def assert_same_as_native(page, source):
 
 
 LUA_SCRIPTS = [
+    "return misspelled",
     r"return {1, 2.9, -2.9, 2^53, 1e17, true, false, 'a', nil, 'after nil'}",
     r"return {tostring(1e15), tostring(0.1), tostring(1/0), _VERSION, ('%d'):format(-2^31)}",
     r"return string.format('%5.1f%% %s %x %.0f', 2.25, 'a', 255, 2^40)",

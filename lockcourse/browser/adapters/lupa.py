@@ -79,7 +79,16 @@ class LuaRuntime:
         released: the references that Lua may forget at the next request.
     """
 
-    def __init__(self, *, encoding: None, unpack_returned_tuples: bool) -> None:
+    def __init__(
+        self,
+        *,
+        encoding: None,
+        unpack_returned_tuples: bool,
+        # These restrict Lua's access to Python, which the bridge never grants.
+        register_eval: bool = False,
+        register_builtins: bool = False,
+        attribute_filter: object = None,
+    ) -> None:
         self.objects: dict[int, Any] = {}
         self.released: list[int] = []
         self._state = _lua().open()
@@ -90,8 +99,8 @@ class LuaRuntime:
     def globals(self) -> Any:
         return self.request("globals")
 
-    def execute(self, code: str | bytes) -> Any:
-        return self.request("execute", code)
+    def execute(self, code: str | bytes, *arguments: Any) -> Any:
+        return self.request("execute", code, *arguments)
 
     def eval(self, code: str) -> Any:
         return self.execute(f"return {code}")

@@ -8,7 +8,7 @@ local error, ipairs, loadstring, pairs, pcall = error, ipairs, loadstring, pairs
 local getmetatable, newproxy, select, setfenv = getmetatable, newproxy, select, setfenv
 local concat, tostring, type, unpack = table.concat, tostring, type, unpack
 local byte, format, gmatch, gsub = string.byte, string.format, string.gmatch, string.gsub
-local tonumber = tonumber
+local rawget, tonumber = rawget, tonumber
 os.execute = nil
 
 local references, last_reference = {}, 0 -- the values that Python refers to, by number
@@ -120,6 +120,9 @@ function operations.globals()
 end
 
 function operations.get(request)
+  if request[2] == globals then -- fakeredis lets Python read a missing global, but not Lua code.
+    return pack(rawget(globals, request[3]))
+  end
   return pack(request[2][request[3]])
 end
 
@@ -146,7 +149,7 @@ function operations.execute(request)
   if not chunk then
     error("error loading code: " .. problem, 0)
   end
-  return pack(chunk())
+  return pack(chunk(unpack(request, 3, request.n)))
 end
 
 function operations.table(request)
