@@ -18,7 +18,6 @@ These guesses keep to the rule:
     business_data              holds -> undecided        is_bookkeeping, is_failed_job
     unserved_requests          any verdict -> an error   is_log, is_cache, is_session
     unserved_requests          only the advice           is_login_page
-    locks.fills                violated -> undecided     is_bookkeeping, is_session
     business_data              only the advice           is_session
     report.diagnosis           only the explanation      is_queue_name
     report.locks               only the explanation      is_lock_name

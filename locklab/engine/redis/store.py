@@ -63,6 +63,9 @@ _UNSUPPORTED_BLOCKING = {
 }
 #: Commands whose reply is random, or depends on history that snapshots do not capture.
 _NONDETERMINISTIC = {"LASTSAVE", "RANDOMKEY", "SRANDMEMBER", "SPOP", "HRANDFIELD", "ZRANDMEMBER"}
+#: fakeredis has these from 2.42. They stay unknown, because INFO differs between runs, snapshots
+#: omit the configuration, and the engine's analyses do not know what the others read or wait for.
+_HIDDEN = {"info", "config get", "bitfield_ro", "eval_ro", "evalsha_ro", "touch", "wait"}
 NULL_ARRAY = b"*-1\r\n"
 #: Commands whose reply order depends on Python's hash seed, so it has to be normalized.
 _UNORDERED_REPLIES = {b"SMEMBERS", b"SINTER", b"SUNION", b"SDIFF"}
@@ -178,7 +181,7 @@ class FakeRedis:
             if name.upper() in _TTL_READS and arguments:
                 key = in_database(command.db, arguments[0].decode("utf-8", "backslashreplace"))
                 self.ttl_reads[command.argvs].add(key)
-        if reply.startswith(b"-ERR unknown command"):
+        if reply.startswith((b"-ERR unknown command", b"-ERR unknown subcommand")):
             raise NotModelled(self._unsupported_message(command, reply))
         error = next(filter(is_redis_rejection, session.errors), None)
         self.rejection = None if error is None else Rejection(str(command), error)
@@ -394,6 +397,8 @@ class Session(streams.StreamConnection):
         self.block_timeout_s = seconds
 
     def custom_command(self, name: str) -> Any:
+        if name in _HIDDEN:
+            raise private_apis.SimpleError(f"ERR unknown command '{name}'")
         return self.dialect.extra_commands.get(name)
 
     def eval(self, script: bytes, *arguments: Any) -> Any:

@@ -425,7 +425,9 @@ def sends(*words):
     return lambda me: me.redis.execute_command(*words)
 
 
-@pytest.mark.parametrize("words", [("BOGUS",), ("INFO",), ("CONFIG", "GET", "*")])
+@pytest.mark.parametrize(
+    "words", [("BOGUS",), ("INFO",), ("CONFIG", "GET", "*"), ("SCRIPT", "BOGUS"), ("TOUCH", "k")]
+)
 def test_an_unsupported_command_suggests_a_real_server(words):
     refused(NotModelled, f'does not support "{words[0]}".*locklab.servers', sends(*words))
 
