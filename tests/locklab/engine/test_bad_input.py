@@ -426,7 +426,7 @@ def sends(*words):
 
 
 @pytest.mark.parametrize(
-    "words", [("BOGUS",), ("INFO",), ("CONFIG", "GET", "*"), ("SCRIPT", "BOGUS"), ("TOUCH", "k")]
+    "words", [("BOGUS",), ("INFO",), ("CONFIG", "GET", "*"), ("CONFIG", "BOGUS"), ("TOUCH", "k")]
 )
 def test_an_unsupported_command_suggests_a_real_server(words):
     refused(NotModelled, f'does not support "{words[0]}".*locklab.servers', sends(*words))
