@@ -11,8 +11,9 @@ def write(stream: TextIO | None, text: str) -> None:
     """Write and flush. Output to a closed pipe or a closed terminal is discarded."""
     if stream is None:  # the process was started with this descriptor closed
         return
+    encoding = stream.encoding or "utf-8"  # It may not cover the text, such as a file's name.
     try:
-        stream.write(text)
+        stream.write(text.encode(encoding, "backslashreplace").decode(encoding))
         stream.flush()
     except OSError as error:
         if error.errno not in (errno.EPIPE, errno.EIO):

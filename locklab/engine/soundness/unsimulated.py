@@ -21,6 +21,7 @@ from locklab.engine.model.verdict import Doubt, Reason
 
 _MAX_LISTED_FILES = 5
 _NUMBER_IN_NAME = re.compile(r"(?<=[^/\d])\d+(?=[^/]*$)")
+_UNDECODED_BYTE = re.compile(r"[\udc80-\udcff]")  # see os.fsdecode
 
 
 def find_unsimulated_resources(functions: Iterable[Any]) -> Doubt | None:
@@ -63,7 +64,7 @@ def find_shared_files(functions: Iterable[Any]) -> Doubt | None:
 
 def _pattern_for(path: str) -> str:
     """Also match the names that other runs generate, but never every file in a folder."""
-    folder, name = os.path.split(glob.escape(path))
+    folder, name = os.path.split(_UNDECODED_BYTE.sub("?", glob.escape(path)))
     pattern = file_pattern(name)
     return os.path.join(folder, pattern if pattern.strip("*.") else name)
 

@@ -138,7 +138,7 @@ class Sandbox:
         error = 0
         with contextlib.suppress(OSError, OverflowError):  # the kernel rejects invalid arguments
             if call.syscall in seccomp.FILE_SYSCALLS:
-                error = self._decide_file_call(call)
+                error = self._decide_file_call(listener, call)
             elif call.syscall == "listen":
                 self._own_listeners.add(call)
             elif call.syscall != "getrandom":
@@ -150,12 +150,14 @@ class Sandbox:
                     return
         seccomp.respond(listener, call, error)
 
-    def _decide_file_call(self, call: Notification) -> int:
+    def _decide_file_call(self, listener: int, call: Notification) -> int:
         """Record the call's changes and return 0, or return the errno with which it must fail."""
         changes, first_step = file_calls.changes(call), self._files.first_step
         if not (first_step.is_set() or all(RUNTIME_FILE.search(each.path) for each in changes)):
             first_step.wait()  # This is a spare, which may never be used.
-            changes = file_calls.changes(call)  # It raises OSError if the spare has been killed.
+            changes = file_calls.changes(call)
+        # After a signal or a kill, the memory that was read may no longer have held the path.
+        seccomp.require_pending(listener, call)
         for change in changes:
             if rejection := self._policy.file_rejection(change.path):
                 self.rejection = self.rejection or rejection

@@ -1,5 +1,12 @@
 """State that workers keep in files rules out "holds"; logs, caches and private files do not."""
 
+import os
+import shlex
+import signal
+import subprocess
+import sys
+import time
+
 import pytest
 
 from locklab import explore, process
@@ -89,3 +96,40 @@ def test_a_semaphore_is_private_if_only_one_worker_opens_it(name, verdict):
         "libc.sem_open(name, os.O_CREAT, 0o600, 1); libc.sem_unlink(name)"
     )
     assert two_workers(code).verdict == verdict
+
+
+INTERRUPTED_OPEN = """
+import ctypes, signal
+signal.signal(signal.SIGUSR1, lambda *_: None)
+path = ctypes.create_string_buffer(b"interrupted")
+ctypes.CDLL(None).creat(path, 0o644)
+path.value = b"reused"
+open(os.devnull, "w")  # waits until the sandbox has dealt with the first call
+"""
+
+
+def test_the_memory_of_an_interrupted_call_is_not_taken_for_a_path(monkeypatch):
+    read = seccomp.Notification.string
+
+    def read_late(call, pointer):
+        if read(call, pointer) == "interrupted":
+            os.kill(call.thread, signal.SIGUSR1)
+            while read(call, pointer) != "reused":
+                time.sleep(0.001)
+            interrupted.append(call)
+        return read(call, pointer)
+
+    interrupted = []
+    monkeypatch.setattr(seccomp.Notification, "string", read_late)
+    result = search(INTERRUPTED_OPEN)
+    assert interrupted and result.verdict == "holds within bounds"
+
+
+def test_a_name_that_is_not_utf8_is_reported_and_can_be_ignored():
+    def run(*options):
+        worker = shlex.join(command(r"open(b'caf\xe9.txt', 'w')"))
+        argv = [sys.executable, "-m", "locklab", "explore", worker, *options]
+        return subprocess.run(argv, capture_output=True, encoding="utf-8")
+
+    assert "--ignore-file 'caf?.txt'" in run().stdout
+    assert run("--ignore-file", "caf?.txt").returncode == 0
