@@ -106,8 +106,7 @@ class Stages:
                 invariant, self._space, self._bounds.moves_max, self._bounds.states_max
             )
             self._lock_searches.append(search)
-            # Without a Redis lock, a file lock or another server may still keep the workers apart.
-            if not (search.missing_lock and find_unsimulated_resources(self._program.functions)):
+            if not search.missing_lock or self._may_stampede(search):
                 search.run(self._report_lock_search)
             if search.path is not None:
                 self._lock_failure = self._replayable(search, search.path)
@@ -121,6 +120,10 @@ class Stages:
         if self._lock_searches and all(search.is_complete for search in self._lock_searches):
             self._reporter.announce(self._bounds.after_lock_search)
         return True
+
+    def _may_stampede(self, search: LockSearch) -> bool:
+        """Without a Redis lock, a file lock or another server may still keep the workers apart."""
+        return search.fills_cache and not find_unsimulated_resources(self._program.functions)
 
     def _report_lock_search(self, states: int) -> None:
         if self._reporter.is_due:

@@ -121,6 +121,10 @@ class LockSearch:
         return self._locks.missing
 
     @property
+    def fills_cache(self) -> bool:
+        return bool(self._locks.fills)
+
+    @property
     def checked(self) -> CheckedLocks:
         return CheckedLocks(
             self._locks.keys,
@@ -135,8 +139,6 @@ class LockSearch:
 
     def run(self, on_progress: Callable[[int], None]) -> None:
         """Search, and keep telling `on_progress` how many states have been seen."""
-        if self.missing_lock and not self._locks.fills:
-            return
         seen: set[tuple[State, _Disturbance]] = set()
         self._push(_Prefix(), [((), self.space.start)])
         while self._queue:
