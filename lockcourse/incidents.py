@@ -20,6 +20,7 @@ import redis.exceptions
 
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.formatting import first_lines
 from locklab.engine.model.trace import Trace
 from locklab.engine.run_once import run_once
 from locklab.engine.runtime.handles import Me
@@ -119,7 +120,8 @@ def measure(with_lock: MeasuredLock, incident: Incident, duration_s: int = DURAT
         workers["Z"] = clear_cache
     outage = (onset_s, math.inf) if incident is Incident.OUTAGE else None
     trace = run_once(workers, outage=outage, moves_max=_MAX_STEPS_PER_S * duration_s)
-    _show_output(trace)
+    for line in first_lines(trace.output.splitlines(), _MAX_PRINTED_LINES):
+        print(line)
     _check_ended(trace)
     return metrics.between(0, duration_s)
 
@@ -145,14 +147,6 @@ def _validate(with_lock: MeasuredLock) -> None:
             "The dashboards need an ordinary function, such as "
             "def with_measured_lock(me, key, work, record). Pass it without calling it."
         )
-
-
-def _show_output(trace: Trace) -> None:
-    lines = trace.output.splitlines()
-    for line in lines[:_MAX_PRINTED_LINES]:
-        print(line)
-    if len(lines) > _MAX_PRINTED_LINES:
-        print("... and more lines, which are not shown.")
 
 
 def _check_ended(trace: Trace) -> None:

@@ -19,7 +19,7 @@ from locklab.drawing.vocabulary import LOCK_KEYS
 from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended, Waiting
 from locklab.engine.model.contents import removed_names
 from locklab.engine.model.errors import LabkitError
-from locklab.engine.model.formatting import shortened
+from locklab.engine.model.formatting import first_lines, shortened
 from locklab.engine.model.schedule import TIME
 from locklab.engine.model.trace import Trace
 from locklab.engine.model.transitions import Transition, Turn, matches, written_keys
@@ -294,9 +294,7 @@ def _printed(trace: Trace) -> list[str]:
         if event.printed
         for line in event["text"].splitlines()
     ]
-    if omitted := len(lines[_MAX_PRINTED_LINES:]):
-        lines[_MAX_PRINTED_LINES:] = [f"  ... and {_counted(omitted, 'more line')}"]
-    return lines
+    return first_lines(lines, _MAX_PRINTED_LINES)
 
 
 def _warning(trace: Trace) -> str:

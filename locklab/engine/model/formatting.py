@@ -145,6 +145,18 @@ def shortened(text: str, width: int) -> str:
     return f"{text[: width - len(ELLIPSIS) - end]}{ELLIPSIS}{text[-end:]}"
 
 
+def first_lines(lines: list[str], limit: int) -> list[str]:
+    """Keep at most `limit` lines, and count the rest in a further one.
+
+    >>> first_lines(["a", "b", "c"], 1)
+    ['a', '  ... and 2 more lines']
+    """
+    omitted = len(lines) - limit
+    if omitted <= 0:
+        return lines
+    return [*lines[:limit], f"  ... and {omitted:,} more {'line' if omitted == 1 else 'lines'}"]
+
+
 def excerpt(text: str, other: str, width: int) -> str:
     """Shorten a long value, keeping the first place where it differs from the other one."""
     start = len(commonprefix([text, other])) - _CONTEXT_WIDTH
