@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from labkit.charts import collisions_chart as collisions_chart
     from labkit.charts import durations_chart as durations_chart
     from labkit.checklist_widget import checklist as checklist
-    from labkit.contention.chart import contention_chart as contention_chart
     from labkit.contention.sliders import contention_sliders as contention_sliders
     from labkit.dashboards import incident_dashboards as incident_dashboards
     from labkit.database_setting import choose_database as choose_database
@@ -56,6 +55,7 @@ if TYPE_CHECKING:
     from lockcompat.bugs.libraries import known_locks as known_locks
     from lockcompat.bugs.promises import frameworks as frameworks
     from lockcompat.bugs.showing import show_case as show_case
+    from lockcompat.notebooks.contention_charts import contention_chart as contention_chart
     from lockcompat.notebooks.final import final_table as final_table
     from lockcompat.notebooks.glossary import Glossary as Glossary
     from lockcompat.notebooks.selecting import select as select
@@ -131,7 +131,7 @@ _EXPORTS = locklab.EXPORTS | {
     "incident_dashboards": "labkit.dashboards",
     "lease_sliders": "labkit.sliders",
     "lease_picture": "lockcourse.bugs.lease_picture",
-    "contention_chart": "labkit.contention.chart",
+    "contention_chart": "lockcompat.notebooks.contention_charts",
     "contention_sliders": "labkit.contention.sliders",
     "contention_picture": "lockcourse.bugs.contention_picture",
     "many_requests": "lockcourse.crowd.picture",

@@ -1,9 +1,6 @@
-"""Figures and widgets about lock contention.
+"""An interactive view of a worker pool that competes for a lock, in `sliders`.
 
-    chart     the effect of the hold time
-    sliders   an interactive view of the worker pool
-
-The model behind them is `lockcourse.bugs.contention`.
+The model behind it is `lockcourse.bugs.contention`.
 """
 
 from typing import TYPE_CHECKING
@@ -11,7 +8,7 @@ from typing import TYPE_CHECKING
 from locklab.engine.model.lazy import lazy
 
 if TYPE_CHECKING:
-    from labkit.contention.chart import lost_requests_chart as lost_requests_chart
+    from lockcompat.notebooks.contention_charts import lost_requests_chart as lost_requests_chart
     from lockcompat.notebooks.services import dashboard as dashboard
     from lockcourse.bugs.contention import contend as contend
     from lockcourse.bugs.contention import mean_wait_ms as mean_wait_ms
@@ -21,7 +18,7 @@ if TYPE_CHECKING:
 _EXPORTS = {
     "contend": "lockcourse.bugs.contention",
     "dashboard": "lockcompat.notebooks.services",
-    "lost_requests_chart": ".chart",
+    "lost_requests_chart": "lockcompat.notebooks.contention_charts",
     "mean_wait_ms": "lockcourse.bugs.contention",
     "refused_share": "lockcourse.bugs.contention",
 }

@@ -1,4 +1,4 @@
-"""Charts of how the hold time affects requests that compete for a lock."""
+"""Charts of how a lock's hold time affects requests, for earlier editions of chapter 06."""
 
 from __future__ import annotations
 
