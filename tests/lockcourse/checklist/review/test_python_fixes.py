@@ -284,8 +284,8 @@ def test_a_wait_leaves_the_retry_limit_of_other_jobs_alone(
     code = REDIS_PY["dropped"].code.replace("from .models import Report", "")
     code = code.replace("bind=True", options) + "\nRETRY_SECONDS = 0"
     if uses_retry:
-        requeue = "self.signature_from_request().apply_async("
-        code = code.replace(requeue, "raise self.retry(max_retries=120, ")
+        requeue = "job = current.signature_from_request("
+        code = code.replace(requeue, "raise current.retry(max_retries=120, ")
     (tmp_path / "shop.py").write_text(f"URL = {worker.redis_url!r}{CELERY_APP}{code}", "utf-8")
     worker.client.set("lock:report:waiting", "another worker")
     command = [sys.executable, "-m", "celery", "-A", "shop", "worker", "--pool", "solo"]
