@@ -15,10 +15,11 @@ from locklab.sql import Statement
 _REDIS_ERRORS = re.compile(
     r"ERR (syntax error|unknown .*command|unsupported option|wrong number (of|or type of) arg"
     r"|number of keys can't|function not found|.* are not compatible"
-    r"|(user_script:\d+: )?script attempted to"
+    r"|(user_\w+:\d+: )?script attempted to"
     r"|.* not allowed from script|[\w ]* shebang|invalid stream ID|invalid condition"
     # Errors of the Lua compiler and interpreter, but not those that a script raises on purpose.
-    r"|error running script .*(error loading code|attempt to |bad argument))"
+    r"|error compiling function"
+    r"|(error running script .*|user_function:\d+: )(error loading code|attempt to |bad argument))"
     r"|.*command arguments must be strings",
     re.IGNORECASE,
 )

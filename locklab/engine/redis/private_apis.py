@@ -290,9 +290,16 @@ class FakeConnection(FakeSocket):
     def _lua_redis_call(
         self, runtime: Any, expected_globals: set[Any], op: bytes, *args: Any
     ) -> Any:
+        run = functools.partial(super()._lua_redis_call, runtime, expected_globals)
+        return self._call_from_lua(run, op, *args)
+
+    def _function_redis_call(self, runtime: Any, read_only: bool, *args: Any) -> Any:
+        run = functools.partial(super()._function_redis_call, runtime, read_only)
+        return self._call_from_lua(run, *args) if args else run()
+
+    def _call_from_lua(self, run: Callable[..., Any], *args: Any) -> Any:
         try:
-            argv = self.script_command(tuple(map(_convert_redis_arg, (op, *args))))
-            return super()._lua_redis_call(runtime, expected_globals, *argv)
+            return run(*self.script_command(tuple(map(_convert_redis_arg, args))))
         except SimpleError as error:
             self.on_error(error.value)
             raise
@@ -328,6 +335,12 @@ def databases(server: FakeServer) -> Mapping[int, Any]:
 def set_version(server: FakeServer, kind: Any, version: tuple[int, ...]) -> None:
     server.version, server.server_type = version, kind
     vars(server).pop("_lua_runtime", None)  # its globals depend on the version
+
+
+def function_libraries(server: FakeServer) -> dict[bytes, Any]:
+    """Return the server's own table of what FUNCTION LOAD has loaded. Each entry has its `code`."""
+    engine = vars(server).get("_lua_functions")  # created by the first FUNCTION command
+    return {} if engine is None else engine.libraries
 
 
 def raw_entries(database: Any) -> dict[bytes, Any]:

@@ -81,12 +81,14 @@ class Snapshot:
         watches: for each connection, its name, its watched keys and whether one has changed.
         waiters: the blocked commands, oldest first.
         random: the state of the random number generator for Lua scripts.
+        libraries: the loaded Redis Functions, as pairs of a name and a library.
     """
 
     keys: Mapping[tuple[int, bytes], Key]
     watches: tuple[tuple[str, frozenset[tuple[bytes, int]], bool], ...] = ()
     waiters: tuple[Waiter, ...] = ()
     random: int = lua.Random.START
+    libraries: tuple[tuple[bytes, Any], ...] = ()
 
     @property
     def sessions(self) -> Iterable[str]:
@@ -109,7 +111,8 @@ class Snapshot:
 
     @property
     def fingerprint(self) -> Any:
-        return self.data, self.watches, self.waiters, self.random
+        code = tuple(library.code for _, library in self.libraries)
+        return self.data, self.watches, self.waiters, self.random, code
 
     def deadline(self) -> int | None:
         """Return the time of the next expiry.
@@ -221,7 +224,8 @@ class FakeRedis:
             for name, session in sorted(self._sessions.items())
             if session.watched
         )
-        return Snapshot(keys, watches, tuple(self.waiters), self._random.state)
+        libraries = tuple(private_apis.function_libraries(self._server).items())
+        return Snapshot(keys, watches, tuple(self.waiters), self._random.state, libraries)
 
     def restore(self, snapshot: Snapshot) -> None:
         for session in self._sessions.values():
@@ -231,6 +235,9 @@ class FakeRedis:
             self._session(session_name).restore_watches(keys, dirty)
         self.waiters = list(snapshot.waiters)
         self._random.state = snapshot.random
+        libraries = private_apis.function_libraries(self._server)
+        libraries.clear()
+        libraries.update(snapshot.libraries)
 
     def replace_keys(self, keys: Mapping[tuple[int, bytes], Key]) -> None:
         """Replace the contents of all databases with `keys`."""
@@ -331,7 +338,7 @@ def _normalize_nonblocking(argv: Argv) -> Argv:
         raise NotModelled(
             f"{name} is nondeterministic, so a schedule that uses it cannot be replayed."
         )
-    # fakeredis 2.41 truncates the deadlines of these three commands to whole seconds. PSETEX
+    # fakeredis can truncate the deadlines of these three commands to whole seconds. PSETEX
     # and SETEX can be rewritten as SET, but GETEX has no equivalent.
     if name == "GETEX" and len(argv) > 2:
         raise NotModelled("GETEX with an expiry is not modelled: use GET and PEXPIRE.")

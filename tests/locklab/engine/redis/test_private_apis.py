@@ -20,6 +20,7 @@ import pytest
 import redis.asyncio
 import redis.client
 from fakeredis import FakeServer
+from fakeredis._commands import SUPPORTED_COMMANDS
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command
@@ -162,6 +163,21 @@ def server():
 @pytest.fixture
 def a(server):
     return RecordingConnection(server)
+
+
+def test_fakeredis_has_no_command_that_we_have_not_reviewed():
+    core = [name for name in SUPPORTED_COMMANDS if "." not in name]  # the others are modules'
+    assert len(core) <= 312, (
+        "Find the new commands in fakeredis's changelog. Add those that the engine does not model "
+        "to _HIDDEN in locklab/engine/redis/store.py, and then raise this number."
+    )
+
+
+def test_function_libraries_can_be_read_and_removed(server, a):
+    code = b"#!lua name=shop\nredis.register_function('f', function() end)"
+    a.execute(b"FUNCTION", b"LOAD", code)
+    assert private_apis.function_libraries(server).pop(b"shop").code == code
+    assert a.execute(b"FUNCTION", b"LIST") == []
 
 
 def test_fakeredis_distinguishes_status_error_and_data_replies(a):

@@ -1,8 +1,11 @@
 """Commands in Lua scripts get the same corrections and checks as those that a client sends."""
 
-import pytest
+from contextlib import suppress
 
-from locklab import replay
+import pytest
+from redis import ResponseError
+
+from locklab import explore, replay
 from locklab.engine.model.errors import NotModelled
 
 
@@ -27,3 +30,28 @@ def test_an_unsupported_command_is_rejected(call, command, options):
 
     with pytest.raises(NotModelled, match=command):
         replay(worker, "A", workers="A")
+
+
+LIBRARY = """#!lua name=shop
+redis.register_function('run', function(keys, args) return redis.call(args[1], keys[1]) end)
+"""
+
+
+def test_only_one_worker_can_load_a_library():
+    def worker(me):
+        with suppress(ResponseError):
+            me.redis.function_load(LIBRARY)
+            me.redis.incr("loads")
+
+    def loaded_once(lab):
+        assert int(lab.redis.get("loads")) == 1
+
+    assert explore(worker, check=loaded_once).verdict == "holds within bounds"
+
+
+def test_a_function_from_the_setup_gets_the_same_checks():
+    def worker(me):
+        me.redis.fcall("run", 1, "k", "SPOP")
+
+    with pytest.raises(NotModelled, match="SPOP"):
+        replay(worker, "A", workers="A", setup=lambda lab: lab.redis.function_load(LIBRARY))

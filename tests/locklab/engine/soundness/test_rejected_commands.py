@@ -26,6 +26,15 @@ def script(source):
     return lambda me: me.redis.eval(source, 0)
 
 
+def function(body):
+    def call(me):
+        library = f"#!lua name=shop\nredis.register_function('f', function() {body} end)"
+        me.redis.function_load(library, replace=True)
+        me.redis.fcall("f", 0)
+
+    return call
+
+
 def in_multi(*argv):
     return lambda me: me.redis.pipeline().execute_command(*argv).execute()
 
@@ -41,6 +50,12 @@ def in_multi(*argv):
         (script("redis.pcall('SET', 'k', 1, 'IFEQ', 1) return 1"), "syntax error"),
         (script("return server.call('GET', 'k')"), "'server'"),
         (script("redis.pcall('WAIT', 1, 0) return 1"), "unknown command"),
+        (function("redis.pcall('DELIFEQ', 'k', 1) return 1"), "Unknown Redis command"),
+        (function("redis.pcall('SET', 'k', 1, 'IFEQ', 1) return 1"), "syntax error"),
+        (function("return server.call('GET', 'k')"), "'server'"),
+        (function("return nil + 1"), "attempt to"),
+        (function("if then"), "unexpected symbol"),
+        (script("return nil + 1"), "attempt to"),
         (script("if then"), "unexpected symbol"),
         (lambda me: me.shared.db.execute("SELECT price FROM item"), "no such column: price"),
     ],
