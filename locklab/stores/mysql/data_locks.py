@@ -61,12 +61,14 @@ def waits(session: Backend) -> dict[int, LockWait]:
     return result
 
 
-def _key_values(lock_data: str | None) -> tuple[str, ...]:
-    """Split LOCK_DATA, which is NULL if the row's page is not in the buffer pool.
+def _key_values(lock_data: str | None) -> tuple[str, ...] | None:
+    """Split LOCK_DATA, which is NULL if the row's page is busy or not in the buffer pool.
 
     >>> _key_values("7, 'it''s, ok'")
     ('7', "it's, ok")
     """
+    if lock_data is None:
+        return None
     if lock_data == "supremum pseudo-record":
         return ()
-    return tuple(next(csv.reader([lock_data or "?"], quotechar="'", skipinitialspace=True)))
+    return tuple(next(csv.reader([lock_data], quotechar="'", skipinitialspace=True)))

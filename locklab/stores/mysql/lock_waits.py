@@ -28,14 +28,15 @@ class Lock(NamedTuple):
         key: the index name, or "" for a table lock.
         mode: InnoDB's description, such as "X locks gap before rec".
         fields: the fields of the index record, raw or formatted by the server. Empty for the
-            supremum, after the last record.
+            supremum, after the last record. None for a table, or if InnoDB has omitted them, which
+            it does while another thread, such as the purge, is changing their page.
     """
 
     location: tuple[str, ...]
     table: str
     key: str
     mode: str
-    fields: tuple[bytes | str, ...]
+    fields: tuple[bytes | str, ...] | None
 
     @property
     def gap(self) -> bool:
@@ -90,7 +91,7 @@ def _locks(text: str) -> Iterator[Lock]:
     def lock() -> Lock:
         assert current_header is not None
         table = current_header[4].rpartition(".")[2].strip("`")
-        values = () if fields == [b"supremum"] else tuple(fields)
+        values = () if fields == [b"supremum"] else tuple(fields) or None
         return Lock(location, table, current_header[3] or "", current_header[5], values)
 
     for line in [*text.split("\n"), "TABLE LOCK"]:

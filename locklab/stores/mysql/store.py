@@ -332,7 +332,7 @@ class Database(ServerDatabase):
             (name[:1] for pid in blocking if (name := self._sessions.names.get(pid))),
             "another program",
         )
-        wait = self._workspace.waits().get(backend.pid)
+        wait = self._workspace.wait_of(backend.pid)
         if wait is not None:
             return f"{holder} unlocks {self._describe_lock(wait)}"
         if backend.locks:
@@ -344,9 +344,9 @@ class Database(ServerDatabase):
         lock, layout = wait.lock, self._workspace.layout(wait.lock.table)
         if not lock.key or layout is None:
             return f"the table {lock.table}"
-        if not lock.fields:
+        if lock.fields == ():
             return f"the end of {lock.table}"
-        if lock.key != "PRIMARY" or not layout.keys:
+        if lock.fields is None or lock.key != "PRIMARY" or not layout.keys:
             row = f"a row of {lock.table}"
         else:
             key_types = [layout.types[position] for position in layout.keys]

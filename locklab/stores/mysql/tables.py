@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import atexit
 import contextlib
+import time
 from collections.abc import Sequence
 from functools import cache, partial
 from typing import Any, NamedTuple
@@ -44,6 +45,7 @@ _GRANT_HINT = (
     "As an administrator, run this with your account name: "
     "GRANT ALL ON `labkit\\_%`.* TO 'me'@'localhost'; GRANT PROCESS ON *.* TO 'me'@'localhost'."
 )
+_MAX_WAIT_READS = 30  # with growing delays, almost half a second
 
 
 class Isolation(NamedTuple):
@@ -220,6 +222,15 @@ class Workspace:
         status = str(self.run_sql("SHOW ENGINE INNODB STATUS")[0][0][2])
         own = {backend.pid for backend in self.backends}
         return lock_waits.waits(status, own if self.server.process is not None else None)
+
+    def wait_of(self, pid: int) -> lock_waits.LockWait | None:
+        """Return a connection's wait. Ask again while its row is omitted, so that replays agree."""
+        for delay_ms in range(_MAX_WAIT_READS):
+            wait = self.waits().get(pid)
+            if wait is None or not wait.lock.key or wait.lock.fields is not None:
+                break
+            time.sleep(delay_ms / 1000)
+        return wait
 
     def blocking(self, waiting: Sequence[Backend]) -> dict[int, list[int]]:
         """Map each connection ID to the IDs that block it. A running statement has none."""

@@ -1,6 +1,8 @@
 """MySQL 8: choosing and starting the server, lock waits, and what it describes differently."""
 
 import contextlib
+import itertools
+import re
 
 import pytest
 
@@ -35,9 +37,9 @@ def report(database, sql=WRITE):
     )
 
 
-def trace_of_waits(held, requested):
+def trace_of_waits(held, requested, product=mysql):
     workers = {"A": transaction(held), "B": transaction(requested), "C": transaction(requested)}
-    return str(replay(workers, "C B A A C B", setup=using(mysql(*TABLES)), partial=True))
+    return str(replay(workers, "C B A A C B", setup=using(product(*TABLES)), partial=True))
 
 
 def install_only(monkeypatch, product):
@@ -94,6 +96,24 @@ def test_a_wait_names_the_lock_and_its_holder(held, requested, lock):
     trace = trace_of_waits(held, requested)
     assert f"A unlocks {lock}" in trace
     assert trace.count("unlocks") == trace.count("A unlocks")
+
+
+@pytest.mark.parametrize("product", [mysql, mariadb])
+@pytest.mark.parametrize(("busy_reads", "row"), [(7, "t 1"), (10**6, "a row of t")])
+def test_a_row_that_innodb_omits_is_read_again(monkeypatch, product, busy_reads, row):
+    run_sql, reads = Backend.run_sql, itertools.count(1)
+
+    def with_busy_page(session, sql, *arguments, **options):
+        if not re.search("lock_data|INNODB STATUS", str(sql)) or next(reads) % busy_reads == 0:
+            return run_sql(session, sql, *arguments, **options)
+        if "lock_data" in sql:
+            return run_sql(session, sql.replace("lock_data", "NULL"))
+        [[(engine, name, status)]] = run_sql(session, sql)
+        return [[(engine, name, re.sub(r" PHYSICAL RECORD.*(\n \d+: .*)*", "", status))]]
+
+    monkeypatch.setattr(Backend, "run_sql", with_busy_page)
+    trace = " ".join(trace_of_waits(WRITE, WRITE, product).split())
+    assert trace.count(f"is blocked on {WRITE} until A unlocks {row}") == 2
 
 
 def test_a_functional_index_covers_its_column_but_is_not_a_key_of_it():
