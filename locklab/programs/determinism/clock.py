@@ -349,6 +349,9 @@ def _inspect_wait(pid: int, follow_child: bool) -> Wait | None:
     if call is None:
         return Wait(pid, None, math.inf, other_syscall=int(number))
     serial = _times_blocked(pid)
+    # A woken process still shows its call until a CPU takes it, which can last milliseconds.
+    if stat_fields(pid)[0] in "RD":
+        return None
     wait = _decode_wait(pid, call, int(number), arguments)
     # The timeout is read from the process's memory, which is reused as soon as the call returns.
     # It is valid only if the process was blocked in this same call the whole time.

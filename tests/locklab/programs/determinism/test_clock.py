@@ -79,6 +79,18 @@ def test_the_duration_of_a_finished_sleep_is_not_read_from_reused_memory(monkeyp
         assert clock.current_wait(child.pid) is None
 
 
+def test_a_process_that_is_being_woken_no_longer_sleeps(monkeypatch):
+    read = clock.read_proc
+
+    def read_while_waking(name):
+        return read(name).replace(") S ", ") R ").replace("S (sleeping)", "R (running)")
+
+    with started(SLEEPER) as child:
+        current_sleep(child)
+        monkeypatch.setattr(clock, "read_proc", read_while_waking)
+        assert clock.current_wait(child.pid) is None
+
+
 def test_ending_a_finished_sleep_does_not_end_the_next_wait():
     with started(SLEEPER) as child:
         first = current_sleep(child)
