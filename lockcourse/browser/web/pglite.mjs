@@ -1,6 +1,6 @@
 // Start PGlite, PostgreSQL in WebAssembly, with two additions that lockcourse/browser/pglite needs:
 // lock_timeout fires, and a statement can run with an earlier snapshot.
-// Both depend on the internals of the pinned version. test_sql_store.py checks them.
+// Both depend on the internals of the pinned version. tests/lockcourse/browser checks them.
 import { PGlite } from "@electric-sql/pglite";
 
 const SETTINGS = [
@@ -12,6 +12,8 @@ const SETTINGS = [
 ];
 // The Python side sets lock_timeout to 1 ms. No other timer is that short.
 const LOCK_TIMEOUT_MAX_MS = 2;
+// The timer that flushes an idle session's statistics, PGSTAT_IDLE_INTERVAL.
+const STATISTICS_INTERVAL_MS = 10_000;
 // The byte offsets of fields in PostgreSQL's structs on wasm32, and the value of a constant.
 const QUERY_DESC_SNAPSHOT = 12;
 const SNAPSHOT_XMIN = 4;
@@ -43,6 +45,7 @@ export async function start(download) {
   const setHorizon = installSnapshotHook(database.Module);
   return {
     exchange(messages, horizon) {
+      database.lockTimeout.expireNearTimer();
       setHorizon(horizon);
       const chunks = [];
       // Without syncToFs, this has finished when it returns.
@@ -60,10 +63,29 @@ export async function start(download) {
 const lockTimeout = {
   name: "lockTimeout",
   async setup(_database, options) {
+    let exports;
+    let pending = null;
+
+    // PostgreSQL starts no timer for a lock if it expects an earlier one at any moment, and would
+    // then wait forever. So expire that one in advance, with the clock set forward for its handler.
+    function expireNearTimer() {
+      if (!pending || pending.due - Date.now() > STATISTICS_INTERVAL_MS / 2) return;
+      const { timer } = pending;
+      const now = Date.now;
+      pending = null;
+      Date.now = () => now() + STATISTICS_INTERVAL_MS;
+      try {
+        exports._emscripten_timeout(timer, performance.now());
+      } finally {
+        Date.now = now;
+      }
+    }
+
     function instantiateWasm(imports, onSuccess) {
-      let exports;
       function setitimer(timer, milliseconds) {
-        if (milliseconds > 0 && milliseconds <= LOCK_TIMEOUT_MAX_MS) {
+        if (milliseconds > LOCK_TIMEOUT_MAX_MS) {
+          pending = { timer, due: Date.now() + milliseconds };
+        } else if (milliseconds > 0) {
           const due = Date.now() + LOCK_TIMEOUT_MAX_MS;
           while (Date.now() < due); // the signal handler compares the clock with the deadline
           exports._emscripten_timeout(timer, performance.now());
@@ -77,7 +99,7 @@ const lockTimeout = {
         onSuccess(instance, module);
       });
     }
-    return { emscriptenOpts: { ...options, instantiateWasm } };
+    return { emscriptenOpts: { ...options, instantiateWasm }, namespaceObj: { expireNearTimer } };
   },
 };
 
