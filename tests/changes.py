@@ -21,6 +21,7 @@ COVERED_BY: dict[str, set[str]] = {
     "docs/": {"course", "website", "checklist", "engine", "programs", "packaging"},
     "docs/library-notes.md": CHAPTERS | {"checklist", "contract", "packaging"},
     "examples/": {"workbook", "checklist", "programs", "packaging"},
+    "examples/listings/": CHAPTERS | {"checklist", "contract", "packaging"},
     "notebooks/": CHAPTERS | {"contract"},
     "notebooks/php/": CHAPTERS | {"graders", "contract"},
     "labkit/": CHAPTERS | {"graders", "widgets", "releases", "packaging"},

@@ -3,7 +3,7 @@
 build          writes the kit to a folder
 agendas        the workshops' activities and their times, from `agendas.toml`
 chapter        finds prose, code, outputs, questions and exercises in a notebook
-library_notes  finds PHP functions in the manual's library notes
+library_notes  finds PHP functions in examples/listings
 slides         turns a chapter and its outline into slides with speaker notes
 decks          arranges those slides by agenda and by chapter
 figures        the steppers, the challenges' solutions, and the data of the lease sliders

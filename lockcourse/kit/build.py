@@ -73,7 +73,7 @@ def _files(notebooks: Path) -> Iterator[tuple[str, str]]:
     practice = next(chapter for chapter in workbook if chapter.number == PRACTICE)
     docs = notebooks.parent / "docs"
     hour = next(chapter for chapter in workbook if chapter.number == ONE_HOUR)
-    library = LibraryNotes(docs / "library-notes.md")
+    library = LibraryNotes(notebooks.parent / "examples/listings")
     yield from _decks(environment, chapters, practice=practice, hour=hour, library=library)
     yield "checklist.html", checklist_page()
     for chapter in workbook:

@@ -1,4 +1,4 @@
-"""Find PHP functions in the manual's library notes, for the slides that show them."""
+"""Find PHP functions in the library notes' listings, for the slides that show them."""
 
 import re
 from pathlib import Path
@@ -7,11 +7,11 @@ from lockcourse.workbook.files import WorkbookError
 
 
 class LibraryNotes:
-    """Stands in for a `Chapter` in the macro `php`."""
+    """Stands in for a `Chapter` in the macro `php`. `path` is the folder of the listings."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        self._text = path.read_text("utf-8")
+        self._text = "".join(file.read_text("utf-8") for file in path.glob("*.php"))
 
     def php(self, name: str) -> str:
         matches = re.findall(rf"^function {name}\(.*?^\}}", self._text, re.MULTILINE | re.DOTALL)

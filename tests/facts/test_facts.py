@@ -61,8 +61,8 @@ def test_retries_stop_an_hour_before_any_provider_forgets_the_key() -> None:
         for seconds in re.findall(r"RETRY_WINDOW_SECONDS = (\d+)", file.read_text("utf-8"))
     }
     assert windows
-    notes = "docs/library-notes.md"
-    [hours] = re.findall(r"\$createdAt > (\d+) \* 3600", text_of(notes))
-    windows[notes] = int(hours)
+    outbox = "examples/listings/outbox.php"
+    [hours] = re.findall(r"\$createdAt > (\d+) \* 3600", text_of(outbox))
+    windows[outbox] = int(hours)
     limit = shortest_key_retention_hours() - 1
     assert [file for file, window in windows.items() if window > limit] == []

@@ -14,7 +14,7 @@ from locklab.sql import MYSQL, parse
 from locklab.stores.mysql.dialect import reject_unsupported, reject_unsupported_locks
 from locklab.stores.mysql.metadata import _reject_unsupported_setting, touches_no_rows
 from locklab.stores.mysql.session_state import SessionState
-from tests.notebooks.contents import LIBRARY_NOTES, NOTEBOOKS, fenced, prose
+from tests.notebooks.contents import LIBRARY_NOTES, LISTING_FILES, NOTEBOOKS, code_blocks
 
 STRING = r"""'[^'\n]*'|"[^"$\n]*\""""
 VERB = "SELECT|INSERT|REPLACE|UPDATE|DELETE|WITH|DO|SET|START|LOCK|SAVEPOINT"
@@ -22,8 +22,8 @@ ARGUMENT = re.compile(rf"\(\s*(?=.(?:{VERB}) )((?:(?:{STRING})[\s.]*)+)[,)]")
 
 
 def workbook():
-    for path in [*NOTEBOOKS, LIBRARY_NOTES]:
-        yield from fenced(prose(path), "php")
+    for path in [*NOTEBOOKS, LIBRARY_NOTES, *LISTING_FILES]:
+        yield from code_blocks(path, "php")
 
 
 def checklist():
