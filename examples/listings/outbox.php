@@ -1,7 +1,7 @@
 <?php
 // Chapter 07's outbox, for study. Its tables are in outbox.sql. In production, use the checklist's:
 //
-//     locklab decide transactional_outbox --framework php --database mysql
+//     locklab decide transactional_outbox --mode keyed --framework php --database mysql
 //
 // The request calls placeOrder(), and a scheduled task calls relay(), which asks a warehouse to
 // ship the order. The warehouse must accept an idempotency key, or a retry ships a second parcel.
