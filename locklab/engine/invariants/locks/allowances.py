@@ -15,12 +15,12 @@ from locklab.engine.invariants.locks.leases import remaining_ms
 from locklab.engine.invariants.locks.observation import End, Step
 from locklab.engine.invariants.locks.work import Activity
 from locklab.engine.invariants.serial.comparison.differences import Difference
-from locklab.engine.invariants.serial.comparison.ignored import pattern_for
+from locklab.engine.invariants.serial.comparison.ignored import pattern_for, pattern_for_list
 from locklab.engine.invariants.serial.judge import VIOLATED, Case
 from locklab.engine.invariants.serial.options import Options
 from locklab.engine.invariants.serial.serializability import SerialExecutions, matching_results
-from locklab.engine.model.store import without_database
 from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.search.state_space import STORE_STATE
 
 # -- Stalls that no lock with a TTL survives -------------------------------------------------------
 
@@ -96,7 +96,8 @@ def holder_did_the_work(end: End, options: Options) -> Options:
 
 def wake_up_token(end: End, options: Options) -> Options:
     """A waiter consumes the token that a serial run leaves in the lock's wake-up list."""
-    lists = (glob.escape(without_database(key)) for key in end.locks.wake_up_lists.consumed)
+    contents = end.judge.serial.contents(end.state[STORE_STATE])
+    lists = map(pattern_for_list, end.locks.wake_up_lists.without_data(contents))
     return options._replace(ignored=tuple(sorted({*options.ignored, *lists})))
 
 

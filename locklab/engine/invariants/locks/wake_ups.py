@@ -14,7 +14,7 @@ it is empty at the start, holders only ever push one constant to it, and none of
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
 
@@ -36,12 +36,23 @@ class WakeUpLists(NamedTuple):
     """The lists on which the waiters for a lock sleep.
 
     Attributes:
-        consumed: those whose token a waiter removes. They are part of the lock, and not data.
-        rotated: those whose token a waiter puts back. Only that command is waiting, not work.
+        tokens: the token of each list from which a waiter removes it.
+        rotated: the lists whose token a waiter puts back. Only that command is waiting, not work.
     """
 
-    consumed: frozenset[str] = frozenset()
+    tokens: Mapping[str, bytes] = {}
     rotated: frozenset[str] = frozenset()
+
+    @property
+    def consumed(self) -> frozenset[str]:
+        """The lists that are part of the lock, and not data."""
+        return frozenset(self.tokens)
+
+    def without_data(self, contents: Contents) -> Iterator[str]:
+        """Yield those that hold nothing but tokens. A race may push what no serial run does."""
+        for key, token in self.tokens.items():
+            if key not in contents or set(_items(contents, key)) == {token}:
+                yield key
 
 
 class _Waiter(NamedTuple):
@@ -67,19 +78,21 @@ def find_wake_up_lists(
     steps = [step for run in runs for step in run.steps]
     pushed = {key for step in steps for key in step.changes[1] if _items(step.after, key)}
     lists = pushed.difference(space.store_states.contents(space.start[STORE_STATE]))
-    consumed, rotated = set(), set()
+    tokens, rotated = {}, set()
     for waiter in _waiters(space) if lists and locks else ():
         source, *destination = blocking_read(waiter.command)
         key = next((each for each in lists if without_database(each) == source), None)
-        if not (key and waiter.lock in locks and _has_only_tokens(key, waiter.lock, steps)):
+        if not key or waiter.lock not in locks:
+            continue
+        if (token := _only_token(key, waiter.lock, steps)) is None:
             continue
         if destination == [source]:
             rotated.add(key)
         elif (
             not destination and waiter.retries and all(_signals(key, waiter.lock, r) for r in runs)
         ):
-            consumed.add(key)
-    return WakeUpLists(frozenset(consumed), frozenset(rotated))
+            tokens[key] = token
+    return WakeUpLists(tokens, frozenset(rotated))
 
 
 def missed_wake_ups(space: StateSpace) -> Iterator[str]:
@@ -107,7 +120,8 @@ def _releases(step: Transition, lock: str) -> bool:
     return lock in step.before and lock not in step.after
 
 
-def _has_only_tokens(key: str, lock: str, steps: list[Transition]) -> bool:
+def _only_token(key: str, lock: str, steps: list[Transition]) -> bytes | None:
+    """Return the one item that the list ever holds, unless it has others or a holder reads it."""
     name = without_database(key)
     verbs = {
         decode_name(argv[0]).upper()
@@ -117,7 +131,7 @@ def _has_only_tokens(key: str, lock: str, steps: list[Transition]) -> bool:
         if name in map(decode_name, argv[1:])
     }
     tokens = {item for step in steps for item in _items(step.after, key)}
-    return verbs <= _PUSH_OR_RESET and len(tokens) == 1
+    return tokens.pop() if verbs <= _PUSH_OR_RESET and len(tokens) == 1 else None
 
 
 def _signals(key: str, lock: str, run: SoloRun) -> bool:

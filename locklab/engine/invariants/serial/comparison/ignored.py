@@ -53,7 +53,14 @@ class Ignored:
         return bool(found)
 
 
+def pattern_for_list(key: str) -> str:
+    """Return a pattern for one list, and for no table, field or other key of the same name."""
+    return f"the list {key}"
+
+
 def _names_container(pattern: str, record: Record) -> bool:
+    if record.kind is Kind.LIST and pattern == pattern_for_list(record.location[0]):
+        return True
     if record.kind is Kind.ROW:
         store, _, table = record.table.partition(".")
         return matches(table, pattern.removeprefix(f"{store}."))

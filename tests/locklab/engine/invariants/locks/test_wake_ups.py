@@ -89,6 +89,30 @@ def test_a_list_with_initial_jobs_stays_data():
     assert "part of the lock" not in str(result)
 
 
+def test_a_field_with_the_name_of_the_list_is_still_compared():
+    def release_then_count(me):
+        release_and_wake(me, signal="job.done")
+        me.redis.hset("job", "done", int(me.redis.hget("job", "done") or 0) + 1)
+
+    result = check(woken(count, release_then_count, signal="job.done"))
+    assert "FAILED: job done is 1 at the end" in str(result)
+
+
+def test_an_item_that_only_a_waiter_pushes_is_still_compared():
+    def wait_then_push_a_job(me):
+        woken(count)(me)
+        me.redis.rpush("signal", "job:7")
+
+    def worker(me):
+        if not acquire(me):
+            return wait_then_push_a_job(me)
+        count(me)
+        release_and_wake(me)
+
+    result = check(worker)
+    assert result.verdict is Verdict.VIOLATED and "job:7" in result.counterexample.reason, result
+
+
 def test_a_repeated_push_is_still_work_if_waiters_only_rotate_the_list():
     def worker(me):
         if not me.redis.get("report"):

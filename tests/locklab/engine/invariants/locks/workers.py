@@ -59,18 +59,18 @@ def unless_cached(worker):
     return lambda me: None if me.redis.get("report") else worker(me)
 
 
-def release_and_wake(me, token="1", reset='redis.call("DEL", KEYS[2])'):
+def release_and_wake(me, token="1", reset='redis.call("DEL", KEYS[2])', signal="signal"):
     script = f"""if redis.call("GET", KEYS[1]) ~= ARGV[1] then return 0 end
         {reset} redis.call("LPUSH", KEYS[2], ARGV[2]) return redis.call("DEL", KEYS[1])"""
-    me.redis.eval(script, 2, "k", "signal", me.name, token)
+    me.redis.eval(script, 2, "k", signal, me.name, token)
 
 
-def woken(work, release=release_and_wake, timeout=5, after_wait=acquire):
+def woken(work, release=release_and_wake, timeout=5, after_wait=acquire, signal="signal"):
     """A worker that waits once in BLPOP, and fails if it then has no lock."""
 
     def worker(me):
         if not acquire(me):
-            me.redis.blpop("signal", timeout)
+            me.redis.blpop(signal, timeout)
             if not after_wait(me):
                 raise TimeoutError
         work(me)
