@@ -256,7 +256,7 @@ def _harmless_patterns(
 ) -> dict[tuple[str, ...], list[Difference]]:
     """Map the sets of patterns that are worth ignoring to examples, the smallest set first."""
     results = serial.final_states(serial.worker_names, serial.now_ms(store_state))
-    found = serial.comparison.bookkeeping(store_state, sorted(results))
+    found = serial.comparison.bookkeeping(store_state, results)
     return {each: found[each] for each in sorted(found, key=lambda each: (len(each), each))}
 
 

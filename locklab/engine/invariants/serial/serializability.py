@@ -135,7 +135,7 @@ class SerialExecutions:
         self.start: int = space.start[STORE_STATE]
         self.freed: set[Location] = set()
         self.ids = GeneratedIds()
-        self._results: Callable[[frozenset[str]], frozenset[SerialResult]] = functools.cache(
+        self._results: Callable[[frozenset[str]], list[SerialResult]] = functools.cache(
             self._run_all_orders
         )
         self.run_alone: Callable[[str, int], SoloRun | None] = functools.cache(
@@ -187,13 +187,16 @@ class SerialExecutions:
         run_alone = functools.partial(self._run_alone, stall_at=position, resume_in=store_state)
         return _probe(run_alone, self._serial_space, GeneratedIds(), run.worker, run.start)
 
-    def final_states(self, worker_names: frozenset[str], max_idle_ms: float = math.inf) -> set[int]:
+    def final_states(self, workers: frozenset[str], max_idle_ms: float = math.inf) -> list[int]:
         """Return the final store states of all serial orders of these workers.
+
+        "A, then B" comes before "B, then A". The states' own numbers must not break a tie, because
+        they differ between a search and its replay, which would then quote different serial runs.
 
         Args:
             max_idle_ms: the total time that may pass between workers.
         """
-        return {result.store_state for result in self.results(worker_names, max_idle_ms)}
+        return _states_of(self.results(workers, max_idle_ms))
 
     def results(self, workers: frozenset[str], max_idle_ms: float = math.inf) -> list[SerialResult]:
         """Return the serial executions behind `final_states`."""
@@ -312,23 +315,24 @@ class SerialExecutions:
                 results.append(SerialResult(store_state, 0, tuple(runs)))
         return results
 
-    def _run_all_orders(self, workers: frozenset[str]) -> frozenset[SerialResult]:
+    def _run_all_orders(self, workers: frozenset[str]) -> list[SerialResult]:
         if len(workers) > _MAX_WORKERS:
             raise LabkitError(
                 "The serializability check runs the workers one at a time in every sequence, so "
                 f"it supports at most {_MAX_WORKERS} workers, not {len(workers)}."
             )
         if not workers:
-            return frozenset({SerialResult(self.start, 0)})
+            return [SerialResult(self.start, 0)]
         causes = self.space.start_order.causes
-        results = frozenset(
+        finished = (
             SerialResult(run.store_state, later.idle_ms, (*before.runs, run))
-            for last in workers
+            for last in sorted(workers, reverse=True)
             if not any(cause.worker == last for name, cause in causes.items() if name in workers)
             for before in self._results(workers - {last})
             for later in self._after_each_expiry(before)
             if (run := self._run_after(before.runs, last, later.store_state)) is not None
         )
+        results = list(dict.fromkeys(finished))
         if workers == self.worker_names:
             self.record_orders(results)
         return results
@@ -537,6 +541,10 @@ class SerialExecutions:
         return self.space.store_states.now_ms(store_state)
 
 
+def _states_of(results: Iterable[SerialResult]) -> list[int]:
+    return list(dict.fromkeys(result.store_state for result in results))
+
+
 def _probe(experiment: Callable[..., _T], *arguments: Any) -> _T | None:
     """Return None after an error. An experiment may lead to code that no schedule reaches."""
     try:
@@ -561,8 +569,7 @@ def closest_difference(serial: SerialExecutions, store_state: int) -> str:
 def closest_differences(serial: SerialExecutions, store_state: int) -> list[Difference] | None:
     """Compare with the closest serial run of all workers. Return None if there is no such run."""
     results = serial.possible_results(serial.worker_names, serial.now_ms(store_state))
-    complete_runs = {result.store_state for result in results}
-    mismatches = [serial.comparison.differences(store_state, run) for run in complete_runs]
+    mismatches = [serial.comparison.differences(store_state, run) for run in _states_of(results)]
     return min(mismatches, key=_distance, default=None) if all(mismatches) else []
 
 
@@ -585,7 +592,7 @@ def matching_results(
         if not any(_values_match(serial, store_state, run, counters) for run in complete_runs):
             continue
         results = serial.possible_results(serial.worker_names - omitted, now_ms)
-        for serial_state in {result.store_state for result in results}:
+        for serial_state in _states_of(results):
             if not serial.comparison.differences(store_state, serial_state, counters):
                 yield from ((omitted, each) for each in results if each.store_state == serial_state)
 
