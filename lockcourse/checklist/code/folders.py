@@ -1,4 +1,31 @@
-"""Where a pattern's files are, and which languages and databases exist."""
+"""Where a pattern's files are, and which languages and databases exist.
+
+    pattern.toml       its name and preconditions; see model/loading.py
+    text.toml          the fields of `PatternText` in texts.py
+    code.py, code.php  the code to paste, with the directives that rendering.py lists
+    commands.txt       the SQL and Redis commands that make code.py safe, for other languages.
+                       Where code.py uses redis-py's lock, they are the commands of code.php.
+    scenario.py        its test: code with the race, code that calls the fix, a check of the data,
+                       and broken copies of the fix, which must fail; see scenario.py here
+    timeline.json      the recorded run that illustrates it
+
+These files are optional:
+
+    laravel.php, symfony.php, django_orm.py
+                       the same code, written with Eloquent, Doctrine or Django's ORM
+    schema.sql         the tables that the code uses. Put the comment `OWN_TABLE` from
+                       laravel_migration.py above one that readers already have, such as `orders`,
+                       so that the generated migration skips it.
+    migration.php, models.py
+                       the additions in schema.sql as a Laravel migration, and the tables as
+                       Django's models. The framework's tests create their tables from these files.
+
+A variant is a subfolder with the same files, for a case that needs different code, such as
+conditional_update/coupon_limits.
+
+To add a pattern in your own fork, copy a folder in patterns/, and list it in mechanisms.toml.
+Then follow docs/extending-the-checklist.md, as for any change.
+"""
 
 from pathlib import Path
 

@@ -1,7 +1,8 @@
 """The types with which a pattern's scenario.py describes its tests.
 
 A scenario defines `CASES` and `MUTANTS`, and `RETRIES` if the code retries failed work. The same
-case drives the code in every language.
+case drives the code in every language. `FALSE_IS_VALID` lists the callbacks for which false is a
+normal answer instead of a failure.
 
 Where code.py takes a callback, a framework's listing often makes a real call instead, such as
 `Http::post()`. The scenario passes its callback all the same, and that then plays the other

@@ -1,4 +1,18 @@
-"""Reads the catalogue and expands shared conditions into flat lists of preconditions."""
+"""Reads the catalogue and expands shared conditions into flat lists of preconditions.
+
+A pattern.toml has the fields of `Pattern`, and a `rank`: if several patterns fit, the lowest wins.
+`[requires]` holds the preconditions that always apply. Each `[[uses]]` describes one purpose, with
+its further preconditions. For example, a conditional update stops overselling if the stock is in a
+single row. The entry's `role` says where the pattern is offered for that purpose:
+
+    "main"     By the general interview and by recipes. This is the default for a pattern.
+    "recipe"   Only by a recipe that names it. This is the default for a variant.
+    a need     As the companion of a pattern that declares that need. For example, a conditional
+               update cannot make sure that an email is sent, so it has `[needs.external_effect]`,
+               and the result adds an outbox, which has the role "external_effect".
+
+A variant inherits its pattern's `[requires]` and the settings that it omits.
+"""
 
 from collections.abc import Iterable, Iterator
 from functools import cache
@@ -80,11 +94,7 @@ def _pattern(table: Table) -> Pattern:
 
 
 def _uses(table: Table, parent: Table, questions: Table) -> Iterator[tuple[str, Use]]:
-    """The roles and uses of a pattern, which is its own `parent`, or of a variant.
-
-    A variant must also meet its pattern's `requires`. Only recipes offer it, unless a use says
-    `role = "main"`.
-    """
+    """The roles and uses of a pattern, which is its own `parent`, or of a variant."""
     owners = [table] if table is parent else [parent, table]
     requirements = [owner.get("requires", {}) for owner in owners]
     for entry in table["uses"]:

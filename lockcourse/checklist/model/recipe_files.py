@@ -1,4 +1,29 @@
-"""Reads a recipe's TOML file. docs/extending-the-checklist.md describes the format."""
+"""Reads a recipe's TOML file, whose name is its ID.
+
+The file has the fields of `Recipe`, a `[questions.NAME]` table for each `RecipeQuestion`, and the
+`[[fixes]]`, best first. schema.py describes their fields.
+
+A recipe translates a situation into facts: answers to the general questions in questions.toml,
+which the patterns' preconditions test. single_use_code.toml shows the three ways to supply one:
+
+    # True for everyone with this symptom: something is used more often than allowed.
+    states = { problem = "oversell" }
+
+    # Unknown, and not worth asking: the fix must be safe with each of these values.
+    assumes = { writes = ["database", "database_and_external"], retried = ["no", "yes"] }
+
+    [questions.storage]
+    question = "Where is the code stored?"
+    cautious = "database"
+    # True only for a reader who picks this choice.
+    choices.database = { label = "In a database row", implies = { single_row = "yes" } }
+
+Putting `single_row` in `states` would be wrong, because some readers keep their codes in Redis.
+Instead of `implies`, a choice can have `redirect`, which sends the reader to another recipe.
+
+To add a recipe in your own fork, copy a file in recipes/, and add about eight descriptions of its
+symptom to search_phrases.toml. Then follow docs/extending-the-checklist.md, as for any change.
+"""
 
 from typing import Any
 

@@ -126,7 +126,8 @@ class RecipeQuestion:
         when: the answers to the recipe's earlier questions after which it is asked.
         implies: for each choice, the facts that follow from it.
         redirects: for each choice that describes another situation, that recipe's ID.
-        asks_only_cost: whether it is skipped if an earlier answer has given an overlap's cost.
+        asks_only_cost: whether it is skipped if an earlier answer has given an overlap's cost,
+            which is the fact `double_run`.
         added: the choices that the terminal lists last, so that released numbers stay the same.
     """
 
@@ -169,19 +170,24 @@ class Fix:
         title: the heading, if there is no code or the pattern's name does not fit.
         cause: why the symptom occurs.
         summary: the change. Of a list, the first entry for the user's stack is used.
-        variant: selects the listing's `[[losers]]` entry with this `when.variant`, and its code.
+        variant: selects the listing's `[[losers]]` entry with this `when.variant`, and its code,
+            such as the lines between `// if quota` and `// endif`. A variant that has its own
+            folder goes in `code` instead.
         names: the situation's nouns for those of the listing. See code/renaming.py.
         adapt: how the listing's example relates to the situation, if renaming does not fit.
         snippets: the first one for the user's stack is shown.
-        lock: the verdict on a Redis lock, if there is no listing or its verdict does not fit.
+        lock: the `verdict` on a Redis lock and `why`, if there is no listing or its verdict does
+            not fit. view/strings.toml lists the values under `lock_verdicts`.
         steps: what only this situation needs. The listing's conditions follow.
         more_steps: the same, but shown in the details.
-        replaces: the recipes whose fixes this one covers or overrides.
+        replaces: the recipes whose fixes this one covers or overrides. They are not suggested,
+            even if they are `related`.
         verify: replaces the pattern's test and its command.
         transaction: a stricter transaction contract than the code's own, if this case needs one.
         tempting: the obvious fix, and why it fails.
         companions: what a companion does in this case, if its own summary does not fit.
         lock_setup: needed if its texts recommend one of Laravel's locks, but its code takes none.
+            It is "first_screen" for the `summary` or `steps`, and "details" for `more_steps`.
     """
 
     when: Condition
@@ -214,6 +220,8 @@ class Recipe:
     """A situation that a developer recognises, with the questions that decide its fix.
 
     Attributes:
+        group: the heading under which it is listed.
+        symptom: one sentence on what goes wrong.
         keywords: further words and error messages by which the search finds it.
         states: the facts that the symptom states.
         assumes: facts that are not asked, because the fix is safe for each listed value.

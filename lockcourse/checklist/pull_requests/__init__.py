@@ -1,6 +1,8 @@
 """Worked pull requests: diffs to examples/laravel-app that Laravel teams get instead of a listing.
 
-Each folder has a `change.diff` and a `text.toml`. docs/extending-the-checklist.md has the format.
+Each folder has a `change.diff`, and a `text.toml` with the fields of `PullRequest`. The diff is
+shown only if the checklist has chosen the recipe and the pattern of one of its `[[results]]`.
+To add one, copy a folder, and follow docs/extending-the-checklist.md.
 """
 
 import functools

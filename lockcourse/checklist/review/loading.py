@@ -86,6 +86,11 @@ def lock(name: str) -> Lock:
 
     With `like = "other_lock"`, a cause starts from that lock's version instead. The fixes of
     `in_a_job.causes` could make a queued job fail, so they also get `in_a_job.steps`.
+
+    A cause can take its code and steps from a pattern, or from a recipe's first fix:
+
+        listing = { pattern = "redis_lock", variant = "requeue", framework = "symfony" }
+        snippet = { recipe = "same_job_twice_at_once", framework = "laravel" }
     """
     table = dict(read(FOLDER / "locks" / f"{name}.toml"))
     syntax, own = table.pop("syntax", ""), {}
