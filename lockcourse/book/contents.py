@@ -19,6 +19,9 @@ from lockcourse.checklist.web.data import DESCRIPTION
 from lockcourse.workbook.files import ONE_HOUR
 
 APPENDIX = ("examples/README.md", "container/README.md", "CHANGELOG.md", "CONTRIBUTING.md")
+#: The chapters send readers to these files, so a site without a link to GitHub must have them too.
+LISTINGS = "examples/listings"
+_ORPHAN = "---\norphan: true\n---\n"
 
 
 def pages(root: Path) -> dict[str, str]:
@@ -37,6 +40,10 @@ def pages(root: Path) -> dict[str, str]:
         "faults.md": _page("Bug catalogue", ["Find a bug by its symptom."]),
         "quiz.md": _page("Code review quiz", (snippet.title for snippet in OPENING)),
         **{f"cases/{fault}.md": _bug_class(fault) for fault in faults.FAULTS},
+        **{
+            f"{LISTINGS}/{file.name}.md": _listing(file)
+            for file in sorted((root / LISTINGS).glob("[!.]*"))
+        },
     }
 
 
@@ -69,7 +76,13 @@ def _toctree(caption: str, entries: list[str]) -> str:
 
 def _bug_class(fault: str) -> str:
     cases = (f"{case.text}: {', '.join(SYMPTOMS[case.name])}." for case in faults.of(fault))
-    return "---\norphan: true\n---\n" + _page(f"{fault}: {faults.FAULTS[fault][0]}", cases)
+    return _ORPHAN + _page(f"{fault}: {faults.FAULTS[fault][0]}", cases)
+
+
+def _listing(file: Path) -> str:
+    source = "This is one of [the chapters' listings in PHP](../README.md#the-chapters-in-php)."
+    code = f"```{file.suffix.removeprefix('.')}\n{file.read_text('utf-8')}```"
+    return _ORPHAN + _page(file.name, [source, code])
 
 
 def _patterns() -> str:

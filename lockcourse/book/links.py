@@ -51,7 +51,7 @@ def _resolve_links(app: Sphinx, document: nodes.document) -> None:
 def _target(app: Sphinx, relative: str, link: nodes.reference) -> str:
     """Return the URL of a linked file on the site or else on GitHub, or "" if there is neither."""
     path = posixpath.normpath(f"{app.env.docname}/../{unquote(relative)}")
-    for page in (path.replace(".ipynb", ".md"), f"{path}/README.md"):
+    for page in (path.replace(".ipynb", ".md"), f"{path}/README.md", f"{path}.md"):
         if Path(app.srcdir, page).is_file() and (name := app.env.path2doc(page)):
             return "../" * app.env.docname.count("/") + f"{name}.html"
     if Path(app.outdir, path).is_file():
