@@ -51,10 +51,6 @@ class PatternFileError(ValueError):
     """A pattern's file is malformed, or does not offer what was requested."""
 
 
-def pattern_ids() -> list[str]:
-    return sorted(path.parent.name for path in PATTERNS.glob("*/text.toml"))
-
-
 def code_ids() -> list[str]:
     """The IDs of the patterns and of their variants, which are subfolders: "pattern/variant".
 
