@@ -193,13 +193,7 @@ def _alternatives(key: str, stack: Values, shown: str) -> Iterator[str]:
     model = catalogue()
     for mode, loser in _modes(key).items():
         if mode != shown and _has_code(loser, stack):
-            examples = (
-                recipe.symptom
-                for recipe in model.recipes.values()
-                if recipe.id in loser.when.get(RECIPE, ())
-                or any((fix.code, fix.variant) == (key, mode) for fix in recipe.fixes)
-            )
-            yield f"--mode {mode}: {next(examples, loser.text)}"
+            yield f"--mode {mode}: {loser.purpose or loser.text}"
     yield from (f"{one.id}: {one.name}" for one in model.variants_of(key) if _uses(one.id, stack))
 
 

@@ -45,6 +45,8 @@ class Loser(Conditional):
     """What the losing worker does, and the variant of the code that does it."""
 
     variant: str = ""
+    #: What the variant is for, if `text` does not say. `--mode` lists that of its last entry.
+    purpose: str = ""
     #: These replace the pattern's own, if those do not describe this variant's code.
     name: str = ""
     summary: str = ""

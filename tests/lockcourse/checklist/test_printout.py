@@ -66,6 +66,14 @@ def test_the_heading_describes_the_code_below_it(decide, arguments, in_text, in_
     assert absent not in " ".join(output.split())
 
 
+def test_the_modes_of_a_pattern_say_how_they_differ(decide):
+    output = " ".join(decide(f"transactional_outbox {STACK}").split())
+    assert "--mode keyed: Call a provider with an idempotency key" in output
+    for pattern in catalogue().patterns_and_variants:
+        modes = {one.variant: one.purpose or one.text for one in load_text(pattern).losers}
+        assert len({*modes.values()}) == len(modes), pattern
+
+
 def test_a_framework_without_the_modes_code_gets_the_heading_of_the_code_that_it_has(decide):
     command = "conditional_update --framework php --database mysql"
     assert decide(f"{command} --mode locked_model") == decide(command)
