@@ -1,13 +1,14 @@
 <?php
-// Chapter 05b's advisory lock, as the body of a Laravel method that has a $name and a callable
-// $work.
+// Chapter 05b's advisory lock, as the body of a Laravel method that has a $name and a
+// callable $work.
 //
-// It acquires the lock inside the transaction, and still releases it after the commit. Outside a
-// transaction, Laravel silently replaces a lost connection, and the new one would not hold the
-// lock. Inside one, it throws an exception instead, so the work stops.
+// It acquires the lock inside the transaction, and still releases it after the commit.
+// Outside a transaction, Laravel silently replaces a lost connection, and the new one
+// would not hold the lock. Inside one, it throws an exception instead, so the work
+// stops.
 //
-// All databases on a server share the lock names, so start $name with your application's name, and
-// keep it within 64 characters.
+// All databases on a server share the lock names, so start $name with your
+// application's name, and keep it within 64 characters.
 
 use Illuminate\Support\Facades\DB;
 

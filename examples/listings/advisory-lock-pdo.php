@@ -1,9 +1,10 @@
 <?php
-// Chapter 05b's advisory lock with PDO. It needs transaction() from docs/library-notes.md#pdo.
-// The lock belongs to the connection, so the code releases it, after the commit.
+// Chapter 05b's advisory lock with PDO. It needs transaction() from
+// docs/library-notes.md#pdo. The lock belongs to the connection, so the code releases
+// it, after the commit.
 //
-// All databases on a server share the lock names, so start $name with your application's name, and
-// keep it within 64 characters.
+// All databases on a server share the lock names, so start $name with your
+// application's name, and keep it within 64 characters.
 
 function withAdvisoryLock(\PDO $db, string $name, callable $work, int $wait = 5): mixed
 {

@@ -1,6 +1,7 @@
 <?php
-// Use this instead of withLock() to send chapter 09's metrics to Prometheus or StatsD. It needs
-// LockBusy and the same functions as with-lock.php, whose conditions apply too.
+// Use this instead of withLock() to send chapter 09's metrics to Prometheus or StatsD.
+// It needs LockBusy and the same functions as with-lock.php, whose conditions apply
+// too.
 
 /** Implementations must not throw, or a finished purchase could look like a failure. */
 interface Metrics

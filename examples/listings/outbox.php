@@ -1,18 +1,21 @@
 <?php
-// Chapter 07's outbox, for study. Its tables are in outbox.sql. In production, use the checklist's:
+// Chapter 07's outbox, for study. Its tables are in outbox.sql. In production, use the
+// checklist's:
 //
 //     locklab decide transactional_outbox --mode keyed --framework php --database mysql
 //
-// The request calls placeOrder(), and a scheduled task calls relay(), which asks a warehouse to
-// ship the order. The warehouse must accept an idempotency key, or a retry ships a second parcel.
+// The request calls placeOrder(), and a scheduled task calls relay(), which asks a
+// warehouse to ship the order. The warehouse must accept an idempotency key, or a retry
+// ships a second parcel.
 //
-// Give each purchase a new order ID, and store it with the cart before you show the payment page. A
-// double click or a reload then sends the same ID, and fails with a duplicate-key error instead of
-// creating a second order.
+// Give each purchase a new order ID, and store it with the cart before you show the
+// payment page. A double click or a reload then sends the same ID, and fails with a
+// duplicate-key error instead of creating a second order.
 //
-// Set up an alert for rows that stay pending. The relay stops sending a row after 2 hours, which
-// must be less than the time for which your warehouse remembers a key. The order may or may not
-// have been shipped, so a person must look it up in the warehouse's records.
+// Set up an alert for rows that stay pending. The relay stops sending a row after 2
+// hours, which must be less than the time for which your warehouse remembers a key. The
+// order may or may not have been shipped, so a person must look it up in the
+// warehouse's records.
 
 interface Warehouse
 {

@@ -1,15 +1,15 @@
 <?php
 // A Laravel job that survives a busy lock. It needs the setup in
-// docs/library-notes.md#laravel-locks. It gives WithoutOverlapping a delay (releaseAfter) and a TTL
-// (expireAfter), because it has neither by default.
+// docs/library-notes.md#laravel-locks. It gives WithoutOverlapping a delay
+// (releaseAfter) and a TTL (expireAfter), because it has neither by default.
 //
-// Every requeue uses up an attempt, so retryUntil() lets the job keep trying for an hour, which is
-// much longer than the TTL. retryUntil() overrides $tries. $maxExceptions still limits exceptions,
-// but a job that kills its worker, for example by running out of memory, is retried for the whole
-// hour.
+// Every requeue uses up an attempt, so retryUntil() lets the job keep trying for an
+// hour, which is much longer than the TTL. retryUntil() overrides $tries.
+// $maxExceptions still limits exceptions, but a job that kills its worker, for example
+// by running out of memory, is retried for the whole hour.
 //
-// On the database queue, widen jobs.attempts if it is a TINYINT, because a waiting job can pass 255
-// attempts.
+// On the database queue, widen jobs.attempts if it is a TINYINT, because a waiting job
+// can pass 255 attempts.
 
 use Illuminate\Contracts\Queue\ShouldQueue;
 use Illuminate\Queue\InteractsWithQueue;

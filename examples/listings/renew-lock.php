@@ -1,9 +1,10 @@
 <?php
-// Chapter 03's catalog import on phpredis. It builds on with-lock.php, whose conditions apply too.
+// Chapter 03's catalog import on phpredis. It builds on with-lock.php, whose conditions
+// apply too.
 //
-// In a long job, call renewLock() before each batch. Keep a batch within a third of the TTL, to
-// leave room for a slow one. An exception can stop the job at any point, so it must be safe to run
-// again.
+// In a long job, call renewLock() before each batch. Keep a batch within a third of the
+// TTL, to leave room for a slow one. An exception can stop the job at any point, so it
+// must be safe to run again.
 
 /** Throws unless Redis confirms that the lock is still ours. */
 function renewLock(\Redis $redis, string $key, string $token, int $ttlMs): void

@@ -1,12 +1,12 @@
 <?php
-// A complete lock on phpredis. It needs acquireLock() and releaseLock() from chapter 02, and
-// callRedis() from docs/library-notes.md#phpredis. Give it a connection that only locks use, and in
-// a long-running worker, open a new one for each job.
+// A complete lock on phpredis. It needs acquireLock() and releaseLock() from chapter
+// 02, and callRedis() from docs/library-notes.md#phpredis. Give it a connection that
+// only locks use, and in a long-running worker, open a new one for each job.
 //
-// Call it as withLock($redis, 'lock:credit', 10_000, $checkout), with a TTL of at least 1 ms, and
-// handle LockBusy. The lock can expire, so the work must still protect its own data, for example
-// with UPDATE ... WHERE credit >= 30. Begin and commit any transaction inside the callback, or the
-// next worker can read the old data.
+// Call it as withLock($redis, 'lock:credit', 10_000, $checkout), with a TTL of at least
+// 1 ms, and handle LockBusy. The lock can expire, so the work must still protect its
+// own data, for example with UPDATE ... WHERE credit >= 30. Begin and commit any
+// transaction inside the callback, or the next worker can read the old data.
 
 final class LockBusy extends \RuntimeException {}
 
