@@ -83,6 +83,7 @@ def test_every_example_is_tested():
         for ending in endings
         for path in EXAMPLES.glob(f"*/*.{ending}")
         if not path.with_name("schema.sql").exists()
+        and path.parent.name != "listings"  # tests/notebooks runs these with the chapters' PHP
     }
     assert files == {*RUN, "php/sell.php"}  # test_page.py runs the example from the README
 
