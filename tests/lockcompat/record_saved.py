@@ -207,6 +207,7 @@ def job_with_two_rules(page: Page) -> dict[str, Any]:
             choices.first.click()
 
     def download(name: str) -> None:
+        checklist.locator("details").evaluate_all("folds => folds.forEach(f => f.open = true)")
         checklist.get_by_label("Name of the operation").fill(name)
         for key, label in strings()["team_fields"].items():
             checklist.get_by_label(label).fill(f"{TEAM_FIELDS[key]} ({len(records) + 1})")
