@@ -12,7 +12,7 @@ from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.shared_texts import parse_toml
 from tests.lockcourse.checklist.patterns.harness.catalogue import lock_calls
-from tests.notebooks.contents import LIBRARY_NOTES, LISTING_FILES, NOTEBOOKS, code_blocks, sources
+from tests.notebooks.contents import FILES_WITH_CODE, NOTEBOOKS, code_blocks, sources
 from tests.notebooks.listings import with_dependencies
 
 ENTRIES = tomllib.loads(Path(__file__).with_suffix(".toml").read_text("utf-8"))
@@ -64,7 +64,7 @@ def snippets():
     for path in sorted((PATTERNS.parent / "review/locks").glob("*.toml")):
         for name, cause in parse_toml(path.read_text("utf-8"))["causes"].items():
             yield f"{path.stem}.{name}", cause.get("code", "")
-    for path in [*NOTEBOOKS, LIBRARY_NOTES, *LISTING_FILES]:
+    for path in FILES_WITH_CODE:
         codes = code_blocks(path, "(?:php|python)")
         codes += sources(path, "code") if path in NOTEBOOKS else []
         place = path.stem.partition("-")[0] if path in NOTEBOOKS else "library"

@@ -10,6 +10,8 @@ NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 LIBRARY_NOTES = ROOT / "docs" / "library-notes.md"
 #: The listings that the library notes link to.
 LISTING_FILES = sorted((ROOT / "examples" / "listings").iterdir())
+#: Every file from which a reader of the course copies code.
+FILES_WITH_CODE = [*NOTEBOOKS, LIBRARY_NOTES, *LISTING_FILES]
 
 
 def cells(path):

@@ -6,12 +6,12 @@ It shares the test's variables, but sees only the classes that it imports itself
 
 import re
 
-from tests.notebooks.contents import LIBRARY_NOTES, LISTING_FILES, NOTEBOOKS, block, code_blocks
+from tests.notebooks.contents import FILES_WITH_CODE, block, code_blocks
 
 #: The source of every PHP listing, and the name of a file that shows it.
 LISTINGS = {
     code.removeprefix("<?php\n"): path.name
-    for path in [*NOTEBOOKS, LIBRARY_NOTES, *LISTING_FILES]
+    for path in FILES_WITH_CODE
     for code in code_blocks(path, "php")
 }
 

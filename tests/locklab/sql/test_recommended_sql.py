@@ -14,7 +14,7 @@ from locklab.sql import MYSQL, parse
 from locklab.stores.mysql.dialect import reject_unsupported, reject_unsupported_locks
 from locklab.stores.mysql.metadata import _reject_unsupported_setting, touches_no_rows
 from locklab.stores.mysql.session_state import SessionState
-from tests.notebooks.contents import LIBRARY_NOTES, LISTING_FILES, NOTEBOOKS, code_blocks
+from tests.notebooks.contents import FILES_WITH_CODE, code_blocks
 
 STRING = r"""'[^'\n]*'|"[^"$\n]*\""""
 VERB = "SELECT|INSERT|REPLACE|UPDATE|DELETE|WITH|DO|SET|START|LOCK|SAVEPOINT"
@@ -22,7 +22,7 @@ ARGUMENT = re.compile(rf"\(\s*(?=.(?:{VERB}) )((?:(?:{STRING})[\s.]*)+)[,)]")
 
 
 def workbook():
-    for path in [*NOTEBOOKS, LIBRARY_NOTES, *LISTING_FILES]:
+    for path in FILES_WITH_CODE:
         yield from code_blocks(path, "php")
 
 
