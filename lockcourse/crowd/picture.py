@@ -7,7 +7,17 @@ from dataclasses import dataclass, field
 from itertools import count, cycle
 from math import ceil
 
-from lockcourse.crowd.run import DEFAULT_NOUN, Handler, Outcome, Request, Run, Status, send_requests
+from lockcourse.crowd.run import (
+    DEFAULT_NOUN,
+    Handler,
+    Outcome,
+    Request,
+    Run,
+    Status,
+    Summary,
+    send_requests,
+    sharing_note,
+)
 from locklab.drawing.sheet import Picture, Sheet
 from locklab.drawing.svg import number, path, wrap
 from locklab.drawing.vocabulary import SANS_EM
@@ -47,6 +57,7 @@ def many_requests(
     per_second: float = 8,
     setup: Setup | Mapping[str, Setup] | None = None,
     work: str | None = DEFAULT_NOUN,
+    summary: Summary | None = None,
     theme: str = "card",
     width: int = _WIDTH,
 ) -> RequestsPicture:
@@ -77,20 +88,26 @@ def many_requests(
         setup: called as `setup(lab)` to store the initial data. A mapping gives some of the
             titles a setup of their own.
         work: the noun for one call of `me.work`, or None to leave the calls uncounted.
+        summary: called as `summary(lab)` once all of a panel's requests have ended. It reads the
+            final data, and returns a line to show under the panel, such as "Final stock: 88".
         theme, width: as for `timeline`.
     """
     if not isinstance(handlers, Mapping):
         handlers = {getattr(handlers, "__name__", "Requests"): handlers}
     if not handlers:
         raise LabkitError('many_requests() needs a function, as in {"No lock": get_report}.')
+    if summary is not None and not callable(summary):
+        raise LabkitError('summary needs a function, as in lambda lab: lab.redis.get("stock").')
     setups = setup if isinstance(setup, Mapping) else dict.fromkeys(handlers, setup)
     if unknown := [title for title in setups if title not in handlers]:
         raise LabkitError(f"setup has the title {unknown[0]!r}. Use one of {list(handlers)}.")
     runs = {
-        str(title): send_requests(handler, requests, per_second, setups.get(title))
+        str(title): send_requests(handler, requests, per_second, setups.get(title), summary)
         for title, handler in handlers.items()
     }
     description = "\n".join(_describe(title, run, work) for title, run in runs.items())
+    if note := sharing_note(runs.values()):
+        description += f"\n{note}"
     for title, run in runs.items():
         if run.printed:
             print(f"{title}:", *run.printed, sep="\n")
@@ -107,7 +124,9 @@ def _describe(title: str, run: Run, noun: str | None) -> str:
     parts = [*run.totals(noun), *map(str, run.outcomes())]
     if run.expiries_ms:
         parts.append(f"Expired locks: {len(run.expiries_ms)}")
-    remarks = filter(None, [run.warning, run.hint(noun), run.sharing_note])
+    if run.summary:
+        parts.append(run.summary)
+    remarks = filter(None, [run.warning, run.hint(noun)])
     return " ".join([f"{title}: {'. '.join(parts)}.", *remarks])
 
 
@@ -151,6 +170,7 @@ class _Panels(Sheet):
                     draw_part(title)
                     bottom = max(bottom, self.y)
                 self.y = bottom + 8
+        self._sharing_note()
         self._legend()
 
     def _x_at(self, ms: int) -> float:
@@ -199,9 +219,16 @@ class _Panels(Sheet):
             self.front.append(_stroke(self.left + 4, self.y + 8.5, *marker))
             class_ = "label" if outcome.status is Status.ANSWERED else "label damage"
             self._text(str(outcome), class_, indent=15)
+        self._text(run.summary, "label")
         self._text(run.warning, "label damage")
         self._text(run.hint(self.noun), "label")
-        self._text(run.sharing_note, "label")
+
+    def _sharing_note(self) -> None:
+        if note := sharing_note(self.runs.values()):
+            for line in wrap(note, self.width - 2 * _PADDING, 13, lines=12, em=SANS_EM):
+                self.draw_text(line, _PADDING, self.y + 13, "label start")
+                self.y += _TEXT_LINE
+            self.y += 8
 
     def _legend(self) -> None:
         self.left = _PADDING

@@ -9,7 +9,7 @@ from __future__ import annotations
 import inspect
 import re
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from enum import Enum
 from string import ascii_uppercase
@@ -30,10 +30,11 @@ from locklab.engine.model.transitions import Transition, Turn, matches, written_
 from locklab.engine.program import Setup
 from locklab.engine.replay import simulate
 from locklab.engine.run_once import SharedLockHeld, run_once
-from locklab.engine.runtime.handles import Me
+from locklab.engine.runtime.handles import Lab, Me
 from locklab.engine.runtime.process import call
 
 Handler = Callable[[Me], Any]
+Summary = Callable[[Lab], object]
 
 #: Enough for 16 requests to take turns at two seconds of work, polling at redis-py's default rate.
 MAX_STEPS = 4_000
@@ -97,6 +98,7 @@ class Run:
         printed: the first lines that they printed, each with its time and its request.
         was_restarted: whether a `threading.Lock` kept the requests from running only once.
         shared: the names of the Python variables that they changed.
+        summary: the caller's description of the final data, or "".
     """
 
     requests: list[Request]
@@ -105,6 +107,7 @@ class Run:
     printed: list[str]
     was_restarted: bool
     shared: list[str] = field(default_factory=list)
+    summary: str = ""
 
     @property
     def spans(self) -> list[Span]:
@@ -135,18 +138,6 @@ class Run:
             work,
             f"Time taken: {seconds(average)} on average, {seconds(max(durations))} at most",
         ]
-
-    @property
-    def sharing_note(self) -> str:
-        """Say which variables the requests share, or return "". Counting in one is no mistake."""
-        if not self.shared:
-            return ""
-        noun = "variables" if self.shared[1:] else "variable"
-        names = shortened(", ".join(map(repr, self.shared)), 60)
-        return (
-            f"These requests share the Python {noun} {names}. "
-            "Real servers would not: each process would have its own copy."
-        )
 
     def hint(self, noun: str | None) -> str:
         """Explain a total that may surprise the reader, or return ""."""
@@ -180,6 +171,25 @@ class Run:
         return outcomes
 
 
+def sharing_note(runs: Iterable[Run]) -> str:
+    """Say which variables the requests share, or return "". Counting in one is no mistake.
+
+    The note covers all runs, because one that only reads a cache depends on the one that filled it.
+    """
+    by_run = [run.shared for run in runs]
+    shared = sorted({name for names in by_run for name in names})
+    if not shared:
+        return ""
+    noun = "variables" if shared[1:] else "variable"
+    note = (
+        f"These requests share the Python {noun} {shortened(', '.join(map(repr, shared)), 60)}. "
+        "Real servers would not: each process would have its own copy."
+    )
+    if any(by_run[:-1]):
+        note += " Each panel also starts with the values that the previous one left."
+    return note
+
+
 def seconds(ms: float) -> str:
     """Format a duration, with a second decimal only below one second.
 
@@ -206,7 +216,13 @@ def _counted(count: int, noun: str) -> str:
     return f"{count} {noun}{'es' if noun.endswith(('s', 'x', 'ch', 'sh')) else 's'}"
 
 
-def send_requests(handler: Handler, count: int, per_second: float, setup: Setup | None) -> Run:
+def send_requests(
+    handler: Handler,
+    count: int,
+    per_second: float,
+    setup: Setup | None,
+    summary: Summary | None = None,
+) -> Run:
     """Run `handler` once for each request, all against the same stores."""
     _validate(handler, count, per_second)
     arrivals_ms = {
@@ -217,20 +233,34 @@ def send_requests(handler: Handler, count: int, per_second: float, setup: Setup 
         me.sleep((_LEAD_MS + arrivals_ms[me.name]) / 1000)
         return repr(call(handler, me))  # now, because a later request may change the object
 
+    final_data = ""
+
+    def summarize(lab: Lab) -> None:
+        nonlocal final_data
+        if summary and (value := summary(lab)) is not None:
+            final_data = shortened(str(value), _MAX_LINE_LENGTH).rstrip(".")
+
     names, was_restarted = "".join(arrivals_ms), False
     watch = VariableWatch(handler)
     try:
         trace = run_once(
-            request, workers=names, setup=setup, moves_max=MAX_STEPS, observe=watch.look
+            request,
+            workers=names,
+            setup=setup,
+            check=summarize,
+            moves_max=MAX_STEPS,
+            observe=watch.look,
         )
     except SharedLockHeld:  # Restarting the holder frees it, as if each request had its own.
-        trace = simulate(request, workers=names, setup=setup, moves_max=MAX_STEPS)
+        trace = simulate(request, workers=names, setup=setup, check=summarize, moves_max=MAX_STEPS)
         was_restarted = True
     locks = _lock_keys(trace)
     requests = _requests(trace, arrivals_ms, locks)
     shared = [] if was_restarted else sorted(watch.changed)
     expiries_ms = _expiries_ms(trace, locks)
-    return Run(requests, expiries_ms, _warning(trace), _printed(trace), was_restarted, shared)
+    if warning := _warning(trace):
+        final_data = ""  # An unfinished request could still change it.
+    return Run(requests, expiries_ms, warning, _printed(trace), was_restarted, shared, final_data)
 
 
 def _validate(handler: object, count: object, per_second: object) -> None:

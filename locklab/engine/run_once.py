@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from types import SimpleNamespace
 
+from locklab.engine.invariants.checks import Check
 from locklab.engine.model.commands import to_ms
 from locklab.engine.model.errors import LabkitError, NotModelled
 from locklab.engine.model.schedule import DOWN, UP, Move
@@ -40,6 +41,7 @@ def run_once(
     *,
     workers: str | None = None,
     setup: Setup | None = None,
+    check: Check | None = None,
     outage: tuple[float, float] | None = None,
     moves_max: int = 100_000,
     observe: Callable[[], None] = lambda: None,
@@ -54,7 +56,7 @@ def run_once(
     t A B [('A', 2.0, 1), ('B', 2.0, 2)]
 
     Args:
-        worker, workers, setup: as for `replay`. The workers must be Python functions.
+        worker, workers, setup, check: as for `replay`. The workers must be Python functions.
         outage: the seconds at which Redis goes down and comes back with its data. The second may
             be `math.inf`.
         moves_max: the number of steps after which the run is cut off; see `Trace.complete`.
@@ -67,7 +69,7 @@ def run_once(
         for at_s, kind in zip(outage or (), (DOWN, UP), strict=False)
         if at_s < math.inf
     ]
-    program = Program(worker, workers, setup, None)
+    program = Program(worker, workers, setup, check)
     with (
         program.virtual(),
         contextlib.closing(

@@ -89,10 +89,27 @@ def with_flag(me):
 
 def test_a_global_flag_gets_a_note_even_in_a_helper():
     picture = many_requests({"Flag": lambda me: with_flag(me), "Redis": in_turn}, requests=2)
-    flag, redis = picture.alt.splitlines()
-    for text in flag, visible_text(picture):
+    for text in picture.alt, visible_text(picture):
         assert "share the Python variable 'locked'. Real servers would not" in text
-    assert "share" not in redis
+
+
+def test_one_note_covers_a_panel_that_inherits_a_filled_cache():
+    cache = {}
+    picture = many_requests(dict.fromkeys("12", lambda me: cache.setdefault("a", 1)), requests=2)
+    assert picture.alt.splitlines()[-1].startswith("These requests share")
+    for text in picture.alt, visible_text(picture):
+        assert text.count("variable 'cache'") == 1 and "the previous one left" in text
+
+
+def test_each_finished_panel_shows_its_final_data():
+    handlers = {
+        "Up": lambda me: me.redis.incr("n"),
+        "Down": lambda me: me.redis.decr("n") / 0,
+        "Stuck": lambda me: me.redis.blpop("never"),
+    }
+    picture = many_requests(handlers, requests=2, summary=lambda lab: f"Left: {lab.redis.get('n')}")
+    for text in picture.alt, visible_text(picture):
+        assert "Left: 2" in text and "Left: -2" in text and text.count("Left") == 2
 
 
 def test_a_counter_gets_the_note_and_keeps_its_true_count():
@@ -259,6 +276,7 @@ def test_an_endless_run_never_looks_complete(monkeypatch, handler, reason):
         ("report", {}, "without calling it"),
         ({}, {}, "needs a function"),
         (in_turn, {"requests": 200}, "from 1 to 26"),
+        (in_turn, {"summary": "stock"}, "summary needs a function"),
         (in_turn, {"per_second": 0}, "above 0"),
         (in_turn, {"setup": {"typo": print}}, "'typo'. Use one of"),
     ],
