@@ -13,8 +13,8 @@ _READ = "SELECT credit FROM customers WHERE id = 1"
 def _setup(lab: Lab) -> None:
     lab.shared.db = postgres(
         "CREATE TABLE customers (id INT PRIMARY KEY, credit INT)",
-        "INSERT INTO customers VALUES (1, 100)",
-        "CREATE TABLE redemptions (code VARCHAR(20) PRIMARY KEY)",
+        "INSERT INTO customers VALUES (1, 100), (2, 100)",
+        "CREATE TABLE redemptions (code TEXT PRIMARY KEY, customer_id INT REFERENCES customers)",
     )
 
 
@@ -50,23 +50,24 @@ def _second_insert() -> str:
     outcomes = {}
 
     def redeem(me: Me) -> None:
-        db = me.shared.db
+        db, customer = me.shared.db, 1 if me.name == "A" else 2
         db.execute("BEGIN")
+        db.execute("SELECT id FROM customers WHERE id = ? FOR UPDATE", customer)
         try:
-            db.execute("INSERT INTO redemptions VALUES ('GIFT20')")
+            db.execute("INSERT INTO redemptions VALUES ('GIFT20', ?)", customer)
             outcomes[me.name] = "succeeds"
         except db.IntegrityError:
             outcomes[me.name] = "fails"
         db.execute("COMMIT")
 
-    replay(redeem, "A A B B", setup=_setup, partial=True)
+    replay(redeem, "A A A B B B", setup=_setup, partial=True)
     return outcomes.get("B", "waits")
 
 
 QUESTIONS = {
     "05-second-insert": Question(
-        "A has inserted the redemption, but has not committed. B inserts the same code. "
-        "What happens to B's INSERT?",
+        "A has inserted the redemption, but has not committed. Suppose that B inserts the same "
+        "code for another customer. What happens to B's INSERT?",
         [
             Choice(
                 "fails",

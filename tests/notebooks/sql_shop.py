@@ -5,7 +5,8 @@ import pytest
 SCHEMA = (
     "CREATE TABLE customers (id INT PRIMARY KEY, credit INT CHECK (credit < 999), version INT)",
     "INSERT INTO customers VALUES (1, 100, 1)",
-    "CREATE TABLE redemptions (code VARCHAR(20) PRIMARY KEY, customer_id INT NOT NULL)",
+    "CREATE TABLE redemptions (code VARCHAR(20) PRIMARY KEY, customer_id INT NOT NULL, "
+    "FOREIGN KEY (customer_id) REFERENCES customers (id))",
     "CREATE TABLE products (id INT PRIMARY KEY, stock INT)",
     "INSERT INTO products VALUES (1, 3)",
     "CREATE TABLE reservations (customer_id INT, product_id INT)",

@@ -47,6 +47,11 @@ DRIVERS = {
     ),
     "05-pessimistic": Driver("05", "$bought =", "%s return $bought;"),
     "05-parent-row": Driver("05", "$reserved =", "%s return $reserved;"),
+    "05-limits": Driver(
+        "05",
+        "wait_timeout",
+        "$work = fn () => DB::table('customers')->decrement('credit') === 1; %s return $result;",
+    ),
     "05b-retry": Driver(
         "05b",
         "DB::transaction($work",
