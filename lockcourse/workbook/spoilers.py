@@ -4,7 +4,7 @@ An original reads straight through. An answer begins right after its question, a
 comment on a line of its own:
 
     predict("03-pause")          the question: a cell that calls `predict` or `be_the_scheduler`
-    timeline(replay(...))        folded, both the code and its output
+    demonstrate(...)             folded, both the code and its output
     A reads 100 in step 2 ...    folded
     <!-- end of answer -->
     This is a stale write ...    visible, because a reader who wins does not open the answer
@@ -46,13 +46,21 @@ def fold_answers(cells: list[Cell]) -> list[Cell]:
         answer, _, rest = (part.strip() for part in "".join(cells[last]["source"]).partition(END))
         heading = _markdown(f"{cell_id}-heading", _ANSWER_HEADING)
         heading["metadata"]["jp-MarkdownHeadingCollapsed"] = True
-        folded = [*cells[first:last], *([_markdown(cell_id, answer)] if answer else [])]
+        folded = list(map(_without_stopping, cells[first:last]))
+        folded += [_markdown(cell_id, answer)] if answer else []
         if not rest and following and following[0]["cell_type"] == "markdown":
             rest = "".join(following.pop(0)["source"])
         if not _ENDS_SECTION.match(rest):
             rest = f"{_NEXT_HEADING}\n\n{rest}"
         cells[first:] = [heading, *folded, _markdown(f"{cell_id}-lesson", rest), *following]
     return cells
+
+
+def _without_stopping(cell: Cell) -> Cell:
+    """Let Run All continue after an error in a folded cell, which the reader would not see."""
+    if cell["cell_type"] != "code":
+        return cell
+    return cell | {"metadata": cell["metadata"] | {"tags": ["raises-exception"]}}
 
 
 def is_preview(output: dict[str, Any]) -> bool:

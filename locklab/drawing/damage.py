@@ -74,7 +74,7 @@ def _suspects(story: Story) -> Iterator[Damage]:
     """Yield the steps that are known to cause violations, with the most direct causes first."""
     yield from _stale_writes(story)
     yield from _repeated_requests(story)
-    yield from _deleted_locks(story)
+    yield from deleted_locks(story)
     yield from _interruptions(story)
     yield from _renewed_locks(story)
 
@@ -162,7 +162,7 @@ def _repeated_requests(story: Story) -> Iterator[Damage]:
             yield Damage(at, "takes effect a second time", reason)
 
 
-def _deleted_locks(story: Story) -> Iterator[Damage]:
+def deleted_locks(story: Story) -> Iterator[Damage]:
     for leases in story.leases.values():
         for lease in leases:
             if lease.end and lease.workers and lease.ending.startswith(DELETED_BY):

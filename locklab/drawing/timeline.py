@@ -53,6 +53,7 @@ def timeline(
     foot: tuple[str, ...] = (),
     width: int = PAGE_WIDTH,
     damage: int | tuple[int, str] | None = None,
+    notes: tuple[str, ...] = (),
 ) -> Picture:
     """Draw a trace.
 
@@ -66,6 +67,7 @@ def timeline(
             `(7, "credits it again")`, or 0 for no mark. By default, a step is marked if the trace
             violates an invariant and shows which step is to blame. Without a violation, a step
             that was rejected or had to wait is marked.
+        notes: paragraphs to print below the verdict.
     """
     story = Story(trace, lock)
     sheet = Timeline(story, width)
@@ -83,6 +85,8 @@ def timeline(
         sheet.verdict(f"{trace.broken}.")
     if sheet.damage and sheet.damage.reason:
         sheet.paragraph(str(sheet.damage), "reason", 13)
+    for note in notes:
+        sheet.paragraph(note, "reason", 13)
     for line in foot:
         sheet.paragraph(line, "code", 13)
     return sheet.picture(theme)

@@ -372,10 +372,13 @@ class _LiveReplay:
 
     def _check_final_state(self) -> str | None:
         """Run the final checks against the real server, and return the violation, if any."""
-        lab = Lab(self._execute_nonblocking, self.redis.now_ms, self.resources.declared)
-        for worker_name in self.processes:
-            lab.end(worker_name, final_outcome(*self._pending_actions(worker_name)))
-        return self.program.checks.violation_in(lab)
+        with self.program.serial_labs() as serial:
+            resources = self.resources.declared
+            lab = Lab(self._execute_nonblocking, self.redis.now_ms, resources, serial=serial)
+            for worker_name in self.processes:
+                lab.end(worker_name, final_outcome(*self._pending_actions(worker_name)))
+            finding = self.program.checks.finding_in(lab)
+        return finding if isinstance(finding, str) else None
 
     def _expect_equal(self, what: str, simulated: object, real: object) -> None:
         if simulated != real:

@@ -62,6 +62,14 @@ def test_reaching_the_goal_is_a_success_that_survives_an_undo():
     assert banner(s).endswith("✓ Solved") and not s.shows("Goal reached:")
 
 
+def test_edited_code_takes_as_much_of_the_starting_schedule_as_it_can():
+    s = challenge("A A A B B", buy)
+    assert s.named["Schedule"].value == "A A A B" and not s.shows("Error:")
+    assert s.shows("cannot take step 5") and s.shows("Another schedule may still break it")
+    s.click("Undo")
+    assert not s.shows("cannot take step 5")
+
+
 def test_a_run_that_misses_the_goal_invites_another_try():
     assert challenge("A A A B").shows("Undo or restart, and try another schedule.")
     assert not challenge("A A A").shows("Goal not reached:")

@@ -82,7 +82,8 @@ def test_the_widget_is_saved_as_static_text():
 
 
 def test_the_static_form_reports_an_invalid_initial_schedule():
-    assert "Error:" in screen("A B t").twin._repr_mimebundle_()["text/html"]
+    assert "cannot take step 3" in screen("A B t").twin._repr_mimebundle_()["text/html"]
+    assert "Error:" in screen("A B x").twin._repr_mimebundle_()["text/html"]
 
 
 def test_buttons_show_and_run_each_step():

@@ -12,6 +12,7 @@ import redis
 
 from labkit import correct_lock, explore, mariadb, only_the_owner_releases, replay
 from lockcourse.browser.definitions import needed
+from locklab.engine.model.errors import NoServer
 from locklab.engine.report import HOLDS, VIOLATED
 from tests.notebooks.contents import NOTEBOOKS, prose, sources
 from tests.notebooks.test_execution import chapter_on_mysql, run_cell
@@ -64,21 +65,24 @@ def test_the_fixes_hold_with_pauses_and_on_mysql(chapter_on_mysql):
     invariants = [hour.credit_adds_up, only_the_owner_releases.on("lock:credit")]
     assert explore(hour.buy_with_fence, setup=hour.with_fence, check=invariants).verdict == HOLDS
 
-    hour.sqlite = hour.postgres = mariadb
+    hour.database = hour.postgres = mariadb
     for worker, check, faults, expected in [
         (hour.buy_with_lock, hour.invariants, "", VIOLATED),
         (hour.buy_without_lock, hour.invariants, "", HOLDS),
-        (hour.buy_without_lock, hour.paid_once, "", VIOLATED),
-        (hour.pay, hour.paid_once, "!?", HOLDS),
+        (hour.buy_without_lock, hour.shop.paid_once, "", VIOLATED),
+        (hour.pay, hour.shop.paid_once, "!?", HOLDS),
     ]:
         result = explore(worker, setup=hour.with_payments, check=check, faults=faults)
         assert result.verdict == expected, worker.__name__
 
     hour.CUSTOMERS.append("UPDATE customers SET credit = 20")
-    retried = replay(hour.pay, "A A A A B B B B", setup=hour.with_payments, check=hour.paid_once)
+    retried = replay(
+        hour.pay, "A A A A B B B B", setup=hour.with_payments, check=hour.shop.paid_once
+    )
     assert retried.broken is None and "not enough credit" in str(retried)
 
 
+@pytest.mark.needs("postgresql")
 def test_fencing_can_reject_the_holder_but_loses_no_money() -> None:
     hour: dict[str, Any] = {}
     for statement in needed("buy_with_fence, with_fence, credit_adds_up", sources(HOUR, "code")):
@@ -93,3 +97,15 @@ def test_the_six_questions_are_those_of_chapter_10():
     expected = re.findall(r"(?m)^\*\*\d\. (.+?\?)\*\*", prose(HOUR.with_name("10-decide.ipynb")))
     assert len(expected) == 6
     assert re.findall(r"(?m)^\d\. \*\*(.+?\?)\*\*", prose(HOUR)) == expected
+
+
+@pytest.mark.slow(portable=True)
+def test_without_postgresql_it_runs_up_to_section_8_under_a_note(monkeypatch, capsys):
+    monkeypatch.setattr("locklab.stores.postgresql.server.databases", dict)
+    hour, results = {"__name__": "__main__"}, []
+    with pytest.raises(NoServer):
+        for index, source in enumerate(sources(HOUR, "code")):
+            results.append(str(run_cell(source, f"<cell {index}>", hour)))
+    assert "def pay(" in source
+    assert "70 is left" in results[1] and "No schedule fails" in results[-1]
+    assert capsys.readouterr().out.count("Its transactions differ") == 1

@@ -12,10 +12,10 @@ import signal
 import time
 from collections.abc import Iterable, Mapping
 
-from locklab.engine.invariants.checks import Check, Checks
+from locklab.engine.invariants.checks import Check
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.commands import RAISED, RETURNED, Command, Ended, Waiting
+from locklab.engine.model.commands import RAISED, RETURNED, STUCK, Command, Ended, Waiting
 from locklab.engine.model.errors import LabkitError, NoServer, NotModelled, ScheduleError
 from locklab.engine.model.formatting import format_value
 from locklab.engine.model.schedule import Schedule
@@ -51,7 +51,8 @@ def run_processes(
     Args:
         schedule: worker names, and `t` (SIGSTOP until the leases expire), `f` (a failover to a
             replica that has only the initial data) or `e` (eviction). The steps of a worker that
-            has finished are skipped. When the schedule ends, the remaining workers take turns.
+            has finished or waits for a row are skipped. When the schedule ends, the remaining
+            workers take turns.
         check: functions that examine the final state.
         fast_forward: whether `t` first cuts every TTL to one second.
         maxmemory_policy: the server's policy during `e`.
@@ -78,7 +79,7 @@ def run_processes(
                 run.announce(faults.fail_over(run.pair))
             else:
                 run.announce(faults.fill_memory(run.pair.server, maxmemory_policy))
-        run.finish(program.checks)
+        run.finish(program, steps)
     return "\n".join(run.lines)
 
 
@@ -111,10 +112,14 @@ class _Run:
     def __init__(self, server: Server, processes: Mapping[str, WorkerProcess]) -> None:
         self.pair = FailoverPair(server)
         self.processes = processes
-        self.resources = RealResources(self._execute_on_redis, lambda session, reply: None)
+        self._blocked: dict[str, Command] = {}  # by worker
+        self._unblocked: list[tuple[str, bytes]] = []  # a session, and the reply for it
+        self.resources = RealResources(
+            self._execute_on_redis, lambda *completion: self._unblocked.append(completion)
+        )
         self.ended: dict[str, Ended] = {}
         self.lines: list[str] = []
-        self._step_count = 0
+        self._turns: list[str] = []
 
     def begin(self, program: Program, steps: Schedule) -> None:
         """Store the initial data, and run each worker up to its first command."""
@@ -140,11 +145,11 @@ class _Run:
             self._follow(worker)
 
     def step(self, worker: WorkerProcess) -> None:
-        """Let a worker send its next command, unless it has finished."""
-        if worker.next_command is None:
+        """Let a worker send its next command, unless it has finished or is blocked."""
+        if worker not in self._ready():
             return
-        self._step_count += 1
-        if self._step_count > MAX_STEPS:
+        self._turns.append(worker.name)
+        if len(self._turns) > MAX_STEPS:
             raise LabkitError(
                 f"The workers have not finished after {MAX_STEPS} commands. Worker {worker.name} "
                 f"is about to send {worker.next_command}. Look for an endless loop."
@@ -155,33 +160,45 @@ class _Run:
             self.announce([f"{worker.name} resumes (SIGCONT), unaware that any time has passed."])
         worker.has_taken_step = True
         self._follow(worker)
+        while self._unblocked:
+            session, reply = self._unblocked.pop(0)
+            waiter = self.processes[session[0]]
+            waiter.channel.send_bytes(reply)
+            self._follow(waiter, _format_reply(self._blocked.pop(waiter.name), reply))
 
     def pause(self, fast_forward: bool) -> None:
         """Stop the workers that are in the middle of their work, until the leases have expired."""
         sentences = []
-        for worker in self._unfinished():
+        for worker in self._ready():
             if worker.has_taken_step and not worker.is_stopped:
                 worker.stop()
                 sentences.append(f"The operating system freezes {worker.name} (SIGSTOP).")
         self.announce(sentences + faults.expire_leases(self.pair.server, fast_forward=fast_forward))
 
-    def finish(self, checks: Checks) -> None:
+    def finish(self, program: Program, steps: Schedule) -> None:
         """Let the remaining workers take turns, and describe the final state."""
-        while unfinished := self._unfinished():
-            for worker in unfinished:
+        while ready := self._ready():
+            for worker in ready:
                 self.step(worker)
-        lab = Lab(self.resources.execute_nonblocking, 0, self.resources.declared)
-        for name, ended in self.ended.items():
-            lab.end(name, ended)
         conclusion = []
+        if steps and self._turns != [step.worker for step in steps if step.worker]:
+            conclusion.append(f'The workers took other steps than those of "{steps}".')
         if values := self._string_values():
             conclusion.append(f"The server now holds {', '.join(values)}.")
-        if violation := checks.violation_in(lab):
-            conclusion.append(f"The damage: {violation}.")
-        elif checks.all:
-            conclusion.append("The invariant holds in this run.")
+        if program.checks.all:
+            conclusion.append(self._verdict(program))
         self._add_paragraph(conclusion)
         self.lines.pop()
+
+    def _verdict(self, program: Program) -> str:
+        with program.serial_labs() as serial:
+            lab = Lab(self.resources.execute_nonblocking, 0, self.resources.declared, serial=serial)
+            for name in self.processes:
+                lab.end(name, self.ended.get(name, Ended(STUCK)))
+            finding = program.checks.finding_in(lab)
+        if finding is None:
+            return "This run did no damage, but another schedule may. explore() tries them all."
+        return f"The damage: {finding}." if isinstance(finding, str) else f"Undecided: {finding}"
 
     def announce(self, sentences: list[str]) -> None:
         self._add_paragraph([f"*** {sentence}" for sentence in sentences])
@@ -192,13 +209,17 @@ class _Run:
         if lines:
             self.lines += [*lines, ""]
 
-    def _unfinished(self) -> list[WorkerProcess]:
-        return [worker for worker in self.processes.values() if worker.next_command is not None]
+    def _ready(self) -> list[WorkerProcess]:
+        return [
+            worker
+            for name, worker in self.processes.items()
+            if worker.next_command is not None and name not in self._blocked
+        ]
 
-    def _follow(self, worker: WorkerProcess) -> None:
-        """Record what a worker does until it reaches its next command or finishes."""
+    def _follow(self, worker: WorkerProcess, reply: str = "(no reply)") -> None:
+        """Record what a worker does until it reaches its next command, blocks or finishes."""
         deadline = time.monotonic() + process.STEP_TIMEOUT_S
-        reply, printed = "(no reply)", ""
+        printed = ""
         while not isinstance(message := worker.receive(deadline), Ready | Finished):
             if isinstance(message, Printed):
                 printed += message.text
@@ -206,12 +227,14 @@ class _Run:
                 reply = message.reply  # for a transaction, the last reply is that of EXEC
             else:
                 reply = self._execute_for(worker, message)
+                if worker.name in self._blocked:
+                    break
         if worker.next_command is not None:
             self.lines.append(f"{worker.name}  {worker.next_command:{COMMAND_WIDTH}}  -> {reply}")
         self.lines += [f"{worker.name}  prints: {line}" for line in printed.splitlines()]
         if isinstance(message, Ready):
             worker.next_command = message.command
-        else:
+        elif isinstance(message, Finished):
             self._end(worker, message)
 
     def _end(self, worker: WorkerProcess, message: Finished) -> None:
@@ -230,10 +253,8 @@ class _Run:
         """Execute a worker's command on a shared resource, and return the reply for display."""
         reply = self.resources.execute(command)
         if isinstance(reply, Waiting):
-            raise NotModelled(
-                f"Worker {worker.name}'s {command} has to wait for another worker, which real "
-                "processes cannot do here. Run this schedule with replay()."
-            )
+            self._blocked[worker.name] = command
+            return "(waits for another worker)"
         worker.channel.send_bytes(reply)
         return _format_reply(command, reply)
 

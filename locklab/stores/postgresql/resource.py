@@ -65,6 +65,10 @@ class postgres:  # noqa: N801  (used like a function)
         self._store = Database(self.statements, Timeouts(*self._timeouts), self._pooled)
         return self._store
 
+    def __getstate__(self) -> dict[str, object]:
+        """A real worker process gets the declaration without the open store."""
+        return {name: value for name, value in vars(self).items() if name != "_store"}
+
     @property
     def reference(self) -> MetadataConnection:
         """The connection that answers external programs' metadata queries."""

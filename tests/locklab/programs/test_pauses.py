@@ -80,7 +80,7 @@ def test_coarse_clocks_reach_the_same_outcomes_with_fewer_runs(php, monkeypatch)
     def record(checks, lab):
         outcomes.add(lab.redis.get("order"))
 
-    monkeypatch.setattr("locklab.engine.invariants.checks.Checks.violation_in", record)
+    monkeypatch.setattr("locklab.engine.invariants.checks.Checks.finding_in", record)
     stamps = '$redis->set("seen:$name", time()); $booted = microtime(true);' * 3
     code = f'{BOOT} {LOGIN} {stamps} $redis->append("order", $name);'
     exact = check(php(code), log_in, reductions="off")

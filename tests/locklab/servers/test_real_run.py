@@ -13,7 +13,7 @@ from lockcourse import shop
 from locklab import LabkitError, mutual_exclusion
 from locklab.servers.real_run import process, runner
 from locklab.servers.real_run.runner import run_processes
-from locklab.stores import sqlite
+from locklab.stores import postgres, sqlite
 
 pytestmark = pytest.mark.sample(1)
 
@@ -85,7 +85,7 @@ def test_both_processes_read_before_either_writes():
     ],
 )
 def test_a_fault_gives_the_lock_to_both_workers(fault, sentence):
-    account = run_processes(sell, f"AA{fault}BBBB", setup=last_item, check=shop.never_oversold)
+    account = run_processes(sell, f"AA{fault}BBBBAA", setup=last_item, check=shop.never_oversold)
     assert f"*** {sentence}" in lines(account)
     assert lines(account)[-4:] == [
         "A UPDATE products SET stock = 0 -> 1 row",
@@ -101,7 +101,7 @@ def test_noeviction_keeps_the_lock():
         sell, "AAeBBBB", setup=last_item, check=shop.never_oversold, maxmemory_policy="noeviction"
     )
     assert {"*** It keeps lock.", "B returned False"} <= set(lines(account))
-    assert account.endswith("The invariant holds in this run.")
+    assert "This run did no damage, but another schedule may." in account
 
 
 @pytest.mark.slow
@@ -229,3 +229,26 @@ def test_a_function_of_a_module_that_cannot_be_imported_runs_too(monkeypatch):
     assert "A returned ([6, 2], 7)" in lines(run_processes(module.worker, workers="A"))
     del module.__spec__  # as IPython's %reset does
     assert "A returned ([6, 2], 7)" in lines(run_processes(module.worker, workers="A"))
+
+
+@pytest.mark.slow
+@pytest.mark.needs("postgresql")
+def test_a_process_waits_for_a_locked_row(started):
+    def setup(lab):
+        table = "CREATE TABLE products (id INT PRIMARY KEY, stock INT)"
+        lab.shared.db = postgres(table, "INSERT INTO products VALUES (1, 2)")
+
+    def sell_locked(me):
+        db = me.shared.db
+        db.execute("BEGIN")
+        stock = db.execute("SELECT stock FROM products FOR UPDATE").value
+        db.execute("UPDATE products SET stock = ? WHERE id = 1", stock - 1)
+        db.execute("COMMIT")
+        return True
+
+    shop.postgres_or_sqlite()
+    started.clear()  # The PostgreSQL server outlives the test.
+    account = run_processes(sell_locked, "A A B B B", setup=setup, check=shop.never_oversold)
+    replies = [line.partition("-> ")[2] for line in lines(account) if "B SELECT" in line]
+    assert replies == ["(waits for another worker)", "1"]
+    assert "took other steps" in account and "This run did no damage" in account

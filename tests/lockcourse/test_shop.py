@@ -1,0 +1,92 @@
+"""The shop's invariants follow the reader's amounts, and explain what they cannot judge."""
+
+import pytest
+
+from labkit import explore, replay, shop, sqlite
+
+
+def report(check, *statements, result=lambda rows: rows, credit=100, stock=1):
+    def setup(lab):
+        lab.shared.db = sqlite(
+            "CREATE TABLE customers (id INT PRIMARY KEY, credit INT)",
+            "CREATE TABLE products (id INT PRIMARY KEY, stock INT, price INT)",
+            f"INSERT INTO customers VALUES (1, {credit})",
+            f"INSERT INTO products VALUES (1, 99, 30), (2, {stock}, 30)",
+        )
+
+    def worker(me):
+        return result([me.shared.db.execute(sql).rowcount for sql in statements][-1])
+
+    return str(explore(worker, setup=setup, check=check))
+
+
+SPEND = "UPDATE customers SET credit = credit - 40 WHERE id = 1 AND credit >= 40"
+SELL = "UPDATE products SET stock = stock - 1 WHERE id = 2"
+
+
+@pytest.mark.parametrize(
+    ("statements", "settings", "expected"),
+    [
+        ([SPEND], {}, "PASSED"),
+        ([SPEND], {"credit": 50}, "PASSED"),
+        (["UPDATE customers SET credit = 140"], {"credit": 200}, "spent 120 of 200, but 140 is"),
+        ([SPEND, SPEND], {"credit": 200}, "spent 80 of 200, but 40 is left"),
+        ([SELL], {}, "spent 60 of 100, but 100 is left"),
+        ([SPEND], {"result": lambda rows: False}, "spent 0 of 100"),
+        ([SPEND], {"result": lambda rows: "sold"}, "UNDECIDED: The shop cannot count"),
+        ([SPEND], {"result": lambda rows: None}, "returned None"),
+        ([SELL, SPEND], {"credit": 10}, "UNDECIDED: Nobody can buy"),
+    ],
+)
+def test_the_credit(statements, settings, expected):
+    assert expected in report(shop.sql_credit_adds_up, *statements, **settings)
+
+
+@pytest.mark.parametrize(
+    ("sql", "settings", "expected"),
+    [
+        (SELL, {}, "sold 2 items but had only 1"),
+        (SELL, {"stock": 2}, "PASSED"),
+        ("UPDATE products SET stock = 4 WHERE id = 2", {"stock": 5}, "but still offers 4"),
+        (SELL, {"result": lambda rows: "sold"}, "UNDECIDED: The shop cannot count"),
+        (f"{SELL} AND stock > 1", {}, "UNDECIDED: Nobody can buy"),
+    ],
+)
+def test_the_stock(sql, settings, expected):
+    assert expected in report(shop.never_oversold, sql, **settings)
+
+
+@pytest.mark.parametrize(
+    ("check", "sql", "expected"),
+    [
+        (shop.paid_once, SPEND, "costs 40, but the customer paid 80"),
+        (shop.paid_once, f"{SPEND} AND credit = 100", "PASSED"),
+        (shop.credited_once, "UPDATE customers SET credit = credit + 7", "received 14"),
+        (shop.credited_once, SELL, "returned 200, but changed the credit by 0"),
+    ],
+)
+def test_a_repeated_request(check, sql, expected):
+    assert expected in report(check, sql, result=lambda rows: 200)
+
+
+def test_a_holder_loses_its_lock_only_while_it_is_running():
+    def worker(me):
+        me.redis.set("lock", me.name, ex=10)
+        me.redis.get("data")
+
+    for schedule, is_lost in ("A t", True), ("A B", True), ("A A t B B", False):
+        assert bool(replay(worker, schedule, check=shop.keeps_its_lock).broken) == is_lost
+
+
+def test_an_earlier_holder_must_not_replace_a_later_price():
+    def setup(lab):
+        table = "CREATE TABLE products (id INT PRIMARY KEY, price INT)"
+        lab.shared.db = sqlite(table, "INSERT INTO products VALUES (1, 0)")
+
+    def worker(me):
+        me.redis.set("lock", me.name)
+        me.shared.db.execute("UPDATE products SET price = ? WHERE id = 1", ord(me.name))
+
+    for schedule, is_stale in ("A B B A", True), ("B A B A", False):
+        trace = replay(worker, schedule, setup=setup, check=shop.newest_price_stays)
+        assert bool(trace.broken) == is_stale

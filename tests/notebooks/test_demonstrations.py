@@ -1,0 +1,69 @@
+"""Every timeline of the workbook follows its text, and survives a harmless edit."""
+
+import ast
+from collections.abc import Mapping
+from contextlib import suppress
+
+import pytest
+from redis import RedisError
+
+import labkit
+from lockcourse.browser.definitions import needed
+from lockcourse.demonstration import demonstrate
+from tests.notebooks.contents import NOTEBOOKS, sources
+from tests.notebooks.test_execution import run_cell
+
+DEMONSTRATIONS = [
+    pytest.param(
+        path,
+        index,
+        id=f"{path.stem}-{index}",
+        marks=pytest.mark.needs("mariadb" if "mariadb" in source else "postgresql"),
+    )
+    for path in NOTEBOOKS
+    for index, source in enumerate(sources(path, "code"))
+    if "demonstrate(" in source
+]
+
+
+def reading_first(worker):
+    if isinstance(worker, Mapping):
+        return {name: reading_first(function) for name, function in worker.items()}
+
+    def edited(me):
+        with suppress(RedisError):  # Otherwise, an injected fault would end the worker here.
+            me.redis.get("unrelated")
+        return worker(me)
+
+    return edited
+
+
+def verdict(result):
+    return bool(result.trace.broken), "No schedule fails." in " ".join(result.notes)
+
+
+def test_no_timeline_depends_on_a_fixed_schedule():
+    assert DEMONSTRATIONS
+    assert not [code for path in NOTEBOOKS for code in sources(path, "code") if "timeline(" in code]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("path", "index"), DEMONSTRATIONS)
+def test_an_extra_read_changes_no_verdict(path, index, monkeypatch):
+    results = []
+
+    def both(worker, schedule, **settings):
+        for each in worker, reading_first(worker):
+            results.append(demonstrate(each, schedule, **settings))
+        assert str(results[0].trace.schedule) == schedule.removesuffix(" ...")
+        return results[0]
+
+    monkeypatch.setattr("lockcourse.demonstration._SECONDS_MAX", None)
+    monkeypatch.setattr(labkit, "demonstrate", both)
+    monkeypatch.setattr(labkit, "live_or_recorded", lambda experiment, needs: experiment())
+    code = sources(path, "code")
+    program = "\n".join(ast.unparse(each.node) for each in needed(code[index], code[:index]))
+    run_cell(program, f"<{path.name}, {index}>", {"__name__": "__main__"})
+    original, edited = results
+    assert any(verdict(original)) and verdict(edited) == verdict(original), edited
+    assert not original.caption and "other steps" in edited.caption
