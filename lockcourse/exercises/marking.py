@@ -215,7 +215,13 @@ class Criterion:
     def explore(self, worker: Any) -> Exploration:
         """Check every schedule of the worker within the bounds."""
         with interrupts.propagating():
-            return explore(worker, **{**LIMITS, **self.bounds})
+            result = explore(worker, **{**LIMITS, **self.bounds})
+        doubt = result.probe_doubt
+        if doubt and doubt.reason is Reason.LEASE_OUTLASTED and doubt.schedule:
+            # That schedule needs a late start, for which a grader has a criterion of its own.
+            others = tuple(each for each in result.other_doubts if each != doubt)
+            return replace(result, probe_doubt=next(iter(others), None), other_doubts=others)
+        return result
 
     def failure(self, exploration: Exploration) -> Mark | None:
         """Return a failing mark, or None if the exploration meets the criterion."""
