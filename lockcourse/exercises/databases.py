@@ -13,6 +13,7 @@ from typing import Any
 
 from lockcourse.exercises.code_errors import SQL_REJECTED
 from lockcourse.exercises.marking import Mark
+from lockcourse.exercises.snapshots import STALE_SNAPSHOT, explain_stale_read
 from locklab.engine.model.errors import LabkitError, NoServer
 from locklab.sql import MYSQL, POSTGRESQL, SQLITE, Dialect
 from locklab.stores import mariadb, postgres, sqlite
@@ -47,7 +48,7 @@ _NOT_UNDERSTOOD = re.compile(
 _UNKNOWN_COLUMN = re.compile(r'column "[^"]*" does not exist')
 #: The stores' advice for a SET statement is to change the setup, which a learner cannot do.
 _SESSION_SETTING = re.compile(r"a (session setting|setting that outlives).* is not modelled: .*")
-_UNKNOWN_VERB = re.compile(r"\b([A-Z]+) is not modelled\.")
+_UNKNOWN_VERB = re.compile(r'\b([A-Z]+) is not modelled\.|syntax error at or near "(\w+)"')
 _COMMON_VERBS = ("SELECT", "INSERT", "UPDATE", "DELETE", "BEGIN", "COMMIT", "ROLLBACK")
 #: How the servers and drivers report the placeholder `%s`, which they read as "modulo s".
 _PERCENT_PLACEHOLDER = re.compile(r"""%s\b|column:? ["']?s\b|near "%\"""", re.IGNORECASE)
@@ -102,14 +103,13 @@ class Database:
         return ""
 
     def with_hint(self, mark: Mark) -> Mark:
-        """Add a hint to a failed mark that has an SQL error in its feedback or in its trace."""
-        if mark.solved or SETTING in mark.sentence:
+        """Add a hint to a failed mark that shows an SQL error or a read of an old snapshot."""
+        if mark.solved or SETTING in mark.sentence or STALE_SNAPSHOT in mark.sentence:
             return mark
-        if unknown := _UNKNOWN_VERB.search(mark.sentence):
-            verb = unknown[1]
-            if intended := difflib.get_close_matches(verb, _COMMON_VERBS, n=1, cutoff=0.7):
-                typo = f"{self.name} has no {verb} statement. Did you mean {intended[0]}?"
-                return replace(mark, sentence=typo, undecided=False)
+        verb = _unknown_verb(mark)
+        if intended := difflib.get_close_matches(verb, _COMMON_VERBS, n=1, cutoff=0.7):
+            typo = f"{self.name} has no {verb} statement. Did you mean {intended[0]}?"
+            return replace(mark, sentence=typo, undecided=False)
         if _SESSION_SETTING.search(mark.sentence):
             advice = (
                 f"this exercise cannot change the settings of a {self.name} session. Start each "
@@ -126,7 +126,19 @@ class Database:
             if is_sql_error and (hint := self.explain(reply.decode(errors="replace"))):
                 error = f"Step {step.number} failed with an SQL error."
                 return replace(mark, sentence=f"{mark.sentence}\n{error} {hint}")
+        trace = mark.trace if self.dialect == MYSQL else None
+        if trace and (hint := explain_stale_read(trace, self.name)):
+            return replace(mark, sentence=f"{mark.sentence}\n{hint}")
         return mark
+
+
+def _unknown_verb(mark: Mark) -> str:
+    """Return the first word of a statement if the feedback rejects that word, or else ""."""
+    if not (match := _UNKNOWN_VERB.search(mark.sentence)):
+        return ""
+    word = (match[1] or match[2]).upper()
+    is_verb = match[1] or re.search(rf"(^|sent ){match[2]}\b", mark.excerpt)
+    return word if is_verb and word not in _COMMON_VERBS else ""
 
 
 #: The databases that the learner can choose. The first is the default.

@@ -11,23 +11,21 @@ from enum import Enum, auto
 
 from lockcourse.exercises.databases import SETTING, Database
 from lockcourse.exercises.marking import LEFT_OPEN, Mark
+from lockcourse.exercises.snapshots import (
+    READS_LATEST,
+    STALE_SNAPSHOT,
+    is_locking_read,
+    reads_snapshot,
+    with_settings,
+)
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.model.commands import RETURNED, Command
 from locklab.engine.model.schedule import LOST_REPLY, LOST_REQUEST
 from locklab.engine.model.transitions import Transition
 from locklab.sql import POSTGRESQL, Statement
-from locklab.stores.sql_commands import decode_session_settings
 from locklab.stores.transactions import in_transaction_after
 
-_LOCKING_READ = re.compile(r"\bFOR\s+(NO\s+KEY\s+)?(UPDATE|SHARE)\b", re.IGNORECASE)
 _POSTGRESQL_ONLY = re.compile(r"\bpg_\w*advisory\w*|\bREPEATABLE\s+READ", re.IGNORECASE)
-#: The isolation levels at which MySQL does not reuse a snapshot.
-_READS_LATEST = re.compile(r"\bREAD\s+COMMITTED|\bSERIALIZABLE", re.IGNORECASE)
-_SUBQUERY = re.compile(r"\(\s*SELECT\b", re.IGNORECASE)
-_STALE_SNAPSHOT = (
-    "This works on PostgreSQL, but on MySQL a plain SELECT before the lock, even in a subquery, "
-    "makes a plain SELECT after it return old data. Acquire the lock first."
-)
 
 
 class _Phase(Enum):
@@ -47,9 +45,8 @@ _Phases = frozenset[tuple[str, _Phase]]
 class SqlReview:
     """Collects findings while its `observer` is among the invariants of a search.
 
-    On PostgreSQL, it looks for code that would be unsafe on MySQL. The main case is "plain read,
-    lock, plain read" within one transaction. At MySQL's default level, the second read reuses the
-    first one's snapshot and misses the previous holder's commit. On MySQL, the search shows that.
+    On PostgreSQL, it looks for code that would be unsafe on MySQL. The main case is a read of an
+    old snapshot; see `snapshots`. On MySQL, the search shows that.
     """
 
     database: Database
@@ -96,7 +93,7 @@ class SqlReview:
             elif begins:
                 phases[worker] = _Phase.BEGUN
             if worker in phases and self.database.dialect == POSTGRESQL:
-                if _READS_LATEST.search(_with_settings(step.command, statement)):
+                if READS_LATEST.search(with_settings(step.command, statement)):
                     phases[worker] = _Phase.READS_LATEST
                 waits = step.reply is None
                 phases[worker] = self._next_phase(phases[worker], statement, waits=waits)
@@ -108,37 +105,26 @@ class SqlReview:
     def _review(self, command: Command, statement: Statement) -> None:
         if _locks_whole_table(statement):
             self._table_locks.add(statement.display(comments=False))
-        match = _POSTGRESQL_ONLY.search(_with_settings(command, statement))
+        match = _POSTGRESQL_ONLY.search(with_settings(command, statement))
         if match and self.database.dialect == POSTGRESQL:
             self._unsafe_on_mysql.add(
                 f"{match[0]} would not protect this code on MySQL. Use a row lock."
             )
 
     def _next_phase(self, phase: _Phase, statement: Statement, *, waits: bool) -> _Phase:
-        sql = statement.display(comments=False)
         writes = statement.verb in ("INSERT", "UPDATE", "DELETE")
         # A write serves as a lock only if it has to wait for another worker in some schedule.
         if phase is _Phase.READS_LATEST or (writes and not waits):
             return phase
-        if writes or statement.verb == "LOCK" or _LOCKING_READ.search(sql):
-            has_snapshot = phase is not _Phase.BEGUN or _has_plain_subquery(sql)
-            return _Phase.LOCKED_AFTER_SNAPSHOT if has_snapshot else phase
-        if not statement.contains("from"):
-            return phase
-        if phase is _Phase.LOCKED_AFTER_SNAPSHOT:
-            self._unsafe_on_mysql.add(_STALE_SNAPSHOT)
-            return phase
-        return _Phase.HAS_SNAPSHOT
-
-
-def _with_settings(command: Command, statement: Statement) -> str:
-    """The SQL and the session settings, such as an isolation level, that PHP sends with it."""
-    return f"{statement.display(comments=False)} {decode_session_settings(command.argvs[0])}"
-
-
-def _has_plain_subquery(sql: str) -> bool:
-    """Whether a locking read has a subquery without a locking clause of its own."""
-    return len(_SUBQUERY.findall(sql)) >= len(_LOCKING_READ.findall(sql)) > 0
+        if reads_snapshot(statement):
+            if phase is _Phase.LOCKED_AFTER_SNAPSHOT:
+                self._unsafe_on_mysql.add(
+                    f"This works on PostgreSQL, but on MySQL {STALE_SNAPSHOT}"
+                )
+                return phase
+            phase = _Phase.HAS_SNAPSHOT
+        locks = writes or statement.verb == "LOCK" or is_locking_read(statement)
+        return _Phase.LOCKED_AFTER_SNAPSHOT if locks and phase is _Phase.HAS_SNAPSHOT else phase
 
 
 def _locks_whole_table(statement: Statement) -> bool:

@@ -82,6 +82,8 @@ def spend_with(sql, *, catches=()):
     [
         (spend_with("UPDAT customers SET credit = ? WHERE id = ?"), "Did you mean UPDATE?"),
         (spend_with("UPDATE customers SET credit = credit - %s WHERE id = %s"), "as ?, not as %s"),
+        (spend_with("INSERT IGNORE INTO customers VALUES (?, ?)"), "in PostgreSQL's dialect"),
+        (spend_with("REPLACE INTO customers VALUES (?, ?)"), 'syntax error at or near "REPLACE"'),
         (spend_with("SET autocommit = 0"), "Start each transaction with BEGIN"),
         (
             spend_with("UPDATE `customers` SET credit = ? WHERE id = ?", catches=Exception),
