@@ -98,3 +98,16 @@ def test_mistakes_are_explained(job, feedback):
     mark = ch06.restock(job)
     assert not mark.solved
     assert feedback in mark.sentence
+
+
+def test_a_refused_job_must_not_change_the_ttl_of_the_holder():
+    def job(me, product):
+        key, token = f"lock:stock:{product}", me.token()
+        if not me.redis.pipeline().setnx(key, token).expire(key, 10).execute()[0]:
+            return "requeue"
+        atomic_update(me, product)
+        with suppress(RedisError):
+            me.redis.eval(COMPARE_AND_DELETE, 1, key, token)
+        return "ack"
+
+    assert "changed the TTL of a lock held by" in ch06.restock(job).sentence
