@@ -437,11 +437,13 @@ class FakeClock:
 
 # -- asyncio ---------------------------------------------------------------------------------------
 
-#: The policy class that creates and tracks each thread's event loop.
-if sys.version_info >= (3, 14):
-    LoopPolicy = asyncio.events._BaseDefaultEventLoopPolicy
-else:
-    LoopPolicy = asyncio.events.BaseDefaultEventLoopPolicy
+#: The policy class that creates and tracks each thread's event loop. It is None if Python has no
+#: policies, as is planned for 3.16.
+LoopPolicy: type | None = getattr(
+    asyncio.events,
+    "_BaseDefaultEventLoopPolicy" if sys.version_info >= (3, 14) else "BaseDefaultEventLoopPolicy",
+    None,
+)
 _TASK_IS_PER_THREAD = sys.version_info >= (3, 14)
 _RUN_ONCE = asyncio.BaseEventLoop._run_once.__code__  # type: ignore[attr-defined]
 

@@ -221,15 +221,17 @@ def _require_worker_loop(process: Process, loop: asyncio.AbstractEventLoop) -> L
     return loop
 
 
-def new_event_loop(process: Process, policy: Any) -> Loop:
+def new_event_loop(process: Process) -> Loop:
     return Loop(process)
 
 
-def set_event_loop(process: Process, policy: Any, loop: Loop | None) -> None:
+def set_event_loop(process: Process, loop: Loop | None) -> None:
     process.loop = loop
 
 
-def get_event_loop(process: Process, policy: Any) -> asyncio.AbstractEventLoop:
+def get_event_loop(process: Process) -> asyncio.AbstractEventLoop:
+    if running := private_apis.running_loop():
+        return running
     process.loop = process.loop or Loop(process)
     return process.loop
 

@@ -90,6 +90,13 @@ def _log(process: Process, logger: logging.Logger, record: logging.LogRecord) ->
     process.note(record.getMessage())
 
 
+def _loop_patch(name: str, virtual: Replacement) -> tuple[Any, str, Replacement]:
+    """Patch the policy if there is one, because asyncio's C code bypasses the module's function."""
+    if private_apis.LoopPolicy is None:
+        return asyncio, name, virtual
+    return private_apis.LoopPolicy, name, lambda process, _, *args: virtual(process, *args)
+
+
 _PATCHES: list[tuple[Any, str, Replacement]] = [
     (time, "time", _virtual_clock(1, start_s)),
     (time, "monotonic", _virtual_clock(1)),
@@ -125,9 +132,9 @@ _PATCHES: list[tuple[Any, str, Replacement]] = [
     # The only queue implemented in C. Executors use it.
     (queue, "SimpleQueue", lambda process: private_apis.PythonSimpleQueue()),
     (asyncio.BaseEventLoop, "run_forever", tasks.run_forever),
-    (private_apis.LoopPolicy, "new_event_loop", tasks.new_event_loop),
-    (private_apis.LoopPolicy, "set_event_loop", tasks.set_event_loop),
-    (private_apis.LoopPolicy, "get_event_loop", tasks.get_event_loop),
+    _loop_patch("new_event_loop", tasks.new_event_loop),
+    _loop_patch("set_event_loop", tasks.set_event_loop),
+    _loop_patch("get_event_loop", tasks.get_event_loop),
     (asyncio, "all_tasks", tasks.all_tasks),
     (asyncio, "as_completed", tasks.as_completed),
     (asyncio, "sleep", tasks.sleep),

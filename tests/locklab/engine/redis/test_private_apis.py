@@ -378,6 +378,7 @@ def test_the_running_event_loop_can_be_replaced():
             private_apis.set_running_loop(None)
 
 
+@pytest.mark.skipif(sys.version_info >= (3, 16), reason="Python 3.16 is to remove the policies")
 def test_event_loops_are_created_and_looked_up_through_the_policy(monkeypatch):
     with contextlib.closing(Jumping()) as loop:
         monkeypatch.setattr(private_apis.LoopPolicy, "new_event_loop", lambda policy: loop)

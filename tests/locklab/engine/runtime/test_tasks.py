@@ -1,6 +1,7 @@
 """asyncio tasks are scheduled like threads of their process and use virtual time."""
 
 import asyncio
+import subprocess
 import sys
 import threading
 from math import comb
@@ -398,7 +399,7 @@ def test_using_another_workers_client_is_rejected():
 
 def test_asyncio_is_unaffected_outside_workers(capfd):
     def state():
-        policy = private_apis.LoopPolicy
+        policy = private_apis.LoopPolicy or asyncio
         names = ("sleep", "wait_for", "all_tasks", "as_completed")
         methods = ("new_event_loop", "get_event_loop", "set_event_loop")
         return (
@@ -447,3 +448,41 @@ def test_a_search_inside_a_task_keeps_each_current_task():
         return result.schedules, result.violating
 
     assert asyncio.run(cell()) == (2, 0)
+
+
+WITHOUT_POLICIES = """
+import asyncio
+
+loops = []
+functions = {
+    "new_event_loop": lambda: asyncio.SelectorEventLoop(),
+    "set_event_loop": lambda loop: loops.append(loop),
+    "get_event_loop": lambda: asyncio._get_running_loop() or loops[-1],
+}
+for module in asyncio, asyncio.events:
+    vars(module).update(functions)
+    for name in [name for name in vars(module) if "policy" in name.lower()]:
+        delattr(module, name)
+
+from labkit import explore, serializable
+
+async def count(me):
+    assert asyncio.get_event_loop() is asyncio.get_running_loop()
+    n = int(await me.aredis.get("n") or 0)
+    await asyncio.sleep(3600)
+    await me.aredis.set("n", n + 1)
+
+for worker in (
+    lambda me: me.redis.incr("n"),
+    count,
+    lambda me: asyncio.run(count(me)),
+    lambda me: asyncio.new_event_loop().run_until_complete(count(me)),
+):
+    print(explore(worker, check=serializable).verdict)
+print(asyncio.run(asyncio.sleep(0, "outside")))
+"""
+
+
+def test_the_workbook_runs_on_a_python_without_event_loop_policies():
+    output = subprocess.check_output([sys.executable, "-c", WITHOUT_POLICIES], text=True)
+    assert output.splitlines() == ["holds within bounds", *["violated"] * 3, "outside"]
