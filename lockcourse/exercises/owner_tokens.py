@@ -8,9 +8,9 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Sequence
-from os.path import commonprefix
 
 from lockcourse.exercises.marking import Mark
+from locklab.engine.model.formatting import common_prefix_length
 
 #: Well above a 32-bit rand(), and far enough below 64 that 8 random bytes reliably pass.
 _MIN_BITS = 48
@@ -30,9 +30,9 @@ def _capacity(token: bytes) -> float:
 
 
 def _varying_parts(tokens: Sequence[bytes]) -> list[bytes]:
-    start = len(commonprefix(tokens))
-    suffix = (commonprefix([token[::-1] for token in tokens]) or b"")[::-1]
-    return [token[start:].removesuffix(suffix) for token in tokens]
+    start = common_prefix_length(tokens)
+    suffix_length = common_prefix_length(token[::-1] for token in tokens)
+    return [token[start:].removesuffix(token[len(token) - suffix_length :]) for token in tokens]
 
 
 def review_tokens(solved: Mark, tokens: Sequence[bytes], *, uses_counter: bool = False) -> Mark:

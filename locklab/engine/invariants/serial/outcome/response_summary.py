@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from os.path import commonprefix
 from typing import NamedTuple
 
 from locklab.engine.model.commands import Ended, Pending
-from locklab.engine.model.formatting import ELLIPSIS, apply_display_names, strip_terminal_codes
+from locklab.engine.model.formatting import (
+    ELLIPSIS,
+    apply_display_names,
+    common_prefix_length,
+    strip_terminal_codes,
+)
 from locklab.engine.model.response import BODY, FIELD, Response, is_hidden, response_in
 from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.value_guesses import IN_MESSAGE
@@ -138,7 +142,7 @@ def _differences(actual: Responses, serial: Responses) -> list[_Difference]:
             if texts[0] != texts[1]:
                 in_values = len({IN_MESSAGE.sub("#", text) for text in texts}) == 1
                 found.append(
-                    _Difference(response.status, name, len(commonprefix(texts)), in_values)
+                    _Difference(response.status, name, common_prefix_length(texts), in_values)
                 )
     return sorted(found, key=lambda each: (is_hidden(each.part), each.in_values))
 
