@@ -35,7 +35,8 @@ def rows(svg: str) -> list[Row]:
         if path.get("class") in ("guide", "time")
         and (line := _GRID_LINE.fullmatch(path.attrib["d"]))
     }
-    texts = re.split(r"; (?![^(]*\))", root.findtext("{*}desc", "").removesuffix("."))
+    steps, *_notes = root.findtext("{*}desc", "").split("\n")
+    texts = re.split(r"; (?![^(]*\))", steps.removesuffix("."))
     by_top: dict[float, Row] = {}
     for number, ((top, bottom, x), text) in enumerate(zip(sorted(lines), texts, strict=True), 1):
         row = by_top.setdefault(top, Row(width, height, top, bottom - top + 6, []))

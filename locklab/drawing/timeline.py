@@ -89,7 +89,7 @@ def timeline(
         sheet.paragraph(note, "reason", 13)
     for line in foot:
         sheet.paragraph(line, "code", 13)
-    return sheet.picture(theme)
+    return sheet.picture(theme, notes)
 
 
 def outcome(trace: Trace) -> str:
@@ -234,13 +234,14 @@ class Timeline(Sheet):
             self.y += 24
             self.paragraph(violation, "strong", 15)
 
-    def picture(self, theme: str) -> Picture:
+    def picture(self, theme: str, notes: tuple[str, ...] = ()) -> Picture:
         schedule = f"schedule {self.trace.schedule}" if self.step_count else "an empty schedule"
         alt = f"timeline of {schedule}: {outcome(self.trace)}"
         spoken = [step.spoken for step in self.trace.steps]
         if self.damage:
             spoken[self.damage.at - 1] += f" (this step {self.damage.label})"
-        return Picture(self.svg(alt, "; ".join(spoken) + ".", theme), alt)
+        description = "\n".join(["; ".join(spoken) + ".", *notes])
+        return Picture(self.svg(alt, description, theme), alt)
 
     def _is_damage(self, at: int) -> bool:
         return self.damage is not None and self.damage.at == at

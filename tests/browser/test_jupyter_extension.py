@@ -275,3 +275,16 @@ def test_a_notebook_opens_and_runs_if_the_extension_fails(page, open_chapter, st
     page.evaluate(RUN_ALL)
     page.get_by_text("labkit 42").wait_for()
     expect(page.get_by_role("dialog")).to_have_count(0)
+
+
+def test_run_all_continues_after_an_error_in_a_folded_answer(page, open_chapter):
+    cells = [
+        new_code_cell("import labkit  # predict()"),
+        new_code_cell("1 / 0"),
+        new_markdown_cell(f"The answer.\n\n{END}\n\nThe lesson."),
+        new_code_cell("print('It is', 6 * 7)"),
+    ]
+    open_chapter(*map(nbformat.from_dict, fold_answers(cells)))
+    page.evaluate(RUN_ALL)
+    page.get_by_text("It is 42").wait_for()
+    expect(page.get_by_text("ZeroDivisionError").first).not_to_be_visible()

@@ -42,6 +42,14 @@ def test_each_request_has_its_arrival_work_and_outcome():
     assert (third.end_ms, third.work, third.status) == (1_400, [], Status.FAILED)
 
 
+def test_a_request_in_the_last_millisecond_of_a_lock_does_not_hide_its_expiry():
+    def handler(me):
+        if me.redis.set("lock", 1, nx=True, px=100):
+            me.work(0.11)
+
+    assert send_requests(handler, 20, 20, None).expiries_ms == list(range(101, 1_002, 150))
+
+
 def test_only_an_expired_lock_is_marked():
     def handler(me):
         for key, ttl_ms in ("lock:expires", 100), ("lock:released", 200), ("report", 300):

@@ -69,16 +69,14 @@ def test_the_fixes_hold_with_pauses_and_on_mysql(chapter_on_mysql):
     for worker, check, faults, expected in [
         (hour.buy_with_lock, hour.invariants, "", VIOLATED),
         (hour.buy_without_lock, hour.invariants, "", HOLDS),
-        (hour.buy_without_lock, hour.shop.paid_once, "", VIOLATED),
-        (hour.pay, hour.shop.paid_once, "!?", HOLDS),
+        (hour.buy_without_lock, hour.paid_once, "", VIOLATED),
+        (hour.pay, hour.paid_once, "!?", HOLDS),
     ]:
         result = explore(worker, setup=hour.with_payments, check=check, faults=faults)
         assert result.verdict == expected, worker.__name__
 
     hour.CUSTOMERS.append("UPDATE customers SET credit = 20")
-    retried = replay(
-        hour.pay, "A A A A B B B B", setup=hour.with_payments, check=hour.shop.paid_once
-    )
+    retried = replay(hour.pay, "A A A A B B B B", setup=hour.with_payments, check=hour.paid_once)
     assert retried.broken is None and "not enough credit" in str(retried)
 
 
