@@ -6,12 +6,13 @@ require_once __DIR__ . '/../../code/includes/savepoint.php';
 /** Returns false for a duplicate. The ID and the changes commit together. */
 function bookRefund(\PDO $db, string $refundId, int $paymentId, int $cents): bool
 {
-    $eventId = "refund:$refundId";
+    $operationId = "refund:$refundId";
     // atomic() is a transaction, or a savepoint in yours.
-    return atomic($db, function () use ($db, $eventId, $refundId, $paymentId, $cents) {
+    return atomic($db, function () use ($db, $operationId, $refundId, $paymentId, $cents) {
         // if mysql mariadb
         try { // A concurrent duplicate waits here.
-            $db->prepare('INSERT INTO processed_events (event_id) VALUES (?)')->execute([$eventId]);
+            $db->prepare('INSERT INTO processed_events (event_id) VALUES (?)')
+                ->execute([$operationId]);
         } catch (\PDOException $error) {
             if ($error->errorInfo[1] === 1062) { // Duplicate key.
                 return false;
@@ -22,7 +23,7 @@ function bookRefund(\PDO $db, string $refundId, int $paymentId, int $cents): boo
         $insert = $db->prepare( // A concurrent duplicate waits here.
             'INSERT INTO processed_events (event_id) VALUES (?) ON CONFLICT DO NOTHING'
         );
-        $insert->execute([$eventId]);
+        $insert->execute([$operationId]);
         if ($insert->rowCount() === 0) {
             return false;
         }
@@ -42,13 +43,14 @@ function bookRefund(\PDO $db, string $refundId, int $paymentId, int $cents): boo
 }
 // else
 /** Returns false for a duplicate. The ID and the changes commit together. */
-function creditWallet(\PDO $db, string $eventId, int $walletId, int $cents): bool
+function creditWallet(\PDO $db, string $operationId, int $walletId, int $cents): bool
 {
     // atomic() is a transaction, or a savepoint in yours.
-    return atomic($db, function () use ($db, $eventId, $walletId, $cents) {
+    return atomic($db, function () use ($db, $operationId, $walletId, $cents) {
         // if mysql mariadb
         try { // A concurrent duplicate waits here.
-            $db->prepare('INSERT INTO processed_events (event_id) VALUES (?)')->execute([$eventId]);
+            $db->prepare('INSERT INTO processed_events (event_id) VALUES (?)')
+                ->execute([$operationId]);
         } catch (\PDOException $error) {
             if ($error->errorInfo[1] === 1062) { // Duplicate key.
                 return false;
@@ -59,7 +61,7 @@ function creditWallet(\PDO $db, string $eventId, int $walletId, int $cents): boo
         $insert = $db->prepare( // A concurrent duplicate waits here.
             'INSERT INTO processed_events (event_id) VALUES (?) ON CONFLICT DO NOTHING'
         );
-        $insert->execute([$eventId]);
+        $insert->execute([$operationId]);
         if ($insert->rowCount() === 0) {
             return false;
         }
@@ -80,12 +82,13 @@ function creditWallet(\PDO $db, string $eventId, int $walletId, int $cents): boo
 // supporting code
 
 /** The same for any other change. Returns false for a duplicate. */
-function processOnce(\PDO $db, string $eventId, callable $work): bool
+function processOnce(\PDO $db, string $operationId, callable $work): bool
 {
-    return atomic($db, function () use ($db, $eventId, $work) { // A transaction or a savepoint.
+    return atomic($db, function () use ($db, $operationId, $work) { // A transaction or a savepoint.
         // if mysql mariadb
         try { // A concurrent duplicate waits here.
-            $db->prepare('INSERT INTO processed_events (event_id) VALUES (?)')->execute([$eventId]);
+            $db->prepare('INSERT INTO processed_events (event_id) VALUES (?)')
+                ->execute([$operationId]);
         } catch (\PDOException $error) {
             if ($error->errorInfo[1] === 1062) { // Duplicate key.
                 return false;
@@ -96,13 +99,13 @@ function processOnce(\PDO $db, string $eventId, callable $work): bool
         $insert = $db->prepare( // A concurrent duplicate waits here.
             'INSERT INTO processed_events (event_id) VALUES (?) ON CONFLICT DO NOTHING'
         );
-        $insert->execute([$eventId]);
+        $insert->execute([$operationId]);
         if ($insert->rowCount() === 0) {
             return false;
         }
         // endif
         if ($work() === false) { // Roll back the ID, or a retry would look like a success.
-            throw new OperationRejected("Operation $eventId was rejected.");
+            throw new OperationRejected("Operation $operationId was rejected.");
         }
         return true;
     });

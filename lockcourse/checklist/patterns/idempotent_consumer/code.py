@@ -9,11 +9,11 @@ from lockcourse.checklist.code.includes.savepoint import atomic
 # if refund
 def book_refund(db, refund_id, payment_id, cents):
     """Return False for a duplicate. The ID and the changes commit together."""
-    event_id = f"refund:{refund_id}"
+    operation_id = f"refund:{refund_id}"
     with atomic(db) as cursor:  # A transaction, or a savepoint in yours.
         # if mysql mariadb
         try:  # A concurrent duplicate waits here.
-            cursor.execute("INSERT INTO processed_events (event_id) VALUES (%s)", (event_id,))
+            cursor.execute("INSERT INTO processed_events (event_id) VALUES (%s)", (operation_id,))
         except IntegrityError as error:
             if error.args[0] == ER.DUP_ENTRY:
                 return False
@@ -21,7 +21,7 @@ def book_refund(db, refund_id, payment_id, cents):
         # else
         cursor.execute(  # A concurrent duplicate waits here.
             "INSERT INTO processed_events (event_id) VALUES (%s) ON CONFLICT DO NOTHING",
-            (event_id,),
+            (operation_id,),
         )
         if cursor.rowcount == 0:
             return False
@@ -43,12 +43,12 @@ def book_refund(db, refund_id, payment_id, cents):
 
 
 # else
-def credit_wallet(db, event_id, wallet_id, cents):
+def credit_wallet(db, operation_id, wallet_id, cents):
     """Return False for a duplicate. The ID and the changes commit together."""
     with atomic(db) as cursor:  # A transaction, or a savepoint in yours.
         # if mysql mariadb
         try:  # A concurrent duplicate waits here.
-            cursor.execute("INSERT INTO processed_events (event_id) VALUES (%s)", (event_id,))
+            cursor.execute("INSERT INTO processed_events (event_id) VALUES (%s)", (operation_id,))
         except IntegrityError as error:
             if error.args[0] == ER.DUP_ENTRY:
                 return False
@@ -56,7 +56,7 @@ def credit_wallet(db, event_id, wallet_id, cents):
         # else
         cursor.execute(  # A concurrent duplicate waits here.
             "INSERT INTO processed_events (event_id) VALUES (%s) ON CONFLICT DO NOTHING",
-            (event_id,),
+            (operation_id,),
         )
         if cursor.rowcount == 0:
             return False
@@ -76,12 +76,12 @@ def credit_wallet(db, event_id, wallet_id, cents):
 # supporting code
 
 
-def process_once(db, event_id, work):
+def process_once(db, operation_id, work):
     """The same for any other change. Return False for a duplicate."""
     with atomic(db) as cursor:  # A transaction, or a savepoint in yours.
         # if mysql mariadb
         try:  # A concurrent duplicate waits here.
-            cursor.execute("INSERT INTO processed_events (event_id) VALUES (%s)", (event_id,))
+            cursor.execute("INSERT INTO processed_events (event_id) VALUES (%s)", (operation_id,))
         except IntegrityError as error:
             if error.args[0] == ER.DUP_ENTRY:
                 return False
@@ -89,13 +89,13 @@ def process_once(db, event_id, work):
         # else
         cursor.execute(  # A concurrent duplicate waits here.
             "INSERT INTO processed_events (event_id) VALUES (%s) ON CONFLICT DO NOTHING",
-            (event_id,),
+            (operation_id,),
         )
         if cursor.rowcount == 0:
             return False
         # endif
         if work() is False:  # Roll back the ID, or a retry would look like a success.
-            raise OperationRejected(f"Operation {event_id} was rejected.")
+            raise OperationRejected(f"Operation {operation_id} was rejected.")
         return True
 
 

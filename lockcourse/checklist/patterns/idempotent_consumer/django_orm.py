@@ -17,10 +17,10 @@ from .models import ProcessedEvent, Wallet
 @transaction.atomic
 def book_refund(refund_id, payment_id, cents):
     """Return False for a duplicate. The ID and the changes commit together."""
-    event_id = f"refund:{refund_id}"
+    operation_id = f"refund:{refund_id}"
     try:
         with transaction.atomic():  # A concurrent duplicate waits here for the first to commit.
-            ProcessedEvent.objects.create(event_id=event_id)
+            ProcessedEvent.objects.create(event_id=operation_id)
     except IntegrityError:
         return False
     # Only the first call with this ID gets here. Make all your database changes here.
@@ -37,11 +37,11 @@ def book_refund(refund_id, payment_id, cents):
 
 # else
 @transaction.atomic
-def credit_wallet(event_id, wallet_id, cents):
+def credit_wallet(operation_id, wallet_id, cents):
     """Return False for a duplicate. The ID and the changes commit together."""
     try:
         with transaction.atomic():  # A concurrent duplicate waits here for the first to commit.
-            ProcessedEvent.objects.create(event_id=event_id)
+            ProcessedEvent.objects.create(event_id=operation_id)
     except IntegrityError:
         return False
     # Only the first call with this ID gets here. Make all your database changes here.
@@ -59,15 +59,15 @@ def credit_wallet(event_id, wallet_id, cents):
 
 
 @transaction.atomic
-def process_once(event_id, work):
+def process_once(operation_id, work):
     """The same for any other change. Return False for a duplicate."""
     try:
         with transaction.atomic():  # A concurrent duplicate waits here for the first to commit.
-            ProcessedEvent.objects.create(event_id=event_id)
+            ProcessedEvent.objects.create(event_id=operation_id)
     except IntegrityError:
         return False
     if work() is False:  # Roll back the ID, or a retry would look like a success.
-        raise OperationRejected(f"Operation {event_id} was rejected.")
+        raise OperationRejected(f"Operation {operation_id} was rejected.")
     if transaction.get_rollback():  # Django would roll back silently.
         raise RuntimeError("Nothing was saved. Catch database errors outside an atomic block.")
     return True
