@@ -13,5 +13,6 @@ function claimSlot(LockFactory $locks, string $name, int $scheduledAt, int $peri
     $slot = intdiv($scheduledAt, $periodSeconds); // The same number on every server.
     $ttl = $periodSeconds + MAX_DELAY_SECONDS;
     // Never release the lock, so that a late server skips the slot too.
+    // LOCK_DSN must point at Redis, because the default, flock, forgets the lock on exit.
     return $locks->createLock("slot:$name:$slot", $ttl, autoRelease: false)->acquire();
 }
