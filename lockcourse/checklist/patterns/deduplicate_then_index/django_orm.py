@@ -24,6 +24,9 @@ def deduplicate(reviewed_pairs):
     with connection.cursor() as cursor:
         cursor.execute(  # An empty archive with every visible column.
             "CREATE TABLE IF NOT EXISTS merged_users"
+            # if mysql mariadb
+            " (PRIMARY KEY (id))"
+            # endif
             f" AS SELECT id AS merged_into, d.* FROM {TABLE} d WHERE 1 = 0"
         )
         for duplicate_id, keep_id in reviewed_pairs:
