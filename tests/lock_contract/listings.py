@@ -38,8 +38,8 @@ class Listing:
 
     @property
     def notices_expiry(self):
-        """Symfony's release does not report that the lock was gone."""
-        return self.stack != "symfony"
+        """Symfony's release does not report that the lock was gone, so its jobs ask first."""
+        return self.stack != "symfony" or self.name.startswith(("redis_lock-", "renewed_"))
 
 
 def pattern_listings():

@@ -1,5 +1,6 @@
 # if requeue
 import logging
+from contextlib import suppress
 
 from celery import shared_task
 from celery.exceptions import Ignore, OperationalError
@@ -43,7 +44,8 @@ def acquire_or_requeue(current, lock):
             return
     except RedisError as error:  # Waiting here would use up the task's time limit.
         # After a failover, the open connections can lead to a read-only replica.
-        redis.connection_pool.disconnect(inuse_connections=False)
+        with suppress(AttributeError, TypeError):  # Not all clients and pools have this.
+            redis.connection_pool.disconnect(inuse_connections=False)
         errors += 1
         if has_caller or errors > OUTAGE_RETRIES:
             raise

@@ -54,7 +54,13 @@ function handleJob(string $lockDsn, object $reports, int $reportId): void
         }
     } finally {
         try {
-            $lock->release();
+            try {
+                if (!$lock->isAcquired()) { // release() would not tell us.
+                    error_log("$key was lost before its release.");
+                }
+            } finally {
+                $lock->release(); // Even after an error, because Predis reconnects only then.
+            }
         } catch (\Exception $error) { // Do not fail finished work.
             error_log("Could not release $key: {$error->getMessage()}");
         }
@@ -86,7 +92,13 @@ function buildReport(LockFactory $locks, object $reports, int $reportId): bool
         }
     } finally {
         try {
-            $lock->release();
+            try {
+                if (!$lock->isAcquired()) { // release() would not tell us.
+                    error_log("$key was lost before its release.");
+                }
+            } finally {
+                $lock->release(); // Even after an error, because Predis reconnects only then.
+            }
         } catch (\Exception $error) { // Do not fail finished work.
             error_log("Could not release $key: {$error->getMessage()}");
         }

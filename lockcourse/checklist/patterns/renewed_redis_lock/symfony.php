@@ -56,7 +56,13 @@ function handleJob(string $lockDsn, string $name, object $task): void
         }
     } finally {
         try {
-            $lock->release();
+            try {
+                if (!$lock->isAcquired()) { // release() would not tell us.
+                    error_log("$key was lost before its release.");
+                }
+            } finally {
+                $lock->release(); // Even after an error, because Predis reconnects only then.
+            }
         } catch (\Exception $error) { // Do not fail finished work.
             error_log("Could not release $key: {$error->getMessage()}");
         }
@@ -90,7 +96,13 @@ function runTask(LockFactory $locks, string $name, object $task): bool
         }
     } finally {
         try {
-            $lock->release();
+            try {
+                if (!$lock->isAcquired()) { // release() would not tell us.
+                    error_log("$key was lost before its release.");
+                }
+            } finally {
+                $lock->release(); // Even after an error, because Predis reconnects only then.
+            }
         } catch (\Exception $error) { // Do not fail finished work.
             error_log("Could not release $key: {$error->getMessage()}");
         }
