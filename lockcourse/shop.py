@@ -4,6 +4,8 @@ A worker returns True, or a row count of 1, if it completed a purchase.
 
 Readers change the amounts, so the invariants do not assume ours. The credit and the stock come from
 the initial data, and the price is what a worker deducts when it runs alone.
+
+Known gap: code that always deducts a wrong amount looks like code with another price.
 """
 
 from __future__ import annotations
