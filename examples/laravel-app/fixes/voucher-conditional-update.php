@@ -10,8 +10,8 @@ class VoucherController
 {
     public function redeem(Request $request): array
     {
-        return DB::transaction(function () use ($request) {
-            $voucher = Voucher::where('code', $request->input('code'))->firstOrFail();
+        $voucher = Voucher::where('code', $request->input('code'))->firstOrFail();
+        return DB::transaction(function () use ($request, $voucher) {
             $unused = Voucher::whereKey($voucher->id)->where('redeemed', false);
             abort_if($unused->update(['redeemed' => true]) === 0, 403, 'This voucher has been used.');
             $request->user()->increment('credit', $voucher->amount);

@@ -192,3 +192,16 @@ def test_the_phpunit_test_finds_the_race(shop, current_php_on_path):
 def test_the_listings_are_from_the_application():
     source = words("".join(file.read_text("utf-8") for file in APPLICATION.rglob("*.php")))
     assert [listing for listing in blocks("php") if words(listing) not in source] == []
+
+
+@pytest.mark.repeat
+@pytest.mark.mariadb_only
+@pytest.mark.needs("current-php", "mariadb", "virtual-time")
+@pytest.mark.parametrize(("name", "command"), [("fix", "voucher-cond"), ("job-fix", "--ignore")])
+def test_a_fix_passes_with_mariadbs_snapshot_isolation(
+    name: str, command: str, tmp_path: Path, current_php_on_path: None
+) -> None:
+    option = "'options' => [PDO::MYSQL_ATTR_INIT_COMMAND => 'SET innodb_snapshot_isolation = ON'],"
+    script = f'sed -i "/strict/a {option}" config/database.php\n{command_with(command)}'
+    result = run_search(name, LOCKLAB, tmp_path, instead=script)
+    assert result.returncode == 0, result.stdout + result.stderr
