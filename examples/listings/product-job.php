@@ -6,7 +6,8 @@
 // Every requeue uses up an attempt, so retryUntil() lets the job keep trying for an
 // hour, which is much longer than the TTL. retryUntil() overrides $tries.
 // $maxExceptions still limits exceptions, but a job that kills its worker, for example
-// by running out of memory, is retried for the whole hour.
+// by running out of memory, is retried for the whole hour. If Redis fails at the release,
+// a finished job is retried too, so it must be safe to run twice.
 //
 // On the database queue, widen jobs.attempts if it is a TINYINT, because a waiting job
 // can pass 255 attempts.
@@ -19,7 +20,7 @@ abstract class ProductJob implements ShouldQueue
 {
     use InteractsWithQueue;
 
-    public $timeout = 30; // Below the TTL.
+    public $timeout = 30; // Below the TTL. Queries and HTTP calls need their own timeouts.
     public $maxExceptions = 3;
     public $backoff = 30; // Without this, a short outage uses up all three exceptions at once.
 

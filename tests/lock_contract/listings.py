@@ -12,6 +12,7 @@ from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.shared_texts import parse_toml
 from tests.lockcourse.checklist.patterns.harness.catalogue import lock_calls
+from tests.lockcourse.checklist.recipes.snippets import lock_inside_a_task
 from tests.notebooks.contents import FILES_WITH_CODE, NOTEBOOKS, code_blocks, sources
 from tests.notebooks.listings import with_dependencies
 
@@ -59,6 +60,7 @@ def pattern_listings():
 
 def snippets():
     """Yield the place and the code of everything that we show outside the patterns."""
+    yield "one_server_overlap", lock_inside_a_task()
     for recipe in catalogue().recipes.values():
         yield from ((recipe.id, one.source) for fix in recipe.fixes for one in fix.snippets)
     for path in sorted((PATTERNS.parent / "review/locks").glob("*.toml")):

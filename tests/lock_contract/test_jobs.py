@@ -42,10 +42,14 @@ def as_job(listing):
 
 
 JOBS = {name: as_job(one) for name, one in LISTINGS.items() if "-requeue-" in name}
-JOBS["WithoutOverlapping"] = laravel_job(
-    replace(LISTINGS["redis_lock-requeue-laravel"], source="", released_by="framework"),
-    find("same_job_twice_at_once", "WithoutOverlapping") + "function handle() { fetch(); }",
-)
+for name, recipe, released_by in [
+    ("redis_lock-middleware", "same_job_twice_at_once", "listing"),
+    ("WithoutOverlapping", "lock_stays_after_crash", "framework"),
+]:
+    JOBS[name] = laravel_job(
+        replace(LISTINGS["redis_lock-requeue-laravel"], source="", released_by=released_by),
+        find(recipe, "middleware()") + "function handle() { fetch(); }",
+    )
 
 
 each_job = pytest.mark.parametrize(

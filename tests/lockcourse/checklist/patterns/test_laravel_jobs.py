@@ -183,14 +183,15 @@ def advised(recipe, start):
     "edit, expected",
     [
         pytest.param(("", ""), ["expired", "done"], id="as advised"),
-        pytest.param(("releaseAfter(15)", "dontRelease()"), ["expired"], id="skipped"),
-        pytest.param(("->expireAfter(600)", ""), ["expired"], id="no expiry"),
+        pytest.param(("$job->release(15)", ""), ["expired"], id="skipped"),
+        pytest.param(("$key, 600", "$key"), ["expired"], id="no expiry"),
     ],
 )
 def test_laravel_job_waits_for_the_lock_of_a_crashed_worker(run, edit, expected):
     [snippet] = checklist.model.catalogue().recipes["same_job_twice_at_once"].fixes[0].snippets
     script = f"""
         use Illuminate\\Queue\\Middleware\\WithoutOverlapping;
+        use Illuminate\\Support\\Facades\\Cache;
 
         class Sync extends QueuedJob {{
             public $accountId = 42;
@@ -198,7 +199,7 @@ def test_laravel_job_waits_for_the_lock_of_a_crashed_worker(run, edit, expected)
             function handle() {{ echo "done\n"; }}
         }}
         [$overlap] = (new Sync())->middleware();
-        $holder = new \\Fiber(fn () => $overlap->handle(new Sync(), \\Fiber::suspend(...)));
+        $holder = new \\Fiber(fn () => $overlap(new Sync(), \\Fiber::suspend(...)));
         $holder->start(); // It never reaches its release.
         Sync::dispatch();
         foreach (range(1, 12) as $minute) {{

@@ -1,6 +1,7 @@
 """Read snippets from the recipes, so that tests run what the reader sees."""
 
 from lockcourse.checklist.model import catalogue
+from lockcourse.checklist.shared_texts import shared_text
 
 
 def snippet_replacing(listing, framework, database):
@@ -13,3 +14,9 @@ def snippet_replacing(listing, framework, database):
         if fix.code == listing and (snippet := fix.snippet_for(stack))
     }
     return source
+
+
+def lock_inside_a_task():
+    """The PHP that a step gives in place of `withoutOverlapping()`, around `$work()`."""
+    acquire, release = (one for one in shared_text("one_server_overlap").split("`") if "$" in one)
+    return f"{acquire} try {{ $work(); }} finally {{ {release} }}"

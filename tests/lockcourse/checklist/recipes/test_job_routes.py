@@ -100,8 +100,8 @@ def test_queued_jobs_that_must_take_turns_are_requeued(recipe, choices):
     answers = {f"same_job_twice_at_once.{question}": choice for question, choice in jobs.items()}
     result = result_of(recipe, choices, stack_framework="laravel", **answers)
     source = result.fix.snippet_for(result.facts).source
-    assert all(call in source for call in ("WithoutOverlapping(", "->shared()", "->releaseAfter("))
-    timeout, expiry = re.findall(r"(?:\$timeout = |expireAfter\()(\d+)", source)
+    assert all(call in source for call in ("WithoutOverlapping(", "->shared()", "$job->release("))
+    timeout, expiry = re.findall(r"(?:\$timeout = |lock\(\$key, )(\d+)", source)
     assert int(expiry) > int(timeout)
 
 
