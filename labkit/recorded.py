@@ -134,13 +134,14 @@ def run_or_replay(
     saved = json.loads(path.read_text("utf-8")) if path.is_file() else {}
     is_current = saved.get("fingerprint") == fingerprint
     must_match = mode == "verify" or live is not None
-    if (must_match and live != saved) or (mode == "update" and not is_current):
+    recordings = [saved, *_released_recordings(name)]
+    if (must_match and live not in recordings) or (mode == "update" and not is_current):
         raise LabkitError(
             f"The recording {path.name} does not match a live run. "
             f"Run `python3 lab.py notebooks` on a machine with {names}."
             + (f" The live result was:\n{live['text']}" if live else "")
         )
-    for recording in [saved, *_released_recordings(name)]:
+    for recording in recordings:
         if recording.get("fingerprint") == fingerprint:
             return LabelledOutput("Recorded result.", advice, recording["text"], recording["html"])
     return LabelledOutput("Not run: this version of the code has no recorded result.", advice)
