@@ -11,6 +11,9 @@ class NumberSeries(models.Model):
 
 class Invoice(models.Model):
     # if with_record
+    # if mysql mariadb
+    # Add `unique` in a second migration, so that you can rerun it after it meets duplicates.
+    # endif
     order_id = models.BigIntegerField(unique=True)  # So that a retry issues no second invoice.
     # endif
     series = models.CharField(max_length=100, null=True)

@@ -12,14 +12,14 @@ CREATE TABLE invoices (
 );
 
 -- begin excerpt
+-- if with_record
+-- So that a retry issues no second invoice. It comes first, because duplicates make it fail.
+CREATE UNIQUE INDEX invoices_order ON invoices (order_id);
+-- endif
 CREATE TABLE number_series (
     name VARCHAR(100) NOT NULL PRIMARY KEY, -- For example, a tenant and year.
     last_number BIGINT NOT NULL
 );
 ALTER TABLE invoices ADD series VARCHAR(100) NULL;
 CREATE UNIQUE INDEX invoices_number ON invoices (series, number);
--- if with_record
--- So that a retry issues no second invoice.
-CREATE UNIQUE INDEX invoices_order ON invoices (order_id);
--- endif
 -- end excerpt

@@ -18,6 +18,7 @@ class Address(models.Model):
     class Meta:
         constraints = (
             # if mysql mariadb
+            # Add this in a second migration, so that you can rerun it after it meets duplicates.
             models.UniqueConstraint(fields=["user_id", "active"], name="addresses_default"),
             # else
             models.UniqueConstraint(
@@ -45,6 +46,7 @@ class User(models.Model):
     class Meta:
         constraints = (
             # if mysql mariadb
+            # Add this in a second migration, so that you can rerun it after it meets duplicates.
             models.UniqueConstraint(fields=["email", "active"], name="users_active_email"),
             # else
             models.UniqueConstraint(

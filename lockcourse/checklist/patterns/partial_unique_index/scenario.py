@@ -91,6 +91,6 @@ MUTANTS = [
     Mutant("python", " AND deleted_at IS NULL", ""),
     Mutant("php", " UNIQUE", "", "mysql"),
     Mutant("php", "UNIQUE INDEX addresses", "INDEX addresses", "postgresql"),
-    Mutant("laravel", "->unique(", "->index(", "mysql"),
+    Mutant("laravel", "ADD UNIQUE", "ADD", "mysql"),
     Mutant("django", 'fields=["email"]', 'fields=["email", "id"]', "postgresql"),
 ]

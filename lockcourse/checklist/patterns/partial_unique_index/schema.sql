@@ -10,8 +10,10 @@ CREATE TABLE addresses (
 -- begin excerpt
 -- if mysql mariadb
 -- The other rows get NULL, which never conflicts in a unique index.
-ALTER TABLE addresses ADD active TINYINT AS (IF(is_default AND deleted_at IS NULL, 1, NULL)) STORED;
-CREATE UNIQUE INDEX addresses_default ON addresses (user_id, active);
+-- INVISIBLE (MySQL 8.0.23) hides the column from code that copies a row.
+ALTER TABLE addresses
+    ADD active TINYINT AS (IF(is_default AND deleted_at IS NULL, 1, NULL)) STORED INVISIBLE,
+    ADD UNIQUE INDEX addresses_default (user_id, active);
 -- else
 CREATE UNIQUE INDEX addresses_default ON addresses (user_id)
     WHERE is_default = TRUE AND deleted_at IS NULL;
@@ -34,8 +36,10 @@ CREATE TABLE users (
 -- begin excerpt
 -- if mysql mariadb
 -- Inactive rows get NULL, which never conflicts in a unique index.
-ALTER TABLE users ADD active TINYINT AS (IF(deleted_at IS NULL, 1, NULL)) STORED;
-CREATE UNIQUE INDEX users_active_email ON users (email, active);
+-- INVISIBLE (MySQL 8.0.23) hides the column from code that copies a row.
+ALTER TABLE users
+    ADD active TINYINT AS (IF(deleted_at IS NULL, 1, NULL)) STORED INVISIBLE,
+    ADD UNIQUE INDEX users_active_email (email, active);
 -- else
 CREATE UNIQUE INDEX users_active_email ON users (email) WHERE deleted_at IS NULL;
 -- endif
