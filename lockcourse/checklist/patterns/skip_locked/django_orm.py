@@ -21,7 +21,7 @@ def process_next_task(process):
             if process(task.payload) is False:  # Your changes.
                 raise RuntimeError("The task failed.")
             task.done = True
-            task.save(update_fields=["done"])  # Also list any field that you change.
+            task.save(update_fields=["done"])  # Add any auto_now field, and any that you change.
             return True
     except Exception:
         if task:

@@ -15,4 +15,5 @@ def article_page(article_id, render):
 def rename_article(article_id, title):
     article = Article.objects.get(pk=article_id)
     article.title = title
-    article.save(update_fields=["title"])  # Unlike update(), this also sets a new version.
+    # Unlike update(), this also sets a new version.
+    article.save(update_fields=["title"])  # Add any auto_now field.

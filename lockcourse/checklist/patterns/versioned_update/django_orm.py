@@ -16,7 +16,9 @@ def apply_if_newer(shipment_id, state, version):
     if created:
         return True
     with transaction.atomic():
-        shipment = Shipment._base_manager.filter(**key)  # Includes a soft-deleted row.
-        shipment.select_for_update().get()  # On an inherited model, update() alone is not atomic.
-        # An older event matches no row.
-        return shipment.filter(version__lt=version).update(**values) == 1
+        shipment = Shipment._base_manager.select_for_update().get(**key)  # Even if soft-deleted.
+        if shipment.version >= version:
+            return False
+        shipment.state, shipment.version = state, version
+        shipment.save()  # Safe, because the row is locked.
+        return True

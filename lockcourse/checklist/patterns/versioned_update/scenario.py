@@ -48,5 +48,5 @@ MUTANTS = [
     Mutant("python", "AND version <", "AND version <>"),
     Mutant("php", "AND version <", "AND version <>", "mysql"),
     Mutant("laravel", "'version', '<'", "'version', '<>'"),
-    Mutant("django", ".filter(version__lt=version)", ""),
+    Mutant("django", ">= version", "== version"),
 ]

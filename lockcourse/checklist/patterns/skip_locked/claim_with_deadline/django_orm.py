@@ -24,7 +24,7 @@ def run_next_task():
             return False
         task.claimed_until = now + CLAIM_SECONDS * 2**task.attempts
         task.attempts += 1
-        task.save(update_fields=["attempts", "claimed_until"])
+        task.save()
 
     # Your work. It must raise an error if it fails.
     response = requests.post(settings.PROVIDER_URL, json={"payload": task.payload}, timeout=60)

@@ -60,5 +60,5 @@ MUTANTS = [
     Mutant("python", "AND status IN", "OR status IN"),
     Mutant("php", "'pending' => ['new']", "'pending' => ['new', 'paid']"),
     Mutant("laravel", "->whereIn('status', $earlier)", ""),
-    Mutant("django", ".filter(status__in=MAY_REPLACE[status])", ""),
+    Mutant("django", ".select_for_update()", "", "postgresql"),
 ]
