@@ -109,6 +109,13 @@ EDIT_TASK = "sed -i 's/->onOneServer()/%s/' app/Console/Kernel.php"
         pytest.param(
             "schedule:run", EDIT_TASK % "->withoutOverlapping()", "already released", id="released"
         ),
+        pytest.param(
+            "schedule:run",
+            EDIT_TASK % "&->withoutOverlapping()",
+            "stock=1",
+            id="skipped",
+            marks=pytest.mark.upstream_bug,
+        ),
     ],
 )
 def test_a_passing_search_fails_on_its_bug(command, bug, cause, tmp_path, current_php_on_path):

@@ -111,7 +111,14 @@ def test_a_snippet_holds(shop, snippet):
 @needs()
 @pytest.mark.parametrize(
     ("lock", "verdict"),
-    [("->onOneServer()", "holds"), ("->withoutOverlapping()", "violated"), ("", "violated")],
+    [
+        ("->onOneServer()", "holds"),
+        ("->withoutOverlapping()", "violated"),
+        ("", "violated"),
+        pytest.param(
+            "->onOneServer()->withoutOverlapping()", "violated", marks=pytest.mark.upstream_bug
+        ),
+    ],
 )
 def test_a_scheduled_task_passes_only_on_one_server(shop, lock, verdict):
     [snippet] = catalogue().recipes["cron_on_every_server"].fixes[0].snippets
