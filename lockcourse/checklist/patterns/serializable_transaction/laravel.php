@@ -13,6 +13,7 @@ function demoteAdmin(int $teamId, int $userId): bool
         if ($admins()->where('user_id', '<>', $userId)->count() === 0) {
             return false; // No other administrator is left.
         }
+        // DB::table() skips updated_at, so set it in each write to this table, if it has one.
         $admins()->where('user_id', $userId)->update(['is_admin' => false]);
         return true;
     });

@@ -16,6 +16,7 @@ function customerIdFor(int $userId, callable $create): string
     if (!is_string($created) || $created === '') {
         throw new \TypeError('$create must return the provider\'s ID as a string.');
     }
+    // DB::table() skips updated_at, so set it in each write to this table, if it has one.
     DB::transaction(fn () => DB::table('users')
         ->where('id', $userId)
         ->whereNull('customer_id')

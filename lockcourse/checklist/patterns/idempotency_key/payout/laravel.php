@@ -25,6 +25,7 @@ function payOut(
     DB::transaction(function () use ($payoutId, $walletId, $cents, $seenBalance) {
         recordPayout($payoutId, $walletId, $cents); // Inserts it as 'new', once per ID.
         if (changeStatus($payoutId, 'new', 'pending')) { // False for a repeated ID.
+            // DB::table() skips updated_at, so set it in each write to this table, if it has one.
             $debited = DB::table('wallets')->where('id', $walletId)
                 ->where('balance', '>=', $cents)
                 ->when($seenBalance !== null, fn ($q) => $q->where('balance', $seenBalance))

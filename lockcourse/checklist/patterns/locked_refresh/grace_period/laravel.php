@@ -14,6 +14,7 @@ function rotateToken(int $loginId, string $token, string $secret): ?string
     return DB::transaction(function () use ($loginId, $token, $secret) {
         $next = hash_hmac('sha256', $token, $secret); // The same for every parallel request.
         $nextHash = hash('sha256', $next);
+        // DB::table() skips updated_at, so set it in each write to this table, if it has one.
         DB::table('logins')
             ->where(['id' => $loginId, 'token_hash' => hash('sha256', $token)])
             ->update(['token_hash' => $nextHash, 'rotated_at' => time()]);
