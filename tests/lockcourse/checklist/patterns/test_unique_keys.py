@@ -38,19 +38,31 @@ def test_a_merge_on_two_columns_keeps_the_other_accounts_row(language):
     run("deduplicate_then_index", merge, language, (key, f"{key}account_id, "))
 
 
+@on("python", "php", "laravel", "django")
+def test_a_merge_on_a_server_that_requires_primary_keys(language):
+    def merge(worker):
+        worker.sql("SET sql_require_primary_key = 1")
+        worker.call("deduplicate", worker.db, [])
+
+    run("deduplicate_then_index", merge, language, ("", ""))
+
+
 @pytest.mark.repeat
 @pytest.mark.parametrize(
     "database",
     [pytest.param(one, marks=marks("python", one)) for one in databases("deduplicate_then_index")],
 )
 def test_the_advised_generated_column_merges_and_rejects_keys_with_null(database):
-    [expression] = re.findall("`(.+?)`", shared_text("null_keys"))
-    kind = "STORED" if database == "postgresql" else "VIRTUAL"
+    expression, on_postgresql, elsewhere = re.findall("`(.+?)`", shared_text("null_keys"))
+    kind = on_postgresql if database == "postgresql" else elsewhere
     insert = "INSERT INTO users (email, attachment) VALUES "
 
     def merge(worker):
         sql = worker.lab.sql
-        sql("ALTER TABLE users ADD attachment INT")
+        sql("CREATE TABLE files (id INT PRIMARY KEY)")
+        sql("INSERT INTO files VALUES (1)")
+        key = "" if database == "sqlite" else ", ADD FOREIGN KEY (attachment)"
+        sql(f"ALTER TABLE users ADD attachment INT{key} REFERENCES files (id) ON DELETE CASCADE")
         sql("CREATE UNIQUE INDEX old_key ON users (email, attachment)")
         sql(insert + "('a', NULL), ('a', 1), ('a', NULL)")
         worker.sql(f"ALTER TABLE users ADD part INT GENERATED ALWAYS AS ({expression}) {kind}")
