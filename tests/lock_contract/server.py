@@ -46,6 +46,17 @@ class Server:
         self.process.kill()
         self.process.wait()
 
+    def become_a_cluster(self):
+        """Restart as a cluster of one node, which has only database 0."""
+        self._stop()
+        self.client = redis.Redis.from_url(f"redis://127.0.0.1:{self.port}", socket_timeout=60)
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            bus_port = free.getsockname()[1]
+        self._start("--cluster-enabled", "yes", "--cluster-port", str(bus_port))
+        self.client.execute_command("CLUSTER ADDSLOTSRANGE 0 16383")
+        while self.client.cluster("INFO")["cluster_state"] != "ok":
+            time.sleep(0.05)
+
     def snapshot(self):
         """Return the data, without the key that Symfony sets for a millisecond."""
         keys = {*self.client.keys()} - {b"symfony_check_support_time"}
