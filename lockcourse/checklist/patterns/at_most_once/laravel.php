@@ -6,6 +6,10 @@ use Illuminate\Database\UniqueConstraintViolationException;
 use Illuminate\Support\Facades\DB;
 use Illuminate\Support\Facades\Http;
 
+// if mariadb
+require_once __DIR__ . '/../../code/includes/mariadb_transaction.php';
+// endif
+
 // if direct
 function claimAndSend(string $id, string $payload): string
 {
