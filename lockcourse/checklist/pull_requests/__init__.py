@@ -7,12 +7,12 @@ To add one, copy a folder, and follow docs/extending-the-checklist.md.
 
 import functools
 import shlex
-import tomllib
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from lockcourse.checklist.model import Recommendation
 from lockcourse.checklist.model.schema import Answers, Condition
+from lockcourse.checklist.shared_texts import parse_toml
 
 
 @dataclass(frozen=True)
@@ -99,7 +99,7 @@ def pull_requests() -> dict[str, PullRequest]:
 
 
 def _load(folder: Path) -> PullRequest:
-    table = tomllib.loads((folder / "text.toml").read_text("utf-8"))
+    table = parse_toml((folder / "text.toml").read_text("utf-8"))
     table["results"] = [Replaced(**entry) for entry in table["results"]]
     table["excerpt"] = table["excerpt"].strip("\n")
     return PullRequest(id=folder.name, diff=(folder / "change.diff").read_text("utf-8"), **table)
