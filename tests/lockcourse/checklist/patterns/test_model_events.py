@@ -113,5 +113,5 @@ def test_skipped_events_are_declared(pattern, variant, cases, language):
 @pytest.mark.parametrize("framework, words", [("laravel", "model events"), ("django", "signals")])
 def test_the_first_screen_names_skipped_events(framework, words):
     facts = {"stack_framework": framework, "stack_database": DATABASE}
-    assert f"no {words}" in pattern_view("state_transition", facts)["caption"]
+    assert f"no {words}" in pattern_view("conditional_update/claim_row", facts)["caption"]
     assert words not in pattern_view("conditional_update/wallet_debit", facts)["caption"]
