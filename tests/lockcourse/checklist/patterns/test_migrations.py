@@ -1,0 +1,165 @@
+"""A migration that met duplicates runs after the clean-up, and the table's other writers go on."""
+
+import re
+from contextlib import closing
+
+import pytest
+
+from lockcourse.checklist.code.laravel_migration import own_tables
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.scenario import Case
+from lockcourse.checklist.code.texts import load_text
+from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    requirements,
+    selected_patterns,
+    stack_parameters,
+)
+from tests.lockcourse.checklist.patterns.harness.databases import open_database, statements
+from tests.lockcourse.checklist.patterns.harness.django_runtime import (
+    django_connection,
+    load_models,
+)
+from tests.lockcourse.checklist.patterns.harness.framework_schema import (
+    migration_sql,
+    schema_before_the_fix,
+)
+from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.tiers import repeat_unless
+
+pytestmark = pytest.mark.slow
+
+IN_CI = ("partial_unique_index", "gapless_sequence")
+CONFLICT = re.compile("duplicate entry|unique|exclusion", re.I)
+REQUIRED_COLUMN = re.compile(r"^ +([a-z_]+) ([A-Z]+).*(?:NOT NULL|PRIMARY KEY)", re.M)
+#: The frameworks that run a migration in a transaction on this database.
+ATOMIC = {("laravel", "postgresql"), ("django", "postgresql"), ("django", "sqlite")}
+
+
+def each_migration(languages):
+    for pattern in selected_patterns():
+        text = load_text(pattern)
+        for variant in text.variants:
+            for language in languages:
+                for database in text.databases:
+                    schema = render(pattern, "php", database, variant).schema_excerpt
+                    code = render(pattern, language, database, variant)
+                    changes = f"{schema} {code.migration}"
+                    if own_tables(code.schema) and re.search("(?i)alter|unique", changes):
+                        in_ci = pattern in IN_CI and database == "mysql"
+                        marks = requirements(language, database) + repeat_unless(in_ci)
+                        yield pytest.param(pattern, variant, language, database, marks=marks)
+
+
+def required_columns(schema, table):
+    [create] = [one for one in statements(schema) if one.startswith(f"CREATE TABLE {table} ")]
+    return REQUIRED_COLUMN.findall(create)
+
+
+def insert(db, schema, table, row_id):
+    """Write a row as the old code does. Two such rows differ only in their IDs."""
+    row = {}
+    for name, kind in required_columns(schema, table):
+        number = {"id": row_id, "ends_at": 2}.get(name, 1)
+        row[name] = f"'2026-01-0{number}'" if re.match("DATE|TIME", kind) else f"'{number}'"
+    db.sql(f"INSERT INTO {table} ({', '.join(row)}) VALUES ({', '.join(row.values())})")
+
+
+def columns(db, table):
+    with closing(db.admin.cursor()) as cursor:
+        cursor.execute(f"SELECT * FROM {table}")
+        return [column[0] for column in cursor.description]
+
+
+def django_migrations(source, db):
+    """The SQL for new models and fields and then for constraints, split if the listing says so."""
+    models = load_models(source).values()
+    with closing(django_connection(db)) as connection:
+        additions, constraints = (connection.schema_editor(True, atomic=False) for _ in range(2))
+        with additions, constraints:
+            for model in models:
+                if (table := model._meta.db_table) not in db.tables:
+                    additions.create_model(model)
+                    continue
+                for field in model._meta.fields:
+                    if field.primary_key:
+                        continue
+                    if field.column not in columns(db, table):
+                        additions.add_field(model, field)
+                    elif field.unique:
+                        constraints.execute(constraints._create_unique_sql(model, [field]))
+                for constraint in model._meta.constraints:
+                    constraints.add_constraint(model, constraint)
+    first, second = additions.collected_sql, constraints.collected_sql
+    return [first, second] if "in a second migration" in source else [first + second]
+
+
+def migrations(code, db, database):
+    if code.schema_kind == "models":
+        return django_migrations(code.migration, db)
+    if code.schema_kind == "migration":
+        return [statements(migration_sql(code.migration, database))]
+    return [statements(code.schema_excerpt)]
+
+
+def migrate(db, migration):
+    for statement in migration:
+        db.sql(statement)
+
+
+@pytest.fixture
+def db(database, tmp_path):
+    with closing(open_database(database, tmp_path)) as db:
+        yield db
+
+
+@pytest.mark.parametrize(
+    "pattern, variant, language, database",
+    [one for one in each_migration(["php", "laravel", "django"]) if one.values[2:] not in ATOMIC],
+)
+def test_a_migration_runs_again_after_duplicates(pattern, variant, language, database, db):
+    db.load(schema := schema_before_the_fix(pattern, language, database, variant))
+    tables = [one for one in own_tables(schema) if "id" in columns(db, one)]
+    for table in tables:
+        for row_id in 1, 2:
+            insert(db, schema, table, row_id)
+    for migration in migrations(render(pattern, language, database, variant), db, database):
+        try:
+            migrate(db, migration)
+        except Exception as error:
+            assert CONFLICT.search(str(error))
+            for table in tables:
+                db.sql(f"DELETE FROM {table} WHERE id = '2'")
+            migrate(db, migration)
+
+
+@pytest.mark.parametrize(
+    "pattern, variant, language, database", list(each_migration(["php", "laravel"]))
+)
+def test_other_writers_can_still_insert_and_copy_a_row(pattern, variant, language, database, db):
+    db.load(schema := schema_before_the_fix(pattern, language, database, variant))
+    migrate(db, *migrations(render(pattern, language, database, variant), db, database))
+    for table in own_tables(schema):
+        insert(db, schema, table, 1)
+        # Like Eloquent's replicate(), write every column that SELECT * returns.
+        db.sql(f"CREATE TABLE old_{table} AS SELECT * FROM {table}")
+        db.sql(f"DELETE FROM {table}")
+        db.sql(f"INSERT INTO {table} SELECT * FROM old_{table}")
+
+
+@pytest.mark.repeat
+@pytest.mark.parametrize("language, database", stack_parameters("optimistic_locking"))
+def test_the_advised_counter_and_an_editor_do_not_disturb_each_other(language, database):
+    steps = " ".join(step.text for step in load_text("optimistic_locking").steps)
+    [count_view] = re.findall("`(SET .*?)`", steps)
+
+    def edit(worker):
+        sql = worker.lab.sql
+        sql("ALTER TABLE documents ADD views INT DEFAULT 0")
+        sql("INSERT INTO documents (id, body) VALUES (1, 'old')")
+        worker.sql(f"UPDATE documents {count_view}")
+        assert worker.call("save_document", worker.db, 1, "new", 1)
+        assert sql("SELECT body, views, version FROM documents") == [("new", 1, 2)]
+
+    case = Case("views", edit, lambda lab: "", workers="A")
+    with Lab("optimistic_locking", case, language, database) as lab:
+        lab.run()
