@@ -109,13 +109,6 @@ EDIT_TASK = "sed -i 's/->onOneServer()/%s/' app/Console/Kernel.php"
         pytest.param(
             "schedule:run", EDIT_TASK % "->withoutOverlapping()", "already released", id="released"
         ),
-        pytest.param(
-            "schedule:run",
-            EDIT_TASK % "&->withoutOverlapping()",
-            "stock=1",
-            id="skipped",
-            marks=pytest.mark.upstream_bug,
-        ),
     ],
 )
 def test_a_passing_search_fails_on_its_bug(command, bug, cause, tmp_path, current_php_on_path):
@@ -123,6 +116,21 @@ def test_a_passing_search_fails_on_its_bug(command, bug, cause, tmp_path, curren
     script = f'first() {{ {LOCKLAB} "$@" --first; }}\n{bug}\n{command_with(command)}'
     result = run_search("scheduler", "first", tmp_path, instead=script)
     assert result.returncode == 1 and cause in words(result.stdout), result.stdout + result.stderr
+
+
+@pytest.mark.repeat
+@pytest.mark.needs("current-php", "mariadb", "virtual-time")
+@pytest.mark.parametrize(
+    ("option", "report"),
+    [
+        ("", "PASSED"),
+        pytest.param("->withoutOverlapping()", "the row (1, 1,", marks=pytest.mark.upstream_bug),
+    ],
+)
+def test_schedulers_that_start_together(option, report, tmp_path, current_php_on_path):
+    command = command_with("schedule:run").replace("sleep 5", "sleep 0")
+    script = EDIT_TASK % f"&{option}" + f"\n{command}"
+    assert report in run_search("scheduler", LOCKLAB, tmp_path, instead=script).stdout
 
 
 @pytest.mark.repeat

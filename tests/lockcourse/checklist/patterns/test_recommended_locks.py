@@ -16,10 +16,12 @@ from tests.lockcourse.checklist.patterns.harness.catalogue import (
     selected_patterns,
 )
 from tests.lockcourse.checklist.pull_requests.application import PULL_REQUESTS, Application, needs
+from tests.lockcourse.checklist.recipes.snippets import lock_inside_a_task
 from tests.tiers import repeat_unless
 
 LOCKS = [name for name in selected_patterns() if "correct-lock" in load_text(name).verify.options]
 IN_CI = {("redis_lock", "skip", "php"), ("single_flight/serve_stale", "", "php")}
+STORES = {"CACHE_STORE": "redis", "QUEUE_CONNECTION": "redis"}
 STUB = "--http API_URL=reply.json"
 
 
@@ -46,9 +48,8 @@ def verify(shop, text, command, *options):
 def explore_with_stub(shop, command, *options):
     printed = shlex.split(f"{command} {STUB}")
     arguments = [word.replace("python ", "/usr/bin/python3 ") for word in (*printed[2:], *options)]
-    stores = {"CACHE_STORE": "redis", "QUEUE_CONNECTION": "redis"}
     # The scheduler must start our wrapper, because the binary cannot find its libraries.
-    return shop.explore(*arguments, database=None, env=stores | {"PHP_BINARY": "php"})
+    return shop.explore(*arguments, database=None, env=STORES | {"PHP_BINARY": "php"})
 
 
 def verify_listing(shop, pattern, variant, stack, edit=str):
@@ -127,6 +128,18 @@ def test_a_scheduled_task_passes_only_on_one_server(shop, lock, verdict):
     console = WORKERS["console"]["schedule"].replace("SNIPPET", source)
     (shop.folder / "routes/console.php").write_text(console)
     verify(shop, snippet.verify, snippet.command).expect(verdict)
+
+
+@pytest.mark.repeat
+@needs()
+def test_a_task_on_one_server_passes_with_a_lock_inside_it(shop):
+    [snippet] = catalogue().recipes["cron_on_every_server"].fixes[0].snippets
+    task = rf"""$work = fn () => print("\nlabkit: effect run\n");
+        Schedule::call(function ($seconds = 7200) use ($work) {{ {lock_inside_a_task()} }})
+            ->name('report')->hourly()->onOneServer();"""
+    console = WORKERS["console"]["schedule"].replace("SNIPPET", task)
+    (shop.folder / "routes/console.php").write_text(console)
+    shop.explore(*shlex.split(snippet.command)[2:], database=None, env=STORES).expect("holds")
 
 
 def filled_in(recipe, syntax, comment, work):
