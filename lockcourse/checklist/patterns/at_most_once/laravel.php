@@ -6,7 +6,8 @@ use Illuminate\Database\UniqueConstraintViolationException;
 use Illuminate\Support\Facades\DB;
 use Illuminate\Support\Facades\Http;
 
-// if mariadb
+// if direct
+// elif mariadb
 require_once __DIR__ . '/../../code/includes/mariadb_transaction.php';
 // endif
 

@@ -3,7 +3,6 @@
 import ast
 import functools
 import itertools
-import operator
 import re
 from contextlib import suppress
 from datetime import datetime
@@ -14,7 +13,7 @@ import pytest
 from lockcourse.checklist.code.laravel_migration import own_tables
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import CodeError
-from tests.lockcourse.checklist.patterns.harness.calls import SerialLab
+from tests.lockcourse.checklist.patterns.harness.calls import SerialLab, first_calls
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     databases,
     main_stack,
@@ -28,9 +27,6 @@ from tests.tiers import repeat_unless
 pytestmark = pytest.mark.slow
 
 SENDERS = re.compile("send|dispatch|publish|push")
-TRANSACTION_CONTROL = re.compile("BEGIN|COMMIT|ROLLBACK|SAVEPOINT|RELEASE SAVEPOINT")
-#: After this error, Laravel does not roll back to the savepoint of a nested transaction.
-LOCK_TIMEOUT = "Lock wait timeout exceeded; try restarting transaction"
 #: Invisible, so that the scenarios' own statements need not list their columns.
 ORDINARY_COLUMNS = {
     "created_at": "TIMESTAMP NULL INVISIBLE",
@@ -150,67 +146,6 @@ def test_a_callback_that_returns_a_failure_counts_as_failed(pattern, case, langu
             for value in [False, *([FailedResponse()] if SENDERS.match(callback[1]) else [])]:
                 data = data_after_failure(lab, pattern, callback, lambda value=value: value)
                 assert data == expected, f"{callback} returned {value}, and that counted"
-
-
-def first_calls(lab, changes=operator.ne):
-    """For each function, the number of its first call that `changes` the rows."""
-    numbers = {}
-
-    def handle(call):
-        before = lab.rows()
-        try:
-            return call()
-        finally:
-            if changes(before, lab.rows()):
-                numbers.setdefault(call.function, call.number)
-
-    lab.intercept(handle)
-    return numbers
-
-
-def fail_in_transaction(lab, number, step):
-    """Make one call in a transaction, and fail its `step`th step. Return whether it had one."""
-    steps, changes = itertools.count(1), []
-
-    def attempt(call):
-        gate, before = call.worker.gate, lab.rows()
-
-        def failing_gate(kind, text):
-            gate(kind, text)
-            if not TRANSACTION_CONTROL.match(text) and next(steps) == step:
-                raise CodeError("RuntimeError", LOCK_TIMEOUT)
-
-        call.worker.gate = failing_gate
-        try:
-            call()
-        except CodeError as error:
-            changes.append((call.function, error, before, lab.rows()))
-        call.worker.gate = gate
-        lab.stop()
-
-    def handle(call):
-        if call.number != number:
-            return call()
-        if call.worker.runtime.in_transaction():
-            return attempt(call)
-        return call.worker.transaction(lambda: attempt(call))
-
-    lab.intercept(handle)
-    for function, error, before, after in changes:
-        assert after == before, f"{function} left writes in the transaction after: {error}"
-    return next(steps) > step
-
-
-@each_case(lambda code, language: code.schema)
-def test_a_caller_can_catch_an_error_in_its_transaction(pattern, case, language, database):
-    """A function that refuses to run in a transaction passes, if it has written nothing."""
-    with SerialLab(pattern, case, language, database) as lab:
-        calls = first_calls(lab)
-        calls.pop("retry_failed_jobs", None)  # This is Laravel's command, not our code.
-        for number in calls.values():
-            step = 1
-            while fail_in_transaction(lab, number, step):
-                step += 1
 
 
 def inserting_calls(lab, tables):

@@ -1,5 +1,6 @@
 """Run a scenario's workers one after another, and intercept their calls to the pattern's code."""
 
+import operator
 import re
 from dataclasses import dataclass, replace
 
@@ -29,7 +30,7 @@ class Call:
 
 
 class SerialLab(Lab):
-    """Runs on MySQL or without a database. In each run, IDs start at 1."""
+    """Runs on MySQL, on MariaDB or without a database. In each run, IDs start at 1."""
 
     def __init__(self, pattern, case, language, database):
         super().__init__(pattern, case, language, database)
@@ -110,3 +111,19 @@ class SerialLab(Lab):
         files = [(str(one), one.read_bytes()) for one in self.folder.rglob("*") if one.is_file()]
         entries = [*self.rows().items(), *keys, *files, ("effects", self.effects)]
         return sorted(VARYING.sub("…", repr(entry)) for entry in entries)
+
+
+def first_calls(lab, changes=operator.ne):
+    """For each function, the number of its first call that `changes` the rows."""
+    numbers = {}
+
+    def handle(call):
+        before = lab.rows()
+        try:
+            return call()
+        finally:
+            if changes(before, lab.rows()):
+                numbers.setdefault(call.function, call.number)
+
+    lab.intercept(handle)
+    return numbers

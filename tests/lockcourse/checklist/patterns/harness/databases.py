@@ -28,6 +28,9 @@ def query(connection, statement):
 
 
 class Database:
+    #: The statement that each worker's connection starts with.
+    session_setup = None
+
     def __init__(self):
         self._admin_lock = threading.Lock()  # Workers and the scheduler share the connection.
 
@@ -118,11 +121,13 @@ class MySQL(Database):
         place = ";".join(f"{key}={address[key]}" for key in keys)
         dsn = f"mysql:{place};dbname={self.name};charset=utf8mb4"
         self.pdo = [dsn, address["user"], address.get("password")]
+        if server.product != MYSQL:  # The default since MariaDB 11.6.2.
+            self.session_setup = "SET innodb_snapshot_isolation = ON"
         self.admin = server.connect()
         self.sql("SET innodb_lock_wait_timeout = 30, lock_wait_timeout = 30")
 
     def connect(self):
-        return self.server.connect(database=self.name)
+        return self.server.connect(database=self.name, init_command=self.session_setup)
 
     def drop_tables(self):
         for verb in ("DROP DATABASE IF EXISTS", "CREATE DATABASE", "USE"):

@@ -45,7 +45,8 @@ def database_settings(server, sqlite_options):
         options = dict(server.settings)
         engine, name = "postgresql", options.pop("dbname", "postgres")
     else:
-        engine, name, options = "mysql", server.name, server.server.address
+        engine, name = "mysql", server.name
+        options = {**server.server.address, "init_command": server.session_setup}
     return {"ENGINE": f"django.db.backends.{engine}", "NAME": name, "OPTIONS": dict(options)}
 
 
@@ -179,6 +180,14 @@ class DjangoRuntime(PythonRuntime):
         elif transaction.get_rollback():
             raise RuntimeError("The code ended its caller's transaction")
         transaction.atomic().__exit__(None, None, None)
+
+    def transaction(self, work):
+        self.use_in_this_thread()
+        try:
+            with self.django.transaction.atomic():
+                work()
+        except self.django.Error as error:
+            raise CodeError(type(error).__name__, str(error)) from error
 
     def in_transaction(self):
         return bool(self.connection) and (self.wrapper.in_atomic_block or super().in_transaction())

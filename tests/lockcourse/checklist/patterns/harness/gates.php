@@ -40,10 +40,13 @@ namespace Harness {
 
     final class GatedPdo extends \PDO
     {
-        public function __construct(string $dsn, ?string $user, ?string $password)
+        public function __construct(string $dsn, ?string $user, ?string $password, ?string $setup)
         {
             parent::__construct($dsn, $user, $password);
             $this->setAttribute(self::ATTR_STATEMENT_CLASS, [GatedStatement::class]);
+            if ($setup) {
+                parent::exec($setup);
+            }
             if (str_starts_with($dsn, 'sqlite:')) {
                 parent::exec('PRAGMA synchronous = OFF; PRAGMA busy_timeout = 0');
             }

@@ -105,8 +105,9 @@ class PhpRuntime:
         if not self.connected:
             redis = self.lab.redis_settings
             db = self.lab.db
+            pdo = db and [*db.pdo, db.session_setup]
             self.session = self._request(
-                "connect", self.lab.sources, redis, db and db.pdo, db and db.session_query
+                "connect", self.lab.sources, redis, pdo, db and db.session_query
             )
             self.connected = True
             if self.lab.uses_queue:
@@ -134,6 +135,12 @@ class PhpRuntime:
 
     def control(self, verb):
         self._request("control", "beginTransaction" if verb == "begin" else verb)
+
+    def transaction(self, work, attempts=1):
+        self._request("transaction", work, attempts)
+
+    def fail_step(self, statement):
+        self._request("ungated", statement)
 
     def in_transaction(self):
         return self.connected and self.lab.db and self._request("inTransaction")

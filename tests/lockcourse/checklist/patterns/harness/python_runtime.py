@@ -208,6 +208,19 @@ class PythonRuntime:
             raise RuntimeError("The code ended its caller's transaction")
         self.sql(verb.upper())
 
+    def transaction(self, work):
+        self.sql("BEGIN")
+        try:
+            work()
+        except CodeError:
+            self.sql("ROLLBACK")
+            raise
+        self.sql("COMMIT")
+
+    def fail_step(self, statement):
+        """For a gate: fail its step with the driver's own exception for `statement`."""
+        query(self.connection, statement)
+
     def in_transaction(self):
         if not self.connection:
             return False

@@ -1,6 +1,7 @@
 """One attempt of a worker: a thread that stops before each step until the scheduler resumes it."""
 
 import json
+import re
 import threading
 
 from lockcourse.checklist.code.scenario import CodeError, Request
@@ -103,6 +104,16 @@ class Worker:
         self.lab.advance(max(seconds, 1) if self.lab.crashed else seconds)
 
     def transaction(self, work):
+        """Retry after MariaDB's snapshot conflict, as the listings' step tells a caller to."""
+        for _ in range(2):
+            try:
+                return self._attempt(work)
+            except CodeError as error:
+                if not re.search(r"\b1020\b", error.message):
+                    raise
+        return self._attempt(work)
+
+    def _attempt(self, work):
         self.runtime.control("begin")
         try:
             # SQLite cannot write from an outdated snapshot, so its callers lock first.
@@ -111,7 +122,11 @@ class Worker:
             result = work()
             self.sql("SELECT id FROM caller_data")  # fails if the code aborted the transaction
         except CodeError:
-            self.runtime.control("rollback")
+            try:
+                self.runtime.control("rollback")
+            except CodeError as error:
+                if error.name != "NoActiveTransaction":  # Doctrine's connection has been closed.
+                    raise
             raise
         self.runtime.control("commit")
         return result
