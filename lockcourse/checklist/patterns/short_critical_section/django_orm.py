@@ -18,7 +18,7 @@ def update_cart(cart_id, calculate):
             if cart.contents != before.contents:
                 continue  # The input has changed, so calculate again.
             cart.result = result
-            cart.save()
+            cart.save(update_fields=["result"])  # Add any auto_now field.
             # Make your other checks and writes here. Raise an exception to undo them all.
             return
     raise RuntimeError(f"Cart {cart_id} keeps changing. Nothing was saved, so retry later.")

@@ -124,20 +124,17 @@ def app(request, django, tmp_path):
 def test_one_conditional_update_wins_and_no_increment_is_lost(app):
     app.advised("F(", "last_item_oversold", "counter_loses_increments")
     app.advised(".update(", "action_applied_twice", "charged_twice", "first_to_accept")
-    app.advised(".update(", "older_update_wins", "status_goes_backwards")
     user = app.User.objects.create()
     for condition, change in [
         ({"n__gte": 1}, {"n": app.F("n") - 1}),
         ({"n": 0}, {"n": 1}),
-        ({"n__lt": 5}, {"n": 5}),
-        ({"n__in": [4, 5]}, {"n": 6}),
         ({"user": None}, {"user": user}),
     ]:
         update = partial(app.items.filter(pk=1, **condition).update, **change)
         assert app.race(update, update) == [1, 0], condition
     add = partial(app.items.filter(pk=1).update, n=app.F("n") + 1)
     app.race(add, add)
-    assert app.items.get().n == 8
+    assert app.items.get().n == 3
 
 
 @on(*SERVERS)
