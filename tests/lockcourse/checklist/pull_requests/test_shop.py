@@ -28,6 +28,15 @@ PRELUDE = r"""
         });
     }
 
+    /** Like afterARead(), but follows the step for MariaDB, which moves the read out. */
+    function inOwnTransaction(callable $function): mixed {
+        return onMariaDb() ? DB::transaction($function) : afterARead($function);
+    }
+
+    function onMariaDb(): bool {
+        return str_contains(DB::scalar('SELECT version()'), 'MariaDB');
+    }
+
     /** Saves an invoice as the code before the pull request does. */
     function issueWithoutCounter(int $order_id, string $number): Invoice {
         return Company::find(1)->invoices()->create(compact('order_id', 'number'));
@@ -76,13 +85,14 @@ def test_find_or_create(database, tmp_path):
         same([0, 1], [Customer::count(), Customer::withTrashed()->count()]);
 
         // The remedy for the stated limit.
-        afterARead(function () {
-            $winner = rival(fn () => Customer::create(['email' => 'ben', 'name' => 'Ben']));
+        DB::transaction(function () use (&$winner) {
+            Customer::count();
+            $winner ??= rival(fn () => Customer::create(['email' => 'ben', 'name' => 'Ben']));
             $key = ['email' => 'ben'];
             $loser = Customer::withTrashed()->firstWhere($key)
                 ?? Customer::withTrashed()->sharedLock()->createOrFirst($key, ['name' => 'N']);
             same([$winner->id, false], [$loser->id, $loser->wasRecentlyCreated]);
-        });
+        }, attempts: onMariaDb() ? 3 : 1);
 
         Artisan::call('migrate:rollback', ['--step' => 1]);
         Customer::create(['email' => 'ana', 'name' => 'Ana']);
@@ -123,7 +133,7 @@ def test_last_item(database, tmp_path):
         same([3, 4], $state());
         same(3, $observed, 'Model events must fire.');
 
-        afterARead(function () use ($buy) {
+        inOwnTransaction(function () use ($buy) {
             same(201, rival(fn () => $buy(3)));
             same(409, $buy(1));
         });
@@ -215,9 +225,10 @@ def test_invoice_numbers(database, tmp_path):
         issueWithoutCounter(4, 'INV-0044');
         same('INV-0045', $issue(5));
 
-        afterARead(function () use ($post, $issue) {
+        inOwnTransaction(function () use ($post, $issue) {
             same('INV-0046', rival(fn () => $issue(6)));
-            same(DB::getDriverName() === 'mysql', $post(6)->exception instanceof Duplicate);
+            $hasSnapshot = DB::getDriverName() === 'mysql' && !onMariaDb();
+            same($hasSnapshot, $post(6)->exception instanceof Duplicate);
             same('INV-0047', $issue(7), 'The counter is current, although the snapshot is old.');
         });
         $numbers = array_map(fn ($number) => "INV-00$number", range(41, 47));

@@ -1,5 +1,7 @@
 """The webhook's failures and its migration, which its printed check does not cover."""
 
+from pathlib import Path
+
 import pytest
 
 from lockcourse.checklist.pull_requests import pull_requests
@@ -57,3 +59,13 @@ def test_the_other_delivery_credits_the_wallet_once(tmp_path, faults):
         *pull_requests()["webhook-twice"].check,
         *("--check", "SELECT * FROM wallets WHERE balance <> 50", "--faults", *faults),
     ).expect("holds")
+
+
+@pytest.mark.repeat
+@on_each("mariadb")
+def test_two_events_for_one_wallet_both_succeed(tmp_path: Path, database: str) -> None:
+    request, *options = pull_requests()["webhook-twice"].check
+    requests = f"A={request}", f"B={request.replace('evt_1', 'evt_2')}"
+    options += ["--check", "SELECT * FROM wallets WHERE balance <> 100"]
+    application = Application(tmp_path, "webhook-twice")
+    application.explore(*requests, *options, database=database).expect("holds")

@@ -223,7 +223,7 @@ advice([
     $open = ['owner' => 7, 'status' => 'open'];
     Item::create(['status' => 'closed'] + $open);
     $find = fn () => Item::firstWhere($open) ?? Item::sharedLock()->createOrFirst($open);
-    $inTransaction = fn () => DB::transaction($find);
+    $inTransaction = fn () => DB::transaction($find, attempts: 3);
     foreach ([fn () => Item::firstOrCreate($open), $inTransaction] as $findOrCreate) {
         $loser = race($findOrCreate);
         same([Item::where($open)->sole()->id, false], [$loser->id, $loser->wasRecentlyCreated]);

@@ -47,7 +47,11 @@ class Registry {
 /** Unlike the harness's driver, this one opens a new connection after close(). */
 class Driver extends DBAL\Driver\Middleware\AbstractDriverMiddleware {
     function connect(array $params): DBAL\Driver\Connection {
-        return new DBAL\Driver\PDO\Connection(new \PDO(...$params['pdo']));
+        $pdo = new \PDO(...$params['pdo']);
+        if (str_contains($pdo->getAttribute(\PDO::ATTR_SERVER_VERSION), 'MariaDB')) {
+            $pdo->exec('SET innodb_snapshot_isolation = ON');
+        }
+        return new DBAL\Driver\PDO\Connection($pdo);
     }
 }
 function handle(EntityManagerInterface $em, array $pdo, $callback = null) {
@@ -124,6 +128,18 @@ def test_doctrine_retries_a_version_conflict(framework: str, database: str) -> N
     work = "$account->balance += 30; $GLOBALS['callback']();"
     source = snippet("version_conflict_error", "command", framework, work)
     assert balances_after(source, database, test) == [35, 0]
+
+
+@on(["symfony"], ["mariadb"])
+@pytest.mark.parametrize("choice", ["database", "with_effects"])
+def test_doctrine_retries_error_1020_in_a_flush(framework: str, database: str, choice: str) -> None:
+    def test(worker: Worker) -> None:
+        rival = "UPDATE accounts SET balance = 5 WHERE id = 2 AND balance = 0"
+        handle(worker, lambda: worker.lab.sql(rival))
+
+    work = "$em->find(Account::class, 2)->balance += 30; $GLOBALS['callback']();"
+    source = snippet("deadlock_found", choice, framework, work)
+    assert balances_after(source, database, test) == [0, 35]
 
 
 @on(["symfony"], ["mysql"])

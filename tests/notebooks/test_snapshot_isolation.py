@@ -1,0 +1,83 @@
+"""The chapters' fixes get no error 1020 with MariaDB's default, `innodb_snapshot_isolation`."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+import pytest
+
+from lockcourse import exercises
+from lockcourse.exercises import databases, returns
+from locklab import explore
+from locklab.engine.runtime.handles import Lab, Me
+from locklab.stores import mariadb
+from tests.notebooks.contents import NOTEBOOKS, code_blocks
+from tests.project.source import ROOT
+from tests.tiers import repeat_unless
+
+pytestmark = [pytest.mark.needs("mariadb"), pytest.mark.mariadb_only]
+current_mariadb = partial(mariadb, innodb_snapshot_isolation=True)
+SOLUTIONS = {
+    code.partition("\nexercises.")[2].partition("(")[0]: code
+    for path in NOTEBOOKS
+    for code in code_blocks(path, "python")
+    if "my_database()" in code and "BEGIN" in code
+}
+PHP_GRADERS = {
+    "05-gift-card": exercises.ch05.cash_in_gift_card,
+    "05b-keep-one-card": exercises.ch05b.keep_one_card,
+    "05b-transfer": exercises.ch05b.transfer_credit,
+    "08-cancel": exercises.ch08.cancel_once,
+    "10-returns": exercises.ch10.returns_webhook,
+}
+
+
+@pytest.fixture(autouse=True)
+def strict_graders(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Turn the setting on, and do not rely on the warehouse to repeat a failed return."""
+    database = replace(databases._DATABASES["mariadb"], _resource=current_mariadb)
+    monkeypatch.setitem(databases._DATABASES, "mariadb", database)
+    delivery = returns.Delivery(returns.Return(9001, 41, 1), expected=returns.ACCEPTED)
+    monkeypatch.setattr(returns, "SCENARIOS", [returns.Scenario("A sale.", [delivery], sales=1)])
+
+
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=repeat_unless("returns" in name)) for name in SOLUTIONS]
+)
+def test_python_solution(name: str) -> None:
+    names: dict[str, Any] = {"exercises": exercises, "my_database": lambda: "mariadb"}
+    exec(SOLUTIONS[name].replace("\nexercises.", "\nmark = exercises."), names)
+    assert names["mark"].solved, names["mark"]
+
+
+@pytest.mark.repeat
+@pytest.mark.needs("php")
+@pytest.mark.parametrize(("name", "grader"), PHP_GRADERS.items())
+def test_php_solution(name: str, grader: Callable[..., Any]) -> None:
+    source = (ROOT / f"notebooks/php/solutions/{name}.php").read_text("utf-8")
+    mark = grader(source, database="mariadb")
+    assert mark.solved, mark
+
+
+@pytest.mark.parametrize("lock_first", [True, False])
+def test_chapter_05b_must_lock_the_credit_before_it_reads_the_price(lock_first: bool) -> None:
+    def setup(lab: Lab) -> None:
+        lab.shared.db = current_mariadb(
+            "CREATE TABLE customers (id INT PRIMARY KEY) SELECT 1 AS id, 100 AS credit",
+            "CREATE TABLE products AS SELECT 30 AS price",
+        )
+
+    def buy(me: Me) -> None:
+        reads = ["SELECT credit FROM customers FOR UPDATE", "SELECT -price FROM products"]
+        me.shared.db.execute("BEGIN")
+        left = sum(me.shared.db.execute(sql).value for sql in reads[:: 1 if lock_first else -1])
+        me.shared.db.execute("UPDATE customers SET credit = ?", left)
+        me.shared.db.execute("COMMIT")
+
+    def both_bought(lab: Lab) -> str | None:
+        credit = lab.shared.db.execute("SELECT credit FROM customers").value
+        return None if credit == 40 else f"the credit is {credit}"
+
+    result = explore(buy, setup=setup, check=both_bought, pauses=0)
+    assert (result.holds, "1020" in str(result)) == (lock_first, not lock_first), result
