@@ -102,6 +102,27 @@ def test_a_job_outlasts_the_lock_of_another_class_that_crashed(laravel, server, 
     assert laravel(jobs + wait) == ["expired", "done"]
 
 
+def test_a_queued_listener_needs_the_middleware_as_a_class(laravel):
+    members = snippet("same_job_twice_at_once", "middleware()")
+    function = members.partition("[function ")[2].partition("];")[0]
+    script = rf"""
+        class LockAccount {{ public $accountId = 42; function handle{function} }}
+        class Inline implements \Illuminate\Contracts\Queue\ShouldQueue {{
+            {members}
+            function handle() {{ echo 'done '; }}
+        }}
+        class WithClass extends Inline {{
+            function middleware(): array {{ return [new LockAccount()]; }}
+        }}
+        foreach ([Inline::class, WithClass::class] as $listener) {{
+            app('events')->listen($listener, $listener);
+            try {{ event($listener); }} catch (\Exception) {{ echo 'refused '; }}
+        }}
+        ($lock = Cache::lock('laravel-queue-overlap:account:42'))->get();
+        work(); echo 'released '; $lock->release(); work();"""
+    assert laravel(script) == ["refused", "released", "done"]
+
+
 def test_every_language_increments_the_counter(laravel, server):
     recipe = "counter_loses_increments"
     php = snippet(recipe, "Redis::incrby") + snippet(recipe, "->incrBy")

@@ -217,8 +217,8 @@ def test_requeuing_comes_with_its_safeguards():
         "redis_py": ["TTL_SECONDS", "signature_from_request", "alert"],
         "django_add": ["TTL_SECONDS", "signature_from_request", "alert"],
         "laravel_lock": ["TTL_SECONDS", "retryUntil", "$maxExceptions", "$backoff"],
-        "laravel_job": ["expireAfter", "retryUntil", "retry_after"],
-        "laravel_unique": ["expireAfter", "retryUntil", "$uniqueFor"],
+        "laravel_job": ["lock($key, 600)", "retryUntil", "retry_after"],
+        "laravel_unique": ["lock($key, 600)", "retryUntil", "$uniqueFor"],
     }.items():
         text = review_text(review_view({"lock": lock, "waiting": "dropped"}))
         gaps = text.partition("Still to find out")[0]
