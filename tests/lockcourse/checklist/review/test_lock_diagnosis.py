@@ -280,3 +280,12 @@ def test_a_damaged_review_is_refused_as_a_review():
     assert '"lock lab review"' in load(json.dumps(record)).problems[0]
     record |= {"format": "lock lab review", "result": json.loads("[" * 500 + "]" * 500)}
     assert "100 levels deep" in load(json.dumps(record)).problems[0]
+
+
+def test_a_search_for_laravels_funnel_offers_the_review():
+    assert asks_about_a_lock("Redis::funnel")
+
+
+def test_a_busy_redis_lock_does_not_lead_to_the_recipe_for_row_locks():
+    causes = [cause for lock in opening().locks.values() for cause in lock.causes.values()]
+    assert "lock_wait_timeout" not in {cause.recipe for cause in causes}
