@@ -36,19 +36,29 @@ PHP_GRADERS = {
 @pytest.fixture(autouse=True)
 def strict_graders(monkeypatch: pytest.MonkeyPatch) -> None:
     """Turn the setting on, and do not rely on the warehouse to repeat a failed return."""
-    database = replace(databases._DATABASES["mariadb"], _resource=current_mariadb)
-    monkeypatch.setitem(databases._DATABASES, "mariadb", database)
+    database = replace(databases.CHOICES["mariadb"], _resource=current_mariadb)
+    monkeypatch.setitem(databases.CHOICES, "mariadb", database)
     delivery = returns.Delivery(returns.Return(9001, 41, 1), expected=returns.ACCEPTED)
     monkeypatch.setattr(returns, "SCENARIOS", [returns.Scenario("A sale.", [delivery], sales=1)])
+
+
+def grade(source: str) -> Any:
+    names: dict[str, Any] = {"exercises": exercises, "my_database": lambda: "mariadb"}
+    exec(source.replace("\nexercises.", "\nmark = exercises."), names)
+    return names["mark"]
 
 
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=repeat_unless("returns" in name)) for name in SOLUTIONS]
 )
 def test_python_solution(name: str) -> None:
-    names: dict[str, Any] = {"exercises": exercises, "my_database": lambda: "mariadb"}
-    exec(SOLUTIONS[name].replace("\nexercises.", "\nmark = exercises."), names)
-    assert names["mark"].solved, names["mark"]
+    mark = grade(SOLUTIONS[name])
+    assert mark.solved, mark
+
+
+def test_a_return_fails_without_the_early_lock_on_its_product() -> None:
+    source = SOLUTIONS["ch10.returns_webhook"].replace(' FOR UPDATE", product_id', '", product_id')
+    assert "1020" in str(grade(source))
 
 
 @pytest.mark.repeat
@@ -80,4 +90,4 @@ def test_chapter_05b_must_lock_the_credit_before_it_reads_the_price(lock_first: 
         return None if credit == 40 else f"the credit is {credit}"
 
     result = explore(buy, setup=setup, check=both_bought, pauses=0)
-    assert (result.holds, "1020" in str(result)) == (lock_first, not lock_first), result
+    assert ("PASSED" if lock_first else "1020") in str(result)
