@@ -3,6 +3,7 @@
 folders            where a pattern's files are, and which languages and databases exist
 rendering          a pattern's code for one language, database and variant
 laravel_migration  a schema as a Laravel migration
+laravel_rollback   that migration's down()
 texts              the typed contents of a pattern's text.toml
 scenario           the types with which a pattern's scenario.py describes its tests
 timeline           the recorded runs without and with the pattern
