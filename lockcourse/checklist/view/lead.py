@@ -92,7 +92,8 @@ def key_lines(part: View, framework: str) -> list[View]:
     databases = catalogue().facts["stack_database"].choices
     has_sql = part["database"] and Code(**code).uses_database
     suffix = f", {databases[part['database']].label}" if has_sql else ""
-    schema = code["schema_kind"], code["schema_excerpt"], code["schema_excerpt"]
+    whole = code["migration" if code["schema_kind"] == "migration" else "schema_excerpt"]
+    schema = code["schema_kind"], code["schema_excerpt"], whole
     return [
         labels[kind] | {"label": labels[kind]["label"] + suffix, "source": source, "copy": copy}
         for kind, source, copy in (schema, functions)

@@ -69,7 +69,7 @@ export function keyLines({ code, language, database }, framework) {
   const labels = data.strings.code_labels;
   const suffix = database && usesDatabase(code.source) ? `, ${data.facts.stack_database.choices[database].label}` : "";
   const functions = framework === "other" && code.commands ? ["commands", code.commands] : [language, code.excerpt, code.source];
-  return [[code.schema_kind, code.schema_excerpt], functions]
+  return [[code.schema_kind, code.schema_excerpt, code.schema_kind === "migration" ? code.migration : code.schema_excerpt], functions]
     .filter(([, source]) => source)
     .map(([kind, source, copy = source]) => ({ ...labels[kind], label: labels[kind].label + suffix, source, copy }));
 }
