@@ -174,6 +174,7 @@ class Fix:
             such as the lines between `// if quota` and `// endif`. A variant that has its own
             folder goes in `code` instead.
         names: the situation's nouns for those of the listing. See code/renaming.py.
+        has_index: the reader already has the listing's index, so no migration is shown.
         adapt: how the listing's example relates to the situation, if renaming does not fit.
         snippets: the first one for the user's stack is shown.
         lock: the `verdict` on a Redis lock and `why`, if there is no listing or its verdict does
@@ -210,6 +211,7 @@ class Fix:
     snippets: list[Snippet] = field(default_factory=list)
     lock: dict[str, str] = field(default_factory=dict)
     lock_setup: LockSetup = ""
+    has_index: bool = False
 
     def snippet_for(self, facts: Answers) -> Snippet | None:
         return next((one for one in self.snippets if _suits_stack(one.when, facts)), None)

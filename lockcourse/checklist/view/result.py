@@ -337,7 +337,7 @@ def pattern_view(
         code = render(pattern, listing, database, loser.variant, constants, earlier)
     command = text.verify.command(language, database)
     contract = (own_fix and own_fix.transaction) or loser.transaction or text.transaction
-    part = {
+    part: View = {
         "pattern": pattern.partition("/")[0],
         "code_id": pattern,
         "name": loser.name or catalogue().patterns_and_variants[pattern].name,
@@ -364,6 +364,8 @@ def pattern_view(
         "chapter": text.chapter,
     }
     part = _renamed(part, identifiers(text.names, own_fix.names if own_fix else {}))
+    if own_fix and own_fix.has_index:
+        part["code"] |= {"migration": "", "schema_excerpt": ""}
     part["key_lines"] = key_lines(part, framework)
     if fix:
         part |= _texts_of(fix, pattern, facts)
