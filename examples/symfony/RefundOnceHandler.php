@@ -13,7 +13,7 @@ final class RefundOnceHandler
     public function __invoke(Refund $message): void
     {
         if ($this->db->isTransactionActive()) { // After a nested deadlock, later messages would autocommit.
-            throw new LogicException('Use a bus without the doctrine_transaction middleware.');
+            throw new \LogicException('Use a bus without the doctrine_transaction middleware.');
         }
         $this->db->transactional(function () use ($message): void {
             $first = $this->db->executeStatement(
