@@ -20,7 +20,7 @@ from lockcourse.workbook.files import ONE_HOUR
 
 APPENDIX = ("examples/README.md", "container/README.md", "CHANGELOG.md", "CONTRIBUTING.md")
 #: The chapters send readers to these files, so a site without a link to GitHub must have them too.
-LISTINGS = "examples/listings"
+LISTINGS = ("examples/listings/[!.]*", "lockcourse/checklist/code/includes/mariadb_transaction.php")
 _ORPHAN = "---\norphan: true\n---\n"
 
 
@@ -41,8 +41,9 @@ def pages(root: Path) -> dict[str, str]:
         "quiz.md": _page("Code review quiz", (snippet.title for snippet in OPENING)),
         **{f"cases/{fault}.md": _bug_class(fault) for fault in faults.FAULTS},
         **{
-            f"{LISTINGS}/{file.name}.md": _listing(file)
-            for file in sorted((root / LISTINGS).glob("[!.]*"))
+            f"{file.relative_to(root).as_posix()}.md": _listing(file.relative_to(root), root)
+            for pattern in LISTINGS
+            for file in sorted(root.glob(pattern))
         },
     }
 
@@ -79,9 +80,10 @@ def _bug_class(fault: str) -> str:
     return _ORPHAN + _page(f"{fault}: {faults.FAULTS[fault][0]}", cases)
 
 
-def _listing(file: Path) -> str:
-    source = "This is one of [the chapters' listings in PHP](../README.md#the-chapters-in-php)."
-    code = f"```{file.suffix.removeprefix('.')}\n{file.read_text('utf-8')}```"
+def _listing(file: Path, root: Path) -> str:
+    index = "../" * len(file.parent.parts) + "examples/README.md#the-chapters-in-php"
+    source = f"This belongs to [the chapters' listings in PHP]({index})."
+    code = f"```{file.suffix.removeprefix('.')}\n{(root / file).read_text('utf-8')}```"
     return _ORPHAN + _page(file.name, [source, code])
 
 
