@@ -61,4 +61,5 @@ MUTANTS = [
     Mutant("php", "'pending' => ['new']", "'pending' => ['new', 'paid']"),
     Mutant("laravel", "->whereIn('status', $earlier)", ""),
     Mutant("django", ".select_for_update()", "", "postgresql"),
+    Mutant("symfony", "AND status IN", "OR status IN"),
 ]
