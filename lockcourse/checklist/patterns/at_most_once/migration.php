@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('deliveries', function (Blueprint $table) {
     // if mysql mariadb
     $table->string('id')->charset('binary')->primary(); // Case-sensitive.

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::table('assets', function (Blueprint $table) {
     $table->string('status', 10)->default('active');
     $table->bigInteger('delete_after')->nullable(); // Unix time

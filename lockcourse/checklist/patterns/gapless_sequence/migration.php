@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 // if with_record
 // So that a retry issues no second invoice. It comes first, because duplicates make it fail.
 Schema::table('invoices', fn (Blueprint $table) => $table->unique('order_id'));

@@ -1,12 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-// if charge
-// elif postgresql sqlite
-use Illuminate\Support\Facades\DB;
-// endif
-use Illuminate\Support\Facades\Schema;
-
 // if charge
 Schema::create('charge_attempts', function (Blueprint $table) {
     $table->string('id', 32)->primary(); // The idempotency key

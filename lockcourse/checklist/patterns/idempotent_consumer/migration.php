@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('processed_events', function (Blueprint $table) {
     // if mysql mariadb
     $table->string('event_id')->charset('binary')->primary(); // IDs are case-sensitive.

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('job_claims', function (Blueprint $table) {
     // if mysql mariadb
     $table->string('job_key')->charset('binary')->primary(); // Case-sensitive.

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('job_schedules', function (Blueprint $table) {
     $table->string('name')->primary();
     $table->bigInteger('next_slot'); // The Unix time of the task's next run.

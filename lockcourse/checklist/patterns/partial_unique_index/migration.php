@@ -1,7 +1,5 @@
 <?php
 
-use Illuminate\Support\Facades\DB;
-
 // if mysql mariadb
 // One statement, so that you can rerun it after it meets duplicates. NULL never conflicts.
 // INVISIBLE (MySQL 8.0.23) hides the column from your model, or saving a replicate() would fail.

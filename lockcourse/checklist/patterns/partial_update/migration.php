@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 // if rows
 Schema::create('answers', function (Blueprint $table) {
     $table->bigInteger('form_id');

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('job_queues', function (Blueprint $table) {
     // if mysql mariadb
     $table->string('queue_key')->charset('binary')->primary(); // Case-sensitive.

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('external_requests', function (Blueprint $table) {
     // if mysql mariadb
     $table->string('reference')->charset('binary')->primary(); // Case-sensitive.

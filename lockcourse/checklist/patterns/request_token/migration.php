@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('request_tokens', function (Blueprint $table) {
     $table->bigInteger('user_id');
     // if mysql mariadb

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 // if order
 Schema::create('order_holds', function (Blueprint $table) {
     // if mysql mariadb

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::table('tasks', function (Blueprint $table) {
     $table->integer('failures')->default(0);
     $table->bigInteger('retry_at')->default(0); // Unix time

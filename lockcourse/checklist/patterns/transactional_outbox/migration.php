@@ -1,9 +1,6 @@
 <?php
 
 // if keyed
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('sent_keys', function (Blueprint $table) {
     $table->string('id', 36)->primary();
     $table->bigInteger('first_sent_at');

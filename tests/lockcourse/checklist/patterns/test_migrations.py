@@ -1,11 +1,12 @@
-"""A migration that met duplicates runs after the clean-up, and the table's other writers go on."""
+"""A migration runs again after duplicates or a rollback, and the table's other writers go on."""
 
+import functools
 import re
 from contextlib import closing
 
 import pytest
 
-from lockcourse.checklist.code.laravel_migration import own_tables
+from lockcourse.checklist.code.laravel_migration import own_tables, table_of
 from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import Case
 from lockcourse.checklist.code.texts import load_text
@@ -21,6 +22,7 @@ from tests.lockcourse.checklist.patterns.harness.django_runtime import (
 )
 from tests.lockcourse.checklist.patterns.harness.framework_schema import (
     migration_sql,
+    run_migration,
     schema_before_the_fix,
 )
 from tests.lockcourse.checklist.patterns.harness.lab import Lab
@@ -29,6 +31,10 @@ from tests.tiers import repeat_unless
 pytestmark = pytest.mark.slow
 
 IN_CI = ("partial_unique_index", "gapless_sequence")
+ROLLBACKS_IN_CI = (*IN_CI, "conditional_update/wallet_debit", "state_transition/fan_in")
+#: These record only versions, retry counts or short-lived limits, which a rollback may discard.
+NO_RECORDS = ("fetch_latest", "optimistic_locking", "rate_limiter", "semaphore", "skip_locked")
+NO_RECORDS += ("skip_locked/claim_with_deadline", "versioned_cache_key")
 CONFLICT = re.compile("duplicate entry|unique|exclusion", re.I)
 REQUIRED_COLUMN = re.compile(r"^ +([a-z_]+) ([A-Z]+).*(?:NOT NULL|PRIMARY KEY)", re.M)
 #: The frameworks that run a migration in a transaction on this database.
@@ -61,6 +67,7 @@ def insert(db, schema, table, row_id):
     for name, kind in required_columns(schema, table):
         number = {"id": row_id, "ends_at": 2}.get(name, 1)
         row[name] = f"'2026-01-0{number}'" if re.match("DATE|TIME", kind) else f"'{number}'"
+    row = {name: row[name] for name in columns(db, table) if name in row}
     db.sql(f"INSERT INTO {table} ({', '.join(row)}) VALUES ({', '.join(row.values())})")
 
 
@@ -144,6 +151,81 @@ def test_other_writers_can_still_insert_and_copy_a_row(pattern, variant, languag
         db.sql(f"CREATE TABLE old_{table} AS SELECT * FROM {table}")
         db.sql(f"DELETE FROM {table}")
         db.sql(f"INSERT INTO {table} SELECT * FROM old_{table}")
+
+
+def each_laravel_migration():
+    for pattern in selected_patterns():
+        text = load_text(pattern)
+        for database in text.databases:
+            in_ci = pattern in ROLLBACKS_IN_CI and database == "mysql"
+            marks = requirements("laravel", database) + repeat_unless(in_ci)
+            distinct = {render(pattern, "laravel", database, v).migration: v for v in text.variants}
+            for migration in filter(None, distinct):
+                yield pytest.param(pattern, distinct[migration], database, marks=marks)
+
+
+def add_foreign_keys(db, schema):
+    """On MySQL, a new index replaces the one that a foreign key created for itself."""
+    db.sql("SET foreign_key_checks = 0")
+    db.sql("CREATE TABLE parents (id BIGINT PRIMARY KEY)")
+    for table in own_tables(schema):
+        for name, kind in required_columns(schema, table):
+            if name.endswith("_id") and kind == "BIGINT":
+                key = f"CONSTRAINT {table}_{name}_foreign FOREIGN KEY ({name})"
+                db.sql(f"ALTER TABLE {table} ADD {key} REFERENCES parents (id)")
+
+
+def each_record(db, schema, added):
+    """Put data into one new table or column at a time, and yield its name."""
+    for table, now in added.after.items():
+        if table not in added.before:
+            insert(db, schema, table, 1)
+            yield table
+            db.sql(f"DELETE FROM {table}")
+            continue
+        for column in now["columns"]:
+            if column not in added.before[table]["columns"] and not column["generation"]:
+                insert(db, schema, table, 1)
+                value = "2026-01-07" if "time" in column["type"] else "7"
+                db.sql(f"UPDATE {table} SET {column['name']} = '{value}'")
+                yield f"{table}.{column['name']}"
+                db.sql(f"DELETE FROM {table}")
+
+
+@pytest.mark.parametrize("pattern, variant, database", list(each_laravel_migration()))
+def test_a_rollback_restores_the_tables_unless_it_would_lose_data(pattern, variant, database, db):
+    code = render(pattern, "laravel", database, variant)
+    schema = schema_before_the_fix(pattern, "laravel", database, variant)
+    own = own_tables(schema)
+    db.load("".join(f"{one};\n" for one in statements(schema) if table_of(one) in own))
+    if database in ("mysql", "mariadb"):
+        add_foreign_keys(db, schema)
+    elif database == "postgresql":
+        db.sql("SET session_replication_role = replica")  # The test's rows need no parents.
+    run = functools.partial(run_migration, code.migration, db)
+
+    def migrates(method, environment="production"):
+        result = run(method, environment)
+        assert result.error == ""
+        return result.after
+
+    added = run("up")
+    assert added.error == ""
+    for place in each_record(db, code.schema, added):
+        if pattern not in NO_RECORDS:
+            refused = run("down")
+            assert f"would lose the data in {place}." in refused.error
+            assert refused.after == added.after
+        assert migrates("down", "production" if pattern in NO_RECORDS else "local") == added.before
+        assert migrates("up") == added.after
+
+    # The reader's old rows neither prevent a rollback nor suffer from it.
+    altered = [table for table in own if added.before[table] != added.after[table]]
+    for table in altered:
+        insert(db, schema, table, 1)
+    assert migrates("down") == added.before
+    assert migrates("up") == added.after
+    assert all(db.sql(f"SELECT 1 FROM {table}") for table in altered)
 
 
 @pytest.mark.repeat

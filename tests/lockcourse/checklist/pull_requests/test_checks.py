@@ -7,7 +7,7 @@ import shlex
 import pytest
 
 from lockcourse.checklist.pull_requests import pull_requests
-from tests.lockcourse.checklist.pull_requests.application import Application, needs
+from tests.lockcourse.checklist.pull_requests.application import Application, needs, on_each
 from tests.tiers import repeat_unless
 
 #: Phrases that show that the check fails through the intended race, and not through another fault.
@@ -70,15 +70,42 @@ def test_the_check_holds_after_the_change(name, database, tmp_path):
     check(Application(tmp_path, name), name, database).expect("holds")
 
 
-@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "name", [name for name, change in pull_requests().items() if "/migrations/" in change.diff]
 )
-@needs("mysql")
-def test_its_migrations_roll_back(name, tmp_path):
-    Application(tmp_path, name).run("""
+@on_each()
+def test_its_migrations_roll_back(name, database, tmp_path):
+    application = Application(tmp_path, name)
+    # Without an index of its own, MySQL's foreign key takes over the new unique index.
+    tables = "database/migrations/2025_01_02_000000_create_shop_tables.php"
+    application.replace(tables, "('company_id')->index()", "('company_id')")
+    code = """
         $added = DB::table('migrations')->where('migration', 'like', '2026%')->count();
         same(true, $added > 0);
         same(0, Artisan::call('migrate:rollback', ['--step' => $added]));
         same(0, Artisan::call('migrate'), 'A forgotten table, column or index would fail here.');
-    """)
+    """
+    application.run(code, database)
+
+
+ROWS = {
+    "payments": """['order_id' => 1, 'attempt' => 1, 'idempotency_key' => Str::uuid(),
+        'amount' => 1, 'card_token' => 'a']""",
+    "submissions": "['token' => Str::uuid(), 'hash' => 'a']",
+}
+
+
+@pytest.mark.parametrize(
+    "name, table", [("charged-twice", "payments"), ("double-submit", "submissions")]
+)
+@on_each()
+def test_a_rollback_in_production_keeps_its_records(name, table, database, tmp_path):
+    code = f"""
+        $rollBack = fn () => Artisan::call('migrate:rollback', ['--step' => 1, '--force' => true]);
+        DB::table('{table}')->insert({ROWS[table]});
+        $app['env'] = 'production';
+        same(true, str_contains(thrown($rollBack)->getMessage(), 'would lose'));
+        same(1, DB::table('{table}')->delete());
+        same([0, false], [$rollBack(), Schema::hasTable('{table}')]);
+    """
+    Application(tmp_path, name).run(code, database)

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('refreshes', function (Blueprint $table) {
     // if mysql mariadb
     $table->string('name')->charset('binary')->primary(); // Case-sensitive.

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('redemptions', function (Blueprint $table) {
     $table->foreignId('coupon_id');
     $table->foreignId('customer_id');

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('ledger', function (Blueprint $table) {
     $table->unsignedBigInteger('wallet_id');
     // if mysql mariadb

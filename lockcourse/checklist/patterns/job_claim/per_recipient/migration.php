@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('mailings', function (Blueprint $table) {
     // if mysql mariadb
     $table->string('occasion')->charset('binary'); // Case-sensitive.

@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::create('task_times', function (Blueprint $table) {
     $table->string('name', 100)->primary();
     $table->bigInteger('next_run_at'); // Unix time

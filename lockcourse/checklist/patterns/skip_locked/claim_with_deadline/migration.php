@@ -1,8 +1,5 @@
 <?php
 
-use Illuminate\Database\Schema\Blueprint;
-use Illuminate\Support\Facades\Schema;
-
 Schema::table('tasks', function (Blueprint $table) {
     $table->integer('attempts')->default(0);
     $table->bigInteger('claimed_until')->default(0); // Unix time

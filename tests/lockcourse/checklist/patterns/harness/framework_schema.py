@@ -1,10 +1,12 @@
 """Create a listing's tables as its readers do: with Laravel's migration or Django's models."""
 
 import functools
+import json
 import re
 import subprocess
 from contextlib import closing
 from pathlib import Path
+from types import SimpleNamespace
 
 from lockcourse.checklist.code.folders import DATABASES, FRAMEWORKS, read
 from lockcourse.checklist.code.laravel_migration import table_of
@@ -25,11 +27,21 @@ def schema_before_the_fix(pattern, language, database, variant):
     return SCHEMA_CHANGE.sub("", select_blocks(read(pattern, "schema.sql"), active, known, pattern))
 
 
+def _run_script(name, argument, migration):
+    script = Path(__file__).with_name(name)
+    command = [*lean_php(), *opcache_options(), "-ddisplay_errors=stderr", script, argument]
+    return subprocess.check_output(command, input=migration, text=True)
+
+
 @functools.cache
 def migration_sql(migration, database):
-    script = Path(__file__).with_name("migration_sql.php")
-    command = [*lean_php(), *opcache_options(), "-ddisplay_errors=stderr", script, database]
-    return migration and subprocess.check_output(command, input=migration, text=True)
+    return migration and _run_script("migration_sql.php", database, migration)
+
+
+def run_migration(migration, db, method, environment="production"):
+    """Run "up" or "down" on a server. Return the tables `before` and `after`, and any `error`."""
+    settings = json.dumps([method, environment, db.pdo, getattr(db, "name", ":memory:")])
+    return SimpleNamespace(**json.loads(_run_script("migrate.php", settings, migration)))
 
 
 def models_sql(source, schema, server):
