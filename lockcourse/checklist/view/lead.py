@@ -1,5 +1,6 @@
 """The first screen of a result: the change, its code, the verdict on a Redis lock and the steps."""
 
+import re
 from typing import Any, Literal
 
 from lockcourse.checklist.code.rendering import Code
@@ -84,7 +85,7 @@ def open_question_texts(view: View) -> list[str]:
 
 
 def key_lines(part: View, framework: str) -> list[View]:
-    """A listing's change to the schema, and then its functions. `copy` adds imports and helpers."""
+    """A listing's change to the schema, and then its functions. `copy` adds the helpers."""
     code, labels = part["code"], strings()["code_labels"]
     functions = part["language"], code["excerpt"], code["source"]
     if framework == "other" and code["commands"]:
@@ -94,8 +95,28 @@ def key_lines(part: View, framework: str) -> list[View]:
     suffix = f", {databases[part['database']].label}" if has_sql else ""
     whole = code["migration" if code["schema_kind"] == "migration" else "schema_excerpt"]
     schema = code["schema_kind"], code["schema_excerpt"], whole
-    return [
+    *changes, main = [
         labels[kind] | {"label": labels[kind]["label"] + suffix, "source": source, "copy": copy}
         for kind, source, copy in (schema, functions)
         if source
     ]
+    return [*changes, *_blocks(part, "imports"), main, *_blocks(part, "classes_excerpt")]
+
+
+def complete_blocks(part: View) -> list[View]:
+    """A listing's complete code, with one block for each place that the reader pastes into."""
+    fields = "imports", "source", "classes", "addition_imports", "addition", "addition_classes"
+    return [block for field in fields for block in _blocks(part, field)]
+
+
+def _blocks(part: View, field: str) -> list[View]:
+    """One field of the code. Each class in it is a file, and so a block of its own."""
+    language, labels = strings()["code_labels"][part["language"]], strings()["blocks"]
+    blocks = []
+    for source in filter(None, re.split(r"\n(?=<\?php)", part["code"][field])):
+        label = labels.get(field, language["label"])
+        if match := re.search(r"^namespace (\S+);.*?^(?:final )?class (\w+)", source, re.M | re.S):
+            kind = "entity" if match[1].endswith("Entity") else "class"
+            label = labels[kind].format(name=f"{match[1]}\\{match[2]}")
+        blocks.append(language | {"label": label, "source": source.rstrip(), "copy": source})
+    return blocks

@@ -19,7 +19,7 @@ from lockcourse.checklist.code.renaming import (
     rename,
     rename_in_prose,
 )
-from lockcourse.checklist.code.rendering import SOURCE_FIELDS, Code, render
+from lockcourse.checklist.code.rendering import SOURCE_FIELDS, Code, render_for_reader
 from lockcourse.checklist.code.texts import (
     TRANSACTION_CONTRACTS,
     Conditional,
@@ -172,7 +172,7 @@ def _lock_step_place(facts: Answers, parts: list[View], code: str = "", declared
     """Where to link to `protectRedisLocks()`: "first_screen", "details", or "" for nowhere."""
     if facts["stack_framework"] != "laravel" or facts.get("stack_redis") == "no":
         return ""
-    code += "".join(part["code"]["source"] for part in parts)
+    code += "".join(part["code"]["source"] + part["code"]["classes"] for part in parts)
     if re.search(strings()["laravel_locks"]["matches"], code):
         return "first_screen"
     in_equivalent = any(load_text(one["code_id"]).equivalent_takes_laravel_lock for one in parts)
@@ -266,6 +266,10 @@ def _usage(
     texts = strings()
     sentences: list[str] = []
     later: list[str] = []
+    if texts["languages"][listing] != "python":
+        (later if listing == "php" else sentences).append(texts["forms"][code.form])
+    if code.classes != code.classes_excerpt:
+        sentences.append(texts["hidden_classes"])
     if database and database != facts["stack_database"] and code.uses_database:
         label = catalogue().facts["stack_database"].choices[database].label
         sentences.append(texts["other_database"].format(database=label))
@@ -274,7 +278,7 @@ def _usage(
     for one in texts["caveats"]:
         expression = one.get("matches") or re.escape(one["source"])
         is_for_it = listing in one["listings"] and contract in one.get("contracts", [contract])
-        if is_for_it and re.search(expression, code.source):
+        if is_for_it and re.search(expression, code.source + code.classes):
             (later if one.get("details_only") else sentences).append(one["text"])
     has_database = facts["stack_database"] != "none"
     stated = texts["contract_captions"].get(contract, "") if has_database else ""
@@ -288,9 +292,9 @@ def _usage(
 
 def _helpers_sentence(code: Code) -> str:
     """Name the functions that the first screen calls but does not show, and any separate part."""
-    definition = re.compile(r"^(?:def|function) (\w+)", re.M)
+    definition = re.compile(r"^(?:def|(?:\w+ )?function) (\w+)", re.M)
     shown = definition.findall(code.excerpt)
-    called = re.findall(r"(?<![\w.:>])(\w+)\(", code.excerpt)
+    called = re.findall(r"(?<![\w.:>])(\w+)\(", code.excerpt.replace("$this->", ""))
     hidden = [one for one in definition.findall(code.source) if one in called and one not in shown]
     names = {"helpers": hidden, "addition": definition.findall(code.addition)[:1]}
     return " ".join(
@@ -330,11 +334,12 @@ def pattern_view(
     loser = text.loser_for(facts)
     facts = {**facts, "variant": loser.variant}
     earlier = [Code(**part["code"]) for part in earlier_parts or []]
-    whole = render(pattern, listing, database, loser.variant)
-    code = render(pattern, listing, database, loser.variant, after=earlier) if earlier else whole
+    code = whole = render_for_reader(pattern, listing, database, loser.variant)
+    if earlier:
+        code = render_for_reader(pattern, listing, database, loser.variant, after=earlier)
     if ttl and "TTL_SECONDS" in code.constants:
         constants = {"TTL_SECONDS": math.ceil(ttl / 1000)}
-        code = render(pattern, listing, database, loser.variant, constants, earlier)
+        code = render_for_reader(pattern, listing, database, loser.variant, constants, earlier)
     command = text.verify.command(language, database)
     contract = (own_fix and own_fix.transaction) or loser.transaction or text.transaction
     part: View = {

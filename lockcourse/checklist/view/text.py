@@ -3,7 +3,7 @@
 import textwrap
 from collections.abc import Iterable
 
-from lockcourse.checklist.view.lead import View, listings, open_question_texts
+from lockcourse.checklist.view.lead import View, complete_blocks, listings, open_question_texts
 from lockcourse.checklist.view.strings import strings
 from locklab.engine.model.formatting import fill
 
@@ -97,8 +97,8 @@ def code_text(part: View) -> str:
     code = part["code"]
     heading = f"{part['name']} ({strings()['code_labels'][part['language']]['label']})"
     usage = wrapped(f"{part['transaction']} {part['caveat']}".strip())
-    blocks = [heading, usage, code["migration"] or code["schema"], code["source"]]
-    blocks += [f"{strings()['labels']['addition']}:", code["addition"]] if code["addition"] else []
+    blocks = [heading, usage, code["migration"] or code["schema"]]
+    blocks += [f"{one['label']}:\n\n{one['source']}" for one in complete_blocks(part)]
     return "\n\n".join(block.rstrip() for block in blocks if block) + "\n"
 
 

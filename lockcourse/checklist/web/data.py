@@ -12,7 +12,7 @@ from typing import Any
 
 from lockcourse.checklist.code.folders import FRAMEWORKS, LANGUAGES, base_language
 from lockcourse.checklist.code.renaming import identifiers
-from lockcourse.checklist.code.rendering import SOURCE_FIELDS, Code, render
+from lockcourse.checklist.code.rendering import SOURCE_FIELDS, Code, render_for_reader
 from lockcourse.checklist.code.texts import TRANSACTION_CONTRACTS, load_text
 from lockcourse.checklist.mechanisms import pattern_groups
 from lockcourse.checklist.migration import translation_table
@@ -126,14 +126,14 @@ def _rendering(
     blocks: CodeBlocks, pattern: str, language: str, database: str, variant: str
 ) -> dict[str, Any]:
     """The code; for a companion, also what differs if an earlier part has some of its helpers."""
-    code = render(pattern, language, database, variant)
+    code = render_for_reader(pattern, language, database, variant)
     roles = {role for role, uses in catalogue().uses.items() for use in uses if use.code == pattern}
-    helpers = code.includes if roles - {"main", "recipe"} else ()
+    is_companion = roles - {"main", "recipe"}
     whole, without = _shared(code, blocks), {}
-    for count in range(1, len(helpers) + 1):
-        for names in combinations(helpers, count):
+    for count in range(len(code.includes) + 1) if is_companion else ():
+        for names in combinations(code.includes, count):
             earlier = [replace(code, includes=names)]
-            shorter = render(pattern, language, database, variant, after=earlier)
+            shorter = render_for_reader(pattern, language, database, variant, after=earlier)
             fields = _shared(shorter, blocks)
             without[",".join(names)] = {
                 key: one for key, one in fields.items() if one != whole[key]

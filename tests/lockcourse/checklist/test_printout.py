@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.rendering import render_for_reader
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import catalogue
 from locklab.command.commands import main
@@ -40,7 +40,7 @@ def test_every_mode_of_every_pattern_has_its_complete_code(decide, framework, da
     for pattern in listed:
         text = load_text(pattern)
         for mode in text.variants:
-            code = render(pattern, framework, database if text.databases else "", mode)
+            code = render_for_reader(pattern, framework, database if text.databases else "", mode)
             output = decide(f"{pattern} {stack} --mode {mode or 'default'}")
             assert code.source.strip() in output, (pattern, mode)
             assert (code.migration or code.schema).strip() in output, (pattern, mode)
@@ -118,4 +118,4 @@ def test_a_wrong_option_is_explained(decide, capsys, arguments, message):
 
 def test_the_interview_points_to_the_options_when_it_cannot_ask(decide, capsys):
     assert main(["decide", "redis_lock"]) == 1
-    assert "<?php" in decide(capsys.readouterr().err.partition("locklab decide")[2])
+    assert "function takeStock" in decide(capsys.readouterr().err.partition("locklab decide")[2])

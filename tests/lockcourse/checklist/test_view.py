@@ -46,9 +46,9 @@ def test_a_fix_renames_the_code_the_migration_and_the_command_alike():
     fix = Fix({}, "", "", "", "unique_constraint", names={"user": "customer"})
     facts = {"stack_framework": "laravel", "stack_database": "mysql"}
     part = pattern_view(fix.code, facts, fix=fix)
-    migration, function = part["key_lines"]
+    migration, imports, function = part["key_lines"]
     assert "Schema::table('customers'" in migration["source"]
-    assert "Customer::" in function["source"] and "use App\\Models\\Customer;" in function["copy"]
+    assert "Customer::" in function["source"] and "use App\\Models\\Customer;" in imports["copy"]
     assert "FROM customers" in part["command"]
 
 

@@ -26,7 +26,11 @@ function updateFile(string $path, callable $change): bool
     }
 }
 
+// if laravel symfony
+// separate code
+// else
 // supporting code
+// endif
 /** An update that is safe to retry. Returns false if it was already applied. */
 function addCredit(string $path, string $operationId, int $cents): bool
 {

@@ -10,7 +10,11 @@ function createExportFile(string $directory): string
     return $path;
 }
 
+// if laravel symfony
+// separate code
+// else
 // supporting code
+// endif
 /** For a temporary file: calls $work with its path, and deletes the file afterwards. */
 function withExportFile(string $directory, callable $work): mixed
 {

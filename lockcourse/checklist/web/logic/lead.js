@@ -1,6 +1,6 @@
 // A port of view/lead.py and view/lock_verdict.py, and of the choice of a pull request in pull_requests/__init__.py.
 import { forStack, holds } from "./case.js";
-import { data } from "./data.js";
+import { data, fill } from "./data.js";
 
 export function lockVerdict(lock = {}) {
   const verdict = lock.verdict ?? "undecided";
@@ -63,15 +63,31 @@ function diffLead({ change, entry }, lock) {
 }
 
 export const listings = (view) => (view.pull_request ? [] : view.parts.slice(view.lead.is_snippet ? 1 : 0));
-export const usesDatabase = (source) => /\b(db|DB|[Mm]odels|Doctrine)\b/.test(source);
+export const usesDatabase = ({ imports, source }) => /\b(db|DB|[Mm]odels|Doctrine)\b/.test(imports + source);
 
-export function keyLines({ code, language, database }, framework) {
+export function keyLines(part, framework) {
+  const { code, language, database } = part;
   const labels = data.strings.code_labels;
-  const suffix = database && usesDatabase(code.source) ? `, ${data.facts.stack_database.choices[database].label}` : "";
+  const suffix = database && usesDatabase(code) ? `, ${data.facts.stack_database.choices[database].label}` : "";
   const functions = framework === "other" && code.commands ? ["commands", code.commands] : [language, code.excerpt, code.source];
-  return [[code.schema_kind, code.schema_excerpt, code.schema_kind === "migration" ? code.migration : code.schema_excerpt], functions]
+  const shown = [[code.schema_kind, code.schema_excerpt, code.schema_kind === "migration" ? code.migration : code.schema_excerpt], functions]
     .filter(([, source]) => source)
     .map(([kind, source, copy = source]) => ({ ...labels[kind], label: labels[kind].label + suffix, source, copy }));
+  return [...shown.slice(0, -1), ...blocks(part, "imports"), shown.at(-1), ...blocks(part, "classes_excerpt")];
+}
+
+export function completeBlocks(part) {
+  return ["imports", "source", "classes", "addition_imports", "addition", "addition_classes"].flatMap((field) => blocks(part, field));
+}
+
+function blocks(part, field) {
+  const language = data.strings.code_labels[part.language];
+  const labels = data.strings.blocks;
+  return part.code[field].split(/\n(?=<\?php)/).filter(Boolean).map((source) => {
+    const [, namespace, name] = source.match(/^namespace (\S+);.*?^(?:final )?class (\w+)/ms) ?? [];
+    const file = name && fill(labels[namespace.endsWith("Entity") ? "entity" : "class"], { name: `${namespace}\\${name}` });
+    return { ...language, label: file ?? labels[field] ?? language.label, source: source.trimEnd(), copy: source };
+  });
 }
 
 function suits({ databases, redis }, facts) {

@@ -1,20 +1,19 @@
 // The parts of a pattern's description that the result and the catalogue share.
 import { data } from "../logic/data.js";
-import { codeBlock, highlight } from "./code.js";
+import { completeBlocks } from "../logic/lead.js";
+import { codeBlock, highlight, keyLineBlocks } from "./code.js";
 import { fold, h, prose, topic } from "./elements.js";
 
 const REDIS_LOCKS = ["redis_lock", "renewed_redis_lock", "single_flight"];
 
 export function completeCode(part, isCompanion = false) {
-  const { source, addition, schema, migration, schema_kind: kind } = part.code;
+  const { form, schema, migration, schema_kind: kind } = part.code;
   const migrationLabel = kind === "models" ? "Models" : "Migration";
-  const usage = [part.transaction, part.caveat, isCompanion && "Add it to the code above, whose helpers it may use."];
+  const usage = [part.transaction, part.caveat, isCompanion && data.strings.companion_forms[form]];
   return [
     h("p.soft", prose(usage.filter(Boolean).join(" "))),
     h("div.columns.wide-first",
-      h("div",
-        codeBlock(data.strings.code_labels[part.language].label, highlight(source)),
-        addition && codeBlock(data.strings.labels.addition, highlight(addition))),
+      h("div", keyLineBlocks(completeBlocks(part))),
       h("div",
         schema && codeBlock(migration ? migrationLabel : "Schema", highlight(migration || schema)),
         migration && fold("The same as schema.sql", codeBlock("Schema", highlight(schema))),

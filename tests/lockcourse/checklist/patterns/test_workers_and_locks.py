@@ -324,11 +324,11 @@ class TestCelery:
 LARAVEL_JOB = r"""<?php
 namespace App;
 use Illuminate\Queue\Middleware\WithoutOverlapping;
-use Illuminate\Support\Facades\{Cache, Log, Queue};
+use Illuminate\Support\Facades\Queue;
+IMPORTS
 
 require 'APPLICATION';
 config(['cache.stores.redis.driver' => 'array', 'queue.connections.jobs.retry_after' => 600]);
-is_file('listing.php') && require 'listing.php';
 
 class Article {
     static function where() { return new self(); }
@@ -358,22 +358,24 @@ Queue::failing(fn () => print "failed\n");
 
 
 def laravel_job(design):
-    """The members of a job class and the listing, from the screen alone."""
+    """The members of a job class and their imports, from the screen alone."""
+    imports, listing = r"use Illuminate\Support\Facades\{Cache, Log};", ""
     if design == "middleware":
         snippet = screen("laravel", harm="waste")["code"][0]["source"]
-        return snippet + "function handle() { $this->index(); }", None
+        return snippet + "function handle() { $this->index(); }", imports
     if design == "listing":
         lead = screen("laravel", harm="waste_unbounded")
-        body, listing = "handleJob('sync:42', $this, $this);", lead["code"][0]["copy"]
+        imports, listing = (block["copy"] for block in lead["code"])
+        body = "$this->handleJob('sync:42', $this, $this);"
     else:
         lead = screen("laravel", "lock_expires_mid_job", harm="waste")
-        body, listing = re.sub("(?m)^(@@.*|-.*|[+])", "", lead["code"][0]["source"]), None
+        body = re.sub("(?m)^(@@.*|-.*|[+])", "", lead["code"][0]["source"])
     members = f"""
         public {quoted(lead, "$maxExceptions")};
         public {quoted(lead, "$backoff")};
         function retryUntil() {{ return {quoted(lead, "now()")}; }}
         function handle() {{ {body} }}"""
-    return members, listing
+    return members + listing, imports
 
 
 def run_php(folder, source, *arguments):
@@ -390,12 +392,12 @@ class TestLaravel:
     def run(self, request, tmp_path):
         if request.param != "middleware" and request.config.getoption("--php") == "trixie":
             pytest.skip("Laravel 10 can renew only a lock in Redis, and this test has none.")
-        members, listing = laravel_job(request.param)
-        if listing:
-            (tmp_path / "listing.php").write_text(listing, "utf-8")
+        members, imports = laravel_job(request.param)
         job = LARAVEL_JOB.replace("APPLICATION", str(HARNESS / "laravel_application.php"))
         return lambda script: run_php(
-            tmp_path, job.replace("MEMBERS", members) + script, '["mysql:"]'
+            tmp_path,
+            job.replace("IMPORTS", imports).replace("MEMBERS", members) + script,
+            '["mysql:"]',
         )
 
     def test_failing_work_backs_off_and_stops(self, run):

@@ -16,12 +16,12 @@ SCREENS = {
     "outbox": (
         "message_lost_after_commit",
         {"receiver": "tolerable"},
-        "DB::transaction(fn () => Listing\\SendReceipt::dispatch('ana@example.test'));",
+        "DB::transaction(fn () => App\\Jobs\\SendReceipt::dispatch('ana@example.test'));",
     ),
     "mailing": (
         "email_sent_twice",
         {"doubt": "repeat", "sender": "several"},
-        "foreach ([1, 2] as $run) { Listing\\queueReminders('reminder:2026-03-01', [1]); }",
+        "foreach ([1, 2] as $run) { (new Mails)->queueReminders('reminder:2026-03-01', [1]); }",
     ),
 }
 #: The mailable handles a 404 from an optional lookup, which must not count as a failure.
@@ -76,7 +76,9 @@ def test_a_failing_email_ends_in_failed_jobs_and_can_be_sent(tmp_path, screen, d
     work, retry = re.findall(r"`php artisan (.*?)`", " ".join(view["lead"]["steps"]))
 
     app = Application(tmp_path)
-    source = code["source"].replace("<?php", "<?php namespace Listing;")
+    job, methods = (code["classes"], code["source"]) if code["classes"] else (code["source"], "")
+    (app.folder / "job.php").write_text(job, "utf-8")
+    source = f"<?php {code['imports']} require 'job.php'; class Mails {{ {methods} }}"
     (app.folder / "listing.php").write_text(source, "utf-8")
     if code["migration"]:
         path = app.folder / "database/migrations/2026_01_01_000000_create_mailings.php"

@@ -11,6 +11,7 @@ from collections import defaultdict
 from pathlib import Path
 
 from lockcourse.checklist.code.scenario import CodeError
+from tests.lockcourse.checklist.patterns.harness.in_a_class import in_a_class
 from tests.php_stacks import current_php, lean_php_ini
 
 ARGUMENTS = [
@@ -106,9 +107,10 @@ class PhpRuntime:
             redis = self.lab.redis_settings
             db = self.lab.db
             pdo = db and [*db.pdo, db.session_setup]
-            self.session = self._request(
-                "connect", self.lab.sources, redis, pdo, db and db.session_query
-            )
+            sources = list(self.lab.sources)
+            for index, source in enumerate(sources[: self.lab.listing_count]):
+                sources[index] = in_a_class(source, self.lab.language, f"Listing{index}")
+            self.session = self._request("connect", sources, redis, pdo, db and db.session_query)
             self.connected = True
             if self.lab.uses_queue:
                 self._request("connectQueue")
