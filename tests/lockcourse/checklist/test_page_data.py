@@ -37,7 +37,7 @@ from lockcourse.checklist.search import search
 from lockcourse.checklist.view.document import link
 from lockcourse.checklist.view.markdown import brief, plan, pull_request
 from lockcourse.checklist.view.result import pattern_view, result_view
-from lockcourse.checklist.view.rules import replacement
+from lockcourse.checklist.view.rules import nesting_warnings, replacement
 from lockcourse.checklist.web.building import FOLDER, bundle, file, page
 from lockcourse.checklist.web.data import packed
 from locklab.locks.metrics import LockMetrics
@@ -155,6 +155,18 @@ def test_rules_that_replace_each_other():
     javascript = "(pair) => pair.map(resultView).map((view, _, views) => replacement(view, views))"
     assert pairs
     assert_same(javascript, python, pairs)
+
+
+@pytest.mark.repeat
+@pytest.mark.parametrize("stack", ["laravel", "django"])
+def test_rules_that_cannot_be_nested(stack):
+    pairs = [
+        [next(paths(recipe.id, stack)), next(paths(other, stack))]
+        for recipe in catalogue().recipes.values()
+        for other in recipe.related
+    ]
+    javascript = "(pair) => nestingWarnings(pair.map(resultView))"
+    assert_same(javascript, lambda pair: nesting_warnings(list(map(result_view, pair))), pairs)
 
 
 def test_invalid_answers_are_ignored_but_survive_in_the_link():

@@ -2,7 +2,7 @@
 import { caseOf } from "../logic/case.js";
 import { RECIPE, data, isStack } from "../logic/data.js";
 import { checkAnswers, migrate } from "../logic/migration.js";
-import { replacement } from "../logic/rules.js";
+import { nestingWarnings, replacement } from "../logic/rules.js";
 import { resultView } from "../logic/view.js";
 import { card, h, linkButton, namedFold, optionList, prose } from "./elements.js";
 import { leadSection } from "./lead.js";
@@ -42,6 +42,7 @@ export function otherFixes(app) {
   const others = app.state.others.filter(isStarted);
   return others.length > 0 && [
     h("h2.section", "The other rules of this operation"),
+    nestingWarnings([...others, app.state].map(viewOf)).map((text) => h("p.notice", prose(text))),
     h("p.soft", data.strings.combined),
     others.map((other) => otherFix(app, other)),
   ];
