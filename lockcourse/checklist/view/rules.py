@@ -58,7 +58,7 @@ def _declares(view: View, contract: str) -> bool:
 
 def _code_matches(view: View, expression: str) -> bool:
     copied = "".join(block["copy"] for block in view["lead"]["code"])
-    code = view["parts"][0]["code"]["source"] if _shows_listing(view) else copied
+    code = view["parts"][0]["code"]["excerpt"] if _shows_listing(view) else copied
     return bool(re.search(strings()["nesting"][expression], code))
 
 

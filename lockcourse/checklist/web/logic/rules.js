@@ -15,7 +15,7 @@ const mustRunOutside = (view) => (showsListing(view) ? declares(view, "refuses")
 const hasTransaction = (view) => declares(view, "requires") || codeMatches(view, "opens");
 
 function codeMatches(view, expression) {
-  const code = showsListing(view) ? view.parts[0].code.source : view.lead.code.map((block) => block.copy).join("");
+  const code = showsListing(view) ? view.parts[0].code.excerpt : view.lead.code.map((block) => block.copy).join("");
   return new RegExp(data.strings.nesting[expression]).test(code);
 }
 
