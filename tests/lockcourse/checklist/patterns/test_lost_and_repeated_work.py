@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.catalogue import stack_parameters
 from tests.lockcourse.checklist.patterns.test_queues_and_leases import each_stack, run
 
@@ -15,7 +16,7 @@ pytestmark = pytest.mark.slow
     [
         one
         for one in stack_parameters("job_claim/per_recipient")
-        if one.values[0] not in ("laravel", "django")  # These leave the sending to a worker.
+        if one.values[0] in ("python", "php")  # The frameworks leave the sending to a worker.
     ],
 )
 def test_every_recipient_is_committed_before_the_first_send(language, database):
@@ -32,6 +33,24 @@ def test_every_recipient_is_committed_before_the_first_send(language, database):
             assert [call("claim_message", "new", 1) for _ in range(2)] == [True, False]
 
     run("job_claim/per_recipient", steps, language, database)
+
+
+@pytest.mark.needs("current-php", "redis")
+def test_symfony_records_in_a_transaction_but_sends_only_outside():
+    def steps(call, worker):
+        def send():
+            call("send_mailings", lambda _, address: not sent.append(address), "reminder:")
+
+        sent = []
+        worker.sql("INSERT INTO users VALUES (2, 'ben@example.test')")  # User 1 was deleted.
+        worker.transaction(lambda: [call("queue_reminder", "reminder:1", one) for one in (1, 2)])
+        with pytest.raises(CodeError, match="inside a transaction"):
+            worker.transaction(send)
+        assert not sent
+        send()
+        assert sent == ["ben@example.test"]
+
+    run("job_claim/per_recipient", steps, "symfony", "sqlite")
 
 
 @each_stack("advisory_lock/debounce")

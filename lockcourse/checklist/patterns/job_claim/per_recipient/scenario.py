@@ -9,7 +9,7 @@ from lockcourse.checklist.code.scenario import Case, Mutant, Retry
 
 RECIPIENTS = [1, 2]
 USES_QUEUE = True
-SENDERS = {"laravel": "work_queue", "django": "send_mailings"}
+SENDERS = {"laravel": "work_queue", "symfony": "send_mailings", "django": "send_mailings"}
 
 
 def occasion_and_recipient(request):
@@ -33,7 +33,11 @@ def mailer(worker):
 
 
 def record(worker, recipients=RECIPIENTS):
-    worker.call("queue_reminders", "reminder", recipients)
+    if worker.lab.language == "symfony":
+        for recipient in recipients:
+            worker.call("queue_reminder", "reminder", recipient)
+    else:
+        worker.call("queue_reminders", "reminder", recipients)
 
 
 def remind(worker, send, recipients=RECIPIENTS):
@@ -45,7 +49,9 @@ def remind(worker, send, recipients=RECIPIENTS):
 
 
 def send_waiting(worker, send):
-    if sender := SENDERS.get(worker.lab.language):
+    if worker.lab.language == "symfony":
+        worker.call("send_mailings", send, "remind")
+    elif sender := SENDERS.get(worker.lab.language):
         worker.call(sender, send)
     else:
         worker.call("resume_messages", worker.db, "remind", send)
@@ -61,6 +67,8 @@ def run_during_outage(worker):
     remind(worker, lambda *_: False)
     if worker.lab.language not in SENDERS:  # Another kind of message has its own callback.
         worker.call("send_to_each", worker.db, "invoice", RECIPIENTS, lambda *_: False)
+    elif worker.lab.language == "symfony":
+        worker.call("queue_reminder", "invoice", 1)
 
 
 def resume(worker):
@@ -109,7 +117,7 @@ def check(lab):
 
 TWO_RUNS = Case("two_runs", run, check, setup, symmetric=True, expire=expire)
 OUTAGE = Case("error_response", run_during_outage, check, setup, workers="A", finish=resume)
-PLAIN = {"languages": ("python", "php", "symfony")}
+PLAIN = {"languages": ("python", "php")}
 WITH_WORKER = {"languages": tuple(SENDERS), "finish": resume, "wrap_in_transaction": False}
 CASES = [
     replace(TWO_RUNS, naive=mark_at_the_end, timeline_steps=5, **PLAIN),
@@ -130,5 +138,7 @@ MUTANTS = [
     Mutant("laravel", "->beforeCommit()", ""),
     Mutant("python", "occasion.startswith(prefix)", "True"),
     Mutant("php", "str_starts_with($occasion, $prefix)", "true"),
+    Mutant("symfony", "$claimed === 0", "false"),
+    Mutant("symfony", '"$prefix%"', "'%'"),
     Mutant("django", ".filter(claimed_until__lte=time.time())", ""),
 ]

@@ -1,4 +1,4 @@
--- if laravel django
+-- if laravel symfony django
 -- Your table. Add the columns and indexes that it lacks.
 CREATE TABLE users (
     id BIGINT PRIMARY KEY,

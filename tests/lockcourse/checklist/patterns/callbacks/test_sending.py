@@ -48,12 +48,13 @@ CLIENTS = {
 
 
 def on_each(patterns):
-    """Laravel's and Django's own listings make their calls themselves."""
+    """The frameworks' own listings make their calls themselves."""
     stacks = [
         stack(framework, name, pattern)
         for pattern in patterns
         for framework in ("symfony", "django" if is_adapted(pattern, "django") else "python")
         for name in databases(pattern)
+        if framework != "symfony" or is_adapted(pattern, framework)
     ]
     return pytest.mark.parametrize("framework, database, pattern", stacks)
 
