@@ -78,4 +78,6 @@ MUTANTS = [
     Mutant("php", "last_number - 1", "last_number"),
     Mutant("laravel", "$invoice->wasRecentlyCreated", "true"),
     Mutant("django", "if created:", "if True:"),
+    Mutant("symfony", "SELECT number FROM", "SELECT number + 1 FROM", "mysql"),
+    Mutant("symfony", "last_number = last_number + 1", "name = name", "mysql"),
 ]

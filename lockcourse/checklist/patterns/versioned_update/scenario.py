@@ -49,4 +49,5 @@ MUTANTS = [
     Mutant("php", "AND version <", "AND version <>", "mysql"),
     Mutant("laravel", "'version', '<'", "'version', '<>'"),
     Mutant("django", ">= version", "== version"),
+    Mutant("symfony", "AND version <", "AND version <>"),
 ]
