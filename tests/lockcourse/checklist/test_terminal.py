@@ -243,6 +243,7 @@ def test_two_rules_are_shown_and_saved_together():
     code, text = converse(*DEADLOCK, *LARAVEL, *second, "=Save", "Shop", "", "purge")
     assert code == 0 and text.count("\nFramework\nChoose Laravel") == 1
     assert re.search("Rule 1 of 2: .*deadlock.*Rule 2 of 2: .*batch", text, re.S)
+    assert "cannot share a transaction" in " ".join(text.split())
     saved = [json.loads(Path(name).read_text()) for name in ("shop.json", "purge.json")]
     assert [one["result"]["pattern"] for one in saved] == ["transaction", "batched_write"]
     assert Path("shop-rule-2.md").read_text() == "mine"
