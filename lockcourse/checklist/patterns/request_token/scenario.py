@@ -27,4 +27,5 @@ MUTANTS = [
     Mutant("php", "$result === null", "true"),
     Mutant("laravel", "['token']);", "['result']);"),
     Mutant("django", "if created:", "if True:"),
+    Mutant("symfony", "$row['result'] === null", "true"),
 ]

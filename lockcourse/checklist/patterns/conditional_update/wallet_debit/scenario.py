@@ -93,4 +93,5 @@ MUTANTS = [
     Mutant("laravel", "$seenBalance !== $balance", "false"),
     Mutant("laravel", "return DB::table('ledger')->where($reversal)->doesntExist()", "return true"),
     Mutant("django", ".select_for_update()", "", "postgresql"),
+    Mutant("symfony", " FOR UPDATE", "", "mysql"),
 ]
