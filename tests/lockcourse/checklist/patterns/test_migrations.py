@@ -184,7 +184,8 @@ def each_record(db, schema, added):
             db.sql(f"DELETE FROM {table}")
             continue
         for column in now["columns"]:
-            if column not in added.before[table]["columns"] and not column["generation"]:
+            is_generated = f"ADD {column['name']} TINYINT AS" in schema
+            if column not in added.before[table]["columns"] and not is_generated:
                 insert(db, schema, table, 1)
                 value = "2026-01-07" if "time" in column["type"] else "7"
                 db.sql(f"UPDATE {table} SET {column['name']} = '{value}'")
