@@ -118,7 +118,7 @@ def test_mutant_fails(pattern, mutant, database):
     for case in scenario(pattern)["CASES"]:
         code = render(pattern, mutant.language, database, case.variant)
         is_offered = (mutant.language, database) in stacks(pattern, case)
-        if is_offered and mutant.old in code.source + code.schema + code.migration:
+        if is_offered and mutant.old in code.source + code.addition + code.schema + code.migration:
             cases.append(case)
     assert cases, f"The rendered code for {database!r} does not contain {mutant.old!r}"
     with pytest.raises((Violation, Misuse)):
