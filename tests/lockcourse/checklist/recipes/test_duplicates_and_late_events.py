@@ -1,5 +1,6 @@
 """Symfony's snippets for duplicates and early jobs, and guards that no scenario reaches."""
 
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -36,6 +37,22 @@ def run(steps, pattern, language, database="mysql", edit=("", "")):
 def symfony_snippet(recipe, index=0):
     stack = {"stack_framework": "symfony", "stack_database": "mysql"}
     return catalogue().recipes[recipe].fixes[index].snippet_for(stack).source
+
+
+@on(["symfony"])
+def test_doctrine_never_saves_the_related_rows_of_a_failed_insert(framework, database):
+    snippet = symfony_snippet("duplicate_key_error")
+    fails = "$entityManager->persist(new User(1, 'a')); throw new \\Exception('Failed'); //"
+
+    def steps(worker):
+        worker.lab.sql("CREATE TABLE tag (name VARCHAR(20) PRIMARY KEY)")
+        with pytest.raises(CodeError, match="Failed"):
+            worker.call("create_tag", snippet.replace("// Only one", fails), "php")
+        with suppress(CodeError):
+            worker.call("create_tag", "$entityManager->flush(); return [];", "php")
+        assert not worker.lab.sql("SELECT * FROM users")
+
+    run(steps, "unique_constraint", framework, database)
 
 
 @on(["symfony"], ["mysql", "postgresql"])
