@@ -6,7 +6,7 @@
 // Every requeue uses up an attempt, so retryUntil() lets the job keep trying for an
 // hour, which is much longer than the TTL. retryUntil() overrides $tries.
 // $maxExceptions still limits exceptions, but a job that kills its worker, for example
-// by running out of memory, is retried for the whole hour. If Redis fails at the release,
+// by running out of memory, is retried for the whole hour. If the release fails,
 // a finished job is retried too, so it must be safe to run twice.
 //
 // On the database queue, widen jobs.attempts if it is a TINYINT, because a waiting job

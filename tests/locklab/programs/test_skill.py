@@ -141,7 +141,7 @@ def test_the_help_gives_whole_paths_on_a_narrow_screen(capsys, monkeypatch):
 
 def test_the_decide_command_prints_code(capsys):
     assert commands.main(shlex.split(DECIDE)[1:]) == 0
-    assert "<?php" in capsys.readouterr().out
+    assert "public function takeStock(" in capsys.readouterr().out
 
 
 @pytest.mark.repeat
