@@ -9,6 +9,7 @@ import json
 import math
 import re
 from dataclasses import asdict
+from functools import partial
 from typing import Any
 
 from lockcourse.checklist.code.folders import FRAMEWORKS
@@ -334,12 +335,11 @@ def pattern_view(
     loser = text.loser_for(facts)
     facts = {**facts, "variant": loser.variant}
     earlier = [Code(**part["code"]) for part in earlier_parts or []]
-    code = whole = render_for_reader(pattern, listing, database, loser.variant)
-    if earlier:
-        code = render_for_reader(pattern, listing, database, loser.variant, after=earlier)
+    render = partial(render_for_reader, pattern, listing, database, loser.variant)
+    whole = render()
+    code = render(after=earlier) if earlier else whole
     if ttl and "TTL_SECONDS" in code.constants:
-        constants = {"TTL_SECONDS": math.ceil(ttl / 1000)}
-        code = render_for_reader(pattern, listing, database, loser.variant, constants, earlier)
+        code = render({"TTL_SECONDS": math.ceil(ttl / 1000)}, earlier)
     command = text.verify.command(language, database)
     contract = (own_fix and own_fix.transaction) or loser.transaction or text.transaction
     part: View = {

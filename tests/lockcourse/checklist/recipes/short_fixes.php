@@ -5,6 +5,7 @@ use Illuminate\Http\{Request, UploadedFile};
 use Illuminate\Support\Carbon;
 
 const IMPORTS = 'use App\Models\Order, Illuminate\Bus\Queueable;
+    use Illuminate\Database\Schema\Blueprint;
     use Illuminate\Foundation\Bus\Dispatchable;
     use Illuminate\Contracts\Queue\{ShouldQueue, ShouldBeUniqueUntilProcessing};
     use Illuminate\Queue\{InteractsWithQueue, Middleware\WithoutOverlapping};';
