@@ -4,7 +4,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 from functools import partial
-from threading import Barrier
+from threading import Barrier, Event
 from types import SimpleNamespace
 
 import pytest
@@ -296,7 +296,7 @@ def test_a_counter_row_numbers_without_gaps(app):
 def test_the_cause_of_the_error_identifies_a_deadlock(app):
     app.advised("__cause__", "deadlock_found")
     app.items.create(n=1)
-    both = Barrier(2, timeout=60)
+    both, committed = Barrier(2, timeout=60), Event()
 
     def transfer(ids):
         with closing(app.db.connection):
@@ -307,10 +307,14 @@ def test_the_cause_of_the_error_identifies_a_deadlock(app):
                             app.items.filter(pk=pk).update(n=app.F("n") + 1)
                             if (attempt, pk) == (1, ids[0]):
                                 both.wait()
+                    committed.set()
                     return attempt
                 except app.db.OperationalError as error:
                     cause = error.__cause__
                     assert (getattr(cause, "sqlstate", 0) == "40P01") or cause.args[0] == 1213
+                    # On PostgreSQL, a retry can get its row before the survivor wakes up, and
+                    # then deadlocks again.
+                    assert committed.wait(60)
 
     with ThreadPoolExecutor(2) as pool:
         assert set(pool.map(transfer, [(1, 2), (2, 1)])) == {1, 2}

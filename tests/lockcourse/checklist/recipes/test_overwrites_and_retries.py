@@ -112,7 +112,7 @@ def test_doctrine_retries_a_deadlock_in_a_flush(framework: str, database: str, c
             for statement in ("BEGIN", survive, f"{add}2"):
                 query(rival, statement)
             handle(worker, wait_for_the_first_account)
-        assert len(attempts) == 2
+        assert len(attempts) >= 2  # A retry that overtakes the rival deadlocks again.
 
     work = "foreach ([1, 2] as $id) { $em->find(Account::class, $id)->balance += 30; }"
     source = snippet("deadlock_found", choice, framework, f"{work} $GLOBALS['callback']();")
