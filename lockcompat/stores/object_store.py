@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command, Lost, SendCommand
+from locklab.engine.model.server_use import ServerUse
 from locklab.engine.model.store import Contents, Key, StatementsAtState, Store, UnblockedReplies
 from locklab.engine.runtime.patching import fake_of
 from locklab.stores.external_service import ServiceTimeout
@@ -55,6 +56,7 @@ class ObjectStore:
 
     unblocked_replies: UnblockedReplies = ()  # no request blocks
     server_version = server_notice = rejection_hint = ""
+    server_use = ServerUse()
 
     def __init__(self, objects: dict[str, str]) -> None:
         self._objects = {name: Object(text, 1) for name, text in objects.items()}

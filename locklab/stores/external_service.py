@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Command, Lost, SendCommand
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.server_use import ServerUse
 from locklab.engine.model.store import Contents, Key, StatementsAtState, Store, UnblockedReplies
 from locklab.engine.runtime.patching import fake_of
 
@@ -88,6 +89,7 @@ class ServiceStore:
 
     unblocked_replies: UnblockedReplies = ()  # no request blocks
     server_version = server_notice = rejection_hint = ""
+    server_use = ServerUse()
 
     def __init__(self, options: service) -> None:
         self._options = options

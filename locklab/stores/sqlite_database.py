@@ -28,6 +28,7 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Argv, Command, SendCommand, SqlText, statement_of
 from locklab.engine.model.errors import LabkitError, NotModelled
+from locklab.engine.model.server_use import ServerUse
 from locklab.engine.model.sql_errors import SqlError
 from locklab.engine.model.store import (
     Contents,
@@ -191,6 +192,7 @@ class Database:
 
     unblocked_replies: UnblockedReplies = ()  # no statement blocks
     server_notice = rejection_hint = ""
+    server_use = ServerUse()
     server_version = f"SQLite {sqlite3.sqlite_version}"
 
     def __init__(self, statements: Sequence[str]) -> None:

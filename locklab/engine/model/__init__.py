@@ -19,6 +19,7 @@ timestamps    lease deadlines that are stored as values instead of TTLs
 value_guesses the guesses that recognize a generated value by its shape
 shapes        masks that decide whether two commands are the same, apart from their values
 start_time    the choice of a start time that suits the initial data
+server_use    the database settings that a report names
 sql_errors    the parts of a database's error reply
 rejections    errors that mean an unknown or malformed command
 resp          encoding and decoding of the Redis wire protocol

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from locklab.engine.model.commands import Argv, Command, Waiting
 from locklab.engine.model.errors import NotModelled
+from locklab.engine.model.server_use import ServerUse
 
 
 class TableRow(NamedTuple):
@@ -152,11 +153,13 @@ class Store(Protocol):
         unblocked_replies: those of the last operation.
         server_version: the server's product and version, or "" for a model of a service.
         server_notice: a caveat about the server for the report, or "".
+        server_use: the server's settings that applied to the workers.
         rejection_hint: advice for SQL that the server rejected, or "".
     """
 
     unblocked_replies: UnblockedReplies
     server_notice: str
+    server_use: ServerUse
     rejection_hint: str
 
     if TYPE_CHECKING:  # at run time, a property would stop a subclass from assigning to it
