@@ -59,7 +59,14 @@ def load_database(
             statements += read_scripts(scripts, dialect or "mariadb", reader, empty=not statements)
     except LabkitError as error:
         raise LabkitError(f"--sql {error}") from error
-    return DECLARATIONS[dialect](*statements)
+    return declare(dialect, *statements)
+
+
+def declare(dialect: str | None, *statements: str) -> mariadb | postgres:
+    """Declare a database that keeps the isolation with which its server is configured."""
+    database = DECLARATIONS[dialect](*statements)
+    database.inherits_isolation = True
+    return database
 
 
 def _copy_database(url: str, host: str | None, dialect: str | None) -> tuple[str, tuple[str, ...]]:

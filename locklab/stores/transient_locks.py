@@ -57,6 +57,19 @@ def may_skip_row(
     return any(_contended_rows(reader, writer, table, scans))
 
 
+def may_share_row(first: BoundStatement, second: BoundStatement, table: Table) -> bool:
+    """Return whether a row may satisfy the conditions of both statements."""
+    return any(
+        all(_may_match(row, each.statement.access.conditions, each) for each in (first, second))
+        for row in _rows(table)
+    )
+
+
+def _rows(table: Table) -> Iterator[Row]:
+    for _, *values in table.rows:
+        yield {name.lower(): value for name, value in zip(table.columns, values, strict=True)}
+
+
 def describe_conflict(
     reader: str, reading_worker: str, writer: str, writing_worker: str, consequence: str
 ) -> str:
@@ -74,8 +87,7 @@ def _contended_rows(
     """For each row that both may lock, yield whether `reader` may match it after the write."""
     access = writer.statement.access
     for lock in reader.statement.access.nonblocking_locks:
-        for _, *values in table.rows:
-            row = {name.lower(): value for name, value in zip(table.columns, values, strict=True)}
+        for row in _rows(table):
             if not _may_match(row, lock.conditions, reader):
                 continue
             if _may_match(row, access.conditions, writer):

@@ -38,3 +38,8 @@ class SqlError(NamedTuple):
     def sqlstate(self) -> str:
         """The SQLSTATE. SQLite has none, so its result code stands in."""
         return self.code.rpartition("/")[2]
+
+
+def is_snapshot_conflict(reply: bytes | None) -> bool:
+    """Whether a reply is MariaDB's ER_CHECKREAD, which rolls back the whole transaction."""
+    return reply is not None and reply[:1] == b"-" and SqlError.from_reply(reply).number == "1020"

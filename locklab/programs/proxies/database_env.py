@@ -30,6 +30,7 @@ def database_environment(protocol: str, database: str, port: int) -> dict[str, s
         "DB_SOCKET": "",
         "DB_NAME": database,
         "DB_USERNAME": _USER,
+        **({"POSTGRES_DB": database} if protocol == "postgresql" else {}),
         **{
             f"{prefix}{name}": value
             for prefix in ["DB_", *prefixes]

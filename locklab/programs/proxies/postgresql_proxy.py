@@ -399,9 +399,8 @@ class Proxy(SqlProxy):
             raise refusal(statement, "declaring a cursor that is already open")
         if is_lazy and declaration.depends_on_fetch_time:
             raise refusal(statement, "a cursor that calls a volatile function in a transaction")
-        if is_lazy and (
-            self._cursors.may_be_serializable or "serializable" in str(client.settings).lower()
-        ):
+        settings = f"{self._metadata.isolation} {client.settings}".lower()
+        if is_lazy and (self._cursors.may_be_serializable or "serializable" in settings):
             raise refusal(statement, "a cursor in a session that uses SERIALIZABLE")
         query = declaration.query
         result = self._execute_as_step(

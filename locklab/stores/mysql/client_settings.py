@@ -5,11 +5,28 @@ They are attached to every statement, so that it can be replayed on any server c
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from locklab.engine.model.commands import Argv
 from locklab.sql import Dialect
 from locklab.stores.sql_commands import decode_session_settings, encode_session_settings
+
+SHOW_ISOLATION = "SHOW VARIABLES LIKE '%isolation'"
+
+
+class Isolation(NamedTuple):
+    """An isolation level, and the value of MariaDB's innodb_snapshot_isolation."""
+
+    isolation: str
+    snapshot_isolation: bool
+
+    @classmethod
+    def from_variables(cls, rows: Iterable[Sequence[str]]) -> Isolation:
+        """Read the result of `SHOW_ISOLATION`. MySQL 8 and MariaDB 11.1 renamed tx_isolation."""
+        values = {row[0]: row[1] for row in rows}
+        level = values.get("transaction_isolation") or values["tx_isolation"]
+        return cls(level.replace("-", " "), values.get("innodb_snapshot_isolation") == "ON")
 
 
 class ClientSettings(NamedTuple):
@@ -29,6 +46,8 @@ class ClientSettings(NamedTuple):
         select_timeout_ms: MySQL's max_execution_time, or 0 for no limit.
         idle_timeout_ms: MariaDB's idle_transaction_timeout, or 0 for no limit.
         uuid_seed: unique to this statement if it may generate UUIDs, otherwise "".
+        snapshot_isolation: MariaDB's innodb_snapshot_isolation.
+        time_zone: that of NOW().
     """
 
     flags: int = 0
@@ -45,6 +64,8 @@ class ClientSettings(NamedTuple):
     select_timeout_ms: int = 0
     idle_timeout_ms: int = 0
     uuid_seed: str = ""
+    snapshot_isolation: bool = False
+    time_zone: str = ""
 
     @property
     def dialect(self) -> Dialect:

@@ -18,7 +18,7 @@ from pymysql.constants import COMMAND
 from locklab.engine.model.errors import NotModelled
 from locklab.sql import Statement, parse
 from locklab.stores.mysql import protocol
-from locklab.stores.mysql.client_settings import ClientSettings
+from locklab.stores.mysql.client_settings import SHOW_ISOLATION, ClientSettings, Isolation
 from locklab.stores.mysql.dialect import (
     NAMED_LOCK_FUNCTIONS,
     for_mariadb,
@@ -191,11 +191,18 @@ class MetadataConnection(PassthroughBackend):
         if packets[0][0] == protocol.ERROR:
             return packets, client
         timeouts = sorted(_variable_names(statement) & _TIMEOUTS.keys())
-        variables = [self._isolation_variable, "innodb_lock_wait_timeout", "sql_mode", *timeouts]
-        ((isolation, wait_s, sql_mode, *durations),) = self._text_rows(
+        variables = [
+            "time_zone",
+            "system_time_zone",
+            "innodb_lock_wait_timeout",
+            "sql_mode",
+            *timeouts,
+        ]
+        ((zone, system_zone, wait_s, sql_mode, *durations),) = self._text_rows(
             f"SELECT @@{', @@'.join(variables)}"
         )
         self._disable_timeouts()
+        level = Isolation.from_variables(self._text_rows(SHOW_ISOLATION))
         timeouts_ms: dict[str, Any] = {}
         for name, duration in zip(timeouts, durations, strict=True):
             field, unit_ms = _TIMEOUTS[name]
@@ -204,7 +211,9 @@ class MetadataConnection(PassthroughBackend):
             timeouts_ms["lock_wait_timeout_ms"] = max(int(wait_s) * 1000, 1)
         self._client = client._replace(
             settings=(*client.settings, sql),
-            isolation=isolation.replace("-", " "),
+            isolation=level.isolation,
+            snapshot_isolation=level.snapshot_isolation,
+            time_zone=system_zone if zone == "SYSTEM" else zone,
             ansi_quotes="ANSI_QUOTES" in sql_mode,
             backslash_escapes="NO_BACKSLASH_ESCAPES" not in sql_mode,
             **timeouts_ms,
@@ -217,12 +226,6 @@ class MetadataConnection(PassthroughBackend):
             [value.decode() if isinstance(value, bytes) else str(value) for value in row]
             for row in self.run_sql(sql)[0]
         ]
-
-    @property
-    def _isolation_variable(self) -> str:
-        """The name of the isolation variable, which changed in MySQL 8 and MariaDB 11.1."""
-        has_old_name = self.run_sql("SHOW VARIABLES LIKE 't%x_isolation'")[0]
-        return "tx_isolation" if has_old_name else "transaction_isolation"
 
     def collation(self, number: int) -> str:
         """Return the SET NAMES statement for the collation ID in a client's handshake."""

@@ -14,10 +14,10 @@ from typing import Any, NamedTuple
 
 from locklab.engine.model.commands import Argv, statement_of
 from locklab.stores.mysql.catalog import Layout
-from locklab.stores.mysql.client_settings import decode_client_settings
+from locklab.stores.mysql.client_settings import Isolation, decode_client_settings
 from locklab.stores.mysql.dialect import count_get_lock_calls
 from locklab.stores.mysql.server import MariaServer
-from locklab.stores.mysql.tables import Isolation, Workspace, acquire_spare, release
+from locklab.stores.mysql.tables import Workspace, acquire_spare, release
 from locklab.stores.server_store import Snapshot
 from locklab.stores.sessions import Sessions
 

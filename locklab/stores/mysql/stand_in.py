@@ -10,6 +10,10 @@ from locklab.stores.mysql import installation
 from locklab.stores.mysql.installation import MARIADB, MYSQL, PROGRAM
 from locklab.stores.mysql.server import URL, MariaServer
 
+SNAPSHOT_NOTICE = (
+    "In some schedules, MariaDB rolled back a transaction with error 1020. MySQL and MariaDB "
+    "before 11.6.2 let it continue by default, so their result may differ."
+)
 _DIALECT_ERRORS = {
     1064,  # ER_PARSE_ERROR
     1128,  # ER_FUNCTION_NOT_DEFINED, for a full-text parser such as ngram

@@ -1,13 +1,15 @@
 """Detect races within MySQL statements, which no schedule covers.
 
 A schedule runs statements one at a time, but a real server overlaps them. That is harmless if each
-needs only one row. It matters in three cases:
+needs only one row. It matters in four cases:
 
 * Two statements lock several rows, or a row and its index entry, in different orders. They can
   deadlock (error 1213).
 * At READ COMMITTED, a locking scan releases rows that do not match and sees new commits in the rows
   still ahead. It can miss the first of two changes and see the second.
 * NOWAIT or SKIP LOCKED reaches a row that an autocommit statement has briefly locked.
+* With innodb_snapshot_isolation, an autocommit statement changes a row after another statement
+  has created its read view, but before it locks that row (error 1020).
 
 The search covers the first case for statements with separate read and write steps, such as `INSERT
 ... SELECT`. For the rest, this module analyses each pair of statements that different workers sent
@@ -36,6 +38,7 @@ from locklab.stores.sql_commands import BoundStatement
 from locklab.stores.transient_locks import (
     SKIPS_ROW,
     describe_conflict,
+    may_share_row,
     may_skip_row,
     nowait_may_fail,
 )
@@ -141,13 +144,18 @@ class RaceDetector:
     Args:
         layouts: the table definitions, by lower-case name.
         reads_latest: tells whether a session runs at READ COMMITTED or lower.
+        checks_own_snapshot: tells whether a session's statement is open to the last case.
     """
 
     def __init__(
-        self, layouts: Mapping[str, Layout], reads_latest: Callable[[Snapshot, str], bool]
+        self,
+        layouts: Mapping[str, Layout],
+        reads_latest: Callable[[Snapshot, str], bool],
+        checks_own_snapshot: Callable[[Snapshot, str, Argv], bool],
     ) -> None:
         self._layouts = layouts
         self._reads_latest = reads_latest
+        self._checks_own_snapshot = checks_own_snapshot
         self._cache: dict[tuple[Argv, frozenset[str]], LockFootprint | None] = {}
         self._concurrent_changes: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
 
@@ -193,6 +201,13 @@ class RaceDetector:
             return describe_conflict(
                 first_locks.text, first.worker, second_locks.text, second.worker, consequence
             )
+        if (
+            first.argv != WRITE_STEP
+            and self._checks_own_snapshot(state, *first)
+            and not state.in_transaction(second.session)
+            and _may_change_row_of(state, second_locks, first_locks)
+        ):
+            return _snapshot_message(first.worker, first_locks, second.worker, second_locks)
         return (
             _deadlock_message(first.worker, first_locks, second.worker, second_locks)
             if first_locks.may_deadlock(second_locks)
@@ -257,6 +272,22 @@ def _transient_conflict(
     if skips:
         return SKIPS_ROW
     return "then fails (error 1205; in MySQL 3572)"
+
+
+def _may_change_row_of(state: Snapshot, writer: LockFootprint, other: LockFootprint) -> bool:
+    return any(
+        other.scans or may_share_row(writer.source, other.source, table)
+        for table in state.committed.tables
+        if table.name.lower() in writer.source.statement.access.tables_written & other.tables
+    )
+
+
+def _snapshot_message(worker: str, a: LockFootprint, other: str, b: LockFootprint) -> str:
+    return (
+        f'"{a.text}" of {worker} takes a snapshot before it locks, and gets error 1020 if '
+        f'"{b.text}" of {other} changes the row in between. This was not checked. For a verdict, '
+        f"run {other}'s statement in a transaction."
+    )
 
 
 def _deadlock_message(worker: str, a: LockFootprint, other: str, b: LockFootprint) -> str:

@@ -20,7 +20,7 @@ from locklab.stores.postgresql.generated_ids import SESSION_FUNCTIONS, UUID_FUNC
 from locklab.stores.postgresql.passthrough import ClientSettings, PassthroughBackend
 from locklab.stores.postgresql.protocol import Column, Reply, error_from_result, result_columns
 from locklab.stores.postgresql.server import PostgresServer
-from locklab.stores.postgresql.settings import setting_of, without_timeout
+from locklab.stores.postgresql.settings import set_isolation, setting_of, without_timeout
 from locklab.stores.sql_commands import Value
 
 #: The settings that the server sends in ParameterStatus messages, at startup and on change.
@@ -101,9 +101,14 @@ class MetadataConnection(PassthroughBackend):
     protocol_name = "postgresql"
 
     def __init__(
-        self, server: PostgresServer, database: str, schema: str, unlock_tables: Callable[[], None]
+        self,
+        server: PostgresServer,
+        database: str,
+        schema: str,
+        unlock_tables: Callable[[], None],
+        isolation: str,
     ) -> None:
-        super().__init__(server, database, schema)
+        super().__init__(server, database, schema, isolation=isolation)
         self.schema = database
         self._unlock_tables = unlock_tables
         rows = query_catalog(self, _USER_OBJECTS, schema)
@@ -158,6 +163,11 @@ class MetadataConnection(PassthroughBackend):
         setting = setting_of(statement, values)
         if setting and setting.name in _UNSUPPORTED_SETTINGS:
             raise NotModelled(f'"{text}" is not modelled. Remove the statement for this check.')
+        if setting and (setting.name, setting.value) == (
+            "default_transaction_isolation",
+            "default",
+        ):
+            text = set_isolation(self.isolation)  # The scratch database may have another default.
         reply = self.reply_to(client, without_timeout(statement, values), values)
         updated = client._replace(
             settings=(*client.settings, text), types=(), parameter_formats=(), binary=0

@@ -22,7 +22,11 @@ from locklab.stores.postgresql.backend import (
 from locklab.stores.postgresql.clock import set_clock, with_clock
 from locklab.stores.postgresql.protocol import Reply
 from locklab.stores.postgresql.server import PostgresServer
-from locklab.stores.postgresql.settings import changes_session_setting, without_timeout
+from locklab.stores.postgresql.settings import (
+    READ_COMMITTED,
+    changes_session_setting,
+    without_timeout,
+)
 from locklab.stores.sql_commands import (
     Value,
     decode_parameters,
@@ -81,8 +85,9 @@ class PassthroughBackend(Backend):
         database: str,
         schema: str,
         track: Callable[[Statement], bool] = lambda statement: False,
+        isolation: str = READ_COMMITTED,
     ) -> None:
-        super().__init__(server, database, schema)
+        super().__init__(server, database, schema, isolation)
         self._track = track
         #: The session's settings, or None if a transaction may have changed them.
         self._settings: tuple[str, ...] | None = ()

@@ -18,6 +18,7 @@ from locklab.engine.model.store import Store
 from locklab.sql import POSTGRESQL
 from locklab.stores.connection import Connection, ConnectionLost, validate_schema
 from locklab.stores.postgresql.server import database_server
+from locklab.stores.postgresql.settings import READ_COMMITTED
 
 if TYPE_CHECKING:
     from locklab.stores.postgresql.metadata import MetadataConnection
@@ -37,6 +38,9 @@ class postgres:  # noqa: N801  (used like a function)
         LabkitError: if an argument is invalid. A missing server is reported later, when the setup
             assigns the resource.
     """
+
+    #: Whether the server's configuration decides the isolation, as it does for `locklab explore`.
+    inherits_isolation = False
 
     def __init__(
         self,
@@ -58,11 +62,12 @@ class postgres:  # noqa: N801  (used like a function)
                 raise LabkitError(f"postgres(): {number!r} is not a non-negative integer.")
 
     def store(self) -> Store:
-        database_server()  # report a missing server or driver before the imports can fail
+        server = database_server()  # reports a missing server or driver before the imports can fail
         from locklab.stores.postgresql.store import Database
         from locklab.stores.timeouts import Timeouts
 
-        self._store = Database(self.statements, Timeouts(*self._timeouts), self._pooled)
+        level = server.default_isolation() if self.inherits_isolation else READ_COMMITTED
+        self._store = Database(self.statements, Timeouts(*self._timeouts), self._pooled, level)
         return self._store
 
     def __getstate__(self) -> dict[str, object]:

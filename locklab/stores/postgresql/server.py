@@ -56,6 +56,8 @@ _SETTINGS = {
     "deadlock_timeout": "1h",
     "log_min_messages": "fatal",
 }
+#: The values of LC_CTYPE to try. With "C", lower() and ILIKE fold only ASCII letters.
+_CTYPES = ("C.UTF-8", "en_US.UTF-8", "C") if os.name == "posix" else ("C",)
 
 
 @dataclass(frozen=True)
@@ -76,6 +78,17 @@ class PostgresServer(RunningServer):
         if connection.status != pq.ConnStatus.OK:
             raise self.unavailable_error(connection.get_error_message())
         return connection
+
+    def default_isolation(self) -> str:
+        """Ask for the level that is configured for the URL's role and database."""
+        connection = self.connect()
+        try:
+            level = connection.exec_(b"SHOW default_transaction_isolation").get_value(0, 0)
+            if not level:
+                raise self.unavailable_error(connection.get_error_message())
+            return level.decode()
+        finally:
+            connection.finish()
 
 
 def databases() -> dict[str, str]:
@@ -228,30 +241,29 @@ def _run_initdb(bin_dir: Path, folder: Path, url: str, user: dict[str, Any]) -> 
         if user:
             os.chown(folder / "password", NOBODY, NOBODY)
         auth_options = ["--auth=scram-sha-256", f"--pwfile={folder / 'password'}"]
-    initdb = spawn_server(
-        [
-            str(bin_dir / "initdb"),
-            "--pgdata",
-            str(folder / "data"),
-            "--username=labkit",
-            *auth_options,
-            "--no-sync",
-            "--locale=C",
-            "--encoding=UTF8",
-            "--no-instructions",
-        ],
-        folder,
-        **user,
-    )
-    try:
-        initdb.wait()
-    finally:
-        initdb.kill()
-        reap_server(initdb)
-    if initdb.returncode:
-        log = (folder / "log").read_text("utf-8", "replace")
-        output = " / ".join(log.strip().split("\n")[-3:])
-        raise NoServer(f"PostgreSQL did not start: initdb failed: {output}")
+    command = [
+        str(bin_dir / "initdb"),
+        "--pgdata",
+        str(folder / "data"),
+        "--username=labkit",
+        *auth_options,
+        "--no-sync",
+        "--locale=C",  # the same sort order on every platform
+        "--encoding=UTF8",
+        "--no-instructions",
+    ]
+    for ctype in _CTYPES:  # initdb rejects a missing locale before it creates anything
+        initdb = spawn_server([*command, f"--lc-ctype={ctype}"], folder, **user)
+        try:
+            initdb.wait()
+        finally:
+            initdb.kill()
+            reap_server(initdb)
+        if not initdb.returncode:
+            return
+    log = (folder / "log").read_text("utf-8", "replace")
+    output = " / ".join(log.strip().split("\n")[-3:])
+    raise NoServer(f"PostgreSQL did not start: initdb failed: {output}")
 
 
 def _wait_for(server: PostgresServer) -> None:

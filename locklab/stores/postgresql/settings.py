@@ -15,7 +15,8 @@ from locklab.sql.tokens import Kind, Token, string_value
 TIMEOUTS = ("lock_timeout", "statement_timeout", "idle_in_transaction_session_timeout")
 _UNIT_MS = {"": 1, "ms": 1, "s": 1_000, "min": 60_000, "h": 3_600_000, "d": 86_400_000}
 _SET_CONFIG = ("select set_config (", "select pg_catalog . set_config (")
-_LEVELS = ("read uncommitted", "read committed", "repeatable read", "serializable")
+READ_COMMITTED = "read committed"
+_LEVELS = ("read uncommitted", READ_COMMITTED, "repeatable read", "serializable")
 
 
 class Setting(NamedTuple):
@@ -91,15 +92,24 @@ def session_settings(statements: tuple[str, ...]) -> dict[str, Setting]:
 
 
 def uses_one_snapshot(settings: tuple[str, ...], transaction: Iterable[Statement]) -> bool:
-    """Whether a transaction runs at REPEATABLE READ or SERIALIZABLE. The last choice counts."""
+    """Whether a transaction runs at REPEATABLE READ or SERIALIZABLE."""
+    return isolation_level(settings, transaction) in ("repeatable read", "serializable")
+
+
+def set_isolation(level: str) -> str:
+    return f"SET default_transaction_isolation = '{level}'"
+
+
+def isolation_level(settings: tuple[str, ...], transaction: Iterable[Statement]) -> str:
+    """Return a transaction's level. The last choice counts."""
     default = session_settings(settings).get("default_transaction_isolation")
-    level = default.value if default else ""
+    level = default.value if default else READ_COMMITTED
     for statement in transaction:
         if statement.verb in ("BEGIN", "START"):
             level = _named_level(statement) or level
         elif (setting := setting_of(statement)) and setting.name == "transaction_isolation":
             level = setting.value
-    return level in ("repeatable read", "serializable")
+    return level
 
 
 def without_timeout(statement: Statement, values: Sequence[object] = ()) -> str:
