@@ -17,8 +17,8 @@ class VoucherController
 
     private function credit(Request $request): array
     {
-        return DB::transaction(function () use ($request) {
-            $voucher = Voucher::where('code', $request->input('code'))->firstOrFail();
+        $voucher = Voucher::where('code', $request->input('code'))->firstOrFail();
+        return DB::transaction(function () use ($request, $voucher) {
             abort_if($voucher->redeemed, 403, 'This voucher has been used.');
             $voucher->update(['redeemed' => true]);
             $request->user()->increment('credit', $voucher->amount);
