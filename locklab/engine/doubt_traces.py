@@ -23,12 +23,13 @@ def trace_doubts(program: Program, origins: Iterable[tuple[Doubt, Origin]]) -> l
     """Return the first doubt of each kind that has a trace. The state spaces must be open."""
     traced: list[Doubt] = []
     for doubt, origin in origins:
-        if all(doubt.kind != each.kind for each in traced) and (trace := _trace(program, origin)):
+        if all(doubt.kind != each.kind for each in traced) and (trace := trace_to(program, origin)):
             traced.append(replace(doubt, trace=trace))
     return traced
 
 
-def _trace(program: Program, origin: Origin) -> Trace | None:
+def trace_to(program: Program, origin: Origin) -> Trace | None:
+    """Return the steps that lead to an origin, or None if they cannot be replayed."""
     execution = Execution(program, origin.space)
     execution.state = origin.start
     has_coarse_clocks = origin.space.timing.timed_steps is not None

@@ -12,6 +12,7 @@ from locklab.drawing.captions import duration
 from locklab.engine.invariants.locks.findings import FIXES, Flaw, Mistake
 from locklab.engine.invariants.locks.leases import LeaseSpan, lease_spans
 from locklab.engine.invariants.locks.recognition import overruns
+from locklab.engine.invariants.locks.work import blocking_read
 from locklab.engine.invariants.name_guesses import is_lock_name
 from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.invariants.serial.outcome.conflicts import is_refusal
@@ -27,11 +28,13 @@ CAUSES = {
     Flaw.OUTLASTED: Cause.EXPIRED,
     Flaw.FOREIGN_RELEASE: Cause.FOREIGN_RELEASE,
     Flaw.FOREIGN_RENEWAL: Cause.EXPIRED,
+    Flaw.RENEWED_BY_WAITER: Cause.ABANDONED,
     Flaw.IGNORED_REFUSAL: Cause.UNHELD,
     Flaw.WORK_AFTER_WAIT: Cause.UNHELD,
     Flaw.WORK_AFTER_ERROR: Cause.UNHELD,
     Flaw.RELEASED_EARLY: Cause.UNHELD,
     Flaw.NO_SECOND_CHECK: Cause.STALE_READ,
+    Flaw.STUCK_WAITER: None,
     Flaw.STAMPEDE: None,  # No lock has failed.
 }
 _WORK_STEPS_SHOWN = 3
@@ -158,6 +161,9 @@ def explain_mistake(mistake: Mistake, trace: Trace) -> Misuse:
     steps = set(without_polls(key, trace))
     if mistake.flaw is not Flaw.NO_SECOND_CHECK:  # that one shows only when all have finished
         steps.add(len(trace.steps))
+    if mistake.flaw is Flaw.STUCK_WAITER:
+        wait = [each for each in exchanges(trace) if each.worker == mistake.worker][-1]
+        steps.update(n for name in blocking_read(wait.command) for n in without_polls(name, trace))
     if CAUSES[mistake.flaw] in (Cause.UNHELD, Cause.STALE_READ):
         steps |= _checks_and_work(key, leases, trace)
     lost = (each.ttl_ms for each in leases if each.has_expired and each.worker == mistake.worker)

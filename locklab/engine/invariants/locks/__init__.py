@@ -26,6 +26,7 @@ Start with `rules` and `allowances`, which decide every verdict. The others prep
     Choosing the schedules, and reporting
         search            all interleavings, and each with a slow holder, an expiry or a timeout
         waits             a waiter's whole wait
+        left_behind       the path on which a holder does not release its lock
         review            the text of the report
 
 The verdict is "violated" if any schedule has a mistake. Otherwise it is "undecided" if there is

@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 
 from locklab import correct_lock, explore, serializable_outcome
-from locklab.engine.model.verdict import Verdict
+from locklab.engine.model.verdict import Reason, Verdict
 from tests.locklab.engine.invariants.locks.workers import (
     acquire,
     correct,
@@ -85,8 +85,57 @@ def test_a_list_that_carries_information_stays_data(name):
 
 
 def test_a_list_with_initial_jobs_stays_data():
-    result = check(woken(count), setup=lambda lab: lab.redis.rpush("signal", "1"))
+    result = check(woken(count), setup=lambda lab: lab.redis.rpush("signal", "job:7"))
     assert "part of the lock" not in str(result)
+
+
+def test_a_correct_waiter_copes_with_an_initial_token():
+    assert check(woken(count), setup=push).verdict is Verdict.HOLDS
+
+
+def overwrite(me):
+    me.redis.set("k", me.name, ex=60)
+
+
+@pytest.mark.parametrize(
+    "wait, take, mistake",
+    [
+        (("BLPOP", "signal", 5), overwrite, "is not atomic"),
+        (("BRPOP", "signal", 5), acquire, "worked without it"),
+        (("BRPOPLPUSH", "signal", "signal", 5), overwrite, "is not atomic"),
+    ],
+)
+def test_a_waiter_must_not_trust_a_leftover_token(wait, take, mistake):
+    def worker(me):
+        if not acquire(me):
+            if not me.redis.execute_command(*wait):
+                raise TimeoutError
+            take(me)
+        unless_cached(fill)(me)
+        release_and_wake(me)
+
+    result = check(worker)
+    assert result.leading_doubt.reason is Reason.LEFTOVER_WAKE_UP, result
+    assert mistake in result.leading_doubt.problem and "RPUSH signal 1" in str(result)
+    assert mistake in check(worker, setup=push).counterexample.reason
+
+
+@pytest.mark.parametrize("timeout, warns", [(0, True), (60_000, True), (60, False), (61, False)])
+def test_a_wait_beyond_the_ttl_is_a_warning(timeout, warns):
+    result = check(woken(count, timeout=timeout))
+    assert result.verdict is Verdict.HOLDS, result
+    assert ("but k expires after 60 s" in " ".join(str(result).split())) is warns
+
+
+def test_a_stuck_waiter_is_named_instead_of_its_missing_work():
+    def worker(me):
+        while not acquire(me):
+            me.redis.blpop("signal", 0)
+        count(me)
+        me.redis.pipeline().delete("signal").rpush("signal", "1").execute()
+        release(me)
+
+    assert "BLPOP signal 0 forever, although k is free" in check(worker).counterexample.reason
 
 
 def test_a_field_with_the_name_of_the_list_is_still_compared():
