@@ -210,8 +210,8 @@ def test_a_failover_with_more_lag_loses_more_writes():
     assert trace.steps[3].command == "(failover: the last 2 writes are lost)"
     assert trace.steps[3].notes == ("counter of A reverts to 1",)
     assert "lag=2)" in trace.call
-    found = explore(take, check=mutual_exclusion, faults="f", pauses=0, lag=3)
-    assert "(a failover loses up to 3 writes)" in str(found)
+    found = explore(take, check=mutual_exclusion, faults="f!", pauses=0, lag=3)
+    assert "1 failover (a failover loses up to 3 writes)" in str(found)
 
 
 def test_a_failover_can_duplicate_a_fencing_token():
