@@ -11,6 +11,7 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import signal
 import time
 from collections.abc import Iterator, Sequence
@@ -104,7 +105,7 @@ def _instrumented(
         log = folder / "stacks.log"
         log.touch()
         (folder / "locklab.ini").write_text(_PHP_INI, "utf-8")
-        python_path = filter(None, [str(_HOOKS), os.environ.get("PYTHONPATH")])
+        python_path = filter(None, [str(_HOOKS), worker.environment.get("PYTHONPATH")])
         environment = {
             "LABKIT_STACK_LOG": str(log),
             "LABKIT_STACK_HOOK": str(_HOOKS / "prepend.php"),
@@ -116,11 +117,20 @@ def _instrumented(
         # PHP reports the line of the instruction after the call, which may start the next
         # statement. With -e, the compiler ends every call with an instruction of its own.
         options = ["-e"] if _PHP.fullmatch(Path(worker.executable).name) else []
+        arguments = [*options, *_keeping_hook(worker.arguments)]
         with (
-            worker.extra_run(name, path.nodes[0].now_ms, folder, options, environment) as process,
+            worker.extra_run(name, path.nodes[0].now_ms, folder, arguments, environment) as process,
             contextlib.suppress(LabkitError),
         ):
             yield _Run(process, path, log, extended_info=bool(options))
+
+
+def _keeping_hook(command: Sequence[str]) -> Iterator[str]:
+    """Yield the arguments, with the hook added wherever `env` or `sh -c` sets PYTHONPATH."""
+    for previous, argument in pairwise(command):
+        is_script = re.fullmatch(r"-\w*c", previous)
+        hooks = shlex.quote(str(_HOOKS)) if is_script else _HOOKS
+        yield f"PYTHONPATH={hooks}{os.pathsep}".join(re.split(r"\bPYTHONPATH=", argument))
 
 
 class _Run:

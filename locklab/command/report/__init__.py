@@ -3,7 +3,8 @@
 divergence  finds the first read whose reply differs from a serial run
 races       finds the reads in a trace that missed another worker's write
 write_skew  finds two transactions that each missed the other's write
-lock_upgrades  finds the shared row lock behind a deadlock
+lock_upgrades  finds the shared row lock, or the order of locks, behind a deadlock
+failed_statements  finds out whether a worker caught an SQL error, and what followed
 late_ttl    finds a key whose TTL is set by a second command
 snapshots   finds a row lock that came too late for MySQL's snapshot
 pauses      measures how long a worker stalls
@@ -18,6 +19,7 @@ advice      the pattern and the chapter for each kind of bug
 sources     selects the source lines to show for each step
 middleware  recognizes a race within a library's middleware, from the call stacks
 doubtful    selects the steps that show why a result is undecided
+folding     the steps that a report shows whatever its diagnosis
 excerpt     the steps of a trace that a report shows, with their source lines
 content     what a report says, in any format
 terminal    the report as text

@@ -1,9 +1,12 @@
-"""Recognize a deadlock of two transactions that share a row lock, and then both write that row."""
+"""Tell a deadlock over a shared row lock from one over the order of locks.
+
+Each transaction is given as its locking statements, up to the one that waits.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from itertools import combinations
+from itertools import combinations, permutations
 from typing import NamedTuple
 
 from locklab.command.report.races import selected_values
@@ -20,12 +23,42 @@ class Upgrade(NamedTuple):
 def competing_upgrades(
     transactions: Iterable[Sequence[Exchange]], victim: Exchange
 ) -> tuple[Upgrade, Upgrade] | None:
-    """Find the victim's upgrade and its rival's, given each transaction's locking statements."""
+    """Find the victim's upgrade and its rival's."""
     for pair in combinations(filter(None, map(_upgrade, transactions)), 2):
         has_victim = any(each.write.sent.number == victim.sent.number for each in pair)
         if has_victim and _may_overlap(pair[0].read, pair[1].read):
             return pair
     return None
+
+
+def rival_for_row(transactions: Iterable[Sequence[Exchange]], victim: Exchange) -> Exchange | None:
+    """Find a statement that waits for the victim's row, which neither has asked to lock before."""
+    for own, other in permutations(transactions, 2):
+        rival, row = other[-1], selected_values(victim.command)
+        if (
+            own[-1] is victim
+            and rival.completed.number >= victim.sent.number
+            and row.items() & selected_values(rival.command).items()
+            and _may_overlap(victim, rival)
+            and not any(_may_overlap(each, victim) for each in (*own[:-1], *other[:-1]))
+        ):
+            return rival
+    return None
+
+
+def differ_in_order(transactions: Iterable[Sequence[Exchange]]) -> bool:
+    """Whether one transaction asks last for a lock that another one has asked for earlier."""
+    return any(
+        any(is_same(each, own[-1]) for each in other[:-1])
+        and not any(is_same(each, own[-1]) for each in own[:-1])
+        for own, other in permutations(transactions, 2)
+        for is_same in (_may_overlap, _have_same_text)
+    )
+
+
+def _have_same_text(first: Exchange, second: Exchange) -> bool:
+    """This identifies the lock of a statement without a WHERE clause, such as a named lock."""
+    return str(first.command) == str(second.command)
 
 
 def _upgrade(statements: Sequence[Exchange]) -> Upgrade | None:

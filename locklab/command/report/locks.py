@@ -284,10 +284,11 @@ def _outside(lock: LeaseSpan, own: list[Operation], trace: Trace) -> Iterator[Mi
 
 
 def _without(key: str, unlocked: list[Operation], trace: Trace) -> Iterator[Misuse]:
-    """A worker asked for the lock, never got it, and did the work."""
+    """A worker asked for the lock, was refused or timed out, and did the work."""
     for work in unlocked:
         uses = [each for each in uses_of(key, trace) if each.sent.number < work.step]
-        if not (tries := [each.sent for each in uses if each.worker == work.worker]):
+        own = [each for each in uses if each.worker == work.worker]
+        if not (tries := [each.sent for each in own]):
             continue
         steps = {uses[0].sent.number, tries[0].number, tries[-1].number}
         if tries[-1].move.is_fault:
@@ -298,7 +299,7 @@ def _without(key: str, unlocked: list[Operation], trace: Trace) -> Iterator[Misu
                 "and it worked without the lock",
                 steps,
             )
-        else:
+        elif key in tries[-1].transition.before and not _changes(own[-1], key):
             waited_ms = tries[-1].at_ms - tries[0].at_ms
             after = f" after waiting for {duration(waited_ms)}" if waited_ms else ""
             yield Misuse.of(

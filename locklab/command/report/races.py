@@ -62,6 +62,11 @@ class Operation:
         return self.exchange.sent.number
 
     @property
+    def is_rejected(self) -> bool:
+        """Whether a unique index kept this write from changing anything."""
+        return failure_in(self.exchange.reply or b"") == DUPLICATE_KEY
+
+    @property
     def found_nothing(self) -> bool:
         reply = self.exchange.reply or b""
         if self.exchange.command.name in ("MGET", "HMGET") and reply.startswith(b"*"):
@@ -138,7 +143,7 @@ def find_races(accesses: list[Operation], preferred: Container[int] = ()) -> Ite
         )
 
     for index, write in enumerate(writes):
-        for missed in writes[:index]:
+        for missed in (each for each in writes[:index] if not each.is_rejected):
             if missed.worker != write.worker and missed.target == write.target:
                 read = last_read(write, missed)
                 if read and read.exchange.completed.number < missed.visible_at:
@@ -270,6 +275,17 @@ def _changed_rows(commit: Exchange, table: str) -> Iterator[Row]:
 def initial_rows(trace: Trace, store: str, table: str) -> dict[str, Row]:
     """Return the rows with which a table starts, by primary key."""
     return {_text(row.key): _by_column(row) for row in _rows_in(trace.start, store, table)}
+
+
+def versions_of_wrong_row(trace: Trace, store: str, table: str) -> tuple[Row, ...]:
+    """Return each version of the row of this table that the violation names, if it names one."""
+    return tuple(
+        _by_column(row)
+        for step in trace.steps
+        for side in differences(step.transition.before, step.transition.after)
+        for row in _rows_in(side, store, table)
+        if f"row {row.key} of {store}.{table} ".lower() in str(trace.broken).lower()
+    )
 
 
 def _rows_in(contents: Mapping[str, Key], store: str, table: str) -> Iterator[TableRow]:

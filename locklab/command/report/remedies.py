@@ -14,6 +14,7 @@ from dataclasses import replace
 
 from locklab.command.report.advice import Advice
 from locklab.command.report.divergence import steps_that_differ
+from locklab.command.report.failed_statements import is_uncaught
 from locklab.command.report.races import (
     NULL,
     Operation,
@@ -22,13 +23,16 @@ from locklab.command.report.races import (
     operations,
     unwrap_exists,
 )
-from locklab.engine.invariants.serial.outcome.conflicts import failure_in
 from locklab.engine.model import resp
 from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.trace import Trace, step_of
 from locklab.engine.model.transitions import Transition
+from locklab.sql import POSTGRESQL
 from locklab.sql.statement import Statement
 from locklab.stores.http_stub import HttpRequest
+from locklab.stores.postgresql.settings import uses_one_snapshot
+from locklab.stores.sql_commands import decode_session_settings
+from locklab.stores.transactions import in_transaction_after
 
 _BOUNDS = {"<": "upper", "<=": "upper", ">": "lower", ">=": "lower"}
 _STRUCTURE = frozenset(",[{")
@@ -41,6 +45,8 @@ def is_lost_update(trace: Trace, race: Race) -> bool:
     A value with a cast or a function is not analysed, so it counts if a serial run writes another.
     """
     command = race.write.exchange.command
+    if race.write.is_rejected or _uses_later_read(trace, race):
+        return False
     if command.statement is None:
         return race.overwrites
     if race.read.found_nothing:
@@ -49,6 +55,47 @@ def is_lost_update(trace: Trace, race: Race) -> bool:
         return race.overwrites
     serial = [str(each.exchange.command) for each in _serial_writes(trace, race)]
     return len(serial) > 1 and str(command) not in serial
+
+
+def _uses_later_read(trace: Trace, race: Race) -> bool:
+    """Whether the worker then saw the missed write, and wrote another value than without it."""
+    read, missed, write, _ = race
+    has_seen = any(
+        each.selects(missed) and each.exchange.reply != read.exchange.reply
+        for each in operations(trace)
+        if not each.is_write and each.worker == read.worker
+        if missed.visible_at <= each.visible_at < write.step
+    )
+    unaware = {
+        str(step.command)
+        for order, steps in trace.serial_runs.items()
+        for step in steps
+        if step.move.worker == order[0] == write.worker
+    }
+    return has_seen and str(write.exchange.command) not in {*unaware, str(missed.exchange.command)}
+
+
+def is_harmless_duplicate(trace: Trace, race: Race, damage: Sequence[Operation]) -> bool:
+    """Whether an index rejected the write before the worker had done anything, and it coped."""
+    write = race.write
+    if not write.is_rejected or is_uncaught(trace, write):
+        return False
+    has_acted = _effects_before(trace, write) or _has_sent_email(trace, write)
+    return not (has_acted or any(each.step < write.step for each in damage))
+
+
+def at_isolation_level(trace: Trace, advice: Advice, read: Operation) -> Advice:
+    """Replace a parent lock if PostgreSQL would take the read's snapshot before it waits."""
+    command = read.exchange.command
+    if not (advice.locks_parent and command.statement and command.statement.dialect == POSTGRESQL):
+        return advice
+    transaction: list[Statement] = []
+    for each in (step.transition.command for step in trace.steps[: read.step]):
+        if each and each.statement and each.session == command.session:
+            has_ended = in_transaction_after(each.argvs[0]) is False
+            transaction = [] if has_ended else [*transaction, each.statement]
+    settings, *_ = decode_session_settings(command.argvs[0]) or [()]
+    return Advice.SERIALIZABLE if uses_one_snapshot(settings, transaction) else advice
 
 
 def for_lost_update(trace: Trace, race: Race) -> Advice:
@@ -97,7 +144,7 @@ def for_check_then_act(trace: Trace, race: Race, earlier_damage: Sequence[Operat
     if in_sql and advice.pattern == Advice.UNIQUE.pattern:
         # An index alone would reject the duplicate only after the damage.
         return Advice.IDEMPOTENT_CONSUMER if all(in_sql) else Advice.CHECKLIST
-    return advice
+    return at_isolation_level(trace, advice, read)
 
 
 def _within_redis(race: Race) -> Advice:
@@ -120,9 +167,8 @@ def _for_several_rows(trace: Trace, race: Race, query: Statement) -> Advice:
     """Choose how to protect a check whose result depends on rows that the write does not name."""
     read, missed, write, _ = race
     serial = _serial_writes(trace, race)
-    failed = failure_in(write.exchange.reply or b"")
     is_single = _found_no_row(read) and len(serial) == 1
-    if is_single and failed:
+    if is_single and write.is_rejected:
         return Advice.HANDLE_DUPLICATE
     if is_single and _is_unique_key(read, query, serial[0]) and read.selects(write):
         if _has_duplicates(trace, read):
@@ -136,7 +182,7 @@ def _for_several_rows(trace: Trace, race: Race, query: Statement) -> Advice:
     bounds = {each.column: _BOUNDS.get(each.operator) for each in query.access.conditions}
     if {"lower", "upper"} <= set(bounds.values()) and is_single:
         return Advice.NO_OVERLAP
-    return Advice.CHECKLIST if failed else Advice.PARENT_LOCK
+    return Advice.CHECKLIST if write.is_rejected else Advice.PARENT_LOCK
 
 
 def _serial_writes(trace: Trace, race: Race) -> list[Operation]:

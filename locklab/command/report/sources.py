@@ -22,6 +22,7 @@ from locklab.programs.worker import ExternalWorker
 _CAPTURE_LIMIT_S, _EXCEPTION_LIMIT_S = 60, 30
 _MAX_CODE_LENGTH = 160
 _MAX_CALLERS = 2
+_PYTHON = re.compile(r"\bpython|\.(py|sh)\b")
 _WORDPRESS = re.compile(r"/wp-(includes|admin)/")
 _MIDDLEWARE = re.compile(r"(?i)middleware(/[^/]+|\.\w+)$")
 _LIBRARY = re.compile(
@@ -64,6 +65,11 @@ def stacks_of(trace: Trace, workers: Mapping[str, Any], important: Set[int]) -> 
             if isinstance(worker, ExternalWorker):
                 stacks.update(capture(worker, name, trace, sorted(important)))
     return stacks
+
+
+def may_run_python(worker: Any) -> bool:
+    """Whether its command names Python or a shell script."""
+    return isinstance(worker, ExternalWorker) and any(map(_PYTHON.search, worker.arguments))
 
 
 def exceptions_of(trace: Trace, workers: Mapping[str, Any]) -> list[str]:

@@ -80,6 +80,20 @@ def test_a_library_that_sets_the_ttl_later_is_not_told_to_pass_one(file):
     assert "Upgrade" in advice and "in one command" in advice and "Pass a TTL" not in advice
 
 
+def test_the_users_own_expire_is_not_blamed_on_the_library():
+    def worker(me, timeout=None):
+        if (lock := me.redis.lock("lock:digest", timeout)).acquire(blocking=False):
+            if timeout is None:
+                me.redis.expire("lock:digest", 45)
+            me.redis.incr("n")
+            lock.release()
+
+    trace = explore(worker, check=correct_lock).counterexample.trace
+    with mock.patch.object(content, "stacks_of", return_value={1: stack(REDIS_PY_LOCK, "/job")}):
+        assert content.Failure.of(trace, {}).diagnosis.misuse.fix.startswith("Pass a TTL")
+    assert explore(lambda me: worker(me, 45), check=correct_lock).verdict == "holds within bounds"
+
+
 def test_a_release_without_an_expiry_is_not_blamed_on_the_ttl():
     assert "only if a run" not in fix(Flaw.FOREIGN_RELEASE, SCHEDULED, [], expired_ttl_ms=0)
 

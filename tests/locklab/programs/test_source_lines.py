@@ -104,6 +104,16 @@ def test_python_lines(failure, code):
     assert lines(failure(f"'{sys.executable}' job", code)) == [(3, False), (4, False)]
 
 
+@pytest.mark.sample(1)
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["env PYTHONPATH=lib {}", """sh -c "PYTHONPATH='lib' {}" """])
+def test_a_command_may_set_pythonpath(failure, command):
+    Path("lib").mkdir()
+    Path("lib/counter.py").write_text(SYNC)
+    data = failure(command.format(f"'{sys.executable}' job"), "from counter import *; main(client)")
+    assert lines(data) == [(3, False), (4, False)]
+
+
 @pytest.mark.parametrize(
     ("stack", "other", "shown"),
     [
