@@ -6,7 +6,7 @@ write_skew  finds two transactions that each missed the other's write
 lock_upgrades  finds the shared row lock, or the order of locks, behind a deadlock
 failed_statements  finds out whether a worker caught an SQL error, and what followed
 late_ttl    finds a key whose TTL is set by a second command
-snapshots   finds a row lock that came too late for MySQL's snapshot
+snapshots   finds a row lock that came too late for MySQL's snapshot, and MariaDB's error 1020
 pauses      measures how long a worker stalls
 locks       finds an expired lease, or work outside a lock
 late_start  explains why a worker that starts late repeats the work

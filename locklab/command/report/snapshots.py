@@ -6,6 +6,9 @@
     A  SELECT SUM(amount) FROM payments     still misses B's payment
 
 Such code already has the lock that the report would otherwise recommend.
+
+If A locks or writes a row that B has changed since the snapshot, current MariaDB rolls A back with
+error 1020 instead. That is a snapshot conflict.
 """
 
 from __future__ import annotations
@@ -15,8 +18,12 @@ from itertools import product
 from typing import NamedTuple
 
 from locklab.command.report.races import Operation
-from locklab.engine.model.exchanges import exchanges
+from locklab.engine.invariants.serial.outcome.conflicts import Request
+from locklab.engine.model.exchanges import Exchange, exchanges
+from locklab.engine.model.sql_errors import is_snapshot_conflict
 from locklab.engine.model.trace import Trace
+from locklab.stores.mysql.client_settings import decode_client_settings
+from locklab.stores.transactions import in_transaction_after, is_plain_read
 
 
 class StaleSnapshot(NamedTuple):
@@ -40,7 +47,10 @@ class StaleSnapshot(NamedTuple):
 
 def stale_snapshots(trace: Trace, accesses: list[Operation]) -> Iterator[StaleSnapshot]:
     writes = [each for each in accesses if each.is_write]
-    for steps in _mysql_transactions(trace):
+    for transaction in _mysql_transactions(trace):
+        if is_snapshot_conflict(transaction[-1].reply):
+            continue
+        steps = {each.sent.number for each in transaction}
         reads = [each for each in accesses if each.step in steps and not each.is_write]
         locks = list(filter(_takes_lock, reads))
         plain = [each for each in reads if not _takes_lock(each)]
@@ -55,19 +65,71 @@ def stale_snapshots(trace: Trace, accesses: list[Operation]) -> Iterator[StaleSn
                 yield StaleSnapshot(plain[0], missed, lock, read)
 
 
-def _mysql_transactions(trace: Trace) -> Iterator[set[int]]:
-    """Yield the steps of each committed transaction."""
-    by_session: dict[str, set[int]] = {}
+class SnapshotConflict(NamedTuple):
+    """A statement that got error 1020, and the earlier ones that were rolled back with it."""
+
+    failed: Exchange
+    earlier: list[Exchange]
+
+    @property
+    def _first_read(self) -> Exchange | None:
+        return next((each for each in self.earlier if is_plain_read(each.command.argvs[0])), None)
+
+    @property
+    def tables_written(self) -> set[str]:
+        statements = (each.command.statement for each in (*self.earlier, self.failed))
+        return {table for each in statements if each for table in each.access.tables_written}
+
+    def steps(self, accesses: list[Operation]) -> set[int]:
+        """The read, the error, and the writes to the same table that were committed between."""
+        start, end = (self._first_read or self.failed).sent.number, self.failed.completed.number
+        steps = {start, self.failed.sent.number, end}
+        table = Request.of(self.failed.command).target
+        for each in accesses:
+            same_table = Request.of(each.exchange.command).target == table
+            if each.is_write and same_table and start < each.visible_at <= end:
+                steps |= {each.step, each.visible_at}
+        return steps
+
+    def __str__(self) -> str:
+        worker, read = self.failed.worker, self._first_read
+        since = f"first plain SELECT (step {read.sent.number})" if read else "snapshot"
+        return (
+            f"{worker}'s {self.failed.command.name} (step {self.failed.sent.number}) needed a row "
+            f"that had changed since its transaction's {since}. MariaDB therefore rolled back the "
+            f"whole transaction with error 1020, and {worker} did not start it again."
+        )
+
+
+def snapshot_conflicts(trace: Trace) -> Iterator[SnapshotConflict]:
+    """Yield each conflict after which the worker did not repeat the transaction's first request."""
+    for transaction in _mysql_transactions(trace):
+        *earlier, last = transaction
+        if is_snapshot_conflict(last.reply) and not any(
+            Request.of(each.command) == Request.of(transaction[0].command)
+            for each in exchanges(trace)
+            if each.worker == last.worker and each.sent.number > last.sent.number
+        ):
+            yield SnapshotConflict(last, earlier)
+
+
+def _mysql_transactions(trace: Trace) -> Iterator[list[Exchange]]:
+    """Yield the statements after BEGIN of each transaction that ends in COMMIT or error 1020."""
+    by_session: dict[str, list[Exchange]] = {}
     for each in exchanges(trace):
         statement, session = each.command.statement, each.command.session
         if statement is None or statement.dialect.name != "mysql":
             continue
-        if statement.verb in ("BEGIN", "START"):
-            by_session[session] = set()
-        elif statement.verb == "COMMIT":
-            yield by_session.pop(session, set())
-        elif session in by_session:
-            by_session[session].add(each.sent.number)
+        argv = each.command.argvs[0]
+        is_open, client = in_transaction_after(argv), decode_client_settings(argv)
+        if is_open or (client and client.starts_transaction):
+            by_session[session] = []
+        if statement.verb == "COMMIT" or is_snapshot_conflict(each.reply):
+            yield [*by_session.pop(session, []), each]
+        elif is_open is False:
+            by_session.pop(session, None)
+        elif not is_open and session in by_session:
+            by_session[session].append(each)
 
 
 def _takes_lock(read: Operation) -> bool:
