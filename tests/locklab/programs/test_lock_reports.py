@@ -54,7 +54,7 @@ needs_libraries = pytest.mark.needs("current-php", "virtual-time")
 )
 def test_the_libraries_locks_hold(current_php_on_path, php, code):
     result = explore(php(code), check=correct_lock)
-    assert result.verdict is Verdict.HOLDS, result
+    assert result.verdict is Verdict.HOLDS and not result.locks[0].needless_waits, result
 
 
 @pytest.mark.repeat
@@ -110,6 +110,17 @@ def test_the_command_shows_an_acquisition_that_is_not_atomic(php, tmp_path, caps
     assert main(["explore", f"php {tmp_path / 'worker.php'}", "--first"]) == 1
     second_line = capsys.readouterr().out.splitlines()[1]
     assert second_line.startswith("Mistake in the lock: the acquisition is not atomic")
+
+
+@pytest.mark.needs("php", "virtual-time")
+def test_a_pass_shows_the_source_of_a_path_without_the_release(php, tmp_path, capsys):
+    php("""$redis->set('k', $name, ['nx', 'ex' => 9]) or exit;
+        $redis->exists('n') and exit;
+        $redis->set('n', 1); $redis->del('k');""")
+    options = ["--check=correct-lock", "--accept=plain-release:k", "--pauses=0"]
+    assert main(["explore", f"php {tmp_path / 'worker.php'}", *options]) == 0
+    report = capsys.readouterr().out
+    assert report.count("k is not always released") == 1 and "exists('n') and exit" in report
 
 
 @pytest.mark.needs("php", "virtual-time")

@@ -49,7 +49,9 @@ def explore_with_stub(shop, command, *options):
     printed = shlex.split(f"{command} {STUB}")
     arguments = [word.replace("python ", "/usr/bin/python3 ") for word in (*printed[2:], *options)]
     # The scheduler must start our wrapper, because the binary cannot find its libraries.
-    return shop.explore(*arguments, database=None, env=STORES | {"PHP_BINARY": "php"})
+    search = shop.explore(*arguments, database=None, env=STORES | {"PHP_BINARY": "php"})
+    assert "not always released" not in search.report, search.report
+    return search
 
 
 def verify_listing(shop, pattern, variant, stack, edit=str):
