@@ -5,7 +5,12 @@ from __future__ import annotations
 from itertools import pairwise
 
 from locklab.engine.invariants.serial.outcome.conflicts import DUPLICATE_KEY, Request
-from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending, FinalState
+from locklab.engine.invariants.serial.outcome.endings import (
+    Baseline,
+    Ending,
+    FinalState,
+    sessions_in,
+)
 from locklab.engine.invariants.serial.outcome.history import is_within
 from locklab.engine.invariants.serial.serializability import SerialResult, SoloRun
 from locklab.engine.model.commands import RETURNED, Ended
@@ -23,6 +28,8 @@ class Evidence:
         refusals: the locks and guarded writes that it was refused because of another worker.
         failure: its aborted statement, unless that only means that a row used as a lock exists.
         met_conflict: whether it was refused, had a statement aborted, or found a lock held.
+        is_writer: whether it has work to do. Saving a session is routine, so that counts only if
+            the worker is left out after a conflict.
     """
 
     def __init__(
@@ -32,15 +39,17 @@ class Evidence:
         self._runs = {run.worker: run for run in result.runs} if result else {}
         self.run = self._runs.get(worker)
         self.ended = final.endings[worker]
-        self.ending = baseline.classify(worker, self.ended)
         self.response = response_in(self.ended)
         self.conflicts = conflicts = final.history.conflicts_of(worker)
         self.faulted = conflicts.faulted
-        self.is_writer = worker in baseline.writers
         self.saw_temporary_value = bool(conflicts.contended & baseline.temporary)
         self.refusals = baseline.contended_refusals(worker, conflicts)
         locks, failure = baseline.serial.locks, conflicts.failure
         self.met_conflict = bool(self.refusals or failure or conflicts.contended & locks)
+        self.is_writer = worker in baseline.writers or (
+            self.met_conflict and not self.run and any(map(sessions_in, baseline.runs[worker]))
+        )
+        self.ending = baseline.classify(worker, self.ended, is_writer=self.is_writer)
         is_lock_row = (
             failure is not None
             and failure[0] == DUPLICATE_KEY
