@@ -40,6 +40,23 @@ def symfony_snippet(recipe, index=0):
 
 
 @on(["symfony"])
+def test_doctrine_refuses_to_reuse_entities_after_a_failed_commit(framework, database):
+    snippet = symfony_snippet("duplicate_key_error")
+
+    def steps(worker):
+        worker.lab.sql("CREATE TABLE tag (name VARCHAR(20) PRIMARY KEY)")
+        with pytest.raises(CodeError):
+            worker.call(
+                "create_tag", rf"\Harness\Driver::$db->failsNextCommit = true; {snippet}", "a"
+            )
+        with pytest.raises(CodeError, match="EntityManager is closed"):
+            worker.call("create_tag", snippet, "a")
+        assert not worker.lab.sql("SELECT * FROM tag")
+
+    run(steps, "unique_constraint", framework, database)
+
+
+@on(["symfony"])
 def test_doctrine_never_saves_the_related_rows_of_a_failed_insert(framework, database):
     snippet = symfony_snippet("duplicate_key_error")
     fails = "$entityManager->persist(new User(1, 'a')); throw new \\Exception('Failed'); //"

@@ -40,6 +40,9 @@ namespace Harness {
 
     final class GatedPdo extends \PDO
     {
+        /** As after a serialization failure, a deferred constraint or a cluster's conflict. */
+        public bool $failsNextCommit = false;
+
         public function __construct(string $dsn, ?string $user, ?string $password, ?string $setup)
         {
             parent::__construct($dsn, $user, $password);
@@ -69,6 +72,11 @@ namespace Harness {
 
         public function commit(): bool
         {
+            if ($this->failsNextCommit) {
+                $this->failsNextCommit = false;
+                $this->rollBack();
+                throw new \PDOException('The first attempt fails.');
+            }
             return step('sql', ['COMMIT'], parent::commit(...));
         }
 
