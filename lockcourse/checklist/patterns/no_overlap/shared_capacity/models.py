@@ -6,7 +6,8 @@ class Booking(models.Model):
     starts_at = models.DateTimeField()
     ends_at = models.DateTimeField()
     cancelled_at = models.DateTimeField(null=True, blank=True)
-    token = models.CharField(max_length=255, null=True, blank=True, unique=True)  # New.
+    # New. Set it to None when you copy a booking.
+    token = models.CharField(max_length=255, null=True, blank=True, unique=True)
 
 
 # supporting code
