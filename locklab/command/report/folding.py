@@ -11,6 +11,7 @@ from locklab.command.report.races import Operation, selected_values, versions_of
 from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.invariants.name_guesses import is_lock_name
 from locklab.engine.invariants.ownership import mentions_key
+from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.model.exchanges import Exchange, exchanges
 from locklab.engine.model.trace import Trace
 from locklab.stores.transactions import in_transaction_after
@@ -27,7 +28,14 @@ def essential_steps(trace: Trace, damaged: list[Operation], conflicting: Set[int
     """
     commands = exchanges(trace)
     wrong = list(_wrong_values(trace, damaged))
-    touching = [each for each in commands if any(_touches(each, value) for value in wrong)]
+    rows = [row for value in wrong for row in value.rows]
+    elsewhere = {each.step for each in damaged if each.rows}
+    elsewhere -= {each.step for each in damaged if any(row in rows for row in each.rows)}
+    touching = [
+        each
+        for each in commands
+        if each.sent.number not in elsewhere and any(_touches(each, value) for value in wrong)
+    ]
     steps = set(_without_polls(touching, {each.step for each in damaged if each.is_write}))
     leases = lease_spans(step.transition for step in trace.steps)
     ends = {each.end for each in leases if each.end and each.is_released}
@@ -72,8 +80,12 @@ def _touches(exchange: Exchange, value: Operation) -> bool:
 
 def _without_polls(commands: list[Exchange], writes: Set[int]) -> Iterator[int]:
     """Of a series in which a worker repeats a command and gets the same reply, yield the ends."""
-    by_worker = sorted(commands, key=lambda each: each.worker)
-    for _, series in groupby(by_worker, lambda each: (each.worker, each.command.name, each.reply)):
+
+    def poll(each: Exchange) -> object:  # An attempt to acquire a lock may send a new token.
+        statement = each.command.statement
+        return each.worker, statement.text if statement else Request.of(each.command), each.reply
+
+    for _, series in groupby(sorted(commands, key=lambda each: each.worker), poll):
         repeats = list(series)
         for each in repeats:
             if each is repeats[0] or each is repeats[-1] or each.sent.number in writes:

@@ -147,7 +147,19 @@ def find_races(accesses: list[Operation], preferred: Container[int] = ()) -> Ite
             if missed.worker != write.worker and missed.target == write.target:
                 read = last_read(write, missed)
                 if read and read.exchange.completed.number < missed.visible_at:
-                    yield Race(read, missed, write, last_read(missed, write))
+                    race = Race(read, missed, write, last_read(missed, write))
+                    yield _with_overwritten_read(race, accesses)
+
+
+def _with_overwritten_read(race: Race, accesses: list[Operation]) -> Race:
+    """In a find-or-create, the outdated value comes from the read that does find the row."""
+    read, missed, write, _ = race
+    for each in reversed(accesses) if read.found_nothing and race.overwrites else ():
+        is_own = each.worker == read.worker and not (each.is_write or each.found_nothing)
+        is_outdated = read.step < each.visible_at < min(missed.visible_at, write.step)
+        if is_own and is_outdated and each.selects(missed):
+            return race._replace(read=each)
+    return race
 
 
 class StaleRead(NamedTuple):

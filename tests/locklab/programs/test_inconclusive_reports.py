@@ -35,10 +35,10 @@ def test_the_most_specific_doubt_leads_with_its_next_step(stop):
     found = replace(found, probe_doubt=vague, other_doubts=(specific,), stop=stop)
     result = render_exploration(found)
     title, lead, *_ = result.text(Style()).split("\n\n")
-    assert title.startswith("UNDECIDED: Worker B did not get lock, but went on")
+    assert title.startswith("UNDECIDED: Worker B went on as if it had lock, although")
     assert lead.splitlines() == [
-        "Next: If that is the work, stop when the lock is busy. Otherwise, show where the work is: "
-        'print "labkit: effect NAME" in it.',
+        "Next: If that is the work, do it only under the lock, and stop when the lock is busy. "
+        'Otherwise, show where the work is: print "labkit: effect NAME" in it.',
         "Also: Worker B continued as if it had succeeded, but its work is missing.",
         "Reasons: unguarded_work, work_missing (docs/verdicts.md#reasons-for-undecided)",
     ]

@@ -128,7 +128,7 @@ def test_an_update_is_lost_only_if_the_second_read_is_not_used(used, anomaly):
 def test_other_rows_and_the_middle_of_a_poll_stay_folded():
     def score(me):
         sql = me.shared.db.execute
-        sql("UPDATE team SET n = n + 1 WHERE id = 2")
+        sql("UPDATE team SET n = n + 1 WHERE id > 1")
         reads = [sql("SELECT n FROM team WHERE id = 1").value for _ in range(3)]
         sql("UPDATE team SET n = ? WHERE id = 1", reads[-1] + 1)
 
