@@ -10,6 +10,7 @@ from locklab.stores.postgresql.backend import number_placeholders
 from locklab.stores.postgresql.metadata import MetadataConnection, T
 from locklab.stores.postgresql.passthrough import ClientSettings
 from locklab.stores.postgresql.server import PostgresServer
+from locklab.stores.postgresql.settings import READ_COMMITTED
 
 
 class MigrationConnection(MetadataConnection):
@@ -22,7 +23,9 @@ class MigrationConnection(MetadataConnection):
     def __init__(
         self, server: PostgresServer, database: str, schema: str, admit: Callable[[Statement], str]
     ) -> None:
-        super().__init__(server, database, schema, unlock_tables=lambda: None)
+        super().__init__(
+            server, database, schema, unlock_tables=lambda: None, isolation=READ_COMMITTED
+        )
         self._admit = admit
         self.run_sql("SELECT setseed(0)")
 
