@@ -68,7 +68,7 @@ class FromScratch:
         level: the isolation of both sessions.
     """
 
-    def __init__(self, level):
+    def __init__(self, level, snapshot_isolation=False):
         self._admin = mariadb_server().connect()
         self._ask("CREATE DATABASE IF NOT EXISTS from_scratch")
         self._ask("USE from_scratch")
@@ -77,6 +77,8 @@ class FromScratch:
         self._sessions = [mariadb_server().connect(database="from_scratch") for _ in "AB"]
         for session in self._sessions:
             session.query(f"SET SESSION TRANSACTION ISOLATION LEVEL {level}")
+            if self._ask("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'"):
+                session.query(f"SET innodb_snapshot_isolation = {snapshot_isolation:d}")
 
     def close(self):
         for session in (self._admin, *self._sessions):

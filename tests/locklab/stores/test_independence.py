@@ -39,7 +39,14 @@ CASES = {
 }
 
 
-def search(monkeypatch, case, isolation, merge):
+def reply_to(db, statement):
+    try:
+        return db.execute(statement).rows
+    except db.Error as error:
+        return error.args[0]
+
+
+def search(monkeypatch, case, isolation, merge, **options):
     """Return the number of schedules, and the sequences of replies that each worker can get."""
     sync, seen = Database._sync_server, set()
 
@@ -49,11 +56,11 @@ def search(monkeypatch, case, isolation, merge):
         sync(store)
 
     def setup(lab):
-        lab.shared.db = mariadb(*SCHEMA, isolation=isolation)
+        lab.shared.db = mariadb(*SCHEMA, isolation=isolation, **options)
 
     def worker(me):
         statements = ["BEGIN", *case[0], "COMMIT"] if me.name == "A" else case[1]
-        replies = repr([me.shared.db.execute(statement).rows for statement in statements])
+        replies = repr([reply_to(me.shared.db, statement) for statement in statements])
         seen.add(replies)
         return replies
 
@@ -69,4 +76,22 @@ def search(monkeypatch, case, isolation, merge):
 @pytest.mark.parametrize("name", CASES)
 def test_merging_changes_no_result(monkeypatch, name, isolation):
     merged, plain = (search(monkeypatch, CASES[name], isolation, merge) for merge in (True, False))
+    assert merged == plain
+
+
+#: Error 1020 in `note` releases A's lock in `item`, which changes the row that B claims.
+CONFLICT = (
+    [UPDATE, NOTES, "UPDATE note SET n = 2", UPDATE],
+    [NOTE, "BEGIN", CLAIM, "COMMIT"],
+)
+
+
+@pytest.mark.sample(1)
+@pytest.mark.mariadb_only
+@pytest.mark.parametrize("case", [CONFLICT, *CASES.values()], ids=["conflict", *CASES])
+def test_merging_changes_no_result_with_snapshot_isolation(monkeypatch, case):
+    merged, plain = (
+        search(monkeypatch, case, "REPEATABLE READ", merge, innodb_snapshot_isolation=True)
+        for merge in (True, False)
+    )
     assert merged == plain

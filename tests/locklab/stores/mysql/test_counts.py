@@ -36,7 +36,7 @@ def saying(statements):
     return worker
 
 
-def explored(programs, level):
+def explored(programs, level, snapshot_isolation=False):
     seen = set()
 
     def note(lab):
@@ -44,23 +44,25 @@ def explored(programs, level):
         seen.add((rows, lab.returned.get("A"), lab.returned.get("B")))
 
     def setup(lab):
-        lab.shared.bank = mariadb(*TABLES, isolation=level)
+        lab.shared.bank = mariadb(
+            *TABLES, isolation=level, innodb_snapshot_isolation=snapshot_isolation
+        )
 
     workers = {letter: saying(one) for letter, one in zip("AB", programs, strict=True)}
     return explore(workers, check=note, setup=setup, pauses=0).schedules, seen
 
 
-def compared(rng, count, most, level):
+def compared(rng, count, most, level, snapshot_isolation=False):
     """How many schedules were compared; stops at the first difference."""
     schedules = 0
-    with closing(FromScratch(level)) as plain:
+    with closing(FromScratch(level, snapshot_isolation)) as plain:
         for _ in range(count):
             programs = [program(rng, most) for _ in "AB"]
             try:
                 wanted = plain.schedules(programs)
             except Circle:  # an undetected deadlock has no final state to compare
                 continue
-            assert explored(programs, level) == wanted, programs
+            assert explored(programs, level, snapshot_isolation) == wanted, programs
             schedules += wanted[0]
     return schedules
 
@@ -68,6 +70,13 @@ def compared(rng, count, most, level):
 @pytest.mark.parametrize("level", LEVELS)
 def test_counts_and_final_states_match_runs_from_scratch(level):
     assert compared(random.Random(7), 6, 2, level) > 50
+
+
+@pytest.mark.repeat
+@pytest.mark.mariadb_only
+@pytest.mark.parametrize("level", [*LEVELS, "SERIALIZABLE", "READ UNCOMMITTED"])
+def test_they_also_match_with_snapshot_isolation(level):
+    assert compared(random.Random(7), 20, 2, level, snapshot_isolation=True) > 50
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ import pymysql
 import pytest
 
 from locklab import LabkitError, process, replay
+from locklab.command.database import declare
 from locklab.stores import mariadb
 from locklab.stores.mysql import installation, launcher, tables
 from locklab.stores.mysql import server as servers
@@ -285,3 +286,18 @@ def test_stored_code_loads_but_never_runs(log_in):
     assert "the trigger audit" in outcome(mariadb(*TABLES, *code), "DELETE FROM account")
     with pytest.raises(LabkitError, match="the trigger audit, but .* private server"):
         mariadb(*TABLES, *code, "DELETE FROM account").store()
+
+
+@pytest.mark.parametrize(("dialect", "switch"), [(None, "on"), ("mysql", "off")])
+def test_only_the_command_keeps_the_servers_isolation(log_in, admin, dialect, switch):
+    def settings(database):
+        return str(search(database, withdraw).server_uses[-1][1])
+
+    log_in(*MINIMAL)
+    admin("SET GLOBAL innodb_snapshot_isolation = ON, tx_isolation = 'READ-COMMITTED'")
+    try:
+        inherited, fixed = settings(declare(dialect, *TABLES)), settings(mariadb(*TABLES))
+    finally:
+        admin("SET GLOBAL innodb_snapshot_isolation = DEFAULT, tx_isolation = DEFAULT")
+    assert inherited == f"READ COMMITTED, innodb_snapshot_isolation {switch}"
+    assert fixed == "REPEATABLE READ, innodb_snapshot_isolation off"
