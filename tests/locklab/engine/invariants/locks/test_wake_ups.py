@@ -136,6 +136,7 @@ def test_a_stuck_waiter_is_named_instead_of_its_missing_work():
         release(me)
 
     assert "BLPOP signal 0 forever, although k is free" in check(worker).counterexample.reason
+    assert "BLPOP signal 0 forever" in check(worker, serializable_outcome).counterexample.reason
 
 
 def test_a_field_with_the_name_of_the_list_is_still_compared():
