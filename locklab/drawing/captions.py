@@ -46,7 +46,7 @@ def _describe_number(command: Command, value: int, transition: Transition) -> st
         if transition.before != transition.after:
             return "done"
         return "duplicate ignored" if value else "rejected"
-    if command.name in ("EVAL", "EVALSHA"):
+    if command.script:
         return _describe_script(value, transition)
     return str(value)
 
@@ -74,7 +74,7 @@ def _describe_script(value: int, transition: Transition) -> str:
         return f"token {value}"
     if value == 1 and old and not new:
         return "deleted"
-    if value == 1 and (renewed_keys(transition) or (old and _only_ttls_differ(transition))):
+    if value == 1 and (old or renewed_keys(transition)) and _only_ttls_differ(transition):
         return "renewed"
     return "0 (no effect)" if value == 0 and not old and not new else str(value)
 

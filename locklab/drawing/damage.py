@@ -86,8 +86,8 @@ def _stale_writes(story: Story) -> Iterator[Damage]:
         name = f"{key} {column}"
         if action == "read":
             last_read[worker, name] = at
-        read_at = last_read.get((worker, name))
-        if action not in ("overwrite", "insert") or read_at is None:
+        read_at = max(last_read.get((worker, each), 0) for each in (name, f"{key} "))
+        if action not in ("overwrite", "insert") or not read_at:
             continue
         committed_at = _committed_at(story, worker, key, at)
         for changed_at, other in story.accesses:
@@ -95,7 +95,8 @@ def _stale_writes(story: Story) -> Iterator[Damage]:
             if same_data and other.worker != worker and read_at < changed_at < committed_at:
                 subject = column or key.rpartition(".")[2]
                 label = f"overwrites {other.worker}'s write"
-                yield _repeated_work(story, key, changed_at, at) or Damage(
+                repeated = None if column else _repeated_work(story, key, changed_at, at)
+                yield repeated or Damage(
                     _sent_at(story, worker, at),
                     label if action == "overwrite" else "acts on a stale read",
                     f"{worker} read {subject} in step {read_at}, "

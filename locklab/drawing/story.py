@@ -29,8 +29,9 @@ from locklab.drawing.statements import wrote_rows
 from locklab.drawing.vocabulary import DELETED_BY, ENDINGS, NO_TTL, NONE, PAUSE, TIMED, WAITS
 from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.commands import REDIS_READS, RETURNED, Command, Ended, Waiting
+from locklab.engine.model.commands import REDIS_READS, RETURNED, SCRIPTS, Command, Ended, Waiting
 from locklab.engine.model.contents import differences
+from locklab.engine.model.redis_calls import Action
 from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Step, Trace, describe_delay
 from locklab.engine.model.transitions import Turn, key_of, qualified_key
@@ -170,7 +171,7 @@ class StepEffects:
 def step_effects(step: Step, locks: LockKeys = DEFAULT_LOCKS) -> StepEffects:
     turns, before, after = step.transition.turns, step.transition.before, step.transition.after
     changed = {key for side in differences(before, after) for key in side}
-    keys = tuple(sorted(changed | command_keys(step.transition.command)))
+    keys = tuple(sorted(changed | _step_keys(step.transition)))
     return StepEffects(
         marks=tuple((worker, _labelled(mark, step, locks)) for worker, mark in _marks(step)),
         ended=tuple(turn.worker for turn in turns if turn.ended is not None),
@@ -453,7 +454,9 @@ def kind_of(transition: Transition) -> str:
     """Whether a command read, wrote, was rejected, or never reached the server."""
     if transition.command is None or transition.reply is None:
         return UNSENT
-    return _kind(transition.command, resp.show(transition.reply), accepted(transition))
+    kind = _kind(transition.command, resp.show(transition.reply), accepted(transition))
+    only_reads = transition.calls and all(call.is_read_only for call in transition.calls)
+    return READ if only_reads and not (transition.command.script and kind == REFUSED) else kind
 
 
 def _kind(command: Command, reply: str, had_effect: bool) -> str:
@@ -476,9 +479,11 @@ def accepted(transition: Transition) -> bool:
         return False
     if transition.command.statement and wrote_rows(transition.reply):
         return True
+    if any(access.action.writes for access in transition.accesses):
+        return True
+    if transition.calls and not transition.command.script:  # A script may succeed without writing.
+        return False
     reply = resp.show(transition.reply)
-    if transition.command.name == "SET":  # a rejected SET ... GET returns the old value
-        return reply == "OK"
     return reply not in ("(nil)", "0") and not reply.startswith("(error)")
 
 
@@ -497,20 +502,22 @@ def command_keys(command: Command | None) -> set[str]:
         return set()
     keys: set[str] = set()
     for argv in command.argvs:
-        if argv[0].upper() in (b"EVAL", b"EVALSHA") and argv[2].isdigit():
+        if argv[0].decode("latin-1").upper() in SCRIPTS and argv[2].isdigit():
             keys.update(qualified_key(command, key) for key in argv[3 : 3 + int(argv[2])])
         elif len(argv) > 1 and argv[0].upper() not in (b"PING", b"MULTI", b"EXEC"):
             keys.add(key_of(command, argv))
     return keys
 
 
+def _step_keys(transition: Transition) -> set[str]:
+    written = {access.key for access in transition.accesses if access.action.writes}
+    return command_keys(transition.command) | written
+
+
 def _sets_key(transition: Transition, key: str) -> bool:
-    command = transition.command
-    return (
-        command is not None
-        and command.name in ("SET", "SETEX", "PSETEX", "SETNX")
-        and key in command_keys(command)
-        and accepted(transition)
+    return key in transition.after and any(
+        access[:3] in ((Action.OVERWRITE, key, ""), (Action.CLAIM, key, ""))
+        for access in transition.accesses
     )
 
 
@@ -539,7 +546,7 @@ def write_to(step: Step, key: str) -> Write | None:
     if "refused" in tokens:
         return Write(step.number, worker, False, before, after, token)
     if (
-        key in command_keys(transition.command)
+        key in _step_keys(transition)
         and transition.reply is not None
         and kind_of(transition) != READ
     ):

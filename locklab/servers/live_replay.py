@@ -188,6 +188,7 @@ class _LiveReplay:
             lost_writes=simulated.transition.lost_writes,
             blocked_until=reply.until if isinstance(reply, Waiting) else "",
             passed_deadlines=simulated.transition.passed_deadlines,
+            calls=simulated.transition.calls,
         )
         self._observe(transition)
         step = step_of(simulated.number, transition)

@@ -9,6 +9,8 @@ incidental       cache fills, heartbeats and errors, which are no evidence of wo
 business_data    requires that the workers reached the data that an invariant is about
 locks            `correct_lock`: its model of a lock, its rules, its search and its review
 ownership        infers which worker owns each lock in Redis
+lost_updates     the monitor of `no_lost_update`
+self_deadlock    the monitor of `no_self_deadlock`
 capacity         measures how many additional workers can enter the critical section
 effects          counts side effects, respecting idempotency keys
 serial           the serializability checks

@@ -17,17 +17,17 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
 from locklab.engine.model import schedule as moves
-from locklab.engine.model.commands import Command
+from locklab.engine.model.commands import Argv, Command
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.formatting import format_value
-from locklab.engine.model.store import Contents, Stream, without_database
+from locklab.engine.model.redis_calls import Action
+from locklab.engine.model.store import Contents, Key, Stream, without_database
 from locklab.engine.model.transitions import Transition, renewed_keys
 
 Location = tuple[str, str]  # a key and its field or member, which is "" for a whole key
 
 #: Kinds of step in which the worker receives the reply, possibly late.
 DELIVERS_REPLY = (moves.RUN, moves.LATE_REPLY)
-COUNTER_COMMANDS = {"INCR", "INCRBY", "DECR", "DECRBY", "HINCRBY", "ZINCRBY"}
 FREE_VALUES = (b"", b"0", b"false")
 #: A count, amount or status code. It is too short to be a timestamp or a token.
 _SMALL_INTEGER = re.compile(rb"-?[0-9]{1,8}")
@@ -37,7 +37,7 @@ UNIQUE_TOKEN = re.compile(rb"(?<![\w-])(token-)?[A-Z]-[0-9]+(?![\w-])|[0-9a-f-]{
 _ACQUIRE_COMMANDS = re.compile(rb"(?i)\b(SET|SETNX|HSET|HSETNX|SADD|ZADD|H?INCR(BY)?)\b")
 #: Commands that consume a queue or prune old entries, which does not count as a release.
 _POP_OR_TRIM_COMMANDS = re.compile(
-    rb"(?i)\b(B?[LR]POP\w*|B?LMOVE|B?[LZ]MPOP|B?ZPOP\w+|LREM|LTRIM|ZREMRANGE\w+)\b"
+    r"B?[LR]POP\w*|B?LMOVE|B?[LZ]MPOP|B?ZPOP\w+|LREM|LTRIM|ZREMRANGE\w+"
 )
 
 
@@ -62,12 +62,15 @@ class OwnedLock(NamedTuple):
         """Whether `worker` may use `command` to release or renew this lock, which holds `value`."""
         if worker == self.owner or (worker, True) in self.delegates:
             return True
-        token = _token(self.member, value)
-        return (
-            (worker, False) in self.delegates
-            and token is not None
-            and (any(_contains_token(word, token) for argv in command.argvs for word in argv))
-        )
+        return (worker, False) in self.delegates and sends_token(command.argvs, self.member, value)
+
+
+def sends_token(argvs: tuple[Argv, ...], member: str, value: Any) -> bool:
+    """Whether a request contains the owner token of a lock."""
+    token = _token(member, value)
+    return token is not None and any(
+        _contains_token(word, token) for argv in argvs for word in argv
+    )
 
 
 def occupied(contents: Contents, covers: Callable[[str], bool]) -> dict[Location, Any]:
@@ -91,6 +94,24 @@ def members_of(value: Any) -> Iterable[tuple[str, Any]]:
         return [(decode_name(name), item) for name, item in value.items()]
     is_set = type(value).__name__.endswith("Set") or isinstance(value, set)
     return [(decode_name(item), True) for item in value] if is_set else [("", value)]
+
+
+def values_in(entry: Key | None) -> dict[str, Any]:
+    """Return a Redis key's values by member. A list's elements are numbered from both ends."""
+    if entry is None or entry.row:
+        return {}
+    if isinstance(items := entry.value, list):
+        return {str(index): items[index] for index in range(-len(items), len(items))}
+    return dict(members_of(items))
+
+
+def changed_members(transition: Transition) -> set[Location]:
+    """Return the members, as `values_in` names them, that a command added, changed or removed."""
+    changed = set()
+    for key in {key for call in transition.calls for key in call.written}:
+        old, new = values_in(transition.before.get(key)), values_in(transition.after.get(key))
+        changed |= {(key, member) for member in old | new if old.get(member) != new.get(member)}
+    return changed
 
 
 def owners(
@@ -139,8 +160,13 @@ def _record_write(
 
 
 def is_counter_update(transition: Transition) -> bool:
-    """Whether the step is an increment or decrement, which neither transfers nor frees a lock."""
-    return transition.command is not None and transition.command.name in COUNTER_COMMANDS
+    """Whether the step only increments or decrements, which neither transfers nor frees a lock.
+
+    A script does not count, because it may decide whether to, as a reentrant lock does.
+    """
+    writes = {access.action for access in transition.accesses if access.action.writes}
+    is_scripted = any(call.in_script for call in transition.calls)
+    return writes - {Action.EXPIRE} == {Action.INCREMENT} and not is_scripted
 
 
 def _update_delegates(lock: OwnedLock, transition: Transition, value: Any) -> OwnedLock:
@@ -223,7 +249,11 @@ def wrongly_renewed(
     extended = _new_expiries(transition)
     own_keys = {lock.key for lock in ownership if lock.owner == worker}
     for lock in sorted(memory):
-        if lock.location in after and not lock.authorizes(worker, command, before[lock.location]):
+        if lock.authorizes(worker, command, before.get(lock.location)):
+            continue
+        if lock.key in renewed_keys(transition) and lock.key not in transition.after:
+            return lock  # The new deadline has already passed.
+        if lock.location in after:
             has_ttl = transition.before[lock.key].expires_at_ms is not None
             value = after[lock.location]
             rewritten = value != before[lock.location] and not is_counter_update(transition)
@@ -255,7 +285,7 @@ def released(
         return set()
     before, after = occupied(transition.before, covers), occupied(transition.after, covers)
     argv = [word for command_words in transition.command.argvs for word in command_words]
-    pops_or_trims = any(map(_POP_OR_TRIM_COMMANDS.search, argv))
+    pops_or_trims = any(_POP_OR_TRIM_COMMANDS.fullmatch(call.name) for call in transition.calls)
     return {
         (key, member)
         for key, member in before.keys() - after.keys()

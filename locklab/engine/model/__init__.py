@@ -10,6 +10,7 @@ external      the interface of an external program, such as a PHP script
 adapter       defaults for the members that users' own stores and programs lack
 contents      comparing and searching contents without visiting every row
 transitions   the effects of one step on the workers and the stores
+redis_calls   what each Redis command read and wrote, also in a transaction or script
 trace         a complete execution, formatted for the user
 exchanges     the commands of a trace, paired with their replies
 verdict       verdicts, doubts, and the reasons why a search stops early

@@ -80,6 +80,7 @@ REDIS_READS = frozenset({
     "LRANGE", "HGET", "HMGET", "HGETALL", "HEXISTS", "HLEN", "SCARD", "SISMEMBER", "SMEMBERS",
     "ZCARD", "ZCOUNT", "ZRANGE", "ZRANGEBYSCORE", "ZRANK", "ZSCORE", "XLEN", "XRANGE",
 })  # fmt: skip
+SCRIPTS = frozenset({"EVAL", "EVALSHA", "FCALL", "FCALL_RO"})
 STREAM_READS = frozenset({"XREAD", "XREADGROUP"})
 #: Supported Redis commands that can block until data is available.
 BLOCKING = frozenset({"BLPOP", "BRPOP", "BLMOVE", "BRPOPLPUSH", *STREAM_READS})
@@ -126,6 +127,12 @@ class Command:
     def name(self) -> str:
         """The uppercase command name, or EXEC for a transaction."""
         return self.argvs[-1][0].decode("utf-8", "replace").upper()
+
+    @property
+    def script(self) -> bytes:
+        """The source of the Lua scripts that it calls, or the name of the function, if any."""
+        calls = (argv for argv in self.argvs if argv[0].decode("latin-1").upper() in SCRIPTS)
+        return b"".join(word for argv in calls for word in argv[1:2])
 
     @property
     def statement(self) -> Statement | None:

@@ -14,6 +14,7 @@ import contextlib
 import copy
 import functools
 import inspect
+import itertools
 import math
 import queue
 import random
@@ -198,6 +199,12 @@ class FakeConnection(FakeSocket):
         """Return the command to run for a script's `redis.call`."""
         return argv
 
+    def on_call(
+        self, argv: tuple[bytes, ...], keys: list[bytes], run: Callable[[], Any], *, in_script: bool
+    ) -> Any:
+        """Wrap each command that runs, also in a transaction or script. Errors are returned."""
+        return run()
+
     def lua_libraries(self, runtime: Any) -> Mapping[bytes, Mapping[bytes, Any]]:
         """Return Lua libraries that extend or override those of fakeredis."""
         return {}
@@ -247,6 +254,12 @@ class FakeConnection(FakeSocket):
 
     def put_response(self, msg: Any) -> None:
         self.on_reply(msg)
+
+    def _run_command(self, func: Any, sig: Signature, args: list[Any], from_script: bool) -> Any:
+        types: Iterable[Any] = itertools.chain(sig.fixed, itertools.cycle(sig.repeat))
+        keys = [word for word, kind in zip(args, types, strict=False) if isinstance(kind, Key)]
+        run = functools.partial(super()._run_command, func, sig, args, from_script)
+        return self.on_call((sig.name.encode(), *args), keys, run, in_script=from_script)
 
     def _decode_result(self, result: Any) -> Any:
         """Keep simple strings and errors distinguishable from bulk strings."""

@@ -173,6 +173,20 @@ def test_fakeredis_has_no_command_that_we_have_not_reviewed():
     )
 
 
+def test_each_command_of_a_transaction_or_script_is_observed(a):
+    calls = []
+
+    def on_call(argv, keys, run, *, in_script):
+        calls.append((argv[0], keys, in_script))
+        return run()
+
+    a.execute(b"MULTI")
+    a.execute(b"EVAL", b"redis.call('MSET', 'j', 1, 'k', 2)", b"0")
+    a.on_call = on_call
+    a.execute(b"EXEC")
+    assert calls == [(b"exec", [], False), (b"eval", [], False), (b"mset", [b"j", b"k"], True)]
+
+
 def test_function_libraries_can_be_read_and_removed(server, a):
     code = b"#!lua name=shop\nredis.register_function('f', function() end)"
     a.execute(b"FUNCTION", b"LOAD", code)
