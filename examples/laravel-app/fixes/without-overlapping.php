@@ -27,8 +27,8 @@ class PlaceOrder implements ShouldQueue
 
     public function handle(): void
     {
-        DB::transaction(function () {
-            $product = Product::findOrFail($this->productId);
+        $product = Product::findOrFail($this->productId);
+        DB::transaction(function () use ($product) {
             if ($product->stock > 0) {
                 $product->decrement('stock');
                 Order::create(['product_id' => $this->productId, 'customer' => $this->customer]);

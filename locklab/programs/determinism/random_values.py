@@ -312,6 +312,7 @@ class ValueMap:
         self._worker = worker
         self._actual_values: dict[bytes, bytes] = {}  # keyed by canonical value
         self._php_timestamps: set[bytes] = set()
+        self._masks: dict[bytes, bytes] = {}  # keyed by actual value
 
     def possibly_random(self, lines: tuple[Argv, ...]) -> set[bytes]:
         """Return the unmapped parts that might vary. Only a second run can show whether they do.
@@ -417,10 +418,14 @@ class ValueMap:
     def bind(self, canonical: bytes, actual: bytes) -> None:
         self._actual_values[canonical] = actual
 
+    def mask(self, canonical: bytes, actual: bytes) -> None:
+        """Like `bind`, for text that is only logged, so that replies need no translation."""
+        self._masks[actual] = canonical
+
     def canonicalize(self, lines: tuple[Argv, ...]) -> tuple[Argv, ...]:
         """Replace this run's actual values by their canonical values."""
         substitute = _replacer(
-            {actual: canonical for canonical, actual in self._actual_values.items()}
+            self._masks | {actual: canonical for canonical, actual in self._actual_values.items()}
         )
         return tuple(tuple(map(substitute, line)) for line in lines)
 

@@ -179,6 +179,14 @@ def test_postgresql_folds_letters_and_sorts_by_code_point(monkeypatch):
             assert session.run_sql("SELECT lower('Ä'), 'Z' < 'a', 'z' < 'Ä'") == [[("ä", "t", "t")]]
 
 
+@pytest.mark.needs("php", "mariadb")
+def test_a_stored_error_may_name_the_port_as_laravel_does():
+    store = "$db->prepare('INSERT INTO note VALUES (?)')->execute([$error]);"
+    code = f"{PHP} $error = 'Host: 127.0.0.1, Port: ' . getenv('DB_PORT'); {store}"
+    worker = process(["php", "-r", f"{code} $db->query('SELECT * FROM note');"], database="db")
+    assert report(declare("mariadb", "CREATE TABLE note (body TEXT)"), worker).startswith("PASSED")
+
+
 def test_workers_get_postgres_db():
     assert database_environment("postgresql", "shop", 1)["POSTGRES_DB"] == "shop"
     assert "POSTGRES_DB" not in database_environment("mysql", "shop", 1)
