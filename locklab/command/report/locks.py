@@ -286,6 +286,8 @@ def _outside(lock: LeaseSpan, own: list[Operation], trace: Trace) -> Iterator[Mi
 def _without(key: str, unlocked: list[Operation], trace: Trace) -> Iterator[Misuse]:
     """A worker asked for the lock, was refused or timed out, and did the work."""
     for work in unlocked:
+        if blocking_read(work.exchange.command):  # It may only be waiting for the lock.
+            continue
         uses = [each for each in uses_of(key, trace) if each.sent.number < work.step]
         own = [each for each in uses if each.worker == work.worker]
         if not (tries := [each.sent for each in own]):

@@ -5,6 +5,7 @@ from functools import partial
 import pytest
 
 from locklab import correct_lock, explore, serializable_outcome
+from locklab.command.report.diagnosis import diagnose
 from locklab.engine.model.verdict import Reason, Verdict
 from tests.locklab.engine.invariants.locks.workers import (
     acquire,
@@ -136,7 +137,8 @@ def test_a_stuck_waiter_is_named_instead_of_its_missing_work():
         release(me)
 
     assert "BLPOP signal 0 forever, although k is free" in check(worker).counterexample.reason
-    assert "BLPOP signal 0 forever" in check(worker, serializable_outcome).counterexample.reason
+    failure = check(worker, serializable_outcome).counterexample
+    assert "BLPOP signal 0 forever" in failure.reason and not diagnose(failure.trace).misuse
 
 
 def test_a_field_with_the_name_of_the_list_is_still_compared():
