@@ -34,7 +34,8 @@ _DATA_LAYER = re.compile(
     r"/(class-wpdb|wp-db|wp-content/db|object-cache)\.php$|/lib(64)?/python[\d.]+t?/(?!\w+-packages)"
     r"|/(illuminate/(database|redis|support|collections)|doctrine/(dbal|orm)|predis)/"
     r"|/symfony/(component/)?lock/"
-    r"|-packages/(redis|valkey|\w*mysql\w*|psycopg\w*|asyncpg|sqlalchemy|django/(db|utils))/",
+    r"|-packages/(redis|valkey|\w*mysql\w*|psycopg\w*|asyncpg|sqlalchemy|django/(db|utils))/"
+    r"|-packages/kombu/",
     re.IGNORECASE,
 )
 #: A script such as artisan says nothing either, if its line only starts the framework.

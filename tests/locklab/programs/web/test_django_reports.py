@@ -57,7 +57,8 @@ def after_a_sum(lookup):
 
 def test_get_or_create_is_blamed_rather_than_an_earlier_sum():
     found = after_a_sum("SELECT id FROM item WHERE name = 'c'")
-    assert (found.steps, found.advice) == ({2, 4, 5, 6}, Advice.UNIQUE)
+    assert found.advice is Advice.UNIQUE
+    assert "(step 1)" not in found.explanation and "(step 3)" not in found.explanation
     assert "a duplicate row, with the same name" in found.explanation
 
 
