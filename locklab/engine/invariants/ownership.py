@@ -34,7 +34,9 @@ _SMALL_INTEGER = re.compile(rb"-?[0-9]{1,8}")
 #: A token from `me.token()`, a token of an external program, or a random hexadecimal string.
 UNIQUE_TOKEN = re.compile(rb"(?<![\w-])(token-)?[A-Z]-[0-9]+(?![\w-])|[0-9a-f-]{16,}")
 #: Commands that can acquire a lock. The pattern also finds them inside Lua scripts.
-_ACQUIRE_COMMANDS = re.compile(rb"(?i)\b(SET|SETNX|HSET|HSETNX|SADD|ZADD|H?INCR(BY)?)\b")
+_ACQUIRE_COMMANDS = re.compile(
+    rb"(?i)\b([HM]?SET(NX)?|P?SETEX|GETSET|HMSET|SADD|ZADD|H?INCR(BY)?)\b"
+)
 #: Commands that consume a queue or prune old entries, which does not count as a release.
 _POP_OR_TRIM_COMMANDS = re.compile(
     r"B?[LR]POP\w*|B?LMOVE|B?[LZ]MPOP|B?ZPOP\w+|LREM|LTRIM|ZREMRANGE\w+"
