@@ -135,16 +135,13 @@ class Retries:
         actual, expected = self._starts(result)
         for worker in workers:
             retry, first = serial.try_alone(worker, actual), serial.try_alone(worker, expected)
-            if not (retry and first and self._work(first)) or self._work(retry) != self._work(
-                first
-            ):
+            if not (retry and first and (work := self._work(first)) and self._work(retry) == work):
                 return False
             actual, expected = retry.store_state, first.store_state
             outputs = serial.origin.outputs_of(retry), serial.origin.outputs_of(first)
             rewritten = set(_targets(retry.steps))
-            if any(_is_in(e, rewritten) for e in extra) or compare(
-                actual, expected, fills, outputs
-            ):
+            is_refilled = any(_is_in(each, rewritten) for each in extra)
+            if is_refilled or compare(actual, expected, fills, outputs):
                 return False
         is_changed = any(_is_in(each, targets) for each in compare(store_state, actual))
         return not (is_changed or compare(actual, expected))
