@@ -132,3 +132,22 @@ def test_jupyter_may_run_as_root_and_listens_only_on_localhost(monkeypatch, user
     options = opening.jupyter_options(Path("notebooks"))
     assert ("--allow-root" in options) == (user == 0)
     assert "--ServerApp.ip=127.0.0.1" in options
+
+
+@pytest.mark.parametrize(
+    "manager",
+    [
+        "jupyter_client.manager.KernelManager",
+        "jupyter_server.services.kernels.kernelmanager.MappingKernelManager",
+    ],
+)
+def test_an_older_jupyter_is_not_asked_to_encrypt(monkeypatch, manager):
+    monkeypatch.delattr(f"{manager}.transport_encryption")
+    assert "encryption" not in str(opening.jupyter_options(Path("notebooks")))
+
+
+@pytest.mark.parametrize("has_curve", [True, False])
+def test_kernels_are_encrypted_if_zeromq_can(monkeypatch, has_curve):
+    monkeypatch.setattr("zmq.has", lambda feature: has_curve)
+    option = "--MappingKernelManager.transport_encryption=auto"
+    assert (option in opening.jupyter_options(Path("notebooks"))) == has_curve
