@@ -23,6 +23,7 @@ from lockcourse.ttl.files.logs import reject_log
 from lockcourse.ttl.files.numerals import has_unit, is_duration, normalize_characters, parse_values
 from lockcourse.ttl.files.tables import (
     Line,
+    explain_invalid_json,
     extract_column,
     is_decoration,
     parse_json_table,
@@ -217,7 +218,8 @@ def read_durations(
         source = Path(source)
     if isinstance(source, Path):
         text, _ = read_text(source, MAX_BYTES)
-        return _read(text, origin or source.name, True, unit, column, decimal, leave_out)
+        with explain_invalid_json(text, source.name):
+            return _read(text, origin or source.name, True, unit, column, decimal, leave_out)
     check_size(len(source), MAX_BYTES, origin or "The text")
     return _read(source, origin, False, unit, column, decimal, leave_out)
 
@@ -243,7 +245,9 @@ def read_upload(
 ) -> Durations:
     """Read durations from an uploaded file. The options are those of `read_durations`."""
     check_size(len(content), MAX_BYTES, name)
-    return _read(decode_text(content, name)[0], name, True, unit, column, decimal, leave_out)
+    text, _ = decode_text(content, name)
+    with explain_invalid_json(text, name):
+        return _read(text, name, True, unit, column, decimal, leave_out)
 
 
 def _read(

@@ -14,6 +14,7 @@ import re
 import sys
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
@@ -36,6 +37,7 @@ from lockcourse.ttl.files.units import (
     split_words,
 )
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.reading import json_problem
 
 Row = tuple[int, list[str]]  #: (line number, cells)
 Line = tuple[int, str]
@@ -45,6 +47,7 @@ _EXTRACT_HINT = (
     "If the durations are embedded in other text, extract them first: grep -oE "
     "'[0-9.]+ ?m?s\\b' runs.log > times.txt"
 )
+_NOT_SPACE = re.compile(r"\S")
 #: The cell for a key that a JSON object lacks. JSON logs often mix several kinds of record.
 MISSING = "\0"
 _SAMPLE_ROWS = 200  #: the number of rows used to detect the layout
@@ -387,12 +390,32 @@ def parse_json_table(
     return Table(names, [(1, names)], [], rows)
 
 
-def _objects(text: str) -> list[Any]:
+@contextmanager
+def explain_invalid_json(text: str, name: str) -> Iterator[None]:
+    """If a `.json` file cannot be read in any format, report its syntax error, if it has one."""
     try:
-        document = json.loads(text)
-    except ValueError:
-        return [json.loads(line) for line in text.splitlines() if line.strip()]
-    return document if isinstance(document, list) else [document]
+        yield
+    except LabkitError:
+        if name.lower().endswith(".json"):
+            try:
+                _objects(text)
+            except ValueError as error:
+                raise LabkitError(
+                    f"{name} is not valid JSON: {json_problem(error)}. Correct the file, or "
+                    "export it again."
+                ) from None
+            except RecursionError:
+                pass  # The first error says so.
+        raise
+
+
+def _objects(text: str) -> list[Any]:
+    """Parse one JSON document, or several in a row, as in JSON Lines."""
+    decoder, documents, end = json.JSONDecoder(), [], 0
+    while start := _NOT_SPACE.search(text, end):
+        document, end = decoder.raw_decode(text, start.start())
+        documents.append(document)
+    return documents[0] if len(documents) == 1 and isinstance(documents[0], list) else documents
 
 
 def _flatten(entry: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, str]]:

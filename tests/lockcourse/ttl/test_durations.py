@@ -8,7 +8,7 @@ import pytest
 
 from labkit.ttl import example_durations
 from lockcourse.ttl.files import durations
-from lockcourse.ttl.files.durations import read_durations
+from lockcourse.ttl.files.durations import read_durations, read_upload
 from locklab.engine.model.errors import LabkitError
 from tests.lockcourse.ttl.corpus import ASKED, READ, WRONG, judged, samples
 from tests.lockcourse.ttl.example import RUNS, example_csv
@@ -396,3 +396,25 @@ def test_input_with_too_many_lines_or_values_is_rejected(monkeypatch, text, limi
     assert len(read_durations("300\r\n" * 10)) == 10
     with pytest.raises(LabkitError, match=f"exceeds the limit of {limit}"):
         read_durations(text)
+
+
+@pytest.mark.parametrize(
+    ("text", "problem"),
+    [
+        ('```json\n[\n{"ms": 12},\n{"ms": 13}\n]\n```', "line 1 has a Markdown code fence"),
+        ('[\n// Monday\n{"ms": 12},\n{"ms": 13}\n]', "line 2 has a comment"),
+        ("[\n12, // Monday\n13\n]", "line 2 has a comment"),
+        ('[{"ms": 12},\n{"ms": 13', ".* line 2"),
+        ('{"ms": 12}\n{"ms": 13}\n{"ms": ', ".* line 3"),
+    ],
+)
+def test_a_broken_json_file_gets_its_syntax_error(tmp_path, text, problem):
+    (path := tmp_path / "runs.json").write_text(text)
+    for read in (lambda: read_durations(path), lambda: read_upload(text.encode(), path.name)):
+        with pytest.raises(LabkitError, match=f"runs.json is not valid JSON: {problem}"):
+            read()
+
+
+def test_valid_json_keeps_its_own_error():
+    with pytest.raises(LabkitError, match="soon"):
+        read_upload(b'[{"ms": 12}, {"ms": "soon"}]', "runs.json")
