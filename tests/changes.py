@@ -3,6 +3,7 @@
 import re
 import subprocess
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path, PurePosixPath
 
 from tests.groups import GROUPS, group_of
@@ -31,8 +32,18 @@ COVERED_BY: dict[str, set[str]] = {
     "lockcourse/checklist/": ALL - {"graders", "stores"},
     PATTERNS: {"patterns", "checklist", "contract"},
     "lockcourse/exercises/": CHAPTERS | {"graders", "releases"},
+    "lockcourse/kit/": CHAPTERS | {"packaging"},
+    "lockcourse/kit/exercises.toml": {"course"},
+    "lockcourse/kit/outlines/": {"course", "workbook"},
+    "lockcourse/workbook/progress.toml": CHAPTERS | {"releases"},
     "tests/lockcourse/checklist/patterns/": {"patterns", "checklist", "contract"},
 }
+#: A chapter's notebook, slides, graders, or their tests.
+_CHAPTER_FILE = re.compile(
+    r"(notebooks/|lockcourse/kit/outlines/|(tests/)?lockcourse/exercises/(test_)?ch)"
+    r"(?P<number>\d\db?|one)(-[\w-]+\.ipynb|\.jinja|\.py)"
+)
+_EXERCISE_LISTS = {"lockcourse/workbook/progress.toml", "lockcourse/kit/exercises.toml"}
 
 
 class GitError(Exception):
@@ -97,7 +108,13 @@ def select(paths: list[str]) -> Selection:
 
 
 def _groups_for(path: str) -> set[str]:
-    if _is_standalone_test(path):
+    if _is_test(path):
+        return set().union(*map(_own_groups, _with_importers(path)))
+    return _own_groups(path)
+
+
+def _own_groups(path: str) -> set[str]:
+    if _is_test(path):
         return {group_of(path)}
     if path.endswith("package-lock.json"):
         return ALL
@@ -105,13 +122,26 @@ def _groups_for(path: str) -> set[str]:
     return COVERED_BY.get(prefix, ALL)
 
 
-def _is_standalone_test(path: str) -> bool:
-    """Whether this is a file of tests that no other file imports."""
-    if not re.fullmatch(r"tests/(.*/)?test_\w+\.py", path):
-        return False
-    name = PurePosixPath(path).stem
-    imports = re.compile(rf"^\s*(from|import) tests\b(.*|.*\([^)]*)\b{name}\b", re.MULTILINE)
-    return not any(imports.search(file.read_text("utf-8")) for file in ROOT.glob("tests/**/*.py"))
+def _is_test(path: str) -> bool:
+    return re.fullmatch(r"tests/(.*/)?test_\w+\.py", path) is not None
+
+
+def _with_importers(test: str) -> list[str]:
+    """List a file of tests and the files that import it, directly or through other tests."""
+    paths = [test]
+    for path in filter(_is_test, paths):  # The list grows during the loop.
+        name = PurePosixPath(path).stem
+        imports = re.compile(rf"^\s*(from|import) tests\b(.*|.*\([^)]*)\b{name}\b", re.MULTILINE)
+        for other, source in _test_sources().items():
+            if other not in paths and name in source and imports.search(source):
+                paths.append(other)
+    return paths
+
+
+@cache
+def _test_sources() -> dict[str, str]:
+    files = ROOT.glob("tests/**/*.py")
+    return {file.relative_to(ROOT).as_posix(): file.read_text("utf-8") for file in files}
 
 
 def _patterns(paths: list[str]) -> list[str]:
@@ -129,8 +159,10 @@ def _patterns(paths: list[str]) -> list[str]:
 
 
 def _other_chapters(paths: list[str]) -> list[str]:
-    """If only notebooks changed, list the rest."""
-    names = {f"notebooks/{file.name}": file.stem for file in ROOT.glob("notebooks/*.ipynb")}
-    if not paths or not names.keys() >= {*paths}:
+    """If only the files of some chapters changed, list the other notebooks."""
+    matches = [_CHAPTER_FILE.fullmatch(path) for path in paths if path not in _EXERCISE_LISTS]
+    if not matches or not all(matches):
         return []
-    return sorted(name for path, name in names.items() if path not in paths)
+    changed = {match["number"] for match in matches if match}
+    names = (file.stem for file in ROOT.glob("notebooks/*.ipynb"))
+    return sorted(name for name in names if name.partition("-")[0] not in changed)

@@ -141,13 +141,13 @@ def test_a_grader_that_raises_still_leaves_an_attempt(folder):
 
 def test_a_real_grader_and_the_report():
     exercises.ch04.safe_refund("UPDATE customers SET credit = 0")
-    assert repr(labkit.progress()) == "Lock Lab: 04 0/2 (tried: safe-refund)"
+    assert re.fullmatch(r"Lock Lab: 04 0/\d+ \(tried: safe-refund\)", repr(labkit.progress()))
     assert "from the checkout: <i>tried, not solved yet" in labkit.progress()._repr_html_()
     exercises.ch04.safe_refund(
         "UPDATE customers SET credit = credit + 20, fence = fence + 1 WHERE id = 1"
     )
     exercises.ch04.safe_refund("UPDATE customers SET credit = 0")
-    assert repr(labkit.progress()) == "Lock Lab: 04 1/2"
+    assert re.fullmatch(r"Lock Lab: 04 1/\d+", repr(labkit.progress()))
     assert "You have solved 1 of" in labkit.progress()._repr_html_()
 
 

@@ -30,7 +30,6 @@ def test_the_tables_name_only_existing_paths_and_groups():
         "a-new-folder/file.txt",
         "tests/conftest.py",
         "tests/notebooks/listings.py",
-        "tests/locklab/servers/test_launcher.py",  # other tests import from it
     ],
 )
 def test_the_checker_a_lock_file_an_unmapped_path_or_shared_test_code_selects_everything(path):
@@ -41,6 +40,25 @@ def test_the_checker_a_lock_file_an_unmapped_path_or_shared_test_code_selects_ev
 
 def test_a_file_of_tests_selects_its_group_and_the_linters():
     assert select(["tests/locklab/sql/test_statement.py"]).groups == ["engine", "project"]
+
+
+def test_an_imported_test_also_selects_the_groups_of_its_importers():
+    groups = select(["tests/lockcourse/exercises/test_ch02.py"]).groups
+    assert groups == ["workbook", "releases", "project"]
+
+
+def test_a_new_exercise_selects_neither_the_checker_nor_the_checklist():
+    paths = [
+        "lockcourse/workbook/progress.toml",
+        "lockcourse/exercises/ch02.py",
+        "notebooks/02-acquire-and-release.ipynb",
+        "lockcourse/kit/exercises.toml",
+        "lockcourse/kit/outlines/02.jinja",
+        "tests/lockcourse/exercises/test_ch02.py",
+    ]
+    groups = ["workbook", "graders", "contract", "course", "website", "releases", "project"]
+    assert select(paths).groups == groups
+    assert select(paths).other_chapters == select(paths[2:3]).other_chapters != []
 
 
 def test_a_pattern_selects_its_variants_and_the_scenarios_that_use_it():
