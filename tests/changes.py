@@ -52,21 +52,27 @@ class GitError(Exception):
 
 @dataclass(frozen=True)
 class Selection:
-    """Groups of tests, which `patterns` and `other_chapters` can narrow.
+    """Groups of tests, which the other attributes can narrow.
 
     Attributes:
         patterns: the patterns to sweep. Empty means all of them.
         other_chapters: the names of the notebooks whose own tests are left out.
+        lock_chapters: the chapters whose locks the contract tests. Empty means every lock.
     """
 
     groups: list[str]
     patterns: list[str]
     other_chapters: list[str]
+    lock_chapters: list[str]
 
     def arguments(self) -> list[str]:
         arguments = [f"--group={group}" for group in self.groups]
-        if self.other_chapters:
-            arguments += ["-k", f"not ({' or '.join(self.other_chapters)})"]
+        left_out = list(self.other_chapters)
+        if self.lock_chapters:  # Such a test's ID is like test_stalls[02-Cache-lock].
+            changed = " or ".join(f"[{number}-" for number in self.lock_chapters)
+            left_out.append(f"(lock_contract and repeat and not ({changed}))")
+        if left_out:
+            arguments += ["-k", f"not ({' or '.join(left_out)})"]
         return arguments
 
     def __str__(self) -> str:
@@ -104,6 +110,7 @@ def select(paths: list[str]) -> Selection:
         [group for group in GROUPS if group in selected],
         _patterns([path for path in paths if "patterns" in groups[path]]),
         _other_chapters([path for path in paths if groups[path] & CHAPTERS]),
+        _chapters([path for path in paths if "contract" in groups[path]]),
     )
 
 
@@ -158,11 +165,13 @@ def _patterns(paths: list[str]) -> list[str]:
     return patterns
 
 
-def _other_chapters(paths: list[str]) -> list[str]:
-    """If only the files of some chapters changed, list the other notebooks."""
+def _chapters(paths: list[str]) -> list[str]:
+    """If only the files of some chapters changed, list their numbers."""
     matches = [_CHAPTER_FILE.fullmatch(path) for path in paths if path not in _EXERCISE_LISTS]
-    if not matches or not all(matches):
-        return []
-    changed = {match["number"] for match in matches if match}
+    return sorted({match["number"] for match in matches if match}) if all(matches) else []
+
+
+def _other_chapters(paths: list[str]) -> list[str]:
+    changed = _chapters(paths)
     names = (file.stem for file in ROOT.glob("notebooks/*.ipynb"))
-    return sorted(name for name in names if name.partition("-")[0] not in changed)
+    return sorted(name for name in names if changed and name.partition("-")[0] not in changed)

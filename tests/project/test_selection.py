@@ -106,6 +106,15 @@ def test_a_changed_chapter_runs_in_a_learners_installation():
     assert re.findall(r"test_first_run.py::\w+\[(.*)]", output) == ["05-let-the-database-decide"]
 
 
+@pytest.mark.slow
+def test_a_chapter_runs_the_contracts_repeats_only_for_its_own_locks():
+    options = ["--collect-only", "-q", "--tier=repeats", *select([CHAPTER]).arguments()]
+    command = [sys.executable, "-m", "pytest", *options, "tests/lock_contract"]
+    output = subprocess.check_output(command, cwd=ROOT, text=True)
+    assert set(re.findall(r"::\w+\[(\w+)", output)) == {"05"}
+    assert select([CHAPTER, PATTERN]).lock_chapters == []
+
+
 def test_changes_include_commits_edits_both_names_of_a_move_and_new_files(tmp_path):
     def git(*arguments):
         author = ["-c", "user.name=test", "-c", "user.email=test@example.invalid"]
