@@ -24,7 +24,8 @@ EDITIONS = {
 def is_definition(statement):
     """Other statements run searches or start servers, and no recording depends on them."""
     if isinstance(statement, ast.Assign):
-        return not any(isinstance(node, ast.Call) for node in ast.walk(statement))
+        calls = {ast.unparse(node) for node in ast.walk(statement) if isinstance(node, ast.Call)}
+        return calls <= {"postgres_or_sqlite()"}
     return isinstance(statement, DEFINITION)
 
 

@@ -102,6 +102,7 @@ def test_every_imported_package_is_a_declared_dependency():
     known = asked | {*PACKAGES, *sys.stdlib_module_names}
     # They come with ipywidgets and nbclient, and are the same project.
     known |= {"IPython", "traitlets"}
+    known |= {"jupyter_client", "jupyter_server", "zmq"}  # JupyterLab cannot run without these.
     optional = {r.name.replace("-", "_") for r in requirements(project, "servers")}
     extras = {
         ROOT / "lockcourse" / name: {r.name for r in requirements(project, name)}
