@@ -11,13 +11,16 @@ import hashlib
 import os
 import shutil
 import subprocess
-import tempfile
-from collections.abc import Iterator
 from pathlib import Path
 
 from locklab.engine.model.errors import NoServer
 from locklab.stores.mysql.installation import MARIADB, MYSQL, Installation, cache_directory
-from locklab.stores.server_process import reap_server, spawn_server, unprivileged_user
+from locklab.stores.server_process import (
+    reap_server,
+    spawn_server,
+    temporary_folder,
+    unprivileged_user,
+)
 
 #: Linux's in-memory file system. Containers often limit it to 64 MB, which is too small.
 _SHM_PATH, _SHM_MIN_FREE_BYTES = "/dev/shm", 256 << 20
@@ -99,16 +102,6 @@ def parent_directory(program: Installation) -> str | None:
     return None
 
 
-@contextlib.contextmanager
-def removed_if_killed(folder: Path) -> Iterator[None]:
-    """Give a folder a watchdog that has no server to stop, and only removes the folder."""
-    watchdog = spawn_server(["true"], folder, stop_signal=0)
-    try:
-        yield
-    finally:
-        reap_server(watchdog)
-
-
 def launch(program: Installation, socket: Path, *options: str) -> subprocess.Popen[bytes]:
     """Start a server that keeps all its files in the socket's directory."""
     directory, data = socket.parent, socket.parent / "data"
@@ -158,10 +151,7 @@ def _create_system_tables(program: Installation, command: list[str], data: Path)
     # The cache may be read-only or full, or a concurrent process may have filled it first.
     with contextlib.suppress(OSError):
         template.parent.mkdir(parents=True, exist_ok=True)
-        with (
-            tempfile.TemporaryDirectory(dir=template.parent) as staging,
-            removed_if_killed(Path(staging)),
-        ):
+        with temporary_folder(template.parent) as staging:
             shutil.copytree(data, Path(staging, "data"))
             Path(staging, "manifest").write_text(_manifest(data), "utf-8")
             os.rename(staging, template)

@@ -9,7 +9,6 @@ import atexit
 import contextlib
 import importlib.util
 import os
-import tempfile
 import time
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
@@ -23,8 +22,8 @@ from locklab.stores.mysql.installation import MARIADB, MIN_VERSION, MYSQL, Insta
 from locklab.stores.server_process import (
     SOCKET_PATH_MAX,
     STARTUP_TIMEOUT_S,
-    TIMEOUT_S,
     RunningServer,
+    temporary_folder,
 )
 
 if TYPE_CHECKING:
@@ -71,7 +70,11 @@ class MariaServer(RunningServer):
         """Like `connect`, but let the driver's exceptions propagate."""
         import pymysql
 
-        settings = {"autocommit": True, "charset": "utf8mb4", "connect_timeout": TIMEOUT_S}
+        settings = {
+            "autocommit": True,
+            "charset": "utf8mb4",
+            "connect_timeout": self.connect_timeout_s,
+        }
         return pymysql.connect(**{**settings, **self.address, **options})
 
 
@@ -116,7 +119,9 @@ def server_for(product: str) -> MariaServer:
             f"PATH, or install a separate copy without root: `{installation.INSTALL_COMMAND}`. "
             f"To use a running server, set {URL}, for example to {EXAMPLE}."
         )
-    if program.path not in _running or _running[program.path].stopped:
+    if program.path in _running and _running[program.path].stopped:
+        _running.pop(program.path).remove()
+    if program.path not in _running:
         _running[program.path] = start_private_server(program, "--skip-grant-tables")
     return _running[program.path]
 
@@ -182,11 +187,7 @@ def _check_version(server: MariaServer) -> MariaServer:
 def start_private_server(program: Installation, *options: str) -> MariaServer:
     """Start a new server with these additional options. It runs until this process exits."""
     with contextlib.ExitStack() as stack:
-        folder = tempfile.TemporaryDirectory(
-            prefix="labkit-", dir=launcher.parent_directory(program), ignore_cleanup_errors=True
-        )
-        directory = Path(stack.enter_context(folder))
-        stack.enter_context(launcher.removed_if_killed(directory))
+        directory = stack.enter_context(temporary_folder(launcher.parent_directory(program)))
         path = str(directory / "s")
         if len(os.fsencode(path)) > SOCKET_PATH_MAX:
             raise NoServer(
@@ -206,8 +207,8 @@ def start_private_server(program: Installation, *options: str) -> MariaServer:
             address=address,
         )
         _wait_for(server)
-        server = _check_version(server)
-        atexit.register(stack.pop_all().close)
+        server = replace(_check_version(server), cleanup=stack.pop_all())
+        atexit.register(server.remove)
     return server
 
 

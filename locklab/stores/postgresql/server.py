@@ -10,14 +10,14 @@ import atexit
 import contextlib
 import importlib.util
 import os
+import re
 import secrets
 import shutil
 import signal
 import socket
 import subprocess
-import tempfile
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -27,10 +27,10 @@ from locklab.stores.server_process import (
     NOBODY,
     SOCKET_PATH_MAX,
     STARTUP_TIMEOUT_S,
-    TIMEOUT_S,
     RunningServer,
     reap_server,
     spawn_server,
+    temporary_folder,
     unprivileged_user,
 )
 
@@ -73,7 +73,7 @@ class PostgresServer(RunningServer):
         from psycopg import pq
         from psycopg.conninfo import make_conninfo
 
-        settings = {"connect_timeout": int(TIMEOUT_S), "client_encoding": "utf8", **options}
+        settings = {"connect_timeout": self.connect_timeout_s, "client_encoding": "utf8", **options}
         connection = pq.PGconn.connect(make_conninfo(self.url, **settings).encode())
         if connection.status != pq.ConnStatus.OK:
             raise self.unavailable_error(connection.get_error_message())
@@ -113,7 +113,9 @@ def database_server() -> PostgresServer:
     if not databases():
         raise NoServer(f"There is no PostgreSQL here; {INSTALL_HINT}.")
     url = os.environ.get(URL, "")
-    if url not in _running or _running[url].stopped:
+    if url in _running and _running[url].stopped:
+        _running.pop(url).remove()
+    if url not in _running:
         _running[url] = _user_server(url) if url else _start_private_server()
     return _running[url]
 
@@ -136,9 +138,7 @@ def _check_version(server: PostgresServer) -> PostgresServer:
     if major < MIN_VERSION:
         raise NoServer(f"{server.name} is version {major}, and {MIN_VERSION} or later is needed.")
     version = f"{major}.{minor}"
-    return PostgresServer(
-        server.kind, server.url, f"PostgreSQL {version}", version, server.process, server.log
-    )
+    return replace(server, name=f"PostgreSQL {version}", version=version)
 
 
 # -- The private server ------------------------------------------------------------------------
@@ -161,11 +161,8 @@ def _find_installations() -> dict[str, Path]:
 
 def _start_private_server() -> PostgresServer:
     with contextlib.ExitStack() as stack:
-        folder = tempfile.TemporaryDirectory(prefix="labkit-", ignore_cleanup_errors=True)
-        directory = Path(stack.enter_context(folder))
-        if os.name == "posix":  # This watchdog removes the folder even if no server is running yet.
-            stack.callback(reap_server, spawn_server(["true"], directory, stop_signal=0))
-        else:
+        directory = stack.enter_context(temporary_folder())
+        if os.name != "posix":
             # An administrator's temporary directory is closed to initdb and the server, which drop
             # those rights. An ordinary one inherits the permissions of the user's own TEMP folder.
             directory.rmdir()
@@ -191,8 +188,9 @@ def _start_private_server() -> PostgresServer:
         name = "The PostgreSQL server"
         server = PostgresServer("postgres", url, name, process=process, log=directory / "log")
         _wait_for(server)
-        atexit.register(stack.pop_all().close)
-    return _check_version(server)
+        server = replace(_check_version(server), cleanup=stack.pop_all())
+        atexit.register(server.remove)
+    return server
 
 
 def _accessible_binaries(bin_dir: Path, folder: Path) -> Path:
@@ -215,7 +213,8 @@ def _address(folder: Path) -> tuple[dict[str, str], str]:
     """Choose a Unix socket or a TCP port. Return the server settings and connection string."""
     from psycopg.conninfo import make_conninfo
 
-    login = {"user": "labkit", "dbname": "postgres"}
+    # The server has no TLS, whatever PGSSLMODE demands for the user's own databases.
+    login = {"user": "labkit", "dbname": "postgres", "sslmode": "disable"}
     fits = len(os.fsencode(folder / ".s.PGSQL.5432")) <= SOCKET_PATH_MAX
     if os.name == "posix" and hasattr(socket, "AF_UNIX") and fits:
         listen_settings = {
@@ -262,6 +261,15 @@ def _run_initdb(bin_dir: Path, folder: Path, url: str, user: dict[str, Any]) -> 
         if not initdb.returncode:
             return
     log = (folder / "log").read_text("utf-8", "replace")
+    # initdb puts its own path into SQL, and Windows does not supply that path in UTF-8.
+    # The message may be translated, so look only for the encoding and the rejected byte.
+    if re.search(r"UTF8.*0x[89a-f]", log) and not str(bin_dir).isascii():
+        path = str(bin_dir).encode("utf-8", "replace").decode()
+        raise NoServer(
+            f"PostgreSQL did not start, because initdb cannot handle the non-ASCII characters in "
+            f"its path, {path}. Move the project to a path with only ASCII characters, such as "
+            r"C:\locklab, delete its .venv folder, and install it again."
+        )
     output = " / ".join(log.strip().split("\n")[-3:])
     raise NoServer(f"PostgreSQL did not start: initdb failed: {output}")
 

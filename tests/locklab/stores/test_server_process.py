@@ -76,3 +76,21 @@ def test_the_folder_is_removed_if_python_is_killed_before_the_server_starts(whic
     folder = Path(killed.stdout.strip())
     assert folder.name.startswith("labkit-"), killed.stderr
     wait_until(lambda: not folder.exists())
+
+
+KILLED_WHILE_DELETING = """
+import os, shutil, signal
+from locklab.stores.server_process import temporary_folder
+shutil.rmtree = lambda *_, **__: os.kill(os.getpid(), signal.SIGKILL)
+with temporary_folder() as folder:
+    print(folder, flush=True)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="signals as on Unix")
+def test_the_folder_is_removed_if_python_is_killed_while_deleting_it():
+    command = [sys.executable, "-c", KILLED_WHILE_DELETING]
+    killed = subprocess.run(command, cwd=ROOT, text=True, capture_output=True)
+    assert killed.returncode == -KILL, killed.stderr
+    wait_until(lambda: not Path(killed.stdout.strip()).exists())

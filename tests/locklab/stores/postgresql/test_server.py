@@ -79,6 +79,7 @@ def test_the_private_server_is_reused_and_isolated():
 
 def test_a_long_socket_path_falls_back_to_loopback_with_a_password(own_server, monkeypatch):
     monkeypatch.setattr(postgresql, "SOCKET_PATH_MAX", 5)
+    monkeypatch.setenv("PGSSLMODE", "require")  # meant for the user's own databases
     assert replies(sql_worker("SELECT 1 + 1")) == 2
     server = database_server()
     address = psycopg.conninfo.conninfo_to_dict(server.url)
@@ -110,6 +111,30 @@ def test_a_server_that_stops_during_a_transaction_is_reported_and_replaced(own_s
     with pytest.raises(ServerGone, match=r"PostgreSQL .* has stopped .*A new server starts"):
         replies(ask, "A A")
     assert replies(sql_worker("SELECT 1")) == 1
+
+
+def test_a_server_whose_files_were_cleaned_up_is_replaced(own_server):
+    old = database_server()
+    old.log.unlink()
+    assert "files have been deleted" in old.state("no answer")
+    assert replies(sql_worker("SELECT 1")) == 1
+    assert old.process.poll() is not None and not old.log.parent.exists()
+
+
+@pytest.mark.parametrize(
+    ("output", "advice"),
+    [
+        ('invalid byte sequence for encoding "UTF8": 0xe9 0x2f 0x65', "café. Move the project"),
+        ("No space left on device", "initdb failed: No space"),
+    ],
+)
+def test_initdb_failing_in_an_accented_path(tmp_path, output, advice):
+    initdb = tmp_path / "café" / "initdb"
+    initdb.parent.mkdir()
+    initdb.write_text(f"#!/bin/sh\necho '{output}'; exit 1")
+    initdb.chmod(0o700)
+    with pytest.raises(NoServer, match=advice):
+        postgresql._run_initdb(initdb.parent, tmp_path, "", {})
 
 
 @contextlib.contextmanager
