@@ -13,7 +13,7 @@ from lockcourse import shop
 from locklab import LabkitError, mutual_exclusion
 from locklab.servers.real_run import process, runner
 from locklab.servers.real_run.runner import run_processes
-from locklab.stores import postgres, sqlite
+from locklab.stores import mariadb, postgres, sqlite
 
 pytestmark = pytest.mark.sample(1)
 
@@ -232,11 +232,18 @@ def test_a_function_of_a_module_that_cannot_be_imported_runs_too(monkeypatch):
 
 
 @pytest.mark.slow
-@pytest.mark.needs("postgresql")
-def test_a_process_waits_for_a_locked_row(started):
+@pytest.mark.sample(2)
+@pytest.mark.parametrize(
+    "database",
+    [
+        pytest.param(postgres, marks=pytest.mark.needs("postgresql")),
+        pytest.param(mariadb, marks=pytest.mark.needs("mariadb")),
+    ],
+)
+def test_a_process_waits_for_a_locked_row(started, database):
     def setup(lab):
         table = "CREATE TABLE products (id INT PRIMARY KEY, stock INT)"
-        lab.shared.db = postgres(table, "INSERT INTO products VALUES (1, 2)")
+        lab.shared.db = database(table, "INSERT INTO products VALUES (1, 2)")
 
     def sell_locked(me):
         db = me.shared.db
@@ -246,8 +253,8 @@ def test_a_process_waits_for_a_locked_row(started):
         db.execute("COMMIT")
         return True
 
-    shop.postgres_or_sqlite()
-    started.clear()  # The PostgreSQL server outlives the test.
+    database("CREATE TABLE probe (id INT)").store().close()
+    started.clear()  # The database server outlives the test.
     account = run_processes(sell_locked, "A A B B B", setup=setup, check=shop.never_oversold)
     replies = [line.partition("-> ")[2] for line in lines(account) if "B SELECT" in line]
     assert replies == ["(waits for another worker)", "1"]
