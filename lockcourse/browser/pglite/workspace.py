@@ -24,6 +24,7 @@ class Workspace:
 
     server = SimpleNamespace(name="PostgreSQL (PGlite)")
     schema = schema.NAME
+    broken = False
 
     def __init__(self, statements: tuple[str, ...]) -> None:
         self.tables = _load(statements, start_s())
@@ -36,6 +37,10 @@ class Workspace:
         self.base = self._latest = committed
         self.commits: tuple[Transaction, ...] = ()
         self.counters = committed.counters
+
+    def rebuild(self) -> None:
+        """The next `restore` replaces all that an interrupt could have damaged."""
+        self.broken = False
 
     def commit(self, transaction: Transaction, result: Committed) -> None:
         self.commits += (transaction,)

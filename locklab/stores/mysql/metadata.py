@@ -30,6 +30,7 @@ from locklab.stores.mysql.passthrough import PassthroughBackend, clock_and_seed,
 from locklab.stores.mysql.protocol import Packets, Reply
 from locklab.stores.mysql.server import MariaServer
 from locklab.stores.mysql.uuids import TABLES_WITH_UUID_DEFAULT
+from locklab.stores.recovery import Breakable, breaks_if_interrupted
 from locklab.stores.sql_commands import Value
 
 _METADATA_SHOW_TARGETS = (
@@ -103,7 +104,7 @@ def _reject_unsupported_setting(statement: Statement) -> None:
         raise NotModelled(f'"{statement}": {min(unsupported)} is not modelled.')
 
 
-class MetadataConnection(PassthroughBackend):
+class MetadataConnection(PassthroughBackend, Breakable):
     """The metadata connection, shared by all programs. It never keeps a transaction open.
 
     Attributes:
@@ -164,6 +165,7 @@ class MetadataConnection(PassthroughBackend):
 
         return self._memoized((client, text), fetch)
 
+    @breaks_if_interrupted
     def _memoized(self, key: tuple[Any, ...], fetch: Callable[[], Packets]) -> Packets:
         if key not in self._cache:
             self.use_settings(key[0])
@@ -181,6 +183,7 @@ class MetadataConnection(PassthroughBackend):
             self._set_cache[client, sql] = self._apply_setting(client, sql)
         return self._set_cache[client, sql]
 
+    @breaks_if_interrupted
     def _apply_setting(self, client: ClientSettings, sql: str) -> tuple[Packets, ClientSettings]:
         statement = parse(sql, client.dialect)
         _reject_unsupported_setting(statement)
@@ -227,6 +230,7 @@ class MetadataConnection(PassthroughBackend):
             for row in self.run_sql(sql)[0]
         ]
 
+    @breaks_if_interrupted
     def collation(self, number: int) -> str:
         """Return the SET NAMES statement for the collation ID in a client's handshake."""
         rows = self._text_rows(

@@ -21,6 +21,7 @@ from locklab.stores.postgresql.passthrough import ClientSettings, PassthroughBac
 from locklab.stores.postgresql.protocol import Column, Reply, error_from_result, result_columns
 from locklab.stores.postgresql.server import PostgresServer
 from locklab.stores.postgresql.settings import set_isolation, setting_of, without_timeout
+from locklab.stores.recovery import Breakable, breaks_if_interrupted
 from locklab.stores.sql_commands import Value
 
 #: The settings that the server sends in ParameterStatus messages, at startup and on change.
@@ -87,7 +88,7 @@ def touches_no_rows(statement: Statement, tables: Collection[str]) -> bool:
     )
 
 
-class MetadataConnection(PassthroughBackend):
+class MetadataConnection(PassthroughBackend, Breakable):
     """The metadata connection, shared by all programs. It never keeps a transaction open.
 
     Args:
@@ -176,6 +177,7 @@ class MetadataConnection(PassthroughBackend):
             raise NotModelled(f'"{text}": only UTF-8 is modelled.')
         return reply, client if reply.error else updated
 
+    @breaks_if_interrupted
     def _memoized(self, client: ClientSettings, key: tuple[Any, ...], fetch: Callable[[], T]) -> T:
         if (client, *key) not in self._cache:
             self._unlock_tables()
