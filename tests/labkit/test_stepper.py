@@ -367,7 +367,7 @@ def test_a_single_worker_is_inconclusive():
 def test_a_timed_out_vacuity_check_is_inconclusive(monkeypatch):
     monkeypatch.setattr("locklab.drawing.stepper.model._VACUITY_CHECK_S", 1e-9)
     model = search(Stepper(constant_value, check=mutual_exclusion, pauses=0, workers="ABC"))
-    assert "inconclusive. The check stopped early" in page.hint(model)
+    assert "inconclusive. Time ran out" in page.hint(model)
 
 
 def test_no_verdict_during_the_search_or_without_an_invariant():
