@@ -15,7 +15,9 @@ def readers_folder(tmp_path, monkeypatch):
     monkeypatch.delenv(MODE_VARIABLE, raising=False)
     advice = {"mariadb": "Run <this>."}
     monkeypatch.setattr(Database, "how_to_install", lambda self: advice.get(self.key, ""))
-    monkeypatch.setattr(readiness, "problem", lambda chosen: advice.get(chosen.database, ""))
+    monkeypatch.setattr(
+        readiness, "problem_in_subprocess", lambda chosen: advice.get(chosen.database, "")
+    )
 
 
 def choose(key, language="python"):
