@@ -8,6 +8,7 @@ import platform
 import subprocess
 import sys
 import tomllib
+import venv
 from pathlib import Path
 
 import pytest
@@ -60,6 +61,15 @@ def break_package(monkeypatch, kind: str, name: str) -> None:
     monkeypatch.setattr(importlib.metadata, "version", asked)
     if kind == checkup.BROKEN:
         monkeypatch.setattr(importlib, "import_module", loaded)
+
+
+def test_labkit_must_be_found_from_outside_the_project(monkeypatch, tmp_path):
+    venv.create(tmp_path, symlinks=True)
+    monkeypatch.setattr(sys, "executable", str(tmp_path / "bin" / "python"))
+    monkeypatch.delenv("PYTHONPATH", raising=False)
+    monkeypatch.chdir(ROOT)
+    shown, code = screen()
+    assert code == 1 and "cannot import labkit" in shown and shown.endswith(checkup.NOT_READY)
 
 
 def test_this_machine_is_ready_and_every_version_is_shown():
