@@ -67,10 +67,14 @@ def strip_outputs(notebook: str) -> str:
 
 
 def fingerprint(notebook: str) -> str:
-    """Hash a notebook's cells, ignoring their outputs."""
+    """Hash a notebook's cells, ignoring their outputs, and the empty ones that Shift+Enter adds.
+
+    No release's notebooks had an empty cell, so the hashes that they recorded still match.
+    """
     try:
         cells = json.loads(notebook)["cells"]
         parts = [[c["cell_type"], "".join(c["source"]), c.get("attachments")] for c in cells]
+        parts = [[kind, source, files] for kind, source, files in parts if source.strip() or files]
     except (ValueError, KeyError, TypeError):
         parts = [["not a notebook", notebook, None]]
     return hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()

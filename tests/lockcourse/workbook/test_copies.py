@@ -84,6 +84,21 @@ def test_an_untouched_copy_is_updated(project):
     assert project.aside() == {}
 
 
+@pytest.mark.parametrize(("source", "is_edit"), [([], False), (" \n", False), (["x"], True)])
+def test_an_added_cell_is_an_edit_unless_it_is_empty(project, source, is_edit):
+    project.update()
+    content = json.loads(project.mine.read_text())
+    content["cells"].append(content["cells"][0] | {"id": "b", "source": source})
+    project.mine.write_text(json.dumps(content))
+    project.publish("print(2)")
+    project.update()
+    assert project.code() == ("print(1)" if is_edit else "print(2)")
+
+
+def test_the_fingerprint_is_the_one_that_earlier_releases_recorded():
+    assert copies.fingerprint(notebook("print(1)")).startswith("cfcf3ee958287253")
+
+
 def test_a_new_chapter_is_announced_last_and_only_once(project):
     project.update()
     project.publish("print(2)")
