@@ -3,6 +3,7 @@
 import os
 import signal
 import socket
+import time
 from collections.abc import Iterator
 
 import pytest
@@ -25,6 +26,14 @@ def pytest_configure(config: pytest.Config) -> None:
         os.environ["LABKIT_RECORDINGS"] = "show"
         # Build the font cache now. Otherwise matplotlib logs a message into a cell's output.
         import matplotlib.font_manager  # noqa: F401
+
+
+@pytest.fixture
+def slow_machine(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let each CPU second count as 20 seconds of a search's time, whatever the machine's load."""
+    monkeypatch.setattr(
+        "locklab.engine.runtime.time_limit._clock", lambda: 20 * time.process_time()
+    )
 
 
 @pytest.fixture

@@ -13,6 +13,7 @@ from typing import Any
 from lockcourse.bugs.case import Case, Workers
 from lockcourse.bugs.catalogue import named
 from lockcourse.bugs.rules import KEY, lock_is_released
+from lockcourse.search_limits import SECONDS_MAX, limited, why_undecided
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import Danger
 from locklab.engine.model.errors import LabkitError
@@ -20,7 +21,7 @@ from locklab.engine.model.formatting import table
 from locklab.engine.report import HOLDS, Exploration
 
 #: Search limits, ample for a worker that acquires a lock once.
-LIMITS: dict[str, Any] = {"moves_max": 60, "seconds_max": 120}
+LIMITS: dict[str, Any] = {"moves_max": 60, "seconds_max": SECONDS_MAX}
 #: The basic bugs in acquiring and releasing a lock.
 DEFAULT_CASES = ("look-then-take", "take-then-expire", "expiry-fails", "late-delete")
 
@@ -65,7 +66,7 @@ class CaseResult:
                 f"schedules: {self.summary}"
             )
         if not self.holds:
-            return self.exploration.why_inconclusive()
+            return why_undecided(self.exploration)
         danger, covered = next(iter(self.exploration.dangers.items()))
         coverage_note = f"; in {covered:,} of them {danger}" if covered else ""
         return f"holds in all {self.exploration.schedules:,} schedules{coverage_note}"
@@ -116,7 +117,8 @@ def score(worker: Workers, names: Iterable[str | Case] = DEFAULT_CASES) -> Score
 def _check_baseline(worker: Workers, case: Case) -> tuple[str, str]:
     """Check the worker without pauses or faults. Return (unscored_reason, baseline_note)."""
     try:
-        result = explore(
+        result = limited(
+            explore,
             worker,
             check=[lock_is_released, lock_acquired],
             setup=case.setup,
@@ -127,7 +129,7 @@ def _check_baseline(worker: Workers, case: Case) -> tuple[str, str]:
     except LabkitError as error:
         return str(error), ""
     if not result.exact:
-        return result.why_inconclusive(), ""
+        return why_undecided(result), ""
     with_work = result.worked if result.sections else 0
     error_note = "".join(
         f" Your worker raised {error_text.rstrip('.')}, in {count:,} of {result.schedules:,}."
@@ -153,7 +155,7 @@ def _check_baseline(worker: Workers, case: Case) -> tuple[str, str]:
 
 def _check_case(case: Case, worker: Workers) -> CaseResult:
     try:
-        return CaseResult(case, case.explore(worker, **LIMITS))
+        return CaseResult(case, limited(case.explore, worker, **LIMITS))
     except LabkitError as error:
         return CaseResult(case, None, str(error))
 

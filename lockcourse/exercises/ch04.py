@@ -15,6 +15,7 @@ from lockcourse.exercises.marking import (
     with_alternative,
 )
 from lockcourse.exercises.tracking import tracked
+from lockcourse.search_limits import why_undecided
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.errors import LabkitError, NoServer, NotModelled
 from locklab.engine.replay import replay, simulate
@@ -145,7 +146,7 @@ def _race_with_checkouts(sql: str, database: Database) -> Mark:
             trace = replay(workers, failure.schedule, setup=setup, check=_refund_is_kept)
             return Mark(False, feedback, trace)
         if result.verdict != HOLDS:
-            return undecided_mark(result.why_inconclusive(advice=False))
+            return undecided_mark(why_undecided(result, advice=False))
     return Mark(True, "The refund is kept in every schedule, even with two concurrent checkouts.")
 
 

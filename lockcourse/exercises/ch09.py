@@ -10,6 +10,7 @@ from lockcourse import shop
 from lockcourse.exercises.marking import Mark, mark_for_non_function
 from lockcourse.exercises.running import supervised
 from lockcourse.exercises.tracking import tracked
+from lockcourse.search_limits import OUT_OF_TIME, SECONDS_MAX, WORK_MAX
 from locklab.engine.model.errors import CheckError
 from locklab.engine.runtime import time_limit
 from locklab.engine.runtime.handles import Lab, Me
@@ -17,8 +18,7 @@ from locklab.locks import COMPARE_AND_DELETE
 from locklab.stores import sqlite
 
 LOCK = "lock:credit"
-#: The time that the searches of one test may take for one worker.
-TEST_LIMIT_S = 120
+_TOO_LARGE = "Your test has too many schedules to try here. Use fewer workers, pauses or faults."
 
 
 def customer(lab: Lab) -> None:
@@ -111,13 +111,11 @@ def _grade(test: Callable[[Any], Any]) -> Mark:
 def _failure(test: Callable[[Any], Any], worker: Callable[[Me], bool]) -> str | None:
     """Return the first line of the failed assertion, or None if the test passes."""
     # After the limit, searches return at once, so the watchdog also ends a loop of searches.
-    with time_limit.within(TEST_LIMIT_S):
+    with time_limit.within_work(WORK_MAX), time_limit.within(SECONDS_MAX):
         try:
             test(worker)
         except _test_failures() as error:
-            time_limit.check(
-                f"the test took more than {TEST_LIMIT_S} s. Try fewer workers, pauses or faults."
-            )
+            time_limit.check(_TOO_LARGE if time_limit.is_out_of_work() else OUT_OF_TIME)
             return str(error).strip().partition("\n")[0]
         except CheckError as error:
             if not isinstance(error.__cause__, AssertionError):

@@ -13,6 +13,7 @@ from typing import Any
 
 from lockcourse.bugs.scorecard import LIMITS
 from lockcourse.exercises import code_errors, mark_html, source_lines
+from lockcourse.search_limits import OUT_OF_TIME, limited, ran_out_of_time, why_undecided
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.vacuity import REMOVED
@@ -161,8 +162,10 @@ def undecided_mark(reason: str) -> Mark:
 
 
 def with_alternative(mark: Mark, alternative: str) -> Mark:
-    """If the mark is undecided, add a sentence about what the checker can judge instead."""
-    return replace(mark, sentence=f"{mark.sentence}\n{alternative}") if mark.undecided else mark
+    """If the answer made the mark undecided, add what the checker can judge instead."""
+    if not mark.undecided or OUT_OF_TIME in mark.sentence:
+        return mark
+    return replace(mark, sentence=f"{mark.sentence}\n{alternative}")
 
 
 def mark_for_error(error: LabkitError) -> Mark:
@@ -215,7 +218,7 @@ class Criterion:
     def explore(self, worker: Any) -> Exploration:
         """Check every schedule of the worker within the bounds."""
         with interrupts.propagating():
-            result = explore(worker, **{**LIMITS, **self.bounds})
+            result = limited(explore, worker, **{**LIMITS, **self.bounds})
         doubt = result.probe_doubt
         if doubt and doubt.reason is Reason.LEASE_OUTLASTED and doubt.schedule:
             # That schedule needs a late start, for which a grader has a criterion of its own.
@@ -239,9 +242,9 @@ class Criterion:
             endless = self.unbounded_retry_feedback if exploration.cut else ""
             doubt = exploration.cause
             hint = _hint_for(doubt) if doubt else None
-            explanation = exploration.why_inconclusive(advice=False)
+            explanation = why_undecided(exploration, advice=False)
             is_checker_limit = doubt.reason in _CHECKER_LIMITS if doubt else not endless
-            if is_checker_limit:
+            if is_checker_limit or ran_out_of_time(exploration):
                 return undecided_mark(explanation)
             if doubt and doubt.schedule is not None:
                 explanation = f"{self.feedback}\n{explanation}"

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from lockcourse.exercises import source_lines
-from lockcourse.exercises.marking import Mark
+from lockcourse.exercises.marking import Mark, undecided_mark
 from locklab.engine.model.errors import WorkerStuckInPython
 from locklab.engine.runtime import interrupts, watchdog
+from locklab.engine.runtime.time_limit import OutOfTime
 
 #: CPU seconds that the learner's code may use, not counting the searches that it starts.
 BUSY_LOOP_LIMIT_S = 5.0
@@ -27,6 +28,8 @@ def supervised(grade: Callable[[], Mark], subject: str) -> Mark:
             return grade()
     except WorkerStuckInPython as error:
         return Mark(False, str(error))
+    except OutOfTime as error:
+        return undecided_mark(str(error))
     except Exception as error:
         sentence = f"{subject} raised {type(error).__name__}: {error}"
         return Mark(False, sentence, source=source_lines.of_exception(error))

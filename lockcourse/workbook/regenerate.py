@@ -22,7 +22,7 @@ METADATA = {
     "kernelspec": {"display_name": "Python 3 (ipykernel)", "language": "python", "name": "python3"},
     "language_info": {"name": "python"},
 }
-SECONDS_PER_CELL = 120
+SECONDS_PER_CELL = 300
 
 
 def regenerate(path: Path) -> bool:

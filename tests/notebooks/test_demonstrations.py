@@ -49,7 +49,7 @@ def test_no_timeline_depends_on_a_fixed_schedule():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("path", "index"), DEMONSTRATIONS)
-def test_an_extra_read_changes_no_verdict(path, index, monkeypatch):
+def test_an_extra_read_changes_no_verdict(path, index, monkeypatch, slow_machine):
     results = []
 
     def both(worker, schedule, **settings):
@@ -58,7 +58,6 @@ def test_an_extra_read_changes_no_verdict(path, index, monkeypatch):
         assert str(results[0].trace.schedule) == schedule.removesuffix(" ...")
         return results[0]
 
-    monkeypatch.setattr("lockcourse.demonstration._SECONDS_MAX", None)
     monkeypatch.setattr(labkit, "demonstrate", both)
     monkeypatch.setattr(labkit, "live_or_recorded", lambda experiment, needs: experiment())
     code = sources(path, "code")

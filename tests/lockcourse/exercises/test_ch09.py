@@ -16,12 +16,6 @@ SEARCHES = {
 }
 
 
-@pytest.fixture(autouse=True)
-def no_time_limit(monkeypatch):
-    """A slow machine must not make the grader reject a test."""
-    monkeypatch.setattr("lockcourse.exercises.ch09.TEST_LIMIT_S", None)
-
-
 def grade(searches):
     return catch_the_mutants(
         lambda worker: [assert_holds(worker, setup=customer, **search) for search in searches]

@@ -207,5 +207,5 @@ def search_forever(_):
 )
 def test_an_endless_loop_is_stopped(monkeypatch, grader, answer):
     monkeypatch.setattr(running, "BUSY_LOOP_LIMIT_S", 0.05)
-    monkeypatch.setattr(ch09, "TEST_LIMIT_S", 0.2)
+    monkeypatch.setattr(ch09, "WORK_MAX", 200)
     assert "Look for an endless loop" in grader(answer).sentence

@@ -4,7 +4,6 @@ import re
 
 import pytest
 
-from lockcourse.exercises import returns
 from lockcourse.exercises.ch10 import returns_webhook
 from tests.lockcourse.exercises.return_designs import (
     CORRECT,
@@ -37,12 +36,6 @@ PHP_FIXES = {
 }
 
 
-@pytest.fixture(autouse=True)
-def no_time_limit(monkeypatch):
-    """A slow machine must not make a mark undecided."""
-    monkeypatch.setattr(returns, "SCENARIO_LIMIT_S", None)
-
-
 def edited(source, *edits):
     for old, new in edits:
         assert source.count(old) == 1
@@ -68,10 +61,11 @@ def test_a_return_that_a_conflict_left_half_done_must_be_finished_later():
     assert not mark.solved and "the shop now counts 9 instead of 11" in mark.sentence
 
 
-def test_a_search_that_runs_out_of_time_is_undecided(monkeypatch):
-    monkeypatch.setattr(returns, "SCENARIO_LIMIT_S", 1e-6)
+@pytest.mark.parametrize(("limit", "blames_answer"), [("WORK_MAX", True), ("SECONDS_MAX", False)])
+def test_a_search_that_reaches_a_limit_is_undecided(monkeypatch, limit, blames_answer):
+    monkeypatch.setattr(f"lockcourse.search_limits.{limit}", 0)
     mark = returns_webhook(SOLUTION)
-    assert mark.undecided and "return 503" in mark.sentence
+    assert mark.undecided and ("return 503" in mark.sentence) == blames_answer
 
 
 def test_an_error_in_the_migration_is_reported():
