@@ -19,6 +19,7 @@ from locklab.stores.mysql.backend import Backend
 from locklab.stores.mysql.dump import dump_database
 from locklab.stores.server_process import reap_server, spawn_server, unprivileged_user
 from tests.locklab.servers.test_launcher import wait_until
+from tests.locklab.stores.test_recovery import check_recovery
 from tests.locklab.stores.user_server import (
     TABLES,
     exit_handlers,
@@ -301,3 +302,12 @@ def test_only_the_command_keeps_the_servers_isolation(log_in, admin, dialect, sw
         admin("SET GLOBAL innodb_snapshot_isolation = DEFAULT, tx_isolation = DEFAULT")
     assert inherited == f"READ COMMITTED, innodb_snapshot_isolation {switch}"
     assert fixed == "REPEATABLE READ, innodb_snapshot_isolation off"
+
+
+@pytest.mark.repeat
+@each_account
+def test_recovering_from_an_interrupt_leaves_other_sessions_alone(log_in, grants):
+    log_in(*grants, "SET GLOBAL log_bin_trust_function_creators = 1")
+    with contextlib.closing(Backend(servers.mariadb_server())) as bystander:
+        check_recovery(mariadb, 5)
+        assert bystander.run_sql("SELECT 1") == [((1,),)]
