@@ -24,7 +24,7 @@ c.DockerSpawner.cmd = ["lock-lab-singleuser"]
 # The learner's work is in a volume. The container is replaced at each start, to pick up new images.
 c.DockerSpawner.volumes = {"lock-lab-{username}": "/home/reader/work"}
 c.DockerSpawner.remove = True
-# Each notebook's kernel has its own database servers. This is enough for all chapters at once.
+# Each notebook's kernel has its own database servers. All chapters at once fit, except on MySQL.
 c.DockerSpawner.mem_limit = "4G"
 # Closing a notebook's tab leaves its kernel running, so stop it after 20 minutes without a browser.
 c.Spawner.args = ["--MappingKernelManager.cull_idle_timeout=1200"]
