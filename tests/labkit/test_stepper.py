@@ -26,12 +26,6 @@ BOUNDS = list({(case.pauses, str(case.faults)): case for case in reversed(CASES)
 MOVES = 25  # random steps for each worker of a case
 
 
-@pytest.fixture(autouse=True)
-def patient(monkeypatch):
-    """Remove the vacuity check's time limit, which a busy machine could exceed."""
-    monkeypatch.setattr("locklab.drawing.stepper.model._VACUITY_CHECK_S", None)
-
-
 def stepper(schedule="", **settings):
     return Stepper(look_then_take, schedule, setup=account, check=mutual_exclusion, **settings)
 

@@ -15,11 +15,6 @@ GOAL = "Get two items for the price of <one>."
 ATTACK = "A A t B B B A"
 
 
-@pytest.fixture(autouse=True)
-def no_time_limit(monkeypatch):
-    monkeypatch.setattr("locklab.drawing.stepper.model._VACUITY_CHECK_S", None)
-
-
 def buy(me):
     if not me.redis.set("lock", me.name, nx=True, ex=10):
         return False
@@ -104,11 +99,14 @@ def test_a_correct_fix_replays_what_it_can_and_states_the_bounds():
     assert s.shows("No schedule reaches the goal (2 workers, 1 pause, no injected failures).")
 
 
-def test_an_incomplete_search_does_not_call_the_fix_safe(monkeypatch):
-    monkeypatch.setattr("locklab.drawing.stepper.model.STATES_MAX", 3)
+@pytest.mark.parametrize(("limit", "value"), [("STATES_MAX", 3), ("WORK_MAX", 30)])
+def test_an_incomplete_search_does_not_call_the_fix_safe(monkeypatch, limit, value):
+    monkeypatch.setattr(f"locklab.drawing.stepper.model.{limit}", value)
     s = challenge(fix=buy_with_check)
     s.click("Try the fix")
-    assert s.shows("stopped at 3 states, so a winning schedule may still exist")
+    assert s.shows("The search stopped at ")
+    assert s.shows("states, so a winning schedule may still exist")
+    assert limit == "WORK_MAX" or s.shows("stopped at 3 states")
 
 
 def test_hints_give_the_idea_first_and_then_one_step_at_a_time():

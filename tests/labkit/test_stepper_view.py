@@ -25,11 +25,6 @@ pytestmark = pytest.mark.slow(portable=True)
 VIEW = "application/vnd.jupyter.widget-view+json"
 
 
-@pytest.fixture(autouse=True)
-def no_time_limit(monkeypatch):
-    monkeypatch.setattr("locklab.drawing.stepper.model._VACUITY_CHECK_S", None)
-
-
 class Screen:
     """What is on the page: buttons and fields by their name."""
 

@@ -8,6 +8,7 @@ of a state must not change during a search.
 from __future__ import annotations
 
 import heapq
+import math
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, Generic, TypeVar
@@ -15,6 +16,7 @@ from typing import Any, Generic, TypeVar
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitBug
 from locklab.engine.model.schedule import Move, Schedule
+from locklab.engine.runtime import time_limit
 
 S = TypeVar("S")
 Edges = Sequence[tuple[Move, S]]
@@ -114,6 +116,7 @@ class Search(Generic[S]):
         is_broken: returns whether a state violates an invariant. Its second argument is true for a
             terminal state.
         states_max, moves_max: limits on the number of states and on the depth.
+        work_max: a limit on what `successors` may `time_limit.spend`.
 
     Attributes:
         edges: the outgoing edges of each state, in order of discovery.
@@ -132,7 +135,9 @@ class Search(Generic[S]):
         *,
         states_max: int,
         moves_max: int,
+        work_max: float = math.inf,
     ) -> None:
+        self._work_left = work_max
         self.edges: dict[S, Edges[S]] = {}
         self.schedules = self.violating = 0
         self.shortest: Schedule | None = None
@@ -172,8 +177,8 @@ class Search(Generic[S]):
                     self.violating += path_count * (state in self._distance)
                 layers.expand(path_count, edges)
                 yield
-                if len(self.edges) >= states_max:
-                    self.stopped = f"{states_max:,} states"
+                if len(self.edges) >= states_max or self._work_left <= 0:
+                    self.stopped = f"{len(self.edges):,} states"
                     break
             if self._distance and self.shortest is None:
                 self.shortest = best_schedule(
@@ -187,7 +192,9 @@ class Search(Generic[S]):
     def _expand(self, state: S) -> Edges[S]:
         edges = self.edges.get(state)
         if edges is None:
+            spent_before = time_limit.work_spent()
             edges = self.edges[state] = self._successors(state)
+            self._work_left -= time_limit.work_spent() - spent_before
             for _, successor in edges:
                 self._predecessors.setdefault(successor, []).append(state)
             if self._is_violation(state, not edges):
