@@ -14,7 +14,7 @@ from lockcourse.checklist.mechanisms import pattern_groups
 from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.model.schema import RECIPE, Fix, Use
 from lockcourse.checklist.model.selection import Values, possible
-from lockcourse.checklist.view.result import View, pattern_view, with_lock_step, with_php_names
+from lockcourse.checklist.view.result import View, pattern_view, with_shared_steps
 from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.view.text import code_text, pattern_text, wrapped
 from locklab.engine.model.errors import LabkitError
@@ -130,7 +130,7 @@ def _part(key: str, stack: Values, loser: Loser) -> View:
     known |= {fact: value for fact, value in selecting.items() if len(loser.when[fact]) == 1}
     part["steps"] = list(_with_conditions(text.steps, known))
     part["notes"] = list(_with_conditions(text.notes, known))
-    return with_lock_step(with_php_names(part, [part]), stack)
+    return with_shared_steps(part, stack)
 
 
 def _recipes_test(key: str, loser: Loser) -> str:

@@ -36,6 +36,7 @@ from lockcourse.checklist.pull_requests import Diff
 from lockcourse.checklist.view.lead import Shown, choose_code, key_lines, lead, listings
 from lockcourse.checklist.view.lead import View as View
 from lockcourse.checklist.view.lock_verdict import lock_verdict
+from lockcourse.checklist.view.shared_steps import listing_code, result_code, shared_steps
 from lockcourse.checklist.view.strings import strings
 
 #: The design ID of a Redis lock without renewal, whose TTL must cover the measured work time.
@@ -116,6 +117,10 @@ def assemble(result: Recommendation, answers: Answers) -> View:
         "setup": "",  # a released key, whose code is now in the library notes
     }
     view["lead"] = lead(result, shown, view)
+    for step in shared_steps(facts, result_code(shown, view)):
+        view["steps"].append(step.text)
+        if not step.details_only:
+            view["lead"]["steps"].append(step.text)
     _add_lock_step(result, shown, view)
     _make_verdict_conditional(view)
     return with_php_names(view, parts)
@@ -194,11 +199,12 @@ def _add_lock_step(result: Recommendation, shown: Shown, view: View) -> None:
         view["steps"].append(step)
 
 
-def with_lock_step(part: View, facts: Answers) -> View:
-    """A pattern that is shown alone, with the link to `protectRedisLocks()` if it needs that."""
+def with_shared_steps(part: View, facts: Answers) -> View:
+    """A pattern that is shown alone, with the steps that a result would add to it."""
+    steps = [*part["steps"], *(step.text for step in shared_steps(facts, [listing_code(part)]))]
     if _lock_step_place(facts, [part]):
-        return part | {"steps": [*part["steps"], strings()["laravel_locks"]["text"]]}
-    return part
+        steps.append(strings()["laravel_locks"]["text"])
+    return with_php_names(part | {"steps": steps}, [part])
 
 
 def with_php_names(view: View, parts: list[View]) -> View:

@@ -25,6 +25,7 @@ from lockcourse.checklist.review.result import review_data
 from lockcourse.checklist.saved import MAX_ANSWERS, MAX_BYTES, MAX_DEPTH, REPAIRS
 from lockcourse.checklist.search import search_data
 from lockcourse.checklist.view.document import CLOSING_FIELDS, FIELDS, FORMAT, FREE_TEXT_FIELDS
+from lockcourse.checklist.view.shared_steps import topics
 from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.web.stored_data import stored
 from lockcourse.checklist.web.stories import stories
@@ -60,6 +61,7 @@ def data() -> dict[str, Any]:
         "title": TITLE,
         "description": DESCRIPTION,
         "strings": strings(),
+        "shared_steps": [[asdict(step) for step in steps] for steps in topics().values()],
         # These three compress better apart than grouped by pattern.
         "content": {key: asdict(load_text(key)) for key in timelines},
         "renderings": renderings,

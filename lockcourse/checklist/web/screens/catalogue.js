@@ -1,6 +1,6 @@
 // The patterns by mechanism, and the entry for one pattern or variant.
 import { NO_RECIPE, RECIPE, data } from "../logic/data.js";
-import { patternView, withLockStep } from "../logic/view.js";
+import { patternView, withSharedSteps } from "../logic/view.js";
 import { keyLineBlocks } from "./code.js";
 import { card, chapterLink, h, heading, linkButton, prose, topic } from "./elements.js";
 import { lockBox, outlineList } from "./lead.js";
@@ -25,7 +25,7 @@ export function catalogueScreen(app) {
 
 export function patternScreen(app) {
   const id = app.state.view;
-  const part = withLockStep(patternView(id, app.facts), app.facts);
+  const part = withSharedSteps(patternView(id, app.facts), app.facts);
   const situation = (recipe) => linkButton(prose(recipe.symptom), () => app.begin({ [RECIPE]: recipe.id }));
   const check = (problem) => linkButton(data.facts.problem.choices[problem].label, () => app.begin({ [RECIPE]: NO_RECIPE, problem }));
   return [

@@ -1,0 +1,68 @@
+"""Steps that many results need, whether they show a listing, a snippet or a pull request.
+
+Each file in `steps/` is one topic, and lists the code that it affects. A result gets the first of
+the file's entries that applies to any of its code:
+
+    [[steps]]
+    when = { code = ["request_token", "pull_requests/double-submit"], database = ["mysql"] }
+    text = "Lock the customer first."
+
+`when` can test any fact, and `framework`, `database`, `recipe`, `variant` and `code`. That is a
+pattern's folder, "pull_requests/ID", "snippet", or "none" for advice without code.
+"""
+
+import re
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+from lockcourse.checklist.code.texts import Conditional, Facts
+from lockcourse.checklist.model.loading import read
+from lockcourse.checklist.model.schema import Snippet
+from lockcourse.checklist.pull_requests import Diff
+from lockcourse.checklist.view.lead import Shown, View, listings
+
+
+@dataclass(frozen=True)
+class SharedStep(Conditional):
+    #: A regular expression that the code must contain. JavaScript must understand it too.
+    matches: str = ""
+    details_only: bool = False
+
+
+class ShownCode(NamedTuple):
+    code: str
+    source: str
+    variant: str = ""
+
+
+@cache
+def topics() -> dict[str, list[SharedStep]]:
+    files = sorted(Path(__file__).with_name("steps").glob("*.toml"))
+    return {file.stem: [SharedStep(**entry) for entry in read(file)["steps"]] for file in files}
+
+
+def listing_code(part: View) -> ShownCode:
+    source = part["code"]["source"] + part["code"]["classes"]
+    return ShownCode(part["code_id"], source, part["variant"])
+
+
+def result_code(shown: Shown, view: View) -> list[ShownCode]:
+    if isinstance(shown, Diff):
+        return [ShownCode(f"pull_requests/{shown.change.id}", shown.change.diff)]
+    snippets = [ShownCode("snippet", shown.source)] if isinstance(shown, Snippet) else []
+    return [*snippets, *map(listing_code, listings(view))] or [ShownCode("none", "")]
+
+
+def shared_steps(facts: Facts, shown: list[ShownCode]) -> list[SharedStep]:
+    facts = {**facts, "framework": facts["stack_framework"], "database": facts["stack_database"]}
+
+    def applies(step: SharedStep) -> bool:
+        return any(
+            step.applies({**facts, **one._asdict()}) and re.search(step.matches, one.source)
+            for one in shown
+        )
+
+    firsts = (next(filter(applies, steps), None) for steps in topics().values())
+    return [step for step in firsts if step]

@@ -1,0 +1,20 @@
+// A port of view/shared_steps.py.
+import { holds } from "./case.js";
+import { data } from "./data.js";
+import { listings } from "./lead.js";
+
+export const listingCode = (part) => ({ code: part.code_id, source: part.code.source + part.code.classes, variant: part.variant });
+
+export function resultCode({ diff, snippet }, view) {
+  if (diff) return [{ code: `pull_requests/${diff.change.id}`, source: diff.change.diff }];
+  const snippets = snippet ? [{ code: "snippet", source: snippet.source }] : [];
+  const shown = [...snippets, ...listings(view).map(listingCode)];
+  return shown.length ? shown : [{ code: "none", source: "" }];
+}
+
+export function sharedSteps(facts, shown) {
+  const values = { ...facts, framework: facts.stack_framework, database: facts.stack_database, variant: "" };
+  const appliesTo = (step, one) => holds(step.when, { ...values, ...one }) && new RegExp(step.matches).test(one.source);
+  const applies = (step) => !step.except_in.includes(facts.recipe) && shown.some((one) => appliesTo(step, one));
+  return data.shared_steps.map((steps) => steps.find(applies)).filter(Boolean);
+}
