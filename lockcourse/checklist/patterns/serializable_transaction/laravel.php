@@ -38,7 +38,9 @@ function runSerializable(callable $work): mixed
         try {
             // if mysql mariadb
             // This lasts for one transaction, so Laravel's own retries would lose it.
-            DB::unprepared('SET TRANSACTION ISOLATION LEVEL SERIALIZABLE');
+            if (DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
+                DB::unprepared('SET TRANSACTION ISOLATION LEVEL SERIALIZABLE');
+            }
             $connection = DB::getPdo();
             return DB::transaction(function () use ($work, $connection) {
                 if (DB::getPdo() !== $connection) { // Laravel reconnects silently if BEGIN fails.
@@ -48,7 +50,9 @@ function runSerializable(callable $work): mixed
             });
             // elif postgresql
             return DB::transaction(function () use ($work) {
-                DB::unprepared('SET TRANSACTION ISOLATION LEVEL SERIALIZABLE');
+                if (DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
+                    DB::unprepared('SET TRANSACTION ISOLATION LEVEL SERIALIZABLE');
+                }
                 return throwIfFalse($work()); // Reads, checks the rule, and writes.
             });
             // else

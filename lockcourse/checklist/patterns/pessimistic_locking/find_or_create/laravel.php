@@ -10,13 +10,16 @@ function findOrCreateConversation(int $contactId): int
     $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
     throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     // if mysql mariadb
-    if (DB::transactionLevel() === 0) { // This applies to the next transaction.
+    if (DB::transactionLevel() === 0 && DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
+        // This applies to the next transaction.
         DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     }
     // endif
     return DB::transaction(function () use ($contactId) {
         // if postgresql
-        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+        if (DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
+            DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+        }
         // endif
         // if sqlite
         Contact::whereKey($contactId)->toBase()->update(['id' => $contactId]); // Locks SQLite.

@@ -11,13 +11,16 @@ function makeDefault(int $userId, int $addressId): bool
     $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
     throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     // if mysql mariadb
-    if (DB::transactionLevel() === 0) { // This applies to the next transaction.
+    if (DB::transactionLevel() === 0 && DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
+        // This applies to the next transaction.
         DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     }
     // endif
     return DB::transaction(function () use ($userId, $addressId) {
         // if postgresql
-        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+        if (DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
+            DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+        }
         // endif
         // if sqlite
         User::whereKey($userId)->toBase()->update(['id' => $userId]); // Locks SQLite.
