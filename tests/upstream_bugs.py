@@ -1,4 +1,4 @@
-"""A pytest plugin for tests that show a bug in Laravel, phpredis or Symfony.
+"""A pytest plugin for tests that show a bug in Doctrine, Laravel, phpredis or Symfony.
 
 Debian testing updates those libraries, and an update may fix the bug. So a test that is marked
 `upstream_bug` must pass on the versions below. On any others, its failure is only reported.
@@ -13,6 +13,7 @@ from tests.requirements import php_of
 
 #: The versions of Debian testing's packages in which each marked test has shown its bug.
 CONFIRMED = {
+    "php-doctrine-dbal": "4.5.0+dfsg-1",
     "php-laravel-framework": "13.31.0+dfsg-1",
     "php-redis": "6.2.0-1",
     "php-symfony-lock": "7.4.21+dfsg-1",

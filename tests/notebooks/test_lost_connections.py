@@ -124,6 +124,7 @@ def test_a_lost_connection_never_repeats_or_splits_a_write(php_worker, real, dri
 def test_every_listing_that_uses_laravels_database_has_a_driver():
     driven = {block(driver.chapter, driver.quote) for driver in DRIVERS.values()}
     recommended = [code for code in LISTINGS if "// Do not copy" not in code]
+    recommended.remove(block("notes", "resolverFor"))  # It sends no statement.
     assert set(filter(USES_LARAVELS_DATABASE.search, recommended)) == driven
 
 

@@ -20,6 +20,10 @@ function transaction(\PDO $db, callable $work): mixed
     });
 }
 // elif symfony
+// if mysql mariadb
+use Doctrine\DBAL\Exception\DriverException;
+// endif
+
 require_once __DIR__ . '/../includes/doctrine_entities.php';
 
 /** Commits on success and rolls back on error. $work may use $db, DBAL and the entity manager. */
@@ -38,6 +42,11 @@ function transaction(\PDO $db, callable $work): mixed
     } catch (\Throwable $error) {
         if ($connection->isTransactionActive()) { // A deadlock has removed Doctrine's savepoint.
             $connection->close();
+            // if mysql mariadb
+            for ($cause = $error; $cause; $cause = $cause->getPrevious()) {
+                $error = $cause instanceof DriverException ? $cause : $error; // The first failure.
+            }
+            // endif
         }
         throw $error;
     }
