@@ -38,7 +38,10 @@ function processNextTask(\PDO $db, callable $process): bool
                 throw new \RuntimeException("Task $taskId failed.");
             }
             // if mysql mariadb postgresql
-            $db->prepare('UPDATE tasks SET done = 1 WHERE id = ?')->execute([$taskId]);
+            $db->prepare('UPDATE tasks SET done = 1, failures = 0 WHERE id = ?')
+                ->execute([$taskId]);
+            // else
+            $db->prepare('UPDATE tasks SET failures = 0 WHERE id = ?')->execute([$taskId]);
             // endif
             return true;
         });

@@ -38,7 +38,9 @@ def process_next_task(db, process):
             if process(payload) is False:  # Your changes, on the same connection.
                 raise RuntimeError(f"Task {task_id} failed.")
             # if mysql mariadb postgresql
-            cursor.execute("UPDATE tasks SET done = 1 WHERE id = %s", (task_id,))
+            cursor.execute("UPDATE tasks SET done = 1, failures = 0 WHERE id = %s", (task_id,))
+            # else
+            cursor.execute("UPDATE tasks SET failures = 0 WHERE id = %s", (task_id,))
             # endif
             return True
     except Exception:

@@ -18,13 +18,16 @@ def process_next_task(process):
             task = due.select_for_update(skip_locked=True).first()
             if task is None:
                 return False
+            failures = task.failures
             if process(task.payload) is False:  # Your changes.
                 raise RuntimeError("The task failed.")
             task.done = True
-            task.save(update_fields=["done"])  # Add any auto_now field, and any that you change.
+            task.failures = 0  # In case you make it pending again.
+            # Add any auto_now field, and any that you change.
+            task.save(update_fields=["done", "failures"])
             return True
     except Exception:
         if task:
-            retry_at = int(time.time()) + 60 * 3**task.failures
-            Task.objects.filter(pk=task.pk).update(failures=task.failures + 1, retry_at=retry_at)
+            retry_at = int(time.time()) + 60 * 3**failures
+            Task.objects.filter(pk=task.pk).update(failures=failures + 1, retry_at=retry_at)
         raise

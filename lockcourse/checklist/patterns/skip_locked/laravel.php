@@ -9,12 +9,13 @@ function processNextTask(callable $process): bool
     throw_if(DB::transactionLevel() > (app()->runningUnitTests() ? 1 : 0),
         'Do not call this inside a transaction.');
     // if mysql mariadb
-    if (DB::transactionLevel() === 0) { // Gap locks could deadlock the workers.
+    if (DB::transactionLevel() === 0 && DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
+        // Gap locks could deadlock the workers.
         DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     }
     // endif
     try {
-        return DB::transaction(function () use ($process, &$task) {
+        return DB::transaction(function () use ($process, &$task, &$failures) {
             // if sqlite
             Task::whereKey(0)->increment('failures', 0); // SQLite locks on a write.
             // endif
@@ -27,15 +28,17 @@ function processNextTask(callable $process): bool
             if (!$task) {
                 return false;
             }
+            $failures = $task->failures;
             throw_if($process($task->payload) === false, 'The task failed.'); // Your changes.
             $task->done = true;
+            $task->failures = 0; // In case you make it pending again.
             throw_unless($task->save(), 'The task was not saved.');
             return true;
         });
     } catch (\Throwable $error) {
         if ($task?->fresh()) { // This read reconnects if the commit lost the connection.
             DB::transaction(fn () => Task::whereKey($task->id)->update([
-                'failures' => $task->failures + 1, 'retry_at' => time() + 60 * 3 ** $task->failures,
+                'failures' => $failures + 1, 'retry_at' => time() + 60 * 3 ** $failures,
             ]));
         }
         throw $error;

@@ -183,7 +183,7 @@ def test_failed_task_is_kept_and_any_result_is_saved(language, database):
         worker.sql("UPDATE tasks SET claimed_until = 0")
         place, saved = {"lat": 52.5}, []
         assert call("run_next_task", lambda *task: place, lambda task, result: saved.append(result))
-        assert worker.sql("SELECT done, attempts FROM tasks") == [(1, 2)]
+        assert worker.sql("SELECT done, attempts FROM tasks") == [(1, 0)]
         if language in ("laravel", "django"):
             saved = [json.loads(worker.lab.value("SELECT result FROM tasks"))]
         assert saved == [place]

@@ -13,6 +13,9 @@ from lockcourse.checklist.code.texts import load_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import databases, scenario
 from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
 
+SELECTS_THE_CLOCK = re.compile(r"(UNIX_TIMESTAMP|unixepoch|now)\(\)\S* FROM")
+UNIX_TIME = re.compile(r"\b\d{10}\b")
+
 
 def describe(value):
     if isinstance(value, Exception):
@@ -41,7 +44,18 @@ def recorded(lab, outcome):
             reply = "OK" if reply is True and text.startswith("SET ") else reply
         texts = [part.replace(f"{lab.folder}/", "") for part in (text, describe(reply))]
         steps.append([worker, kind, *(" ".join(part.split()) for part in texts)])
-    return {"steps": steps, "outcome": outcome}
+    return {"steps": on_a_fixed_clock(steps, int(lab.now)), "outcome": outcome}
+
+
+def on_a_fixed_clock(steps, now):
+    """If a query returns the server's time, shift all times so that every recording is the same."""
+    for _, _, text, reply in steps:
+        if SELECTS_THE_CLOCK.search(text) and (server_time := UNIX_TIME.search(reply)):
+            shift = now - int(server_time[0])
+            break
+    else:
+        return steps
+    return json.loads(UNIX_TIME.sub(lambda time: str(int(time[0]) + shift), json.dumps(steps)))
 
 
 def record_case(pattern, case, database):

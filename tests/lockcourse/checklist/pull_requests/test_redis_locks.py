@@ -103,6 +103,24 @@ def test_the_step_for_a_placeholder_lets_nobody_wait(env: dict[str, str], tmp_pa
     application.run(script, None, env)
 
 
+def test_an_edit_shows_at_once_if_it_forgets_the_new_key(
+    env: dict[str, str], tmp_path: Path
+) -> None:
+    old, new = re.findall("`(.*?)`", pull_requests()["cache-stampede"].steps[0])
+    script = r"""
+        Http::fakeSequence()->push([10])->push([20]);
+        $get = fn () => send('GET', '/api/dashboard')->getContent();
+        $warmUp = fn () => app()->call('App\Http\Controllers\DashboardController@show');
+        $warmUp();
+        Cache::store('redis')->OLD;
+        same(['[10]', 1], [$get(), Http::recorded()->count()]);
+        Cache::store('redis')->NEW;
+        same(['[20]', '[20]'], [$get(), $get()]);
+    """
+    script = script.replace("OLD", old).replace("NEW", new)
+    Application(tmp_path, "cache-stampede").run(script, None, env)
+
+
 def test_predis_needs_its_own_name_for_the_timeout(env: dict[str, str], tmp_path: Path) -> None:
     script = r"""
         require_once 'Predis/autoload.php';

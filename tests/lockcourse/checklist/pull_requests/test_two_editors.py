@@ -27,12 +27,14 @@ def test_only_the_current_version_is_saved(database, tmp_path):
         same([['help'], 2030], [$article->tags, $article->updated_at->year]);
         same(['Ana'], $article->revisions->pluck('body')->all(), 'Model events must fire.');
 
+        same(409, $status(['body' => 'Ana', 'tags' => ['help'], 'version' => 1]), 'Double click');
         $refused = $save(['body' => 'Ben', 'version' => 1]);
         same(409, $refused->getStatusCode());
         same('Ana', json_decode($refused->getContent())->current->body);
         same(409, $status(['body' => 'Ben', 'version' => 3]));
         same(['body' => 'Ana', 'version' => 2], $stored());
         same(200, $status(['body' => 'Ana', 'version' => 2]), 'An unchanged form is no conflict.');
+        same(409, $status(['body' => 'Ben', 'version' => 2]), 'But it raises the version.');
 
         Article::find(2)->delete();
         same(404, $status(['body' => 'Ben', 'version' => 1], 2));

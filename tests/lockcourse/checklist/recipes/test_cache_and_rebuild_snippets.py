@@ -20,6 +20,7 @@ from locklab.servers import running
 from tests.lockcourse.checklist.patterns.harness.django_runtime import django_db
 from tests.lockcourse.checklist.pull_requests.application import Application, needs, on_each
 from tests.lockcourse.checklist.recipes import test_django_advice as django_advice
+from tests.lockcourse.checklist.recipes.lengths import first_screens
 from tests.lockcourse.checklist.recipes.snippets import snippet_replacing
 
 pytestmark = [pytest.mark.slow, pytest.mark.server]
@@ -225,6 +226,7 @@ def test_the_step_for_laravel_without_flexible_serves_the_old_report(tmp_path: P
             function __construct(private $cache) {}
             function show() { $cache = $this->cache; BODY }
             function buildReport() {
+                throw_if($this->builds === 3, 'The source is down.');
                 $this->meanwhile = $this->builds++ === 2 ? $this->show() : null;
                 return $this->builds;
             }
@@ -233,8 +235,19 @@ def test_the_step_for_laravel_without_flexible_serves_the_old_report(tmp_path: P
         same([1, 2, 2], [$dashboard->show(), $dashboard->show(), $dashboard->show()]);
         Illuminate\Support\Carbon::setTestNow(now()->addSeconds(301));
         same([3, 2, 3], [$dashboard->show(), $dashboard->meanwhile, $dashboard->show()]);
+        Illuminate\Support\Carbon::setTestNow(now()->addSeconds(301));
+        same(3, $dashboard->show(), 'A failed rebuild must not fail the request.');
     """
     Application(tmp_path).run(script.replace("BODY", body), None)
+
+
+@pytest.mark.parametrize("recipe", ["cache_stampede", "stale_cache_after_update"])
+def test_a_result_that_moves_a_key_or_keeps_it_longer_redirects_its_users(recipe: str) -> None:
+    affected = {"single_flight/serve_stale", "versioned_cache_key", GENERATION}
+    for answers, view in first_screens(recipe):
+        is_affected = any(part["code_id"] in affected for part in view["parts"])
+        mentions = " ".join(view["lead"]["steps"]).count("every other read and warm-up")
+        assert mentions == is_affected, answers
 
 
 @pytest.mark.needs("node")

@@ -18,7 +18,7 @@ TASK_NOW = "UNIX_TIMESTAMP()"
 
 
 def claim_next_task(db):
-    """Return the task's ID, its payload and the attempt's number, which is the fencing token."""
+    """Return the task's ID, its payload and the claim's deadline, which is the fencing token."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     # if mysql mariadb
@@ -28,20 +28,23 @@ def claim_next_task(db):
     # endif
     with transaction(db) as cursor:
         cursor.execute(
-            "SELECT id, payload, attempts + 1 FROM tasks WHERE done = 0 AND deleted_at IS NULL"
+            f"SELECT id, payload, attempts, {TASK_NOW} FROM tasks"
+            " WHERE done = 0 AND deleted_at IS NULL"
             f" AND claimed_until <= {TASK_NOW} AND attempts < {MAX_ATTEMPTS}"
             " ORDER BY claimed_until, id LIMIT 1"
             # if mysql mariadb postgresql
             " FOR UPDATE SKIP LOCKED"
             # endif
         )
-        if task := cursor.fetchone():
-            seconds = CLAIM_SECONDS * 2 ** (task[2] - 1)
-            cursor.execute(
-                f"UPDATE tasks SET attempts = %s, claimed_until = {TASK_NOW} + %s WHERE id = %s",
-                (task[2], seconds, task[0]),
-            )
-        return task
+        if not (task := cursor.fetchone()):
+            return None
+        task_id, payload, attempts, now = task
+        deadline = now + CLAIM_SECONDS * 2**attempts
+        cursor.execute(
+            "UPDATE tasks SET attempts = attempts + 1, claimed_until = %s WHERE id = %s",
+            (deadline, task_id),
+        )
+        return task_id, payload, deadline
 
 
 def run_next_task(db, work, save):
@@ -52,14 +55,17 @@ def run_next_task(db, work, save):
     """
     if not (task := claim_next_task(db)):
         return False
-    task_id, payload, attempt = task
+    task_id, payload, deadline = task
     result = work(task_id, payload)  # The claim has committed. No transaction is open.
     if not isinstance(result, str | dict | list):
         call_or_raise(lambda: result)
         result = True
     with transaction(db) as cursor:
-        finish = "UPDATE tasks SET done = 1 WHERE id = %s AND attempts = %s"
-        cursor.execute(finish, (task_id, attempt))
+        cursor.execute(  # Reset the claim, in case you make the task pending again.
+            "UPDATE tasks SET done = 1, attempts = 0, claimed_until = 0"
+            " WHERE id = %s AND claimed_until = %s",
+            (task_id, deadline),
+        )
         # save() stores the result, unless another worker has claimed the task since.
         if cursor.rowcount == 1 and save(task_id, result) is False:
             raise RuntimeError(f"The result of task {task_id} was not saved.")

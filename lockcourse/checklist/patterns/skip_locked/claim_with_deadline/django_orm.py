@@ -31,9 +31,11 @@ def run_next_task():
     response.raise_for_status()
 
     with transaction.atomic():
-        task = Task.objects.select_for_update().filter(pk=task.pk, attempts=task.attempts).first()
+        still_ours = Task.objects.filter(pk=task.pk, claimed_until=task.claimed_until)
+        task = still_ours.select_for_update().first()
         if task:  # No other worker has claimed it since, so save your result.
             task.result = response.text
             task.done = True
+            task.attempts = task.claimed_until = 0  # In case you make it pending again.
             task.save()
     return True
