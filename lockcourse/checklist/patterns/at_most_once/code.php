@@ -22,6 +22,7 @@ function claimAndSend(\PDO $db, object $client, string $id, string $payload): st
     }
     // Only one worker ever gets here. A crash or error leaves 'sending' for a person to check.
     callOrThrow(fn () => $client->send($payload)); // Your mailer or HTTP client.
+    // Save the reply and make your other database changes here, where no repeat runs them.
     $db->prepare("UPDATE deliveries SET status = 'sent' WHERE id = ?")->execute([$id]);
     return 'sent';
 }
@@ -57,7 +58,7 @@ function sendAtMostOnce(\PDO $db, string $deliveryId, callable $send): string
     if ($claim->rowCount() === 0) { // It was claimed before.
         return $status === 'sent' ? 'sent' : 'unconfirmed';
     }
-    // Only one worker ever gets here.
+    // Only one worker ever gets here, so make your own database changes in $send too.
     callOrThrow($send, $payload); // A crash or error leaves 'sending' for a person to check.
     $db->prepare("UPDATE deliveries SET status = 'sent' WHERE id = ?")->execute([$deliveryId]);
     return 'sent';

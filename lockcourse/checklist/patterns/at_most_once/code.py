@@ -31,6 +31,7 @@ def claim_and_send(db, client, delivery_id, payload):
             raise RuntimeError("Use a connection in autocommit mode.")
         # Only one worker ever gets here. A crash or error leaves 'sending' for a person to check.
         call_or_raise(lambda: client.send(payload))  # Your mailer or HTTP client.
+        # Save the reply and make your other database changes here, where no repeat runs them.
         cursor.execute("UPDATE deliveries SET status = 'sent' WHERE id = %s", (delivery_id,))
         return "sent"
 
@@ -69,7 +70,7 @@ def send_at_most_once(db, delivery_id, send):
             return "sent" if status == "sent" else "unconfirmed"
         if in_transaction(db):
             raise RuntimeError("Use a connection in autocommit mode.")
-        # Only one worker ever gets here.
+        # Only one worker ever gets here, so make your own database changes in send() too.
         call_or_raise(send, payload)  # A crash or error leaves 'sending' for a person to check.
         cursor.execute("UPDATE deliveries SET status = 'sent' WHERE id = %s", (delivery_id,))
         return "sent"

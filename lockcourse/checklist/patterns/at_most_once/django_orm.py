@@ -22,6 +22,7 @@ def claim_and_send(delivery_id, payload):
     # Only one worker ever gets here. A crash or error leaves "sending" for a person to check.
     # Your call, or send_mail(...). It must raise if it fails.
     requests.post(settings.PROVIDER_URL, payload, timeout=30).raise_for_status()
+    # Save the reply and make your other database changes here, where no repeat runs them.
     Delivery.objects.filter(pk=delivery_id).update(status="sent")
     return "sent"
 
@@ -52,6 +53,7 @@ def send_at_most_once(delivery_id):
 def send(delivery_id, payload):
     """Your call, which must raise if it fails. If you have several kinds, choose by the ID."""
     requests.post(settings.PROVIDER_URL, payload, timeout=30).raise_for_status()
+    # Save the reply and make your other database changes here, where no repeat runs them.
 
 
 # endif

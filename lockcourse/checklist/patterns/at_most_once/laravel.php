@@ -27,6 +27,7 @@ function claimAndSend(string $id, string $payload): string
     // Only one worker ever gets here. A crash or exception leaves 'sending' for a person to check.
     // Your call, or Mail::to(...)->send(...). It must throw if it fails.
     Http::withBody($payload, 'application/json')->post(config('services.provider.url'))->throw();
+    // Save the reply and make your other database changes here, where no repeat runs them.
     DB::transaction(fn () => $row->update(['status' => 'sent']));
     return 'sent';
 }
@@ -60,6 +61,7 @@ function sendAtMostOnce(string $id): string
 function send(string $id, string $payload): void
 {
     Http::withBody($payload, 'application/json')->post(config('services.provider.url'))->throw();
+    // Save the reply and make your other database changes here, where no repeat runs them.
 }
 // endif
 

@@ -61,6 +61,7 @@ function sendOrReconcile(\PDO $db, string $reference, object $provider, callable
             "UPDATE external_requests SET status = ? WHERE reference = ? AND status = 'pending'"
         );
         $update->execute([$outcome, $reference]);
+        // Only one caller makes your database changes.
         if ($update->rowCount() && $onResult($outcome, $reference, $request->payload) === false) {
             throw new \RuntimeException('$onResult returned false.');
         }

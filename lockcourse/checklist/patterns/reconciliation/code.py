@@ -57,6 +57,7 @@ def send_or_reconcile(db, reference, provider, on_result):
             "UPDATE external_requests SET status = %s WHERE reference = %s AND status = 'pending'",
             (outcome, reference),
         )
+        # Only one caller makes your database changes.
         if cursor.rowcount == 1 and on_result(outcome, reference, payload) is False:
             raise RuntimeError("on_result() returned False.")
     return read_request(db, reference)[0]  # Another worker may have stored its outcome first.

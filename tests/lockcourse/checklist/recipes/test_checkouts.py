@@ -66,7 +66,7 @@ def test_a_checkout_charges_once_although_the_provider_forgets_its_key(
     view = view_of("cart_ordered_twice", framework, database, **choices)
     main, *companions = view["parts"]
     assert "chargeorder(" in shown_code(view).lower().replace("_", "")
-    assert "outbox" not in str(view["lead"]).lower()
+    assert "transactional_outbox" not in [part["pattern"] for part in view["parts"]]
 
     def setup(lab):
         lab.sql("ALTER TABLE orders ADD cart_key VARCHAR(20)")

@@ -28,6 +28,7 @@ def send_mailings():
         if not claimed:
             continue  # Another run has it.
         try:
+            # If the reminder has been deleted or cancelled, skip the rest of this try block.
             # Choose the message by mailing.occasion. Send it last, because an error repeats it.
             user = User.objects.get(pk=mailing.recipient_id)
             send_mail("Reminder", "See you soon.", None, [user.email])

@@ -19,7 +19,7 @@ function queueReminders(string $occasion, iterable $userIds): void
         DB::transaction(function () use ($occasion, $userId) {
             $mailing = ['occasion' => $occasion, 'recipient_id' => $userId];
             if (DB::table('mailings')->insertOrIgnore($mailing)) { // Only one run inserts it.
-                SendReminder::dispatch($userId);
+                SendReminder::dispatch($userId, $occasion);
             }
         }, attempts: 3);
     }
@@ -31,15 +31,18 @@ class SendReminder implements ShouldQueue // Never ShouldBeUnique, which could d
 
     public $tries = 8; // The last attempt comes after 26 hours.
     public $backoff = [60, 300, 1800, 7200, 21600, 28800, 36000];
+    public ?string $occasion = null; // Null in jobs that were queued without one. Send those.
 
-    public function __construct(public int $userId)
+    public function __construct(public int $userId, ?string $occasion = null)
     {
+        $this->occasion = $occasion;
         // The job is a row in the jobs table, so it commits or rolls back with the mailing.
         $this->onConnection('database')->beforeCommit();
     }
 
     public function handle(): void
     {
+        // If the reminder for $this->occasion has been deleted or cancelled, return here.
         // Send one message, and do it last, because any exception repeats the whole job.
         // For a ShouldQueue mailable, use sendNow(), or remove that interface on Laravel 10.
         // End an HTTP call with ->throw().

@@ -47,6 +47,7 @@ function sendMailings(
             continue; // Another run has it.
         }
         try {
+            // If the reminder has been deleted or cancelled, skip the rest of this try block.
             // Choose the message by $occasion. Send it last, because an error repeats it.
             // End an HTTP call with ->getContent(), which throws if it failed.
             $address = $db->fetchOne('SELECT email FROM users WHERE id = ?', [$userId])
