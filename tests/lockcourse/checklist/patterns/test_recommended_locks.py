@@ -102,10 +102,6 @@ def test_a_snippet_holds(shop, snippet):
     else:
         template = WORKERS["console"]["schedule" if "schedule:run" in snippet.command else "job"]
         source = snippet.source.partition("// Anywhere else")[0]
-        if "handle()" in snippet.label:
-            body = source.replace("// Do your work here.", "$this->call('reports:build');")
-            source = f"Artisan::command('task', function () {{ {body} }});"
-            source += "Schedule::command('task')->everyMinute();"
         (shop.folder / "routes/console.php").write_text(template.replace("SNIPPET", source))
     verify(shop, snippet.verify, snippet.command).expect("holds", "API_URL/")
 

@@ -18,5 +18,5 @@ def snippet_replacing(listing, framework, database):
 
 def lock_inside_a_task():
     """The PHP that a step gives in place of `withoutOverlapping()`, around `$work()`."""
-    acquire, release = (one for one in shared_text("one_server_overlap").split("`") if "$" in one)
+    acquire, release = (one for one in shared_text("task_lock").split("`") if "$" in one)
     return f"{acquire} try {{ $work(); }} finally {{ {release} }}"

@@ -71,18 +71,18 @@ def test_only_the_first_server_runs_the_task(laravel):
     assert laravel(script) + laravel(script) == ["1", "0"]
 
 
-def test_a_scheduled_task_is_skipped_until_its_lock_expires(laravel, server):
+@pytest.mark.parametrize("recipe", ["cron_overlaps_itself", "lock_stays_after_crash"])
+def test_a_scheduled_task_is_skipped_until_its_lock_expires(laravel, server, recipe):
     script = f"""$reports = new class {{ function build() {{}} }};
-        {snippet("lock_stays_after_crash", "withoutOverlapping(30)")}
+        {snippet(recipe, "withoutOverlapping(30)")}
         echo Schedule::events()[0]->shouldSkipDueToOverlapping() ? 'skipped' : 'started';"""
     assert laravel(script) + laravel(script) == ["started", "skipped"]
     assert minutes_left(server) == [30]
 
 
-@pytest.mark.parametrize("recipe", ["cron_overlaps_itself", "lock_stays_after_crash"])
-def test_a_crash_leaves_a_cache_lock_that_expires(laravel, server, recipe):
+def test_a_crash_leaves_a_cache_lock_that_expires(laravel, server):
     script = "$reports = new class { function build() { exit('crashed'); } };"
-    script += snippet(recipe, "Cache::lock(").replace("// Do your work here.", "$reports->build();")
+    script += snippet("lock_stays_after_crash", "Cache::lock(")
     assert laravel(script) + laravel(script) == ["crashed"]
     assert minutes_left(server) == [30]
 
