@@ -5,6 +5,7 @@ import pytest
 from lockcourse.checklist import decide, record
 from lockcourse.checklist.pull_requests import pull_requests
 from lockcourse.checklist.view.result import result_view
+from lockcourse.checklist.view.shared_steps import topics
 from lockcourse.checklist.view.strings import strings
 from lockcourse.checklist.view.text import complete_code_text
 from tests.lockcourse.checklist.recipes.paths import paths
@@ -47,7 +48,9 @@ def test_it_replaces_the_listing_and_everything_that_it_would_inherit(change):
         decision = decide(reaching[0])
         view, listing = decision.view, decision.view["parts"][0]
         setup = [strings()["laravel_locks"]["text"]] if change.redis else []
-        assert view["steps"] == change.steps + setup and view["notes"] == change.notes
+        shared = {step.text for steps in topics().values() for step in steps}
+        own_steps = [step for step in view["steps"] if step not in shared]
+        assert own_steps == change.steps + setup and view["notes"] == change.notes
         assert change.diff in complete_code_text(view)
         for text in (str(decision), record(decision).markdown):
             assert view["pull_request"]["command"] in text

@@ -93,9 +93,17 @@ function settlePayout(\PDO $db, string $payoutId, mixed $outcome): string
     $payout = readPayout($db, $payoutId);
     transaction($db, function () use ($db, $payout, $outcome) {
         foreach (REPLACES[$outcome] as $old) {
-            if (changeStatus($db, $payout->id, $old, $outcome) && $outcome === 'rejected') {
+            if (!changeStatus($db, $payout->id, $old, $outcome)) {
+                continue;
+            }
+            if ($outcome === 'submitted') {
+                // Once, if the provider reports this stage: record that it is under way.
+            } elseif ($outcome === 'paid') {
+                // Once: record that it was paid, and make your other database changes here.
+            } else {
                 $db->prepare('UPDATE wallets SET balance = balance + ? WHERE id = ?')
                     ->execute([$payout->cents, $payout->wallet_id]);
+                // Once: record the rejection, and undo your changes if it was paid first.
             }
         }
     });

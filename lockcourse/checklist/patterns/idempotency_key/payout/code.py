@@ -82,10 +82,15 @@ def settle_payout(db, payout_id, outcome):
     wallet_id, cents, _, _ = read_payout(db, payout_id)
     with transaction(db) as cursor:
         changed = any(change_status(cursor, payout_id, old, outcome) for old in REPLACES[outcome])
-        if changed and outcome == "rejected":
+        if changed and outcome == "submitted":
+            ...  # Once, if the provider reports this stage: record that it is under way.
+        elif changed and outcome == "paid":
+            ...  # Once: record that it was paid, and make your other database changes here.
+        elif changed:
             cursor.execute(
                 "UPDATE wallets SET balance = balance + %s WHERE id = %s", (cents, wallet_id)
             )
+            # Once: record the rejection, and undo your changes if it was paid first.
     return read_payout(db, payout_id)[2]
 
 

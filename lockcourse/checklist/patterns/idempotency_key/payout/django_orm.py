@@ -41,9 +41,14 @@ def settle_payout(payout_id, outcome):
     if payout.status in stages[: stages.index(outcome)]:
         payout.status = outcome
         payout.save()
-        if outcome == "rejected":  # Give the amount back, even to a soft-deleted row.
+        if outcome == "submitted":
+            ...  # Once, if the provider reports this stage: record that it is under way.
+        elif outcome == "paid":
+            ...  # Once: record that it was paid, and make your other database changes here.
+        else:  # Give the amount back, even to a soft-deleted row.
             wallet = Wallet._base_manager.filter(pk=payout.wallet_id)
             wallet.update(balance=F("balance") + payout.cents)
+            # Once: record the rejection, and undo your changes if it was paid first.
     return payout.status
 
 

@@ -93,9 +93,17 @@ function settlePayout(string $payoutId, mixed $outcome): string
     $payout = readPayout($payoutId);
     DB::transaction(function () use ($payout, $outcome) {
         foreach (REPLACES[$outcome] as $old) {
-            if (changeStatus($payout->id, $old, $outcome) && $outcome === 'rejected') {
+            if (!changeStatus($payout->id, $old, $outcome)) {
+                continue;
+            }
+            if ($outcome === 'submitted') {
+                // Once, if the provider reports this stage: record that it is under way.
+            } elseif ($outcome === 'paid') {
+                // Once: record that it was paid, and make your other database changes here.
+            } else {
                 DB::table('wallets')->where('id', $payout->wallet_id)
                     ->increment('balance', $payout->cents);
+                // Once: record the rejection, and undo your changes if it was paid first.
             }
         }
     });

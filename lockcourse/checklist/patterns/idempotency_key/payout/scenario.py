@@ -166,7 +166,7 @@ MUTANTS = [
     Mutant("django", "if created and not", "if not"),
     Mutant("python", "send(payout_id, wallet_id", "send(None, wallet_id"),
     Mutant("python", "AND balance >= ?", "AND ? > 0"),
-    Mutant("php", "changeStatus($db, $payout->id, $old, $outcome) && ", ""),
+    Mutant("php", "!changeStatus($db, $payout->id, $old, $outcome)", "false"),
     Mutant("laravel", "->where('status', $old)", ""),
     Mutant("python", "cents, seen_balance),", "cents, None),"),
     Mutant("php", "$cents, $seenBalance]", "$cents, null]"),
