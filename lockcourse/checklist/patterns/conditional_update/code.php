@@ -26,6 +26,20 @@ function takeAllowance(\PDO $db, int $userId, string $period, int $amount, int $
         return $update->rowCount() === 1; // False: refuse the request.
     });
 }
+// elif coupon
+/** Returns false if the limit would be exceeded, or the coupon is missing. */
+function useCoupon(\PDO $db, int $couponId, int|float $amount): bool
+{
+    if (!is_int($amount) || $amount < 1) { // An int parameter would cut off a fraction.
+        throw new \InvalidArgumentException('The amount must be a positive whole number.');
+    }
+    $update = $db->prepare(
+        'UPDATE coupons SET used = used + ?
+         WHERE id = ? AND (max_uses IS NULL OR used + ? <= max_uses)'
+    );
+    $update->execute([$amount, $couponId, $amount]);
+    return $update->rowCount() === 1; // False: refuse the discount.
+}
 // else
 /** Returns false if too little is left, or the row is missing. */
 function takeStock(\PDO $db, int $productId, int $quantity): bool

@@ -30,6 +30,23 @@ def take_allowance(db, user_id, period, amount, allowance):
         return cursor.rowcount == 1  # False: refuse the request.
 
 
+# elif coupon
+def use_coupon(db, coupon_id, amount):
+    """Return False if the limit would be exceeded, or the coupon is missing.
+
+    `db` must be in autocommit mode, or in a transaction that you commit.
+    """
+    if amount < 1 or amount % 1:  # The database would round a fraction.
+        raise ValueError("The amount must be a positive whole number.")
+    with closing(db.cursor()) as cursor:
+        cursor.execute(
+            "UPDATE coupons SET used = used + %s"
+            " WHERE id = %s AND (max_uses IS NULL OR used + %s <= max_uses)",
+            (amount, coupon_id, amount),
+        )
+        return cursor.rowcount == 1  # False: refuse the discount.
+
+
 # else
 def take_stock(db, product_id, quantity):
     """Return False if too little is left, or the row is missing.

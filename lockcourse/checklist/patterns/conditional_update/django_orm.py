@@ -5,6 +5,11 @@ from django.db.models import F
 
 from .models import UsageCount
 
+# elif coupon
+from django.db.models import F, Q
+
+from .models import Coupon
+
 # elif locked_model
 from .models import Product
 
@@ -24,6 +29,18 @@ def take_allowance(user_id, period, amount, allowance):
         usage, _ = UsageCount.objects.get_or_create(user_id=user_id, period_key=period)
     within_limit = UsageCount.objects.filter(pk=usage.pk, used__lte=allowance - amount)
     return within_limit.update(used=F("used") + amount) == 1  # False: refuse the request.
+
+
+# elif coupon
+@transaction.atomic
+def use_coupon(coupon_id, amount):
+    if amount < 1 or amount % 1:  # The database would round a fraction.
+        raise ValueError("The amount must be a positive whole number.")
+    fits = Q(max_uses=None) | Q(max_uses__gte=F("used") + amount)
+    counted = Coupon.objects.filter(fits, pk=coupon_id).update(used=F("used") + amount) == 1
+    if counted:
+        ...  # Insert any rows that must commit with this use here.
+    return counted  # False: refuse the discount.
 
 
 # elif locked_model

@@ -13,6 +13,13 @@ class UsageCount(models.Model):
         ]
 
 
+# elif coupon
+# supporting code
+class Coupon(models.Model):
+    used = models.IntegerField(default=0)
+    max_uses = models.IntegerField(null=True)  # None means no limit.
+
+
 # else
 # supporting code
 class Product(models.Model):

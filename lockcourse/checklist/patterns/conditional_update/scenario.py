@@ -76,6 +76,29 @@ def check_allowance(lab):
     return "The period gets one row, and only one request fits its allowance."
 
 
+def setup_coupon(lab):
+    lab.sql("INSERT INTO coupons (id, used, max_uses) VALUES (1, 0, 100)")
+
+
+def use_coupon(worker):
+    return "discount" if worker.call("use_coupon", worker.db, 1, 60) else "refused"
+
+
+def check_then_use(worker):
+    if worker.sql("SELECT max_uses - used FROM coupons WHERE id = 1")[0][0] < 60:
+        return "refused"
+    worker.sql("UPDATE coupons SET used = used + 60 WHERE id = 1")
+    return "discount"
+
+
+def check_coupon(lab):
+    used = lab.value("SELECT used FROM coupons")
+    assert used == 60, f"The orders have used {used} of the coupon's budget of 100."
+    discounts = list(lab.results.values()).count("discount")
+    assert discounts in ((0, 1) if lab.crashed else (1,)), f"{discounts} discounts were given."
+    return "Only one discount fits the coupon's budget, and the other is refused."
+
+
 CASES = [
     Case("last_item", buy, check, setup, naive=check_then_buy, symmetric=True, model_check=True),
     Case("carts", buy_cart, check_carts, setup_carts, symmetric=True, wrap_in_transaction=False),
@@ -110,6 +133,15 @@ CASES = [
         variant="quota",
         wrap_in_transaction=False,
     ),
+    Case(
+        "coupon_budget",
+        use_coupon,
+        check_coupon,
+        setup_coupon,
+        naive=check_then_use,
+        symmetric=True,
+        variant="coupon",
+    ),
 ]
 MUTANTS = [
     Mutant("python", "cursor.rowcount == 1", "True"),
@@ -121,4 +153,6 @@ MUTANTS = [
     Mutant("laravel", "Product::lockForUpdate()->", "Product::", "mysql"),
     Mutant("django", ".select_for_update()", "", "postgresql"),
     Mutant("symfony", "$updated === 0", "false"),
+    Mutant("laravel", "used + ? <= max_uses", "used + 0 * ? < max_uses"),
+    Mutant("django", 'max_uses__gte=F("used") + amount', 'max_uses__gt=F("used")'),
 ]

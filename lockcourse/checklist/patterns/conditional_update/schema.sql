@@ -9,6 +9,13 @@ CREATE TABLE usage_counts (
 -- begin excerpt
 CREATE UNIQUE INDEX usage_counts_period ON usage_counts (user_id, period_key);
 -- end excerpt
+-- elif coupon
+-- Your table. Add the columns and indexes that it lacks.
+CREATE TABLE coupons (
+    id BIGINT PRIMARY KEY,
+    used INT NOT NULL DEFAULT 0,
+    max_uses INT -- NULL means no limit.
+);
 -- else
 -- Your table. Add the columns and indexes that it lacks.
 CREATE TABLE products (

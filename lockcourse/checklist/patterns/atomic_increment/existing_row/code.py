@@ -7,6 +7,8 @@ def add_views(db, post_id, delta):
     `db` must be in autocommit mode, or in a transaction that you commit.
     """
     with closing(db.cursor()) as cursor:
-        cursor.execute("UPDATE posts SET views = views + %s WHERE id = %s", (delta, post_id))
+        cursor.execute(
+            "UPDATE posts SET views = COALESCE(views, 0) + %s WHERE id = %s", (delta, post_id)
+        )
         if cursor.rowcount == 0 and delta != 0:
             raise LookupError(f"Post {post_id} has no counter, so nothing was added.")

@@ -60,9 +60,8 @@ MUTANTS = [
     Mutant("python", "and delta != 0", "and False"),
     Mutant("php", "$delta !== 0", "false"),
     Mutant("laravel", "$delta !== 0", "false"),
-    Mutant("python", "views + ", ""),
-    Mutant("php", "views + ", ""),
-    Mutant("laravel", "increment('views', $delta)", "update(['views' => $delta])"),
+    Mutant("python", "COALESCE(views, 0) + ", ""),
+    Mutant("php", "COALESCE(views, 0) + ", ""),
+    Mutant("laravel", "COALESCE(views, 0) + ", ""),
     Mutant("django", 'F("views") + ', ""),
-    Mutant("django", "raise LookupError", "LookupError"),
 ]

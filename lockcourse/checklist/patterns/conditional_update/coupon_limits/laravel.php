@@ -9,13 +9,16 @@ function redeemCoupon(int $couponId, int $customerId, int $orderId, callable $sa
     $allowed = app()->runningUnitTests() ? 1 : 0; // RefreshDatabase opens one.
     throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     // if mysql mariadb
-    if (DB::transactionLevel() === 0) { // This applies to the next transaction.
+    if (DB::transactionLevel() === 0 && DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
+        // This applies to the next transaction.
         DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     }
     // endif
     return DB::transaction(function () use ($couponId, $customerId, $orderId, $save) {
         // if postgresql
-        DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+        if (DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
+            DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
+        }
         // endif
         // if sqlite
         Coupon::whereKey($couponId)->toBase()->increment('used', 0); // SQLite locks on a write.
