@@ -1,0 +1,138 @@
+"""The reader's writes deadlock in a listing's transaction, unless they lock as its step says."""
+
+import re
+from collections.abc import Iterator
+from contextlib import closing
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from lockcourse.checklist.code.folders import LANGUAGES
+from lockcourse.checklist.code.scenario import Case
+from lockcourse.checklist.view.result import result_view
+from lockcourse.checklist.view.shared_steps import ShownCode, shared_steps, topics
+from tests.lockcourse.checklist.patterns.harness.catalogue import selected_patterns
+from tests.lockcourse.checklist.patterns.harness.databases import open_database, query
+from tests.lockcourse.checklist.patterns.harness.foreign_keys import (
+    INSERT,
+    LOCK,
+    TABLES,
+    UPDATE,
+    ForeignKeyLab,
+    Rivals,
+)
+from tests.lockcourse.checklist.patterns.test_rollbacks import cases, needs
+from tests.lockcourse.checklist.recipes.test_snippet_rollbacks import MODELS, in_an_application
+from tests.tiers import repeat_unless
+
+pytestmark = pytest.mark.slow
+
+IN_CI = ("conditional_update/claim_row", "request_token", "skip_locked", "state_transition")
+#: The reader's table and column that a listing writes before their own code runs.
+WRITTEN_FIRST = {
+    "conditional_update/claim_row": ("items", "claimed_by"),
+    "state_transition": ("deposits", "status"),
+    "state_transition/forward_only": ("orders", "status"),
+    "unique_constraint": ("users", "email"),
+    "partial_unique_index": ("users", "email"),
+}
+
+
+def place_to_lock(steps: list[str]) -> str:
+    [place] = re.findall(r"begin (this transaction|your own writes) by loading", " ".join(steps))
+    return place
+
+
+def first_cases(pattern: str, stack: str, database: str) -> dict[str, Case]:
+    """For each variant, the first case that has a place for the reader's writes."""
+    offered = cases(pattern, stack, database)
+    if pattern == "state_transition":
+        offered = [replace(offered[0], worker=mark_paid)]
+    return {case.variant: case for case in reversed(offered)}
+
+
+def mark_paid(worker: Any) -> None:
+    worker.call("mark_paid", worker.db, 7, lambda: None)
+
+
+def runs() -> Iterator[Any]:
+    visible = [step for step in topics()["foreign_keys"] if not step.details_only]
+    codes = {code for step in visible if "recipe" not in step.when for code in step.when["code"]}
+    for pattern in sorted(codes.union(IN_CI).intersection(selected_patterns())):
+        for stack in LANGUAGES:
+            if pattern == "conditional_update/claim_row" and stack in ("python", "php"):
+                continue  # These are one UPDATE, which the reader wraps in a transaction.
+            for database in ("mysql", "mariadb"):
+                variants = first_cases(pattern, stack, database)
+                in_ci = pattern in IN_CI and (stack, database) == ("laravel", "mysql")
+                marks = needs(stack, database) + repeat_unless(in_ci)
+                for variant in sorted(variants.keys() - {"flag", "taken"}):
+                    run = pattern, variants[variant], stack, database
+                    name = f"{pattern}-{variant}-{stack}-{database}"
+                    yield pytest.param(*run, marks=marks, id=name)
+
+
+def check_step(lab: ForeignKeyLab, steps: list[str]) -> None:
+    assert re.search("Deadlock|1020", str(lab.contend("")))
+    if "1020, run this transaction at READ COMMITTED" in " ".join(steps):
+        lab.db.session_setup += ", tx_isolation = 'READ-COMMITTED'"
+    assert lab.contend(place_to_lock(steps)) == []
+    assert lab.value("SELECT SUM(total) FROM parents") == 3
+
+
+@pytest.mark.parametrize("pattern, case, stack, database", list(runs()))
+def test_listing(pattern: str, case: Case, stack: str, database: str) -> None:
+    facts = {"stack_framework": stack, "stack_database": database}
+    steps = shared_steps(facts, [ShownCode(pattern, "", case.variant)])
+    with ForeignKeyLab(pattern, case, stack, database) as lab:
+        if pattern in WRITTEN_FIRST:
+            lab.refer_to_parent(*WRITTEN_FIRST[pattern])
+            assert "Deadlock" in str(lab.contend("your own writes")), "That should be too late."
+        check_step(lab, [step.text for step in steps])
+
+
+@pytest.mark.parametrize(
+    "stack",
+    [
+        pytest.param(stack, marks=needs(stack, "mysql") + repeat_unless(stack == "symfony"))
+        for stack in ("laravel", "symfony", "django")
+    ],
+)
+def test_snippet_that_saves_everything(stack: str) -> None:
+    answers = {"recipe": "half_saved_order", "half_saved_order.missing": "rows"}
+    lead = result_view(answers | {"stack_framework": stack, "stack_database": "mysql"})["lead"]
+    source = re.sub("// Make your.*", "readersWrite($em ?? null);", lead["code"][0]["source"])
+
+    def setup(lab: Any) -> None:
+        lab.sql("DELETE FROM orders")
+        lab.sql("INSERT INTO orders (id) VALUES (1)")
+
+    case = Case("snippet", lambda worker: worker.call("handle"), lambda _: "", setup, workers="A")
+    with ForeignKeyLab("transaction", case, stack, "mysql") as lab:
+        lab.sql("CREATE TABLE orders (id SERIAL, order_id INT)")
+        lab.refer_to_parent("orders", "id")
+        lab.models = [MODELS]
+        lab.sources[0] = in_an_application(source, stack)
+        check_step(lab, lead["steps"])
+
+
+@pytest.mark.needs("postgresql")
+@pytest.mark.parametrize(
+    "statements, deadlocks",
+    [((INSERT, UPDATE), False), ((INSERT, LOCK, UPDATE), True), ((LOCK, INSERT, UPDATE), False)],
+    ids=["no lock", "late lock", "early lock"],
+)
+def test_postgresql_deadlocks_only_on_a_late_lock(statements: tuple[str], deadlocks: bool) -> None:
+    errors = []
+    with closing(open_database("postgresql", None)) as db, Rivals(db) as rivals:
+        db.load(";\n".join(TABLES))
+        with db.connect() as first:
+            query(first, f"BEGIN; {statements[0]}")
+            rivals.start(*statements)
+            try:
+                query(first, ";".join([*statements[1:], "COMMIT"]))
+            except first.OperationalError as error:
+                errors.append(str(error))
+        errors += rivals.errors()
+    assert ["deadlock" in error for error in errors] == [True] * deadlocks
