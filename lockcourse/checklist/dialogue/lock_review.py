@@ -22,6 +22,7 @@ from lockcourse.checklist.view.text import printable, wrapped
 from locklab.engine.model.errors import LabkitError
 
 _FROM_LIBRARY = {"library": "Start from our lock library and what we see instead"}
+_ROW_LOCK = "row_lock"
 
 
 def review_lock(
@@ -33,6 +34,8 @@ def review_lock(
     A person is not asked for a `cost` that they have already given.
     """
     answers = _interview(prompts, interactive, cost if interactive else UNKNOWN)
+    if RECIPE in answers:
+        return answers
     if "lock" in answers:
         return show_review(prompts, answers, description, interactive)
     prompts.say("\n" + documents.review_text(review_view(answers)))
@@ -61,7 +64,8 @@ def show_review(
             return start | ({"stack_framework": framework} if framework else {})
     if choice == "q":
         return {}
-    return show_review(prompts, _interview(prompts, from_library=True), description, interactive)
+    again = _interview(prompts, from_library=True)
+    return again if RECIPE in again else show_review(prompts, again, description, interactive)
 
 
 def _open_cause(prompts: Prompts, view: View) -> None:
@@ -73,7 +77,7 @@ def _open_cause(prompts: Prompts, view: View) -> None:
 
 
 def _interview(prompts: Prompts, from_library: bool, cost: str = UNKNOWN) -> dict[str, str]:
-    """Ask the questions. `s` gives the result early."""
+    """Ask the questions. `s` gives the result early. A row lock gives its recipe's answers."""
     first = opening_questions() if from_library else []
     answers: dict[str, str] = {}
     known = {"cost": cost}  # It is used once, so that going back asks the question.
@@ -91,6 +95,8 @@ def _interview(prompts: Prompts, from_library: bool, cost: str = UNKNOWN) -> dic
                 raise
             answers.popitem()
         else:
+            if answer == _ROW_LOCK:
+                return dict(opening().row_lock)
             if answer in _FROM_LIBRARY:
                 return _interview(prompts, from_library=True)
             answers[question.id] = answer
@@ -101,7 +107,8 @@ def _ask(prompts: Prompts, question: Question, answers: Mapping[str, str], cost:
         prompts.say("\n" + wrapped(f"{opening().texts['known_cost']} {question.choices[cost]}."))
         return cost
     if question.id in opening().questions:
-        return prompts.choose(question.question, question.choices)
+        way_out = {} if answers else {_ROW_LOCK: opening().texts[_ROW_LOCK]}
+        return prompts.choose(question.question, question.choices | way_out)
     why = lock_of(answers).settles.get(question.id, {}).get("why", "")
     options = question.choices | DONT_KNOW | ({} if answers else _FROM_LIBRARY)
     default = settled(answers).get(question.id, UNKNOWN)

@@ -139,6 +139,7 @@ class Opening:
     costs: dict[str, Cost]
     texts: dict[str, str]
     harmless: dict[str, str]
+    row_lock: dict[str, str]
 
 
 @cache
@@ -151,6 +152,7 @@ def opening() -> Opening:
         {key: Cost(**entry) for key, entry in table["costs"].items()},
         table["texts"],
         table["harmless"],
+        table["row_lock"],
     )
 
 

@@ -289,3 +289,8 @@ def test_a_search_for_laravels_funnel_offers_the_review():
 def test_a_busy_redis_lock_does_not_lead_to_the_recipe_for_row_locks():
     causes = [cause for lock in opening().locks.values() for cause in lock.causes.values()]
     assert "lock_wait_timeout" not in {cause.recipe for cause in causes}
+
+
+def test_an_unknown_cost_says_when_the_advised_ttl_is_safe():
+    view = review_view({"lock": "laravel_scheduler", "symptom": "vanished", "cost": "unknown"})
+    assert "set one only if every run is sure to end sooner" in view["lock"]["existing"]
