@@ -36,7 +36,7 @@ from lockcourse.checklist.pull_requests import Diff
 from lockcourse.checklist.view.lead import Shown, choose_code, key_lines, lead, listings
 from lockcourse.checklist.view.lead import View as View
 from lockcourse.checklist.view.lock_verdict import lock_verdict
-from lockcourse.checklist.view.shared_steps import listing_code, result_code, shared_steps
+from lockcourse.checklist.view.shared_steps import add_shared_steps, listing_code, shared_steps
 from lockcourse.checklist.view.strings import strings
 
 #: The design ID of a Redis lock without renewal, whose TTL must cover the measured work time.
@@ -117,10 +117,7 @@ def assemble(result: Recommendation, answers: Answers) -> View:
         "setup": "",  # a released key, whose code is now in the library notes
     }
     view["lead"] = lead(result, shown, view)
-    for step in shared_steps(facts, result_code(shown, view)):
-        view["steps"].append(step.text)
-        if not step.details_only:
-            view["lead"]["steps"].append(step.text)
+    add_shared_steps(facts, shown, view)
     _add_lock_step(result, shown, view)
     _make_verdict_conditional(view)
     return with_php_names(view, parts)
@@ -289,6 +286,9 @@ def _usage(
             (later if one.get("details_only") else sentences).append(one["text"])
     has_database = facts["stack_database"] != "none"
     stated = texts["contract_captions"].get(contract, "") if has_database else ""
+    if stated and contract == "refuses":
+        reasons = (Conditional(**one) for one in texts["guard_reasons"])
+        stated += next((f" {one.text}" for one in reasons if one.applies(facts)), "")
     shows_commands = facts["stack_framework"] == "other" and code.commands
     helpers = "" if shows_commands else _helpers_sentence(code)
     return {
@@ -361,7 +361,7 @@ def pattern_view(
         "database": database,
         "variant": loser.variant,
         "code": asdict(code) | {"includes": list(code.includes)},
-        **_usage(whole, text, listing, database, contract, facts),
+        **_usage(whole, text, listing, database, contract, {**facts, "code": pattern}),
         "transaction": TRANSACTION_CONTRACTS[contract],
         "loser": loser.text,
         "guarantees": list(text.guarantees),

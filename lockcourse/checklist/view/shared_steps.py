@@ -29,6 +29,8 @@ class SharedStep(Conditional):
     #: A regular expression that the code must contain. JavaScript must understand it too.
     matches: str = ""
     details_only: bool = False
+    #: Whether it is a one-time setup, which the first screen shows below the code.
+    in_caption: bool = False
 
 
 class ShownCode(NamedTuple):
@@ -48,7 +50,7 @@ def listing_code(part: View) -> ShownCode:
     return ShownCode(part["code_id"], source, part["variant"])
 
 
-def result_code(shown: Shown, view: View) -> list[ShownCode]:
+def _result_code(shown: Shown, view: View) -> list[ShownCode]:
     if isinstance(shown, Diff):
         return [ShownCode(f"pull_requests/{shown.change.id}", shown.change.diff)]
     snippets = [ShownCode("snippet", shown.source)] if isinstance(shown, Snippet) else []
@@ -66,3 +68,14 @@ def shared_steps(facts: Facts, shown: list[ShownCode]) -> list[SharedStep]:
 
     firsts = (next(filter(applies, steps), None) for steps in topics().values())
     return [step for step in firsts if step]
+
+
+def add_shared_steps(facts: Facts, shown: Shown, view: View) -> None:
+    lead = view["lead"]
+    for step in shared_steps(facts, _result_code(shown, view)):
+        if step.in_caption:
+            lead["caption"] = f"{lead['caption']} {step.text}".strip()
+            continue
+        view["steps"].append(step.text)
+        if not step.details_only:
+            lead["steps"].append(step.text)

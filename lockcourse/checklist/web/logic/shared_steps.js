@@ -5,7 +5,7 @@ import { listings } from "./lead.js";
 
 export const listingCode = (part) => ({ code: part.code_id, source: part.code.source + part.code.classes, variant: part.variant });
 
-export function resultCode({ diff, snippet }, view) {
+function resultCode({ diff, snippet }, view) {
   if (diff) return [{ code: `pull_requests/${diff.change.id}`, source: diff.change.diff }];
   const snippets = snippet ? [{ code: "snippet", source: snippet.source }] : [];
   const shown = [...snippets, ...listings(view).map(listingCode)];
@@ -17,4 +17,15 @@ export function sharedSteps(facts, shown) {
   const appliesTo = (step, one) => holds(step.when, { ...values, ...one }) && new RegExp(step.matches).test(one.source);
   const applies = (step) => !step.except_in.includes(facts.recipe) && shown.some((one) => appliesTo(step, one));
   return data.shared_steps.map((steps) => steps.find(applies)).filter(Boolean);
+}
+
+export function addSharedSteps(facts, shown, view) {
+  for (const step of sharedSteps(facts, resultCode(shown, view))) {
+    if (step.in_caption) {
+      view.lead.caption = `${view.lead.caption} ${step.text}`.trim();
+      continue;
+    }
+    view.steps = [...view.steps, step.text];
+    if (!step.details_only) view.lead.steps = [...view.lead.steps, step.text];
+  }
 }
