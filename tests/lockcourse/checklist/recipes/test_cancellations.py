@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
+from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import Case, CodeError
 from tests.lockcourse.checklist.patterns.callbacks.running import on
 from tests.lockcourse.checklist.patterns.harness.catalogue import scenario
@@ -107,8 +108,12 @@ def test_only_a_delivery_that_was_never_sent_can_be_cancelled(framework, databas
         deliveries["remind_during_outage"](worker)
         for key in ("reminder-1", "reminder-2"):
             worker.call("record_delivery", worker.db, key, key)
-        if says(view, "delete its row, with `status = 'pending'`"):
-            worker.sql("DELETE FROM deliveries WHERE id <> 'reminder-2' AND status = 'pending'")
+        if says(view, "set its status to `cancelled` where it is still `pending`"):
+            worker.sql(
+                "UPDATE deliveries SET status = 'cancelled'"
+                " WHERE id <> 'reminder-2' AND status = 'pending'"
+            )
+        worker.call("record_delivery", worker.db, "reminder-1", "A repeat of the cancelled call")
         deliveries["resume"](worker)
         assert worker.lab.effects == ["reminder-2"]
         assert worker.lab.state["stalled"] == ["reminder-42"]
@@ -161,6 +166,29 @@ def test_a_cancelled_reminder_is_not_retried(framework, database):
     follow(view, framework, database, steps, SKIP_CANCELLED.get(framework, ("", "")))
 
 
+OLD_AND_NEW_REMINDER = r"""
+require 'reminder.php';
+$old = new App\Jobs\SendReminder(1);
+unset($old->occasion);
+dispatch($old);
+App\Jobs\SendReminder::dispatch(2, 'deleted');
+Artisan::call('queue:work database --stop-when-empty --sleep=0');
+echo json_encode($sent ?? []);
+"""
+
+
+@pytest.mark.repeat
+@on_each("mysql")
+def test_a_job_without_an_occasion_is_not_taken_for_a_deleted_reminder(tmp_path, database):
+    job = render("job_claim/per_recipient", "laravel", database).source
+    job = job.replace("<?php", r"<?php namespace App\Jobs;")
+    job = job.replace("// If the reminder", "if ($this->occasion !== 'existing') return; //")
+    job = job.replace("Mail::to(", "$GLOBALS['sent'][] = $this->userId; //")
+    application = Application(tmp_path)
+    (application.folder / "reminder.php").write_text(job, "utf-8")
+    assert application.run(OLD_AND_NEW_REMINDER, database) == [1]
+
+
 class Shop:
     """One customer's checkout. A cart's number is also its order's ID and its price."""
 
@@ -180,6 +208,9 @@ class Shop:
         if says(self.view, "save any corrected address"):
             unpaid = f"id = {cart} AND status = 'pending'"
             worker.sql(f"UPDATE orders SET address = '{address}' WHERE {unpaid}")
+        differs = worker.sql(f"SELECT 1 FROM orders WHERE id = {cart} AND address <> '{address}'")
+        if differs and says(self.view, "refuse a repeat whose address differs"):
+            return "already ordered"
         with suppress(CodeError):
             return worker.call("charge_order", worker.db, self.provider, cart, card)
         return "confirming"
@@ -217,7 +248,8 @@ def test_a_checkout_survives_an_outage_and_takes_a_correction(framework, databas
 
         assert shop.check_out(3, card="expired") == "declined"
         assert shop.check_out(3, address="new") == "paid"
-        assert shop.check_out(3) == "paid"  # A replay of the first form.
+        assert shop.check_out(3, address="new") == "paid"
+        assert shop.check_out(3) == "already ordered"  # A replay of the first form.
         assert worker.lab.value("SELECT address FROM orders WHERE id = 3") == "new"
 
         # A cancelled order is not charged, and its attempt stops blocking the customer.
@@ -259,3 +291,52 @@ def test_the_pull_request_keeps_a_cancelled_payment_for_a_person(tmp_path, datab
     condition = "whereNull('paid_at')", "whereNull(['paid_at', 'cancelled_at'])"
     application.replace("app/Services/PaymentService.php", *condition)
     application.run(CANCEL_AND_PRUNE, database)
+
+
+#: One customer checks out again during each fault. Prints the charges that each fault led to.
+CHECK_OUT_AGAIN = r"""
+config(['services.payments.url' => 'http://provider.test']);
+Http::fake(function ($request) use (&$fault, &$charges) {
+    if ($fault !== 'outage') {
+        $charges[$request->header('Idempotency-Key')[0]] = true;
+    }
+    return Http::response(['status' => 'succeeded'], $fault ? 503 : 200);
+});
+$checkOut = function () use ($showsPendingOrder) {
+    if ($showsPendingOrder && App\Models\Payment::where('status', 'pending')->exists()) {
+        return 'shown';
+    }
+    $order = App\Models\Order::create(['product_id' => 1, 'total' => '19.99']);
+    return status('POST', "/api/orders/$order->id/pay", ['card_token' => 'tok_1']);
+};
+$resumeAfter = function ($minutes) {
+    Illuminate\Support\Carbon::setTestNow(now()->addMinutes($minutes));
+    (new App\Services\PaymentService)->resume();
+};
+Illuminate\Support\Carbon::setTestNow(now());
+foreach (['outage', 'lost reply'] as $fault) {
+    $charges = [];
+    same(409, $checkOut());
+    $fault = null;
+    $checkOut();
+    $resumeAfter(6);
+    $counts[] = count($charges);
+}
+
+$fault = 'outage';
+$checkOut();
+$fault = null;
+$resumeAfter(61);
+same(204, $checkOut(), 'A payment in review does not block the customer.');
+echo json_encode($counts);
+"""
+
+
+@pytest.mark.repeat
+@on_each("mysql")
+@pytest.mark.parametrize("follows, charges", [("true", [1, 1]), ("false", [2, 2])])
+def test_the_pull_request_needs_its_step_for_a_new_checkout(tmp_path, database, follows, charges):
+    view = view_of("charged_twice", "laravel", provider="key", identity="yes")
+    assert says(view, "`pending` payment, answer a new checkout by showing that order")
+    script = f"$showsPendingOrder = {follows}; {CHECK_OUT_AGAIN}"
+    assert Application(tmp_path, "charged-twice").run(script, database) == charges

@@ -103,7 +103,7 @@ function settlePayout(\PDO $db, string $payoutId, mixed $outcome): string
             } else {
                 $db->prepare('UPDATE wallets SET balance = balance + ? WHERE id = ?')
                     ->execute([$payout->cents, $payout->wallet_id]);
-                // Once: record the rejection, and undo your changes if it was paid first.
+                // Once: record the rejection, and undo your changes for the status in $old.
             }
         }
     });

@@ -90,7 +90,7 @@ def settle_payout(db, payout_id, outcome):
             cursor.execute(
                 "UPDATE wallets SET balance = balance + %s WHERE id = %s", (cents, wallet_id)
             )
-            # Once: record the rejection, and undo your changes if it was paid first.
+            # Once: record the rejection. If your own record says paid, undo those changes.
     return read_payout(db, payout_id)[2]
 
 

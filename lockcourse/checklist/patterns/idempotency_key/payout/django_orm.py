@@ -48,7 +48,7 @@ def settle_payout(payout_id, outcome):
         else:  # Give the amount back, even to a soft-deleted row.
             wallet = Wallet._base_manager.filter(pk=payout.wallet_id)
             wallet.update(balance=F("balance") + payout.cents)
-            # Once: record the rejection, and undo your changes if it was paid first.
+            # Once: record the rejection. If your own record says paid, undo those changes.
     return payout.status
 
 

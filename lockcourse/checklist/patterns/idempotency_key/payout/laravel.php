@@ -103,7 +103,7 @@ function settlePayout(string $payoutId, mixed $outcome): string
             } else {
                 DB::table('wallets')->where('id', $payout->wallet_id)
                     ->increment('balance', $payout->cents);
-                // Once: record the rejection, and undo your changes if it was paid first.
+                // Once: record the rejection, and undo your changes for the status in $old.
             }
         }
     });

@@ -31,7 +31,7 @@ class SendReminder implements ShouldQueue // Never ShouldBeUnique, which could d
 
     public $tries = 8; // The last attempt comes after 26 hours.
     public $backoff = [60, 300, 1800, 7200, 21600, 28800, 36000];
-    public ?string $occasion = null; // Null in jobs that were queued without one. Send those.
+    public ?string $occasion = null;
 
     public function __construct(public int $userId, ?string $occasion = null)
     {
@@ -42,7 +42,9 @@ class SendReminder implements ShouldQueue // Never ShouldBeUnique, which could d
 
     public function handle(): void
     {
-        // If the reminder for $this->occasion has been deleted or cancelled, return here.
+        if ($this->occasion !== null) { // Jobs that older code queued have none.
+            // If the reminder for this occasion has been deleted or cancelled, return here.
+        }
         // Send one message, and do it last, because any exception repeats the whole job.
         // For a ShouldQueue mailable, use sendNow(), or remove that interface on Laravel 10.
         // End an HTTP call with ->throw().
