@@ -28,20 +28,28 @@ from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
 
-IN_CI = ("conditional_update/claim_row", "request_token", "skip_locked", "state_transition")
+IN_CI = (
+    "conditional_update/claim_row",
+    "request_token",
+    "skip_locked",
+    "state_transition",
+    "surplus_payment",
+)
 #: The reader's table and column that a listing writes before their own code runs.
 WRITTEN_FIRST = {
     "conditional_update/claim_row": ("items", "claimed_by"),
     "state_transition": ("deposits", "status"),
     "state_transition/forward_only": ("orders", "status"),
+    "surplus_payment": ("orders", "status"),
+    "charge": ("orders", "status"),  # A variant of idempotency_key.
     "unique_constraint": ("users", "email"),
     "partial_unique_index": ("users", "email"),
 }
 
 
 def place_to_lock(steps: list[str]) -> str:
-    [place] = re.findall(r"begin (this transaction|your own writes) by loading", " ".join(steps))
-    return place
+    [place] = re.findall(r"begin (it|your own reads and writes) by reloading", " ".join(steps))
+    return "this transaction" if place == "it" else "your own writes"
 
 
 def first_cases(pattern: str, stack: str, database: str) -> dict[str, Case]:
@@ -86,8 +94,8 @@ def test_listing(pattern: str, case: Case, stack: str, database: str) -> None:
     facts = {"stack_framework": stack, "stack_database": database}
     steps = shared_steps(facts, [ShownCode(pattern, "", case.variant)])
     with ForeignKeyLab(pattern, case, stack, database) as lab:
-        if pattern in WRITTEN_FIRST:
-            lab.refer_to_parent(*WRITTEN_FIRST[pattern])
+        if written := WRITTEN_FIRST.get(pattern) or WRITTEN_FIRST.get(case.variant):
+            lab.refer_to_parent(*written)
             assert "Deadlock" in str(lab.contend("your own writes")), "That should be too late."
         check_step(lab, [step.text for step in steps])
 
@@ -115,6 +123,13 @@ def test_snippet_that_saves_everything(stack: str) -> None:
         lab.models = [MODELS]
         lab.sources[0] = in_an_application(source, stack)
         check_step(lab, lead["steps"])
+
+
+@pytest.mark.parametrize("database", ["mysql", "mariadb"])
+def test_the_payments_pull_request_locks_before_it_writes_the_order(database: str) -> None:
+    facts = {"stack_framework": "laravel", "stack_database": database}
+    steps = shared_steps(facts, [ShownCode("pull_requests/charged-twice", "")])
+    assert place_to_lock([step.text for step in steps]) == "this transaction"
 
 
 @pytest.mark.needs("postgresql")

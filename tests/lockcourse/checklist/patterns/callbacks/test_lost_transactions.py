@@ -137,6 +137,23 @@ def test_the_caller_gets_the_first_failure_and_a_usable_connection(shop, pattern
     assert not shop.orders
 
 
+def test_a_nested_snippet_is_not_retried_outside_its_lost_transaction(shop):
+    script = """work([function ($message) {
+        foreach ([1, 2] as $attempt) {
+            $em = $GLOBALS['em'];
+            try {
+                SNIPPET
+                return;
+            } catch (Doctrine\\DBAL\\Exception\\RetryableException) {
+                resetManager();
+            }
+        }
+    }]);"""
+    snippet = half_saved_order().replace("Order(1)", "Order($message->id)")
+    shop.run(LISTENER, script.replace("SNIPPET", snippet))
+    assert shop.orders == [1, 2, 3]
+
+
 def test_a_transaction_that_dbal_does_not_count_fails_loudly(shop):
     """DAMADoctrineTestBundle opens one like this."""
     script = """$db->getNativeConnection()->beginTransaction();
