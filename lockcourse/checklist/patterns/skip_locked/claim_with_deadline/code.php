@@ -14,7 +14,7 @@ const TASK_NOW = 'unixepoch()'; // Requires SQLite 3.38.
 const TASK_NOW = 'UNIX_TIMESTAMP()';
 // endif
 
-/** Returns the task's ID, its payload and the claim's deadline, which is the fencing token. */
+/** Returns the task's ID and payload, and the attempt and deadline that identify this claim. */
 function claimNextTask(\PDO $db): ?array
 {
     if ($db->inTransaction()) {
@@ -31,7 +31,7 @@ function claimNextTask(\PDO $db): ?array
             . ' + (' . CLAIM_SECONDS . ' << attempts) WHERE id = (SELECT id FROM tasks'
             . ' WHERE done = 0 AND claimed_until <= ' . TASK_NOW . ' AND attempts < ' . MAX_ATTEMPTS
             . ' AND deleted_at IS NULL ORDER BY claimed_until, id LIMIT 1)'
-            . ' RETURNING id, payload, claimed_until'
+            . ' RETURNING id, payload, attempts, claimed_until'
         )->fetchAll(\PDO::FETCH_NUM);
         return $tasks[0] ?? null;
         // else
@@ -48,7 +48,7 @@ function claimNextTask(\PDO $db): ?array
         $deadline = $now + CLAIM_SECONDS * 2 ** $attempts;
         $db->prepare('UPDATE tasks SET attempts = attempts + 1, claimed_until = ? WHERE id = ?')
             ->execute([$deadline, $taskId]);
-        return [$taskId, $payload, $deadline];
+        return [$taskId, $payload, $attempts + 1, $deadline];
         // endif
     });
 }
@@ -63,17 +63,17 @@ function runNextTask(\PDO $db, callable $work, callable $save): bool
     if (!($task = claimNextTask($db))) {
         return false;
     }
-    [$taskId, $payload, $deadline] = $task;
+    [$taskId, $payload, $attempt, $deadline] = $task;
     $result = $work($taskId, $payload); // The claim has committed. No transaction is open.
     if (!is_string($result) && !is_array($result)) {
         callOrThrow(fn () => $result);
         $result = true;
     }
-    transaction($db, function () use ($db, $taskId, $deadline, $save, $result) {
+    transaction($db, function () use ($db, $taskId, $attempt, $deadline, $save, $result) {
         // Reset the claim, in case you make the task pending again.
         $finish = $db->prepare('UPDATE tasks SET done = 1, attempts = 0, claimed_until = 0'
-            . ' WHERE id = ? AND claimed_until = ?');
-        $finish->execute([$taskId, $deadline]);
+            . ' WHERE id = ? AND attempts = ? AND claimed_until = ?');
+        $finish->execute([$taskId, $attempt, $deadline]);
         // $save stores the result, unless another worker has claimed the task since.
         if ($finish->rowCount() === 1 && $save($taskId, $result) === false) {
             throw new \RuntimeException("The result of task $taskId was not saved.");

@@ -18,7 +18,7 @@ TASK_NOW = "UNIX_TIMESTAMP()"
 
 
 def claim_next_task(db):
-    """Return the task's ID, its payload and the claim's deadline, which is the fencing token."""
+    """Return the task's ID and payload, and the attempt and deadline that identify this claim."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     # if mysql mariadb
@@ -44,7 +44,7 @@ def claim_next_task(db):
             "UPDATE tasks SET attempts = attempts + 1, claimed_until = %s WHERE id = %s",
             (deadline, task_id),
         )
-        return task_id, payload, deadline
+        return task_id, payload, attempts + 1, deadline
 
 
 def run_next_task(db, work, save):
@@ -55,7 +55,7 @@ def run_next_task(db, work, save):
     """
     if not (task := claim_next_task(db)):
         return False
-    task_id, payload, deadline = task
+    task_id, payload, attempt, deadline = task
     result = work(task_id, payload)  # The claim has committed. No transaction is open.
     if not isinstance(result, str | dict | list):
         call_or_raise(lambda: result)
@@ -63,8 +63,8 @@ def run_next_task(db, work, save):
     with transaction(db) as cursor:
         cursor.execute(  # Reset the claim, in case you make the task pending again.
             "UPDATE tasks SET done = 1, attempts = 0, claimed_until = 0"
-            " WHERE id = %s AND claimed_until = %s",
-            (task_id, deadline),
+            " WHERE id = %s AND attempts = %s AND claimed_until = %s",
+            (task_id, attempt, deadline),
         )
         # save() stores the result, unless another worker has claimed the task since.
         if cursor.rowcount == 1 and save(task_id, result) is False:

@@ -31,8 +31,8 @@ def run_next_task():
     response.raise_for_status()
 
     with transaction.atomic():
-        still_ours = Task.objects.filter(pk=task.pk, claimed_until=task.claimed_until)
-        task = still_ours.select_for_update().first()
+        row = Task.objects.select_for_update().filter(pk=task.pk)
+        task = row.filter(attempts=task.attempts, claimed_until=task.claimed_until).first()
         if task:  # No other worker has claimed it since, so save your result.
             task.result = response.text
             task.done = True

@@ -78,10 +78,10 @@ CASES = [
 ]
 MUTANTS = [
     Mutant("python", " FOR UPDATE SKIP LOCKED", "", "postgresql"),
-    Mutant("php", "AND claimed_until = ?", "AND ? IS NOT NULL"),
+    Mutant("php", "attempts = ? AND claimed_until = ?", "? IS NOT NULL AND ? IS NOT NULL"),
     Mutant("laravel", "->lock('FOR UPDATE SKIP LOCKED')", "", "mysql"),
-    Mutant("laravel", "->where('claimed_until', $task->claimed_until)", "", "postgresql"),
-    Mutant("django", ", claimed_until=task.claimed_until", ""),
+    Mutant("laravel", "->where($task->only('attempts', 'claimed_until'))", "", "postgresql"),
+    Mutant("django", "attempts=task.attempts, claimed_until=task.claimed_until", ""),
 ]
 
 
