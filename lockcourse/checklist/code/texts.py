@@ -81,6 +81,8 @@ class PatternText:
     chapter: str
     losers: Sequence[Loser]
     verify: Verification
+    #: Variant -> what replaces `verify`, if that variant has other tables.
+    verify_variants: Mapping[str, Verification] = field(default_factory=dict)
     #: The `verdict` on a Redis lock and `why`. See view/lock_verdict.py.
     lock: Mapping[str, str] = field(default_factory=dict)
     #: The identifiers that a fix may rename.
@@ -124,6 +126,9 @@ class PatternText:
     def loser_for(self, facts: Facts) -> Loser:
         return next(loser for loser in self.losers if loser.applies(facts))
 
+    def verify_for(self, variant: str) -> Verification:
+        return self.verify_variants.get(variant, self.verify)
+
     def notes_for(self, facts: Facts) -> list[str]:
         return [note.text for note in self.notes if note.applies(facts)]
 
@@ -135,6 +140,8 @@ def parse_text(source: str, where: str) -> PatternText:
         for key in ("steps", "notes", "companions"):
             data[key] = [Conditional(**entry) for entry in data.get(key, [])]
         data["verify"] = Verification(**data.get("verify", {}))
+        variants = data.get("verify_variants", {})
+        data["verify_variants"] = {name: Verification(**one) for name, one in variants.items()}
         return PatternText(**data)
     except (TypeError, ValueError) as error:
         raise PatternFileError(f"{where}: {error}") from error

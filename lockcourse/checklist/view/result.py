@@ -346,7 +346,8 @@ def pattern_view(
     code = render(after=earlier) if earlier else whole
     if ttl and "TTL_SECONDS" in code.constants:
         code = render({"TTL_SECONDS": math.ceil(ttl / 1000)}, earlier)
-    command = text.verify.command(language, database)
+    verify = text.verify_for(loser.variant)
+    command = verify.command(language, database)
     contract = (own_fix and own_fix.transaction) or loser.transaction or text.transaction
     part: View = {
         "pattern": pattern.partition("/")[0],
@@ -370,7 +371,7 @@ def pattern_view(
         "equivalent": _equivalent(text.equivalents.get(framework, ""), database),
         "test": text.test,
         "command": command or "",
-        "verify": text.verify.text if command or not text.verify.options else text.test,
+        "verify": verify.text if command or not verify.options else text.test,
         "metrics": list(text.metrics),
         "chapter": text.chapter,
     }

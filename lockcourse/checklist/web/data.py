@@ -140,7 +140,7 @@ def _rendering(
             without[",".join(names)] = {
                 key: one for key, one in fields.items() if one != whole[key]
             }
-    command = load_text(pattern).verify.command(base_language(language), database)
+    command = load_text(pattern).verify_for(variant).command(base_language(language), database)
     return {"code": whole, "without": without, "command": command or ""}
 
 

@@ -39,8 +39,8 @@ function post($body, ...$headers) {
 """
 
 
-def arguments(pattern, database):
-    return shlex.split(load_text(pattern).verify.command("php", database))[2:]
+def arguments(pattern, database, variant=""):
+    return shlex.split(load_text(pattern).verify_for(variant).command("php", database))[2:]
 
 
 def runs():
@@ -73,10 +73,23 @@ def test_command_parses_and_selects_the_readers_database(pattern):
 def test_command_gives_the_right_verdict(
     pattern, database, worker, exit_code, tmp_path, monkeypatch
 ):
-    code = render(pattern, "php", database)
     monkeypatch.chdir(tmp_path)
-    Path("worker.php").write_text(code.source + PRELUDE + WORKERS[pattern][worker])
-    Path("schema.sql").write_text(code.schema + WORKERS[pattern].get("seed", ""))
+    assert explore(pattern, database, worker) == exit_code
+
+
+@pytest.mark.repeat
+@pytest.mark.needs("php", "virtual-time", "mysql")
+def test_the_coupon_has_a_command_for_its_own_table(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert explore("conditional_update", "mysql", "call", "coupon") == 0
+    assert explore("conditional_update", "mysql", "bug", "coupon") == 1
+
+
+def explore(pattern, database, worker, variant=""):
+    code = render(pattern, "php", database, variant)
+    lines = WORKERS[pattern][variant] if variant else WORKERS[pattern]
+    Path("worker.php").write_text(code.source + PRELUDE + lines[worker])
+    Path("schema.sql").write_text(code.schema + lines.get("seed", ""))
     Path("reply.json").write_text('{"status": "ok"}')
     # On a busy machine, the longest search needs more than the default of 300 seconds.
-    assert main(["explore", *arguments(pattern, database), "--seconds", "800"]) == exit_code
+    return main(["explore", *arguments(pattern, database, variant), "--seconds", "800"])
