@@ -16,6 +16,7 @@ In the worker, whose JavaScript is in `web/`:
     postgres      makes `postgres(...)` use `pglite`, which simulates sessions on one connection
     cells         runs a cell
     definitions   selects what it needs from the earlier cells
+    pictures      draws its result for the page, as the build does for a saved one
     errors        describes an exception to the reader
     limits        "cannot be checked in the browser"
     missing       applies that to PHP, MySQL, asyncio and missing packages

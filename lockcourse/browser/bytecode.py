@@ -29,7 +29,6 @@ _MODULES = (
     "labkit.contention",
     "labkit.database_setting",
     "lockcourse.bugs.contention_picture",
-    "lockcourse.crowd.picture",
     "lockcourse.stress",
     "sqlglot.dialects.postgres",
     "sqlglot.dialects.sqlite",

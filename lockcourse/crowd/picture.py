@@ -45,9 +45,9 @@ _SOLID, _HOLLOW = "full wA", "open thin wA"
 
 @dataclass(frozen=True, repr=False)
 class RequestsPicture(Picture):
-    """`svg_at(width)` draws the same runs at another width, without sending the requests again."""
+    """`svg_at(width, theme)` redraws the same runs, without sending the requests again."""
 
-    svg_at: Callable[[int], str] = field(compare=False)
+    svg_at: Callable[..., str] = field(compare=False)
 
 
 def many_requests(
@@ -112,7 +112,7 @@ def many_requests(
         if run.printed:
             print(f"{title}:", *run.printed, sep="\n")
 
-    def svg_at(width: int) -> str:
+    def svg_at(width: int, theme: str = theme) -> str:
         sheet = _Panels(runs, work, width)
         sheet.draw()
         return sheet.svg("What each request does", description, theme)

@@ -4,6 +4,7 @@ class CellOutput {
   static #MAX_CHARACTERS = 20_000;
   #element;
   #saved;
+  #outputs = [];
 
   constructor(element) {
     this.#element = element;
@@ -14,9 +15,11 @@ class CellOutput {
     return !this.#element.firstElementChild;
   }
 
-  /** The beginning of the output, for a screen reader. */
+  /** The latest result, for a screen reader. It omits what was printed before a verdict or an error. */
   get summary() {
-    return this.#element.innerText.trim().slice(0, 400);
+    const { type, alt } = this.#outputs.at(-1);
+    const result = type === "text" ? this.#element : this.#element.lastElementChild;
+    return alt ? CellOutput.#shorten(alt) : result.innerText.trim().slice(0, 400);
   }
 
   showSaved() {
@@ -24,6 +27,7 @@ class CellOutput {
   }
 
   show(outputs) {
+    this.#outputs = outputs;
     this.#element.replaceChildren(...outputs.map(CellOutput.#render));
   }
 

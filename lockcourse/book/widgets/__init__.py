@@ -12,7 +12,7 @@ replaces, and returns a `Widget`.
     checklist   the checklist; checklist_app.js is its entry point
     progress    the summary line and the list of challenges and exercises
     backup      the export and import of everything that the site has saved
-    figure      draws a figure for every screen width and slider position
+    figure      draws a figure for every slider position
     assets      the script and the style sheet that all widgets share
 """
 

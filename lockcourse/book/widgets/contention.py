@@ -1,7 +1,7 @@
 """The chart of working and waiting workers."""
 
 from lockcourse.book.widgets import Place, Widget
-from lockcourse.book.widgets.figure import responsive
+from lockcourse.browser.pictures import responsive
 from lockcourse.bugs.contention import Contention
 from lockcourse.bugs.contention_picture import contention_picture as draw
 from locklab.drawing.vocabulary import DEFAULT_WIDTH

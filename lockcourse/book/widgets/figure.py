@@ -1,5 +1,7 @@
-"""Figures that are drawn during the build: for wide and narrow screens, and for every position of
-their sliders. The browser only selects a drawing, so it cannot disagree with the workbook."""
+"""Figures that are drawn during the build, for every position of their sliders.
+
+The browser only selects a drawing, so it cannot disagree with the workbook.
+"""
 
 import json
 from collections.abc import Callable, Sequence
@@ -10,9 +12,6 @@ from zlib import crc32
 from lockcourse.book.widgets import Place, Widget
 from lockcourse.book.widgets.assets import shared_and
 from locklab.drawing.svg import escape
-
-#: The width of a drawing that is legible on a phone.
-NARROW = 360
 
 
 class Slider(NamedTuple):
@@ -29,11 +28,6 @@ class Frame(NamedTuple):
 
     picture: str
     caption: str
-
-
-def responsive(draw: Callable[[int], str], wide: int) -> str:
-    """Draw an SVG image at two widths, of which widgets.css shows the one that fits."""
-    return f'<div class="wide">{draw(wide)}</div><div class="narrow">{draw(NARROW)}</div>'
 
 
 def with_sliders(

@@ -3,7 +3,8 @@
 from typing import Any
 
 from lockcourse.book.widgets import Place, Widget
-from lockcourse.book.widgets.figure import Frame, Slider, responsive, with_sliders
+from lockcourse.book.widgets.figure import Frame, Slider, with_sliders
+from lockcourse.browser.pictures import responsive
 from lockcourse.bugs.lease import lease_run
 from lockcourse.bugs.lease_picture import lease_picture
 from locklab.drawing.svg import escape

@@ -3,7 +3,8 @@
 from typing import Any
 
 from lockcourse.book.widgets import Place, Widget
-from lockcourse.book.widgets.figure import Frame, Slider, responsive, with_sliders
+from lockcourse.book.widgets.figure import Frame, Slider, with_sliders
+from lockcourse.browser.pictures import responsive
 from lockcourse.ttl.form import Chooser
 from lockcourse.ttl.histogram import WIDTH, Histogram, format_time
 from lockcourse.ttl.stops import Stops, describe_costs

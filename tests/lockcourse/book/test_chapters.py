@@ -9,6 +9,7 @@ from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook, new_outp
 from lockcourse.book import chapters, definitions
 from lockcourse.book.cells import CodeCell
 from lockcourse.book.prose import for_the_web
+from lockcourse.browser.cells import run
 from lockcourse.workbook.spoilers import END
 from locklab.engine.model.errors import LabkitError
 
@@ -118,6 +119,36 @@ def test_a_cell_that_needs_a_server_has_a_label_and_no_run_button(render):
     assert "Saved output from a real server." in page and "<pre>&lt;3&gt;</pre>" in page
     assert "<lab-cell" not in page
     assert "<lab-cell" in render(code("print(3)", printed="3"))
+
+
+@pytest.mark.parametrize(
+    ("cell", "labels"),
+    [
+        (code("x = 1"), ["Read-only here"]),
+        (code("x = 1", hide=True), []),
+        (code(EXAMPLE, printed="a timeline"), []),
+        (code(EXAMPLE, printed="a timeline", hide=True), ["Saved output"]),
+        (code(EXAMPLE, printed="a timeline", needs="a server"), ["Saved output from a server"]),
+    ],
+)
+def test_code_or_a_picture_without_a_run_button_has_one_label(render, cell, labels):
+    assert re.findall(r"(?:Read-only|Saved output)[^.]*", render(cell)) == labels
+
+
+@pytest.mark.parametrize(
+    ("call", "words"),
+    [
+        ('demonstrate(buy, "A B", check=lambda lab: None)', "No schedule fails"),
+        ("many_requests(buy, requests=2)", "Time taken"),
+    ],
+)
+def test_a_run_draws_the_same_picture_as_the_build_and_describes_it(render, call, words):
+    source = EXAMPLE.replace("replay, timeline", "demonstrate, many_requests")
+    source = source.replace('timeline(replay(buy, "A B"))', call)
+    [output] = run(source)["outputs"]
+    assert output["data"] in render(code(source, printed="a picture"))
+    assert 'class="narrow"' in output["data"] and "var(--worker0" in output["data"]
+    assert words in output["alt"]
 
 
 def test_an_exercise_shows_no_grader_and_no_result_even_in_its_solution(render):
