@@ -19,14 +19,19 @@ from lockcourse.workbook.spoilers import without_labels
 T = TypeVar("T")
 FENCE = re.compile(r"(?ms)^```(\w+)\n(.*?)\n```$")
 _PARAGRAPH = re.compile(r"(?ms)^```\w+\n.*?\n```$|[^\n].*?(?=\n\n|\n```|\n?\Z)")
+_EXERCISE_HEADING = re.compile(r"(?m)^#+ ((?:Exercise|Optional exercise).*)")
 _FOLD = re.compile(r"(?s)<details><summary>(Hint|Solution)</summary>(.*?)</details>")
 _PHP_FUNCTION = re.compile(r"(?ms)^(?:/[*/][^\n]*\n)?function (\w+)\(.*?^\}")
 
 
 class Exercise(NamedTuple):
-    """An exercise. `position` is the index of its code cell, and the texts are Markdown."""
+    """An exercise. `position` is the index of its code cell, and the texts are Markdown.
+
+    `name` comes from a heading such as "Exercise: reserve stock", and is otherwise empty.
+    """
 
     position: int
+    name: str
     task: str
     starter: str
     hint: str
@@ -143,9 +148,12 @@ class Chapter:
         before = "\n\n".join(
             cell.source for cell in cells[:position] if cell.cell_type == "markdown"
         )
-        task = re.split(r"(?m)^#+ (?:Exercise|Optional exercise).*|</details>", before)[-1]
+        *_, heading, section = _EXERCISE_HEADING.split(before)
+        name = heading.partition(": ")[2]
+        task = section.rpartition("</details>")[2]
+        starter = cells[position].source
         folds = dict(_FOLD.findall(cells[position + 1].source))
-        return Exercise(position, task, cells[position].source, folds["Hint"], folds["Solution"])
+        return Exercise(position, name, task, starter, folds["Hint"], folds["Solution"])
 
     def _one(self, quote: str, candidates: Iterable[T]) -> T:
         matches = list(candidates)
