@@ -7,6 +7,7 @@ in `vocabulary.LEGEND`. `timeline.js` must produce the same SVG, character for c
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
 from locklab.drawing import story as lanes
 from locklab.drawing.captions import duration
@@ -31,6 +32,7 @@ from locklab.drawing.vocabulary import (
     PAUSE,
     SANS_EM,
     SERVER_STEPS,
+    THEMES,
     TIMED,
     VALUE_LANES_MAX,
     VIOLATED,
@@ -44,6 +46,17 @@ from locklab.engine.model.store import without_database
 from locklab.engine.model.trace import Trace
 
 
+class Headline(NamedTuple):
+    """A verdict: the words on its badge, the sentence beside it, and its colour in `THEMES`."""
+
+    label: str
+    sentence: str
+    colour: str
+
+    def __str__(self) -> str:
+        return f"{self.label}: {self.sentence}"
+
+
 def timeline(
     trace: Trace,
     *,
@@ -54,6 +67,7 @@ def timeline(
     width: int = PAGE_WIDTH,
     damage: int | tuple[int, str] | None = None,
     notes: tuple[str, ...] = (),
+    headline: Headline | None = None,
 ) -> Picture:
     """Draw a trace.
 
@@ -68,20 +82,24 @@ def timeline(
             violates an invariant and shows which step is to blame. Without a violation, a step
             that was rejected or had to wait is marked.
         notes: paragraphs to print below the verdict.
+        headline: a verdict to start with, instead of the one below the lanes. The caption then
+            follows it as plain text.
     """
     story = Story(trace, lock)
     sheet = Timeline(story, width)
     if damage is not None:
         sheet.damage = chosen_damage(story, damage)
     sheet.fit_to_text(width)
-    if caption:
+    if headline:
+        sheet.lead_with(headline, caption, theme)
+    elif caption:
         sheet.paragraph(caption, "head", 15)
     for first in range(1, sheet.steps + 1, sheet.per_row):
         if first > 1:
             sheet.separator()
         sheet.row(first, min(sheet.steps, first + sheet.per_row - 1))
     sheet.legend()
-    if trace.broken is not None:
+    if trace.broken is not None and not headline:
         sheet.verdict(f"{trace.broken}.")
     if sheet.damage and sheet.damage.reason:
         sheet.paragraph(str(sheet.damage), "reason", 13)
@@ -110,6 +128,7 @@ class Timeline(Sheet):
         guide_gaps: for each step, the y range in which its caption interrupts the grid line.
         damage: the decisive step, if any.
         columns: the width of each step. If it is empty, all steps have the width `column`.
+        lead: the paragraphs of `lead_with`, with which the text alternative starts too.
     """
 
     #: Space above and below a worker's line, excluding text.
@@ -130,6 +149,7 @@ class Timeline(Sheet):
             self.redact = without_secrets
         self.damage: Damage | None = find_damage(story)
         self.columns: list[int] = []
+        self.lead: list[str] = []
 
     # -- layout -----------------------------------------------------------------------------------
 
@@ -228,15 +248,35 @@ class Timeline(Sheet):
 
     def verdict(self, violation: str) -> None:
         self.warning_label(VIOLATED, MARGIN, self.y, 146)
-        if len(violation) * 15 * SANS_EM < self.width - 2 * MARGIN - 156:
-            self.paragraph(violation, "strong", 15, MARGIN + 156)
+        self._after_badge(violation, 146)
+
+    def lead_with(self, headline: Headline, remark: str | None, theme: str) -> None:
+        """Draw a verdict above the lanes."""
+        self.lead = [self.redact(str(part)) for part in (headline, remark) if part]
+        width, fill = 172, f"fill:{THEMES[theme][headline.colour]}"
+        badge = element("rect", x=MARGIN, y=self.y - 3, width=width, height=25, rx=4, style=fill)
+        self.front.append(badge)
+        self.draw_text(headline.label, MARGIN + width / 2, self.y + 15, "head said")
+        self._after_badge(headline.sentence, width)
+        if remark:
+            self.paragraph(remark, "label", 13)
+        self.y += 4
+        self.separator()
+
+    def _after_badge(self, sentence: str, badge_width: int) -> None:
+        """Write a sentence beside a badge if it fits on one line, and otherwise below it."""
+        indent = MARGIN + badge_width + 10
+        if len(sentence) * 15 * SANS_EM < self.width - MARGIN - indent:
+            self.paragraph(sentence, "strong", 15, indent)
         else:
             self.y += 24
-            self.paragraph(violation, "strong", 15)
+            self.paragraph(sentence, "strong", 15)
 
     def picture(self, theme: str, notes: tuple[str, ...] = ()) -> Picture:
         schedule = f"schedule {self.trace.schedule}" if self.step_count else "an empty schedule"
         alt = f"timeline of {schedule}: {outcome(self.trace)}"
+        if self.lead:
+            alt = "\n".join([*self.lead, f"Timeline of {schedule}."])
         spoken = [step.spoken for step in self.trace.steps]
         if self.damage:
             spoken[self.damage.at - 1] += f" (this step {self.damage.label})"

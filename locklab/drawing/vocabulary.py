@@ -48,6 +48,8 @@ THEMES = {
         "hair": "#d4d4d4",
         "ground": "#ffffff",
         "damage": "#b3261e",
+        "success": "#1a7f37",
+        "doubt": "#8a5c00",
     },
     "live": {
         "ink": "var(--jp-ui-font-color1, #1b1b1b)",
@@ -56,6 +58,8 @@ THEMES = {
         "ground": "var(--jp-layout-color0, #ffffff)",
         # Mixing in the text colour darkens the red on a light page and lightens it on a dark one.
         "damage": "color-mix(in srgb, #e5352b 70%, var(--jp-ui-font-color1, #1b1b1b))",
+        "success": "color-mix(in srgb, #2da44e 65%, var(--jp-ui-font-color1, #1b1b1b))",
+        "doubt": "color-mix(in srgb, #bf8700 65%, var(--jp-ui-font-color1, #1b1b1b))",
     },
 }
 

@@ -70,6 +70,19 @@ def test_a_run_that_misses_the_goal_invites_another_try():
     assert not challenge("A A A").shows("Goal not reached:")
 
 
+def test_only_a_challenge_that_an_edit_has_spoiled_says_so():
+    s = challenge("A B", buy_atomically, progress_id="any")
+    assert s.shows("perhaps in an earlier cell") and not s.shows("try another schedule")
+    s = challenge("", buy_atomically, progress_id="any", hint="Pause A.")
+    s.click("Hint")
+    assert s.shows("perhaps in an earlier cell") and not s.shows("Pause A.")
+    assert not challenge("A B", buy_atomically).shows("earlier cell")
+    s = challenge("A A A B", fix=buy_atomically, progress_id="any")
+    assert s.shows("try another schedule") and not s.shows("earlier cell")
+    s.click("Try the fix")
+    assert not s.shows("earlier cell")
+
+
 def test_the_reader_has_the_same_bounds_as_the_search():
     s = challenge("A", pauses=0)
     assert s.move("t").disabled and s.move("t").description == "t: no pauses left"

@@ -40,7 +40,7 @@ def test_running_out_of_work_never_hides_a_bug(monkeypatch):
         result = LESSONS["demonstration"]()
         if result.trace.broken:
             break
-        assert result.notes[0].startswith("Undecided: There are too many schedules")
+        assert str(result).startswith("Undecided: There are too many schedules")
     assert units > 0
 
 

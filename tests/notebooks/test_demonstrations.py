@@ -39,7 +39,7 @@ def reading_first(worker):
 
 
 def verdict(result):
-    return bool(result.trace.broken), "No schedule fails." in " ".join(result.notes)
+    return result.headline.label
 
 
 def test_no_timeline_depends_on_a_fixed_schedule():
@@ -56,6 +56,8 @@ def test_an_extra_read_changes_no_verdict(path, index, monkeypatch, slow_machine
         for each in worker, reading_first(worker):
             results.append(demonstrate(each, schedule, **settings))
         assert str(results[0].trace.schedule) == schedule.removesuffix(" ...")
+        if "live_or_recorded" not in code[index]:
+            assert settings.get("should_fail", False) == bool(results[0].trace.broken)
         return results[0]
 
     monkeypatch.setattr(labkit, "demonstrate", both)
@@ -64,5 +66,5 @@ def test_an_extra_read_changes_no_verdict(path, index, monkeypatch, slow_machine
     program = "\n".join(ast.unparse(each.node) for each in needed(code[index], code[:index]))
     run_cell(program, f"<{path.name}, {index}>", {"__name__": "__main__"})
     original, edited = results
-    assert any(verdict(original)) and verdict(edited) == verdict(original), edited
-    assert not original.caption and "other steps" in edited.caption
+    assert verdict(edited) == verdict(original) != "Undecided", edited
+    assert not original.caption and "steps" in edited.caption

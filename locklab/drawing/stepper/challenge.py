@@ -7,21 +7,29 @@ from locklab.drawing.stepper.model import Stepper
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.schedule import Schedule
 
+_SPOILED = (
+    "This challenge can no longer be won. An edit, perhaps in an earlier cell, may be why. Undo "
+    "the edit, and run its cell and this one again."
+)
+
 
 class Challenge:
     """A goal, with one stepper for the original code and optionally one for a proposed fix.
 
     Attributes:
         stepper: the stepper that is on screen.
+        should_fail: whether the goal can be reached unless the reader has edited the code.
     """
 
-    def __init__(self, goal: str, original: Stepper, fix: Stepper | None = None) -> None:
+    def __init__(
+        self, goal: str, original: Stepper, fix: Stepper | None = None, *, should_fail: bool = False
+    ) -> None:
         if not original.has_invariant:
             raise LabkitError(
                 "goal= and fix= need check=, because the goal is reached when the check fails."
             )
         self.goal, self.original, self.fix = goal, original, fix
-        self.stepper = original
+        self.stepper, self.should_fail = original, should_fail
         self._wins: dict[Stepper, Schedule] = {}
         self._attack = self._replayed = Schedule(())
         self._replay_error = ""
@@ -34,6 +42,18 @@ class Challenge:
     def solved(self) -> bool:
         """Whether the reader has reached the goal with this code, now or earlier."""
         return self.stepper in self._wins
+
+    @property
+    def needs_search(self) -> bool:
+        """Whether the messages depend on a search, even if the reader has not asked for one."""
+        return self.on_fix or (self.should_fail and self.stepper.trace.complete)
+
+    @property
+    def is_spoiled(self) -> bool:
+        """Whether the search has ended without the win that the unedited code allows."""
+        search = self.original.full_search
+        has_no_win = search.finished and not search.stopped and search.shortest is None
+        return self.should_fail and has_no_win and not self.on_fix
 
     def record_win(self) -> None:
         """Remember the current schedule if it reaches the goal, so that an undo cannot lose it."""
@@ -56,10 +76,16 @@ class Challenge:
         stepper = self.stepper
         lines = [self._latest_event(), (page.REACHED, page.score(stepper, "winning"))]
         if stepper.trace.broken is None and stepper.trace.complete:
-            again = "" if self.on_fix else " Undo or restart, and try another schedule."
+            again = (
+                ""
+                if self.on_fix or self.is_spoiled
+                else " Undo or restart, and try another schedule."
+            )
             lines.append(("Goal not reached:", f"No steps are left.{again}"))
         if self.on_fix and stepper.trace.broken is None:
             lines.append(("Checker:", verdict(stepper)))
+        if self.is_spoiled:
+            lines.append(("Note:", _SPOILED))
         return lines
 
     def _latest_event(self) -> tuple[str, str]:
