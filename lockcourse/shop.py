@@ -3,26 +3,36 @@
 A worker returns True, or a row count of 1, if it completed a purchase.
 
 Readers change the amounts, so the invariants do not assume ours. The credit and the stock come from
-the initial data, and the price is what a worker deducts when it runs alone.
+the initial data, and the price and the quantity are what a worker deducts when it runs alone.
+An invariant that cannot tell them is undecided. A violation that needs no concurrency may come from
+another scenario than ours, so its message says what the invariant assumes.
 
-Known gap: code that always deducts a wrong amount looks like code with another price.
+Known gaps: code that always deducts a wrong amount looks like code with another price, and charging
+the wrong customer leaves the total credit right.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
+import contextlib
+import functools
+import re
+from collections import Counter
+from collections.abc import Callable, Iterator
+from itertools import pairwise
 
 from locklab import stores
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.checks import Finding
-from locklab.engine.model.errors import LabkitError
+from locklab.engine.invariants.vacuity import SET, Evidence, KeyScope
+from locklab.engine.model.errors import CheckError, LabkitError
 from locklab.engine.model.transitions import Transition, written_keys
 from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.runtime.handles import Lab, Resource
 
 CREDIT = 100
 PRICE = 30
+
+_Check = Callable[[Lab], Finding]
 
 #: Chapter 02's compare-and-delete script.
 RELEASE = """
@@ -74,6 +84,28 @@ def _undecided(message: str) -> Doubt:
     return Doubt(Reason.CUSTOM_NEED, {"message": message})
 
 
+def _assumes(assumption: str) -> Callable[[_Check], _Check]:
+    """State the assumption in a violation, if the check also fails in a serial run."""
+
+    def decorate(check: _Check) -> _Check:
+        @functools.wraps(check)
+        def explained(lab: Lab) -> Finding:
+            finding = check(lab)
+            if isinstance(finding, str) and _fails_serially(check, lab):
+                return f"{finding} (the invariant assumes that {assumption})"
+            return finding
+
+        return explained
+
+    return decorate
+
+
+def _fails_serially(check: _Check, lab: Lab) -> bool:
+    with contextlib.suppress(CheckError):  # An endless serial run must not hide the violation.
+        return isinstance(check(lab.serial("".join(lab.outcome))), str)
+    return False
+
+
 def _unclear_result(lab: Lab, read: Callable[[Lab], object]) -> Doubt | None:
     """Purchases cannot be counted if a worker changes the data without saying yes or no."""
     for worker in lab.outcome:
@@ -101,25 +133,30 @@ def _nobody_can_buy(lab: Lab) -> Doubt | None:
 
 
 def _redis_credit(lab: Lab) -> int:
-    return int(str(lab.redis.get("credit") or 0))
+    """The total under `credit` and the customers' own keys, such as `credit:2` or `credit:B`."""
+    keys = (key for key in lab.redis.keys("credit*") if re.fullmatch(r"credit(:\d+|:[A-Z])?", key))
+    return sum(int(lab.redis.get(key) or 0) for key in keys)
 
 
-def _sql_credit(lab: Lab) -> Any:
-    return lab.shared.db.execute("SELECT credit FROM customers WHERE id = 1").value
+def _sql_credit(lab: Lab) -> int:
+    rows = lab.shared.db.execute("SELECT credit FROM customers").rows
+    return sum(credit or 0 for (credit,) in rows)
 
 
+@_assumes("the key credit changes only by one deduction for each worker that returns True")
 def credit_adds_up(lab: Lab) -> Finding:
     """Every purchase is deducted from the store credit."""
     return _missing_deduction(lab, _redis_credit)
 
 
+@_assumes("the credit changes only by one deduction for each worker that returns True")
 def sql_credit_adds_up(lab: Lab) -> Finding:
     """Every purchase is deducted from the store credit."""
     return _missing_deduction(lab, _sql_credit)
 
 
 def _missing_deduction(lab: Lab, credit: Callable[[Lab], int]) -> Finding:
-    if doubt := _unclear_result(lab, credit):
+    if doubt := _unclear_result(lab, credit) or _unclear_price(lab, credit):
         return doubt
     initial, left = credit(lab.serial("")), credit(lab)
     spent = sum(_price(lab.serial(worker), credit) for worker in _buyers(lab))
@@ -128,17 +165,33 @@ def _missing_deduction(lab: Lab, credit: Callable[[Lab], int]) -> Finding:
     return _nobody_can_buy(lab)
 
 
+def _unclear_price(lab: Lab, credit: Callable[[Lab], int]) -> Doubt | None:
+    """A second, different deduction could be a fee or a bug."""
+    for worker in _buyers(lab):
+        balances = map(credit, [lab.serial(""), *lab.serial(worker).history])
+        deductions = [before - after for before, after in pairwise(balances) if after < before]
+        if len(set(deductions)) > 1:
+            return _undecided(
+                f"The shop cannot tell the price, because worker {worker} deducts "
+                f"{' and then '.join(map(str, deductions))}. Deduct the total in one step, or "
+                "write an invariant of your own."
+            )
+    return None
+
+
 def _price(alone: Lab, credit: Callable[[Lab], int]) -> int:
     """Take the first deduction, or else our price, so that deducting twice or never is a bug."""
     initial = credit(alone.serial(""))
     return next((initial - left for left in map(credit, alone.history) if left < initial), PRICE)
 
 
+@_assumes("all requests pay for the same order")
 def paid_once(lab: Lab) -> Finding:
     """A confirmed order is paid for exactly once."""
     return _applied_once(lab, -1, "the order costs {}, but the customer paid {}")
 
 
+@_assumes("all requests are for the same payment")
 def credited_once(lab: Lab) -> Finding:
     """A confirmed credit is added exactly once."""
     return _applied_once(lab, 1, "the customer is owed {}, but received {} in credit")
@@ -163,40 +216,72 @@ def _applied_once(lab: Lab, sign: int, violation: str) -> Finding:
 # -- Stock -----------------------------------------------------------------------------------------
 
 
-def _stocks(lab: Lab) -> list[int]:
+def _stocks(lab: Lab) -> dict[object, int]:
     """The stock of each product, from the key `stock` or the table `products`."""
-    try:
+    # The reader may keep it elsewhere, and each driver has its own errors.
+    with contextlib.suppress(Exception):
         if (stock := lab.redis.get("stock")) is not None:
-            return [int(stock)]
-        rows = lab.shared.db.execute("SELECT stock FROM products ORDER BY id").rows
-        return [int(stock) for (stock,) in rows]
-    except Exception:  # The reader keeps it elsewhere, and each driver has its own errors.
-        return []
+            return {"stock": int(stock)}
+    with contextlib.suppress(Exception):
+        rows = lab.shared.db.execute("SELECT id, stock FROM products ORDER BY id").rows
+        return {product: int(stock) for product, stock in rows}
+    with contextlib.suppress(Exception):  # A single product needs no ID.
+        [(stock,)] = lab.shared.db.execute("SELECT stock FROM products").rows
+        return {"stock": int(stock)}
+    return {}
 
 
+@_assumes("each worker that returns True has bought from the initial stock")
 def never_oversold(lab: Lab) -> Finding:
     """The last item is sold at most once."""
     if doubt := _unclear_result(lab, _stocks):
         return doubt
-    sold = purchases(lab)
-    if sold <= 1:
+    initial, buyers = _stocks(lab.serial("")), _buyers(lab)
+    orders = [_order(lab.serial(worker)) for worker in buyers]
+    sales = sum(orders, Counter[object]())
+    for product, sold in sales.items():
+        if sold > initial[product]:
+            items = "item" if sold == 1 else "items"
+            return f"the shop sold {sold} {items} but had only {initial[product]} in stock"
+    if len(buyers) <= 1:
         return _nobody_can_buy(lab)
-    states = lab.serial(""), lab.serial(_buyers(lab)[0]), lab
-    products = zip(*map(_stocks, states), strict=False)
-    bought = ((initial, left) for initial, after_one, left in products if after_one != initial)
-    initial, left = next(bought, (1, 0))
-    if sold > initial:
-        return f"the shop sold {sold} items but had only {initial} in stock"
-    if left > initial - sold:
-        return f"the shop sold {sold} of its {initial} items, but still offers {left}"
+    if not initial:
+        return _undecided(
+            "The shop cannot find the stock. In the setup, put it under the Redis key stock or in "
+            "the table products(id, stock), or write an invariant of your own."
+        )
+    if not all(orders):
+        return f"the shop confirmed {len(buyers)} purchases, but not all of them reduce the stock"
+    for product, left in _stocks(lab).items():
+        if (sold := sales[product]) and left > initial[product] - sold:
+            return f"the shop sold {sold} of its {initial[product]} items, but still offers {left}"
     return None
+
+
+def _order(alone: Lab) -> Counter[object]:
+    """How many items of each product a worker takes when it runs alone."""
+    initial, left = _stocks(alone.serial("")), _stocks(alone)
+    taken = {product: stock - left.get(product, 0) for product, stock in initial.items()}
+    return Counter({product: count for product, count in taken.items() if count > 0})
 
 
 # -- Lock holders ----------------------------------------------------------------------------------
 
 
+def _is_lock(key: str) -> bool:
+    return "lock" in key.lower() or "mutex" in key.lower()
+
+
+def _some_lock(_: KeyScope, evidence: Evidence) -> Iterator[Doubt]:
+    if not any(map(_is_lock, evidence.keys[SET])):
+        yield _undecided(
+            'The shop saw no lock, because no worker set a key with "lock" or "mutex" in its name. '
+            "Give the lock a name such as lock:import."
+        )
+
+
 def _acquired_locks(transition: Transition) -> list[str]:
-    return [key for key in written_keys(transition) if "lock" in key]
+    return [key for key in written_keys(transition) if _is_lock(key)]
 
 
 def _watch_holders(
@@ -233,11 +318,17 @@ def _no_price_saved(lab: Lab) -> Finding:
 
     workers = "".join(lab.outcome)
     if products(workers) == products(workers[:-1]):
-        return _undecided("The newest price is not saved, even if the workers run one at a time.")
+        return _undecided(
+            "The newest price is not saved, even if the workers run one at a time. Check that the "
+            "later worker gets a higher fencing token. Timestamps can be equal, because the "
+            "simulated clock stands still unless a worker sleeps, works or pauses."
+        )
     return None
 
 
-keeps_its_lock = Invariant("A worker keeps its lock until it has finished", _watch_holders)
+keeps_its_lock = Invariant(
+    "A worker keeps its lock until it has finished", _watch_holders, needs=(_some_lock,)
+)
 newest_price_stays = Invariant(
     "An old price never replaces a newer one", _watch_writers, _no_price_saved, start=("", "")
 )

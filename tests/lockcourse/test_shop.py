@@ -3,6 +3,8 @@
 import pytest
 
 from labkit import explore, replay, shop, sqlite
+from locklab.engine.invariants import checks
+from locklab.engine.model.errors import CheckError
 
 
 def report(check, *statements, result=lambda rows: rows, credit=100, stock=1):
@@ -22,6 +24,7 @@ def report(check, *statements, result=lambda rows: rows, credit=100, stock=1):
 
 SPEND = "UPDATE customers SET credit = credit - 40 WHERE id = 1 AND credit >= 40"
 SELL = "UPDATE products SET stock = stock - 1 WHERE id = 2"
+SELL_TWO = SELL.replace("- 1", "- 2")
 
 
 @pytest.mark.parametrize(
@@ -31,6 +34,7 @@ SELL = "UPDATE products SET stock = stock - 1 WHERE id = 2"
         ([SPEND], {"credit": 50}, "PASSED"),
         (["UPDATE customers SET credit = 140"], {"credit": 200}, "spent 120 of 200, but 140 is"),
         ([SPEND, SPEND], {"credit": 200}, "spent 80 of 200, but 40 is left"),
+        ([SPEND, SPEND.replace("40", "5")], {}, "UNDECIDED: The shop cannot tell the price"),
         ([SELL], {}, "spent 60 of 100, but 100 is left"),
         ([SPEND], {"result": lambda rows: False}, "spent 0 of 100"),
         ([SPEND], {"result": lambda rows: "sold"}, "UNDECIDED: The shop cannot count"),
@@ -47,6 +51,10 @@ def test_the_credit(statements, settings, expected):
     [
         (SELL, {}, "sold 2 items but had only 1"),
         (SELL, {"stock": 2}, "PASSED"),
+        (SELL_TWO, {"stock": 3}, "sold 4 items but had only 3"),
+        (SELL_TWO, {"stock": 4}, "PASSED"),
+        (f"{SELL_TWO} AND stock > 0", {}, "sold 2 items but had only 1"),
+        (SPEND, {}, "not all of them reduce the stock (the invariant assumes"),
         ("UPDATE products SET stock = 4 WHERE id = 2", {"stock": 5}, "but still offers 4"),
         (SELL, {"result": lambda rows: "sold"}, "UNDECIDED: The shop cannot count"),
         (f"{SELL} AND stock > 1", {}, "UNDECIDED: Nobody can buy"),
@@ -90,3 +98,76 @@ def test_an_earlier_holder_must_not_replace_a_later_price():
     for schedule, is_stale in ("A B B A", True), ("B A B A", False):
         trace = replay(worker, schedule, setup=setup, check=shop.newest_price_stays)
         assert bool(trace.broken) == is_stale
+
+
+@pytest.mark.parametrize(
+    "check", [shop.credit_adds_up, shop.sql_credit_adds_up, shop.never_oversold]
+)
+def test_two_customers_buy_different_products(check):
+    def setup(lab):
+        lab.redis.mset({"credit:1": 100, "credit:2": 100, "credit:version": 0})
+        lab.shared.db = sqlite(
+            "CREATE TABLE customers (id INT PRIMARY KEY, credit INT)",
+            "CREATE TABLE products (id INT PRIMARY KEY, stock INT)",
+            "INSERT INTO customers VALUES (1, 100), (2, 100)",
+            "INSERT INTO products VALUES (1, 1), (2, 1)",
+        )
+
+    def worker(me):
+        own = 1 if me.name == "A" else 2
+        me.redis.decrby(f"credit:{own}", 30)
+        me.redis.incr("credit:version")
+        me.shared.db.execute("UPDATE customers SET credit = 70 WHERE id = ?", own)
+        return me.shared.db.execute("UPDATE products SET stock = 0 WHERE id = ?", own).rowcount
+
+    assert "PASSED" in str(explore(worker, setup=setup, check=check))
+
+
+def test_an_unknown_stock_is_not_invented():
+    result = explore(
+        lambda me: me.redis.decr("stock:1") >= 0,
+        setup=lambda lab: lab.redis.set("stock:1", 5),
+        check=shop.never_oversold,
+    )
+    assert "UNDECIDED: The shop cannot find the stock" in str(result)
+
+
+@pytest.mark.parametrize("change", [-30, 30])
+def test_only_a_serial_violation_states_the_assumption(change):
+    def worker(me):
+        return me.redis.set("credit", int(me.redis.get("credit")) + change)
+
+    trace = replay(worker, "A B A B", setup=shop.store_credit, check=shop.credit_adds_up)
+    assert ("the invariant assumes" in trace.broken) == (change > 0)
+
+
+@pytest.mark.parametrize(
+    ("key", "expected"),
+    [("mutex:import", "lost mutex:import"), ("importing", "UNDECIDED: The shop saw no lock")],
+)
+def test_a_lock_with_another_name_does_not_pass(key, expected):
+    def worker(me):
+        if me.redis.set(key, me.token(), nx=True, ex=10):
+            me.work(15)
+            me.redis.incr("batches")
+
+    assert expected in str(explore(worker, check=shop.keeps_its_lock, pauses=0))
+
+
+def test_a_price_that_is_never_saved_mentions_the_clock():
+    assert "stands still" in report(shop.newest_price_stays, "UPDATE products SET price = 35")
+
+
+def test_a_serial_run_is_never_cut_short_silently(monkeypatch):
+    def count_alone(steps):
+        return replay(
+            lambda me: [me.redis.incr("n") for _ in range(steps)],
+            "A " * steps,
+            workers="A",
+            check=lambda lab: lab.serial("A").redis.get("n"),
+        ).broken
+
+    monkeypatch.setattr(checks, "_SERIAL_STEPS_MAX", 5)
+    assert count_alone(5) == "5"
+    with pytest.raises(CheckError, match="worker A has not finished after 5 steps"):
+        count_alone(6)

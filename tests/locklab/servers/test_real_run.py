@@ -91,7 +91,8 @@ def test_a_fault_gives_the_lock_to_both_workers(fault, sentence):
         "A UPDATE products SET stock = 0 -> 1 row",
         "A EVAL <release> lock A-1 -> 0",
         "A returned True",
-        "The damage: the shop sold 2 items but had only 1 in stock.",
+        "The damage: the shop sold 2 items but had only 1 in stock (the invariant assumes that "
+        "each worker that returns True has bought from the initial stock).",
     ]
 
 
