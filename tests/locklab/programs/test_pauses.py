@@ -77,7 +77,7 @@ def test_coarse_clocks_reach_the_same_outcomes_with_fewer_runs(php, monkeypatch)
     """The search with exact clocks tries every place for the pause."""
     outcomes = set()
 
-    def record(checks, lab):
+    def record(checks, lab, servers=()):
         outcomes.add(lab.redis.get("order"))
 
     monkeypatch.setattr("locklab.engine.invariants.checks.Checks.finding_in", record)
