@@ -4,6 +4,9 @@ The server's own timeouts are disabled, so that results do not depend on machine
 LOCAL` of a timeout is redirected to a custom setting, which has the same scope but no effect.
 
 Known gap: a program that reads a timeout setting back from PostgreSQL gets 0.
+
+Known gap: `lock_timeout` covers a statement's whole wait. PostgreSQL restarts it for each lock, so
+a request in the queue for a busy row can wait longer there, and then succeed.
 """
 
 from __future__ import annotations
@@ -47,10 +50,7 @@ class Timeouts:
 
     @property
     def wait_timeout(self) -> tuple[int | None, bytes]:
-        """How many ms a statement may block (None for no limit), and its reply on timeout.
-
-        PostgreSQL restarts lock_timeout for each lock. Here it covers the statement's whole wait.
-        """
+        """How many ms a statement may block (None for no limit), and its reply on timeout."""
         if self.lock and not 0 < self.statement <= self.lock:
             return self.lock, _LOCK_TIMEOUT
         return self.statement or None, _STATEMENT_TIMEOUT
