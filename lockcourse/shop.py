@@ -7,8 +7,8 @@ the initial data, and the price and the quantity are what a worker deducts when 
 An invariant that cannot tell them is undecided. A violation that needs no concurrency may come from
 another scenario than ours, so its message says what the invariant assumes.
 
-Known gaps: code that always deducts a wrong amount looks like code with another price, and charging
-the wrong customer leaves the total credit right.
+Known gap: code that always deducts a wrong amount, or always charges the wrong customer, looks like
+code with another price or customer.
 """
 
 from __future__ import annotations
@@ -33,6 +33,8 @@ CREDIT = 100
 PRICE = 30
 
 _Check = Callable[[Lab], Finding]
+#: Reads each customer's credit. In a total, one customer's loss could hide another's gain.
+_Credit = Callable[[Lab], Counter[object]]
 
 #: Chapter 02's compare-and-delete script.
 RELEASE = """
@@ -132,21 +134,22 @@ def _nobody_can_buy(lab: Lab) -> Doubt | None:
 # -- Credit ----------------------------------------------------------------------------------------
 
 
-def _redis_credit(lab: Lab) -> int:
-    """The total under `credit` and the customers' own keys, such as `credit:2` or `credit:B`."""
-    keys = (key for key in lab.redis.keys("credit*") if re.fullmatch(r"credit(:\d+|:[A-Z])?", key))
-    return sum(int(lab.redis.get(key) or 0) for key in keys)
+def _redis_credit(initial: Lab) -> _Credit:
+    """The customers are the keys that the setup made, such as `credit`, `credit:2`, `credit:B`."""
+    names = sorted(initial.redis.keys("credit*"))
+    keys = [key for key in names if re.fullmatch(r"credit(:\d+|:[A-Z])?", key)] or ["credit"]
+    return lambda lab: Counter({key: int(lab.redis.get(key) or 0) for key in keys})
 
 
-def _sql_credit(lab: Lab) -> int:
-    rows = lab.shared.db.execute("SELECT credit FROM customers").rows
-    return sum(credit or 0 for (credit,) in rows)
+def _sql_credit(lab: Lab) -> Counter[object]:
+    rows = lab.shared.db.execute("SELECT id, credit FROM customers ORDER BY id").rows
+    return Counter({customer: credit or 0 for customer, credit in rows})
 
 
 @_assumes("the key credit changes only by one deduction for each worker that returns True")
 def credit_adds_up(lab: Lab) -> Finding:
     """Every purchase is deducted from the store credit."""
-    return _missing_deduction(lab, _redis_credit)
+    return _missing_deduction(lab, _redis_credit(lab.serial("")))
 
 
 @_assumes("the credit changes only by one deduction for each worker that returns True")
@@ -155,34 +158,41 @@ def sql_credit_adds_up(lab: Lab) -> Finding:
     return _missing_deduction(lab, _sql_credit)
 
 
-def _missing_deduction(lab: Lab, credit: Callable[[Lab], int]) -> Finding:
+def _missing_deduction(lab: Lab, credit: _Credit) -> Finding:
     if doubt := _unclear_result(lab, credit) or _unclear_price(lab, credit):
         return doubt
     initial, left = credit(lab.serial("")), credit(lab)
-    spent = sum(_price(lab.serial(worker), credit) for worker in _buyers(lab))
-    if left != initial - spent:
-        return f"the customer spent {spent} of {initial}, but {left} is left"
+    alone = [lab.serial(worker) for worker in _buyers(lab)]
+    spending = sum((_price(run, credit) for run in alone), Counter[object]())
+    payees = {customer for run in alone for customer in credit(run) - initial} - set(spending)
+    for customer in [*initial, *spending]:
+        had, spent = initial[customer], spending[customer]
+        if customer not in payees and left[customer] != had - spent:
+            return f"the customer spent {spent} of {had}, but {left[customer]} is left"
     return _nobody_can_buy(lab)
 
 
-def _unclear_price(lab: Lab, credit: Callable[[Lab], int]) -> Doubt | None:
+def _unclear_price(lab: Lab, credit: _Credit) -> Doubt | None:
     """A second, different deduction could be a fee or a bug."""
     for worker in _buyers(lab):
-        balances = map(credit, [lab.serial(""), *lab.serial(worker).history])
-        deductions = [before - after for before, after in pairwise(balances) if after < before]
-        if len(set(deductions)) > 1:
-            return _undecided(
-                f"The shop cannot tell the price, because worker {worker} deducts "
-                f"{' and then '.join(map(str, deductions))}. Deduct the total in one step, or "
-                "write an invariant of your own."
-            )
+        states = [credit(state) for state in (lab.serial(""), *lab.serial(worker).history)]
+        for customer in states[0]:
+            balances = (state[customer] for state in states)
+            deductions = [before - after for before, after in pairwise(balances) if after < before]
+            if len(set(deductions)) > 1:
+                return _undecided(
+                    f"The shop cannot tell the price, because worker {worker} deducts "
+                    f"{' and then '.join(map(str, deductions))}. Deduct the total in one step, or "
+                    "write an invariant of your own."
+                )
     return None
 
 
-def _price(alone: Lab, credit: Callable[[Lab], int]) -> int:
+def _price(alone: Lab, credit: _Credit) -> Counter[object]:
     """Take the first deduction, or else our price, so that deducting twice or never is a bug."""
     initial = credit(alone.serial(""))
-    return next((initial - left for left in map(credit, alone.history) if left < initial), PRICE)
+    deductions = (initial - left for left in map(credit, alone.history))
+    return next(filter(None, deductions), Counter({next(iter(initial), None): PRICE}))
 
 
 @_assumes("all requests pay for the same order")
@@ -204,12 +214,22 @@ def _applied_once(lab: Lab, sign: int, violation: str) -> Finding:
     if worker not in single.returned:
         return _undecided(f"Even a single request {single.outcome[worker]} instead of returning.")
     reply = single.returned[worker]
-    expected, actual = (sign * (_sql_credit(state) - initial) for state in (single, lab))
+
+    def applied(state: Lab) -> Counter[object]:
+        return _sql_credit(state) - initial if sign > 0 else initial - _sql_credit(state)
+
+    def amount(state: Lab) -> int:
+        """Leave out the other side of a transfer. A change in the wrong direction is negative."""
+        return applied(state).total() or sign * (_sql_credit(state).total() - initial.total())
+
+    expected, actual = amount(single), amount(lab)
     is_confirmed = reply in lab.returned.values()
     if is_confirmed and expected <= 0:
         return f"a request returned {reply!r}, but changed the credit by {sign * expected}"
     if actual != expected and (is_confirmed or actual):
         return violation.format(expected, actual)
+    if actual and all(applied(lab) != applied(lab.serial(other)) for other in lab.outcome):
+        return "the requests changed the wrong customer's credit"
     return None
 
 

@@ -171,3 +171,65 @@ def test_a_serial_run_is_never_cut_short_silently(monkeypatch):
     assert count_alone(5) == "5"
     with pytest.raises(CheckError, match="worker A has not finished after 5 steps"):
         count_alone(6)
+
+
+def two_customers(lab):
+    lab.shared.db = sqlite(
+        "CREATE TABLE customers (id INT PRIMARY KEY, credit INT)",
+        "INSERT INTO customers VALUES (1, 100), (2, 100)",
+    )
+
+
+@pytest.mark.parametrize("check", [shop.sql_credit_adds_up, shop.paid_once])
+@pytest.mark.parametrize(("refunded", "expected"), [(1, "PASSED"), (2, "FAILED")])
+def test_a_refund_must_reach_the_customer_who_paid(check, refunded, expected):
+    def worker(me):
+        me.shared.db.execute(SPEND)
+        if me.redis.set("order", me.name, nx=True):
+            return True
+        me.shared.db.execute("UPDATE customers SET credit = credit + 40 WHERE id = ?", refunded)
+        return False
+
+    assert expected in str(explore(worker, setup=two_customers, check=check))
+
+
+@pytest.mark.parametrize("check", [shop.sql_credit_adds_up, shop.paid_once, shop.credited_once])
+def test_a_payment_may_go_to_another_customer(check):
+    transfer = "UPDATE customers SET credit = credit + CASE id WHEN 1 THEN -40 ELSE 40 END"
+
+    def worker(me):
+        if not me.redis.set("order", me.name, nx=True):
+            return False
+        return me.shared.db.execute(transfer).rowcount == 2
+
+    assert "PASSED" in str(explore(worker, setup=two_customers, check=check))
+
+
+def test_one_customer_must_not_pay_for_another():
+    def setup(lab):
+        lab.redis.mset({"credit:A": 100, "credit:B": 100})
+
+    def worker(me):
+        me.redis.set("customer", me.name)
+        me.redis.decrby(f"credit:{me.redis.get('customer')}", 80)
+        return True
+
+    assert "spent 80 of 100" in str(explore(worker, setup=setup, check=shop.credit_adds_up))
+
+
+@pytest.mark.parametrize(("charged", "expected"), [("credit", "PASSED"), ("credit:1", "FAILED")])
+def test_a_key_that_a_worker_adds_is_not_a_customer(charged, expected):
+    def worker(me):
+        me.redis.decrby(charged, 30)
+        return me.redis.set("credit:42", "paid")
+
+    assert expected in str(explore(worker, setup=shop.store_credit, check=shop.credit_adds_up))
+
+
+def test_the_right_amount_from_the_wrong_customer_is_not_a_payment():
+    def worker(me):
+        if me.redis.incr("requests") == 1:
+            customer = int(me.redis.get("requests"))
+            me.shared.db.execute(SPEND.replace("id = 1", "id = ?"), customer)
+
+    assert "wrong customer" in str(explore(worker, setup=two_customers, check=shop.paid_once))
