@@ -342,8 +342,7 @@ def pattern_view(
     facts = {**facts, "variant": loser.variant}
     earlier = [Code(**part["code"]) for part in earlier_parts or []]
     render = partial(render_for_reader, pattern, listing, database, loser.variant)
-    whole = render()
-    code = render(after=earlier) if earlier else whole
+    code = render(after=earlier) if earlier else render()
     if ttl and "TTL_SECONDS" in code.constants:
         code = render({"TTL_SECONDS": math.ceil(ttl / 1000)}, earlier)
     verify = text.verify_for(loser.variant)
@@ -362,7 +361,7 @@ def pattern_view(
         "database": database,
         "variant": loser.variant,
         "code": asdict(code) | {"includes": list(code.includes)},
-        **_usage(whole, text, listing, database, contract, {**facts, "code": pattern}),
+        **_usage(render(), text, listing, database, contract, {**facts, "code": pattern}),
         "transaction": TRANSACTION_CONTRACTS[contract],
         "loser": loser.text,
         "guarantees": list(text.guarantees),
