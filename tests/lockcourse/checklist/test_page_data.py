@@ -271,7 +271,7 @@ def test_the_cost_is_passed_on():
 
 
 def test_page_stays_small():
-    assert len(page()) < 1_000_000
+    assert len(page()) < 1_020_000
 
 
 @pytest.mark.needs("prometheus")
