@@ -14,7 +14,7 @@ const TASK_NOW = 'unixepoch()'; // Requires SQLite 3.38.
 const TASK_NOW = 'UNIX_TIMESTAMP()';
 // endif
 
-/** Returns the task's ID and payload, and the attempt and deadline that identify this claim. */
+/** Returns the task's ID, its payload, the attempt's number and the fencing token. */
 function claimNextTask(\PDO $db): ?array
 {
     if ($db->inTransaction()) {
@@ -27,29 +27,28 @@ function claimNextTask(\PDO $db): ?array
     return transaction($db, function () use ($db) {
         // if sqlite
         $tasks = $db->query(
-            'UPDATE tasks SET attempts = attempts + 1, claimed_until = ' . TASK_NOW
+            'UPDATE tasks SET attempts = attempts + 1, claim_token = claim_token + 1,'
+            . ' claimed_until = ' . TASK_NOW
             . ' + (' . CLAIM_SECONDS . ' << attempts) WHERE id = (SELECT id FROM tasks'
             . ' WHERE done = 0 AND claimed_until <= ' . TASK_NOW . ' AND attempts < ' . MAX_ATTEMPTS
             . ' AND deleted_at IS NULL ORDER BY claimed_until, id LIMIT 1)'
-            . ' RETURNING id, payload, attempts, claimed_until'
+            . ' RETURNING id, payload, attempts, claim_token'
         )->fetchAll(\PDO::FETCH_NUM);
-        return $tasks[0] ?? null;
         // else
         $tasks = $db->query(
-            'SELECT id, payload, attempts, ' . TASK_NOW . ' FROM tasks'
+            'SELECT id, payload, attempts + 1, claim_token + 1 FROM tasks'
             . ' WHERE done = 0 AND deleted_at IS NULL'
             . ' AND claimed_until <= ' . TASK_NOW . ' AND attempts < ' . MAX_ATTEMPTS
             . ' ORDER BY claimed_until, id LIMIT 1 FOR UPDATE SKIP LOCKED'
         )->fetchAll(\PDO::FETCH_NUM);
-        if (!$tasks) {
-            return null;
+        if ($tasks) {
+            [$taskId, , $attempt, $token] = $tasks[0];
+            $db->prepare('UPDATE tasks SET attempts = ?, claim_token = ?,'
+                . ' claimed_until = ' . TASK_NOW . ' + ? WHERE id = ?')
+                ->execute([$attempt, $token, CLAIM_SECONDS * 2 ** ($attempt - 1), $taskId]);
         }
-        [$taskId, $payload, $attempts, $now] = $tasks[0];
-        $deadline = $now + CLAIM_SECONDS * 2 ** $attempts;
-        $db->prepare('UPDATE tasks SET attempts = attempts + 1, claimed_until = ? WHERE id = ?')
-            ->execute([$deadline, $taskId]);
-        return [$taskId, $payload, $attempts + 1, $deadline];
         // endif
+        return $tasks[0] ?? null;
     });
 }
 
@@ -63,17 +62,17 @@ function runNextTask(\PDO $db, callable $work, callable $save): bool
     if (!($task = claimNextTask($db))) {
         return false;
     }
-    [$taskId, $payload, $attempt, $deadline] = $task;
+    [$taskId, $payload, $attempt, $token] = $task;
     $result = $work($taskId, $payload); // The claim has committed. No transaction is open.
     if (!is_string($result) && !is_array($result)) {
         callOrThrow(fn () => $result);
         $result = true;
     }
-    transaction($db, function () use ($db, $taskId, $attempt, $deadline, $save, $result) {
+    transaction($db, function () use ($db, $taskId, $attempt, $token, $save, $result) {
         // Reset the claim, in case you make the task pending again.
         $finish = $db->prepare('UPDATE tasks SET done = 1, attempts = 0, claimed_until = 0'
-            . ' WHERE id = ? AND attempts = ? AND claimed_until = ?');
-        $finish->execute([$taskId, $attempt, $deadline]);
+            . ' WHERE id = ? AND attempts = ? AND claim_token = ?');
+        $finish->execute([$taskId, $attempt, $token]);
         // $save stores the result, unless another worker has claimed the task since.
         if ($finish->rowCount() === 1 && $save($taskId, $result) === false) {
             throw new \RuntimeException("The result of task $taskId was not saved.");

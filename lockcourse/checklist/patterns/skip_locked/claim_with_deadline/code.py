@@ -18,7 +18,7 @@ TASK_NOW = "UNIX_TIMESTAMP()"
 
 
 def claim_next_task(db):
-    """Return the task's ID and payload, and the attempt and deadline that identify this claim."""
+    """Return the task's ID, its payload, the attempt's number and the fencing token."""
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     # if mysql mariadb
@@ -28,7 +28,7 @@ def claim_next_task(db):
     # endif
     with transaction(db) as cursor:
         cursor.execute(
-            f"SELECT id, payload, attempts, {TASK_NOW} FROM tasks"
+            "SELECT id, payload, attempts + 1, claim_token + 1 FROM tasks"
             " WHERE done = 0 AND deleted_at IS NULL"
             f" AND claimed_until <= {TASK_NOW} AND attempts < {MAX_ATTEMPTS}"
             " ORDER BY claimed_until, id LIMIT 1"
@@ -36,15 +36,14 @@ def claim_next_task(db):
             " FOR UPDATE SKIP LOCKED"
             # endif
         )
-        if not (task := cursor.fetchone()):
-            return None
-        task_id, payload, attempts, now = task
-        deadline = now + CLAIM_SECONDS * 2**attempts
-        cursor.execute(
-            "UPDATE tasks SET attempts = attempts + 1, claimed_until = %s WHERE id = %s",
-            (deadline, task_id),
-        )
-        return task_id, payload, attempts + 1, deadline
+        if task := cursor.fetchone():
+            seconds = CLAIM_SECONDS * 2 ** (task[2] - 1)
+            cursor.execute(
+                "UPDATE tasks SET attempts = %s, claim_token = %s,"
+                f" claimed_until = {TASK_NOW} + %s WHERE id = %s",
+                (task[2], task[3], seconds, task[0]),
+            )
+        return task
 
 
 def run_next_task(db, work, save):
@@ -55,7 +54,7 @@ def run_next_task(db, work, save):
     """
     if not (task := claim_next_task(db)):
         return False
-    task_id, payload, attempt, deadline = task
+    task_id, payload, attempt, token = task
     result = work(task_id, payload)  # The claim has committed. No transaction is open.
     if not isinstance(result, str | dict | list):
         call_or_raise(lambda: result)
@@ -63,8 +62,8 @@ def run_next_task(db, work, save):
     with transaction(db) as cursor:
         cursor.execute(  # Reset the claim, in case you make the task pending again.
             "UPDATE tasks SET done = 1, attempts = 0, claimed_until = 0"
-            " WHERE id = %s AND attempts = %s AND claimed_until = %s",
-            (task_id, attempt, deadline),
+            " WHERE id = %s AND attempts = %s AND claim_token = %s",
+            (task_id, attempt, token),
         )
         # save() stores the result, unless another worker has claimed the task since.
         if cursor.rowcount == 1 and save(task_id, result) is False:

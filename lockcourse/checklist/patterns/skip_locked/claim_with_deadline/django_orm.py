@@ -24,6 +24,7 @@ def run_next_task():
             return False
         task.claimed_until = now + CLAIM_SECONDS * 2**task.attempts
         task.attempts += 1
+        task.claim_token += 1
         task.save()
 
     # Your work. It must raise an error if it fails.
@@ -32,7 +33,7 @@ def run_next_task():
 
     with transaction.atomic():
         row = Task.objects.select_for_update().filter(pk=task.pk)
-        task = row.filter(attempts=task.attempts, claimed_until=task.claimed_until).first()
+        task = row.filter(attempts=task.attempts, claim_token=task.claim_token).first()
         if task:  # No other worker has claimed it since, so save your result.
             task.result = response.text
             task.done = True

@@ -78,10 +78,10 @@ CASES = [
 ]
 MUTANTS = [
     Mutant("python", " FOR UPDATE SKIP LOCKED", "", "postgresql"),
-    Mutant("php", "attempts = ? AND claimed_until = ?", "? IS NOT NULL AND ? IS NOT NULL"),
+    Mutant("php", "attempts = ? AND claim_token = ?", "? IS NOT NULL AND ? IS NOT NULL"),
     Mutant("laravel", "->lock('FOR UPDATE SKIP LOCKED')", "", "mysql"),
-    Mutant("laravel", "->where($task->only('attempts', 'claimed_until'))", "", "postgresql"),
-    Mutant("django", "attempts=task.attempts, claimed_until=task.claimed_until", ""),
+    Mutant("laravel", "->where($task->only('attempts', 'claim_token'))", "", "postgresql"),
+    Mutant("django", "attempts=task.attempts, claim_token=task.claim_token", ""),
 ]
 
 

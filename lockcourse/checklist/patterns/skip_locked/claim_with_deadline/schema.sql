@@ -18,6 +18,7 @@ CREATE TABLE tasks (
 -- begin excerpt
 ALTER TABLE tasks ADD attempts INT NOT NULL DEFAULT 0;
 ALTER TABLE tasks ADD claimed_until BIGINT NOT NULL DEFAULT 0;
+ALTER TABLE tasks ADD claim_token BIGINT NOT NULL DEFAULT 0;
 -- The index matches the ORDER BY, so that a worker finds its row without scanning the others.
 CREATE INDEX tasks_claimable ON tasks (done, claimed_until, id);
 -- end excerpt
