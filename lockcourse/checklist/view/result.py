@@ -8,6 +8,7 @@ does when it loses the race for a lock or row. Both terms are keys in saved deci
 import json
 import math
 import re
+from collections.abc import Callable
 from dataclasses import asdict
 from functools import partial
 from typing import Any
@@ -340,13 +341,9 @@ def pattern_view(
     facts = {**facts, **stack, "variant": own_fix.variant if own_fix else ""}
     loser = text.loser_for(facts)
     facts = {**facts, "variant": loser.variant}
-    earlier = [Code(**part["code"]) for part in earlier_parts or []]
     render = partial(render_for_reader, pattern, listing, database, loser.variant)
-    code = render(after=earlier) if earlier else render()
-    if ttl and "TTL_SECONDS" in code.constants:
-        code = render({"TTL_SECONDS": math.ceil(ttl / 1000)}, earlier)
-    verify = text.verify_for(loser.variant)
-    command = verify.command(language, database)
+    standalone = render()
+    code = _fitted(standalone, render, earlier_parts or [], ttl)
     contract = (own_fix and own_fix.transaction) or loser.transaction or text.transaction
     part: View = {
         "pattern": pattern.partition("/")[0],
@@ -361,16 +358,14 @@ def pattern_view(
         "database": database,
         "variant": loser.variant,
         "code": asdict(code) | {"includes": list(code.includes)},
-        **_usage(render(), text, listing, database, contract, {**facts, "code": pattern}),
+        **_usage(standalone, text, listing, database, contract, {**facts, "code": pattern}),
         "transaction": TRANSACTION_CONTRACTS[contract],
         "loser": loser.text,
         "guarantees": list(text.guarantees),
         "limits": [*text.limits_if_unmet.values(), *text.limits],
         "notes": text.notes_for(facts),
         "equivalent": _equivalent(text.equivalents.get(framework, ""), database),
-        "test": text.test,
-        "command": command or "",
-        "verify": verify.text if command or not verify.options else text.test,
+        **_verification(text, loser.variant, language, database),
         "metrics": list(text.metrics),
         "chapter": text.chapter,
     }
@@ -381,6 +376,28 @@ def pattern_view(
     if fix:
         part |= _texts_of(fix, pattern, facts)
     return with_php_names(part, [part])
+
+
+def _fitted(
+    standalone: Code, render: Callable[..., Code], earlier_parts: list[View], ttl: int | None
+) -> Code:
+    """The code without the helpers of earlier parts, and with the reader's TTL in milliseconds."""
+    earlier = [Code(**part["code"]) for part in earlier_parts]
+    code = render(after=earlier) if earlier else standalone
+    if ttl and "TTL_SECONDS" in code.constants:
+        return render({"TTL_SECONDS": math.ceil(ttl / 1000)}, earlier)
+    return code
+
+
+def _verification(text: PatternText, variant: str, language: str, database: str) -> View:
+    """How to test the code, with the checker's command if there is one for this stack."""
+    verify = text.verify_for(variant)
+    command = verify.command(language, database)
+    return {
+        "test": text.test,
+        "command": command or "",
+        "verify": verify.text if command or not verify.options else text.test,
+    }
 
 
 def _texts_of(fix: Fix, pattern: str, facts: Answers) -> View:
