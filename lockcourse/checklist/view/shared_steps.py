@@ -9,13 +9,15 @@ the file's entries that applies to any of its code:
 
 `when` can test any fact, and `framework`, `database`, `recipe`, `variant` and `code`. That is a
 pattern's folder, "pull_requests/ID", "snippet", or "none" for advice without code.
+`laravel.text` replaces `text` for Laravel, and likewise for the other fields.
 """
 
 import re
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from lockcourse.checklist.code.texts import Conditional, Facts
 from lockcourse.checklist.model.loading import read
@@ -42,7 +44,15 @@ class ShownCode(NamedTuple):
 @cache
 def topics() -> dict[str, list[SharedStep]]:
     files = sorted(Path(__file__).with_name("steps").glob("*.toml"))
-    return {file.stem: [SharedStep(**entry) for entry in read(file)["steps"]] for file in files}
+    return {file.stem: list(_steps(read(file)["steps"])) for file in files}
+
+
+def _steps(entries: list[dict[str, Any]]) -> Iterator[SharedStep]:
+    for entry in entries:
+        step = SharedStep(**{key: value for key, value in entry.items() if key != "laravel"})
+        if "laravel" in entry:
+            yield replace(step, when={**step.when, "framework": ["laravel"]}, **entry["laravel"])
+        yield step
 
 
 def listing_code(part: View) -> ShownCode:
