@@ -1,6 +1,7 @@
 """The checklist as a self-contained web page and as a notebook widget.
 
 data           everything that the JavaScript reads
+columns        rearranges that data, so that it compresses better
 building       bundles the modules and assembles the page
 stories        the recorded timelines of all patterns
 serve_page     serves the page on a loopback address, for `locklab decide --page`

@@ -27,6 +27,7 @@ from lockcourse.checklist.search import search_data
 from lockcourse.checklist.view.document import CLOSING_FIELDS, FIELDS, FORMAT, FREE_TEXT_FIELDS
 from lockcourse.checklist.view.shared_steps import topics
 from lockcourse.checklist.view.strings import strings
+from lockcourse.checklist.web.columns import to_columns
 from lockcourse.checklist.web.stored_data import stored
 from lockcourse.checklist.web.stories import stories
 from lockcourse.ttl.calculation import CLOCK_ERROR
@@ -43,7 +44,7 @@ DESCRIPTION = "Answer a few questions to get a named pattern, code to paste and 
 @cache
 def packed() -> str:
     """The data of the page, ready to embed."""
-    return stored(lambda: pack(data()))
+    return stored(lambda: pack({key: to_columns([value]) for key, value in data().items()}))
 
 
 def pack(value: object) -> str:

@@ -39,6 +39,7 @@ from lockcourse.checklist.view.markdown import brief, plan, pull_request
 from lockcourse.checklist.view.result import pattern_view, result_view
 from lockcourse.checklist.view.rules import nesting_warnings, replacement
 from lockcourse.checklist.web.building import FOLDER, bundle, file, page
+from lockcourse.checklist.web.columns import to_columns
 from lockcourse.checklist.web.data import packed
 from locklab.locks.metrics import LockMetrics
 from tests.lockcourse.checklist.recipes.paths import STACKS, paths
@@ -270,8 +271,23 @@ def test_the_cost_is_passed_on():
     )
 
 
+def test_columns_restore_the_records_and_the_order_of_their_keys():
+    tables = [
+        [],
+        [{}, {}],
+        [{"a": 1, "b": 2}, {"b": 3, "a": 4}],
+        [{"fields": [{"keys": 1}, {"keys": None}]}, {"fields": []}, {"fields": [{"keys": {}}]}],
+        [{"b": {"id": 1}, "a": {"id": 2}}, {}, {"c": {"id": 3}}],
+    ]
+    assert_same(
+        "([, stored]) => JSON.stringify(fromColumns(stored))",
+        lambda pair: json.dumps(pair[0], separators=(",", ":")),
+        [(table, to_columns(table)) for table in tables],
+    )
+
+
 def test_page_stays_small():
-    assert len(page()) < 1_020_000
+    assert len(page()) < 1_000_000
 
 
 @pytest.mark.needs("prometheus")

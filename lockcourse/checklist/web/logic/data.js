@@ -13,8 +13,21 @@ export function unpack(packed) {
   return new Response(stream).json();
 }
 
+// The inverse of to_columns() in columns.py.
+function fromColumns(stored) {
+  if (Array.isArray(stored)) return stored;
+  if (stored.fields) {
+    const names = Object.keys(stored.fields);
+    const columns = Object.values(stored.fields).map(fromColumns);
+    return columns[0].map((_, row) => Object.fromEntries(names.map((name, index) => [name, columns[index][row]])));
+  }
+  const items = fromColumns(stored.items);
+  if (stored.lengths) return stored.lengths.map((length) => items.splice(0, length));
+  return stored.keys.map((keys) => Object.fromEntries(keys.map((key) => [key, items.shift()])));
+}
+
 export async function loadData(packed) {
-  Object.assign(data, await unpack(packed));
+  for (const [key, stored] of Object.entries(await unpack(packed))) data[key] = fromColumns(stored)[0];
   for (const { id, symptom } of Object.values(data.recipes)) data.recipe_choice.choices[id] = { label: symptom, example: "" };
   const asked = Object.values(data.recipes).flatMap((recipe) => recipe.questions.map((question) => question.fact));
   data.answerable = { ...Object.fromEntries([data.recipe_choice, ...asked].map((fact) => [fact.id, fact])), ...data.facts };
