@@ -82,7 +82,7 @@ def skips_locked_rows(statement: Statement) -> bool:
     return any(lock.wait is Wait.SKIP_LOCKED for lock in statement.access.locks)
 
 
-def needs_one_lock(schema: Schema, statement: Statement, *, waits_on_key: bool) -> bool:
+def needs_one_lock(schema: Schema, statement: Statement, *, on_key: bool, on_index: bool) -> bool:
     """Whether a waiting statement can have acquired nothing before the lock that it waits for."""
     access = statement.access
     if statement.verb == "LOCK" or (statement.verb == "SELECT" and not access.tables):
@@ -90,9 +90,11 @@ def needs_one_lock(schema: Schema, statement: Statement, *, waits_on_key: bool) 
     if access.problem or access.compound or access.target not in schema.catalog.keys:
         return False
     if access.operation == "INSERT":
-        one_key = schema.unique_indexes.get(access.target) == 1 and not schema.has_foreign_keys
-        return access.inserted_rows == 1 and one_key
-    return not waits_on_key and selects_by_unique_key(statement, schema.catalog.keys[access.target])
+        one_key = schema.unique_indexes.get(access.target) == 1
+        # PostgreSQL checks a foreign key only after the row is in its indexes.
+        before_foreign_keys = on_index or not schema.has_foreign_keys
+        return access.inserted_rows == 1 and one_key and before_foreign_keys
+    return not on_key and selects_by_unique_key(statement, schema.catalog.keys[access.target])
 
 
 def takes_several_advisory_locks(statement: Statement) -> bool:

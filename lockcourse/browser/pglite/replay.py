@@ -103,6 +103,7 @@ class Blocked(NamedTuple):
         release: what the holder must do, such as "unlocks account 1".
         on_key: whether it waits to check a unique key or a foreign key.
         locked: the rows that its transaction has locked so far.
+        on_index: whether it waits to add its own row to a unique index.
     """
 
     holder: str
@@ -110,6 +111,7 @@ class Blocked(NamedTuple):
     release: str
     on_key: bool
     locked: Rows
+    on_index: bool
 
 
 class Outcome(NamedTuple):
@@ -256,6 +258,7 @@ class _Replay:
             describe_release(lock, functools.partial(row_at, self._session)),
             on_key=bool(re.search("index tuple|uniqueness|exclusion|SQL statement", context)),
             locked=self._schema.rows_locked_since(own_start),
+            on_index="inserting index tuple" in context and "SQL statement" not in context,
         )
 
     def _holder_of(self, transaction_id: str) -> str:

@@ -280,7 +280,9 @@ class ReplayedSessions(Sessions):
             # Only a WITH clause can lock rows before the first write begins.
             half_done = statement.verb == "WITH" and bool(blocked.locked or shared)
         else:
-            one_lock = refusals.needs_one_lock(self._schema, statement, waits_on_key=blocked.on_key)
+            one_lock = refusals.needs_one_lock(
+                self._schema, statement, on_key=blocked.on_key, on_index=blocked.on_index
+            )
             half_done = blocked.locktype != "relation" and not one_lock
         if refusals.takes_several_advisory_locks(statement):
             raise refusals.refusal(step.argv, "waits, but may already hold an advisory lock")

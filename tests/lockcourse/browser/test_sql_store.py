@@ -81,6 +81,15 @@ TOPICS = {
 }
 
 
+def comparable(reply):
+    if isinstance(reply, Waiting):
+        return "waits"
+    if isinstance(reply, bytes):
+        # The two versions of PostgreSQL word error 40001 differently when they lock a deleted row.
+        return reply.replace(b"concurrent delete", b"concurrent update")
+    return reply
+
+
 class Pair:
     """Both stores, which receive the same events."""
 
@@ -133,8 +142,8 @@ class Pair:
             reply = store.execute(command(sql, (), session, "db", dialect=POSTGRESQL), self.now_ms)
         state = store.snapshot()
         return (
-            "waits" if isinstance(reply, Waiting) else reply,
-            dict(store.unblocked_replies),
+            comparable(reply),
+            {name: comparable(each) for name, each in store.unblocked_replies},
             {name: row.value for name, row in state.contents().items()},
             state.committed.counters,
             state.sessions,
@@ -192,3 +201,16 @@ def test_random_sessions_get_the_same_replies(topic, seed, events):
     """The first seed has two sessions, and the second has three."""
     counts = walk(topic, seed, events)
     assert counts["replies"] > 2 * counts["refusals"]
+
+
+@pytest.mark.parametrize("end", ["COMMIT", "ROLLBACK"])
+def test_an_insert_waits_for_its_unique_key_before_it_locks_its_parent(end):
+    pair = Pair(*TABLES, FOREIGN_KEY)
+    pair.send("A1", "BEGIN")
+    pair.send("A1", "INSERT INTO child VALUES (1, 1)")
+    pair.send("B1", "INSERT INTO child VALUES (1, 2)")
+    pair.send("C1", "DELETE FROM t WHERE id = 2")
+    assert pair.waiting == {"B1"}
+    pair.send("A1", end)
+    assert not pair.waiting
+    pair.server.close()
