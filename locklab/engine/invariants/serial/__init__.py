@@ -7,6 +7,7 @@ job_turns        runs queue workers that never exit one job at a time
 job_claims       lets serial executions process queued jobs in another order
 comparison       finds the differences between the data in two store states
 outcome          also compares how the workers ended, and their side effects
+cache_entries    recognizes a cache entry by experiment, and tells whether it is stale
 late_arrivals    keeps a worker from being moved to before a deadline that it started after
 time_order       finds stored times that have swapped places, so that a later run skips work
 timeouts         recognizes a worker that has been timed out, which may be intended

@@ -17,17 +17,25 @@ The writes are disregarded if all of this is true:
    write again, and that expires or that another worker stores too. The status "paid" would be
    wrong until a retry comes, if one ever does.
 
-Known gap: a reservation that the retry reuses looks like a fill. So does a marker that only stops a
-program outside the check. A worker that has only added 1 to counters needs no more than a retry
-that does the work, and is not retried at all if the other workers use those counters too.
+A TTL alone does not tell a fill from the status "confirmed". So a value that no other worker stores
+leaves a doubt, unless it repeats something that the worker has read since its miss.
+
+Known gap: a reservation that quotes such a read, and that the retry reuses, looks like a fill. So
+does a shared marker that only stops a program outside the check. A worker that has only added 1 to
+counters needs no more than a retry that does the work, and is not retried at all if the other
+workers use those counters too.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from itertools import combinations
 
+from locklab.engine.invariants.serial.cache_entries import without_key
 from locklab.engine.invariants.serial.comparison.differences import Difference
+from locklab.engine.invariants.serial.comparison.ignored import pattern_for
+from locklab.engine.invariants.serial.comparison.records import Record
 from locklab.engine.invariants.serial.late_arrivals import code_path
 from locklab.engine.invariants.serial.net_changes import (
     NON_COUNTER_WRITE,
@@ -40,10 +48,13 @@ from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.invariants.serial.outcome.endings import Baseline, FinalState
 from locklab.engine.invariants.serial.outcome.history import is_within
 from locklab.engine.invariants.serial.serializability import SerialResult, SoloRun
-from locklab.engine.model.commands import Command
 from locklab.engine.model.formatting import apply_display_names
-from locklab.engine.model.store import split_database
 from locklab.engine.model.transitions import Transition
+from locklab.engine.model.verdict import Doubt, Reason
+
+#: The lengths in a Redis reply, which are not data.
+_LENGTHS = re.compile(rb"[$*%]-?\d+\r\n")
+_WORD = re.compile(rb"\w+")
 
 
 class Retries:
@@ -71,6 +82,19 @@ class Retries:
                 for result in serial.possible_results(serial.worker_names - omitted, now_ms):
                     if self._are_harmless(list(written), targets, result):
                         yield omitted, result, [_describe(target) for target in targets]
+
+    def doubt(self, omitted: frozenset[str], result: SerialResult) -> Doubt | None:
+        """Object to one of the `matches` if only its TTL suggests that a value is a fill."""
+        runs = [run for worker in sorted(omitted) for run in self._baseline.runs[worker]]
+        extra = self._serial.comparison.differences(self._final.store_state, result.store_state)
+        loaded = {e.record.location[0] for e in extra if any(_loads(r, e.record) for r in runs)}
+        for each in extra:
+            if not (each.record.location[0] in loaded or self._is_shared(each.record)):
+                pattern = pattern_for(each.record)
+                details = {"data": pattern, "difference": f"{each.subject} stays until it expires"}
+                retry, hint = {"ignore": (pattern,)}, "Do the same if it is only a cache entry."
+                return Doubt(Reason.REFUSAL_RECORDED, details, retry_with=retry, hint=hint)
+        return None
 
     def is_stopped_by_counter(self, worker: str, result: SerialResult) -> bool:
         """Whether a counter of its own is a done marker, as in `if INCR seen:7 > 1: return`."""
@@ -148,11 +172,12 @@ class Retries:
 
     def _may_be_fill(self, difference: Difference) -> bool:
         """Whether a value is new, and expires or is stored by two workers when each runs alone."""
-        serial, record = self._serial, difference.record
         if difference.expected:
             return False
-        if record.expires_at_ms is not None:
-            return True
+        return difference.record.expires_at_ms is not None or self._is_shared(difference.record)
+
+    def _is_shared(self, record: Record) -> bool:
+        serial = self._serial
         alone = filter(None, map(self._baseline.alone, sorted(serial.worker_names)))
         unlike = (
             serial.comparison.differences(self._final.store_state, e.store_state) for e in alone
@@ -168,9 +193,7 @@ class Retries:
         stores, contents = serial.space.store_states, serial.contents(state)
         for name in sorted({name for name, _ in serial.locks if name in contents}):
             if contents[name].expires_at_ms and name not in serial.contents(result.store_state):
-                database, key = split_database(name)
-                delete = Command(((b"DEL", key.encode()),), "lab", db=database)
-                state = stores.execute(state, delete).store_state
+                state = without_key(serial, state, name)
         now_ms = max(map(serial.now_ms, (state, result.store_state)))
         return (
             stores.advance_time(state, now_ms).store_state,
@@ -184,6 +207,20 @@ class Retries:
         steps = run.timeline[run.timeline.index(run.steps[position]) :]
         events = (event for step in steps for turn in step.turns for event in turn.events)
         return [*code_path(steps), *((event.name, event.output) for event in events)]
+
+
+def _loads(run: SoloRun, record: Record) -> bool:
+    """Whether a value has a word from a reply between the key's first use and its write."""
+    name, read, has_missed = record.location[0], set[bytes](), False
+    for step in run.steps:
+        if name in step.after:
+            break
+        if any(each.key == name for each in step.accesses):
+            has_missed = True
+        elif has_missed and step.reply:
+            read.update(_WORD.findall(_LENGTHS.sub(b" ", step.reply)))
+    text = " ".join(cell.text or "" for cell in record.cells)
+    return not read.isdisjoint(_WORD.findall(text.encode(errors="replace")))
 
 
 def _targets(steps: Iterable[Transition]) -> Iterator[str]:

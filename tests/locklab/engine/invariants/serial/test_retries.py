@@ -71,7 +71,12 @@ def row(name):
     return store
 
 
-#: Each is a cache fill, or a done marker if the worker stops when it finds the value.
+def copy_balance(me):
+    key = f"entries:{me.name}"
+    return me.redis.get(key) is None and me.redis.setex(key, 3600, me.redis.get("balance"))
+
+
+#: Each is a cache fill or a status, or a done marker if the worker stops when it finds the value.
 PRIVATE = {
     "string": string("entries:{}"),
     "short TTL": string("entries:{}", ttl=2),
@@ -82,7 +87,8 @@ PRIVATE = {
     "hash": fields("entries:{}"),
     "NX": lambda me: me.redis.set(f"entries:{me.name}", "on", nx=True, ex=3600),
 }
-FILLS = PRIVATE | {
+FILLS = {
+    "copy": copy_balance,
     "shared string": string("entries"),
     "shared integer": string("entries", 42),
     "shared forever": string("entries", ttl=None),
@@ -90,6 +96,7 @@ FILLS = PRIVATE | {
     "shared row": row("settings"),
 }
 MARKERS = PRIVATE | {
+    "copy": copy_balance,
     "forever": string("entries:{}", ttl=None),
     "row": row("{}"),
     "SADD": lambda me: me.redis.sadd("seen", me.name),
@@ -98,6 +105,7 @@ MARKERS = PRIVATE | {
 }
 
 
+@pytest.mark.sample(3)
 @both_checks
 @pytest.mark.parametrize("name", FILLS)
 def test_a_cache_fill_is_disregarded_and_named(name, check):
@@ -107,9 +115,26 @@ def test_a_cache_fill_is_disregarded_and_named(name, check):
     assert "its retry still does the work" in " ".join(str(result).split())
 
 
+@both_checks
+@pytest.mark.parametrize("name", PRIVATE)
+def test_a_ttl_alone_does_not_make_a_value_a_fill(name, check):
+    result = checked(check, PRIVATE[name])
+    assert result.verdict == "undecided"
+    assert ".ignoring('entries:" in str(result)
+
+
+def test_a_status_that_follows_a_read_is_no_fill():
+    def confirm(me):
+        if not me.redis.get(key := f"order:{me.name}") and me.redis.get("balance"):
+            me.redis.setex(key, 3600, "confirmed")
+
+    assert checked(serializable_outcome, confirm).verdict == "undecided"
+    assert checked(serializable_outcome.ignoring("order:*"), confirm, pauses=0).verdict == HOLDS
+
+
 def test_correct_lock_tells_a_fill_from_a_marker():
-    assert checked(correct_lock, FILLS["string"]).verdict == HOLDS
-    assert checked(correct_lock, FILLS["string"], stops=True).counterexample
+    assert checked(correct_lock, copy_balance).verdict == HOLDS
+    assert checked(correct_lock, copy_balance, stops=True).counterexample
 
 
 @pytest.mark.repeat
@@ -118,7 +143,7 @@ def test_a_cache_fill_passes_with_other_bounds(bounds):
     def work(me, _):
         me.redis.incrby("total", 5)
 
-    result = checked(serializable_outcome, PRIVATE["string"], work, **bounds)
+    result = checked(serializable_outcome, copy_balance, work, **bounds)
     assert result.verdict == HOLDS, str(result)
 
 
