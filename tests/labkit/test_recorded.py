@@ -47,6 +47,19 @@ def test_an_edit_in_another_cell_invalidates_the_recording(run, monkeypatch, edi
     assert "edited" in run(installed=True).text
 
 
+@pytest.mark.parametrize(
+    "with_default",
+    [lambda default: lambda ttl=default: ttl, lambda default: lambda *, ttl=default: ttl],
+    ids=["positional", "keyword-only"],
+)
+def test_an_edited_default_argument_invalidates_the_recording(run, monkeypatch, with_default):
+    monkeypatch.setitem(globals(), "helper", with_default(10))
+    run(installed=True, mode="update")
+    assert run(installed=False).text.endswith("[10]")
+    monkeypatch.setitem(globals(), "helper", with_default(20))
+    assert run(installed=False).label.startswith("Not run")
+
+
 def test_a_released_recording_outlives_an_update(run, monkeypatch, tmp_path):
     (tmp_path / "experiment.json").rename(tmp_path / "experiment.abc1234.json")
     for script, mode in [("next edition", "update"), ("next edition", ""), ("original", "")]:

@@ -16,6 +16,7 @@ from lockcourse.checklist.model import (
     recommend,
 )
 from lockcourse.checklist.model.loading import ROOT, build, read
+from lockcourse.checklist.model.selection import established
 from lockcourse.checklist.view.result import assemble
 
 MODEL = catalogue()
@@ -299,3 +300,9 @@ def test_every_route_has_code_for_its_stack(database):
                 assert part["caveat"] and any("SQLite" in note for note in part["notes"])
             elif database not in ("other", "none"):
                 assert part["database"] in ("", database), part["pattern"]
+
+
+def test_a_direct_answer_overrides_the_recipe():
+    recipe = {"recipe": "last_item_oversold"}
+    assert established(recipe)["problem"] != "duplicate"
+    assert established({**recipe, "problem": "duplicate"})["problem"] == "duplicate"

@@ -107,6 +107,12 @@ def test_a_python_answer_is_graded(name):
     assert_graded(grade_python(edited(solution, replacements)), feedback)
 
 
+def test_a_longer_ttl_than_the_task_asks_for_is_refused():
+    solution = block("02", "def request_export", "python")
+    answer = edited(solution, [("ex=600", "ex=6000")])
+    assert_graded(grade_python(answer), "its TTL is 6,000 seconds")
+
+
 PHP_ACQUIRE = "acquireLock($redis, $key, 600_000)"
 PHP_RELEASE = "releaseOrLog($redis, $key, $job['token'])"
 SET = "$redis->set($key, $t = %s, ['nx', 'ex' => 600]) ? $t : null"
