@@ -7,8 +7,10 @@ lock_upgrades  finds the shared row lock, or the order of locks, behind a deadlo
 failed_statements  finds out whether a worker caught an SQL error, and what followed
 late_ttl    finds a key whose TTL is set by a second command
 snapshots   finds a row lock that came too late for MySQL's snapshot, and MariaDB's error 1020
+autocommit  finds a row lock outside a transaction
 pauses      measures how long a worker stalls
 locks       finds an expired lease, or work outside a lock
+busy_lock   finds a worker that failed after it was refused a lock
 late_start  explains why a worker that starts late repeats the work
 libraries   gives the fix for a lock in the terms of the user's library
 declarations  finds the user's line for a lock that Laravel acquires on its own

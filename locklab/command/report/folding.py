@@ -7,7 +7,13 @@ from collections.abc import Iterator, Set
 from dataclasses import replace
 from itertools import groupby
 
-from locklab.command.report.races import Operation, selected_values, versions_of_wrong_row
+from locklab.command.report.races import (
+    Operation,
+    operations,
+    selected_values,
+    stale_reads,
+    versions_of_wrong_row,
+)
 from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.invariants.name_guesses import is_lock_name
 from locklab.engine.invariants.ownership import mentions_key
@@ -21,6 +27,8 @@ _RELEASE_FUNCTION = re.compile(r"release_(all_)?lock|pg_advisory_unlock")
 
 def essential_steps(trace: Trace, damaged: list[Operation], conflicting: Set[int]) -> set[int]:
     """Return the steps that touch the wrong value, and the releases and commits between them.
+
+    A later commit is included too, if another worker's read came too early for it.
 
     Args:
         damaged: the reads and writes of the keys and tables that the violation mentions.
@@ -43,7 +51,12 @@ def essential_steps(trace: Trace, damaged: list[Operation], conflicting: Set[int
         each.sent.number for each in commands if releases_sql_lock(each) or _ends_transaction(each)
     }
     shown = steps | conflicting
-    return steps | {end for end in ends if shown and min(shown) < end < max(shown)}
+    commits = {
+        missed.visible_at
+        for read, missed in stale_reads(operations(trace))
+        if missed.step < read.step and {read.step, missed.step} <= shown
+    }
+    return steps | commits | {end for end in ends if shown and min(shown) < end < max(shown)}
 
 
 def releases_sql_lock(exchange: Exchange) -> bool:

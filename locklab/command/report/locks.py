@@ -34,6 +34,7 @@ CAUSES = {
     Flaw.WORK_AFTER_ERROR: Cause.UNHELD,
     Flaw.RELEASED_EARLY: Cause.UNHELD,
     Flaw.NO_SECOND_CHECK: Cause.STALE_READ,
+    Flaw.KEPT_KEY_EXPIRED: Cause.STALE_READ,
     Flaw.STUCK_WAITER: None,
     Flaw.STAMPEDE: None,  # No lock has failed.
 }
@@ -159,7 +160,7 @@ def explain_mistake(mistake: Mistake, trace: Trace) -> Misuse:
         each for each in lease_spans(step.transition for step in trace.steps) if each.key == key
     ]
     steps = set(without_polls(key, trace))
-    if mistake.flaw is not Flaw.NO_SECOND_CHECK:  # that one shows only when all have finished
+    if mistake.flaw not in (Flaw.NO_SECOND_CHECK, Flaw.KEPT_KEY_EXPIRED):  # found only at the end
         steps.add(len(trace.steps))
     if mistake.flaw is Flaw.STUCK_WAITER:
         wait = [each for each in exchanges(trace) if each.worker == mistake.worker][-1]

@@ -269,6 +269,7 @@ def test_without_an_anomaly_the_report_opens_with_the_differing_read():
     result = render_replay(replay({"A": publish, "B": copy}, "A B B B A", check=serializable))
     assert result.report.failure.cause == (
         'Differing read: B\'s GET (step 3) returned (nil), but would return "1" if A ran before B.'
+        " It ran after A's SET x 1 (step 1) but before A's SET y 1 (step 5)."
     )
     assert result.data["differing_read"] == {"step": 3, "order": ["A", "B"], "serial_reply": '"1"'}
     assert {3, 5} <= set(result.data["conflicting_steps"]) and result.data["pattern"] is None

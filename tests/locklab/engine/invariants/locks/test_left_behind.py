@@ -5,6 +5,8 @@ import time
 import pytest
 
 from locklab import correct_lock, explore
+from locklab.command.report.terminal import Style
+from locklab.command.result import render_exploration
 from locklab.engine.invariants.locks.findings import Flaw
 from locklab.engine.model.verdict import Verdict
 from tests.locklab.engine.invariants.locks.workers import (
@@ -47,6 +49,27 @@ def test_a_path_without_the_release_is_shown(worker, ending):
     assert result.verdict is Verdict.HOLDS, result
     assert "k is not always released" in text and f"still held it when it {ending}" in text
     assert "NX EX 60 -> OK EXISTS report -> 1" in text
+
+
+@pytest.mark.parametrize(
+    "refused, verdict",
+    [(lambda me: None, Verdict.HOLDS), (fill, Verdict.VIOLATED), (len, Verdict.UNDECIDED)],
+)
+def test_every_verdict_has_the_warning_once(refused, verdict):
+    result = explore(correct(fill_or_throw, refused), check=correct_lock, pauses=0)
+    assert result.verdict is verdict
+    for text in str(result), render_exploration(result).text(Style()):
+        assert text.count("k is not always released") == 1
+
+
+def test_a_failure_names_a_lock_that_no_serial_run_releases():
+    def worker(me):
+        count(me)
+        if acquire(me):
+            fill(me)
+
+    result = explore(worker, check=correct_lock, pauses=0)
+    assert result.verdict is Verdict.VIOLATED and "k is never released" in str(result)
 
 
 def releases_in_finally(me):
