@@ -455,8 +455,8 @@ def kind_of(transition: Transition) -> str:
     if transition.command is None or transition.reply is None:
         return UNSENT
     kind = _kind(transition.command, resp.show(transition.reply), accepted(transition))
-    only_reads = transition.calls and all(call.is_read_only for call in transition.calls)
-    return READ if only_reads and not (transition.command.script and kind == REFUSED) else kind
+    is_refused_script = transition.command.script and kind == REFUSED
+    return READ if transition.only_reads and not is_refused_script else kind
 
 
 def _kind(command: Command, reply: str, had_effect: bool) -> str:

@@ -10,22 +10,22 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
-from locklab.engine.invariants.ownership import decode_name, decode_value
+from locklab.engine.invariants.ownership import decode_value, values_in
 from locklab.engine.invariants.serial.net_changes import changed_locations, has_written
 from locklab.engine.invariants.serial.outcome.conflicts import DUPLICATE_KEY, failure_in
 from locklab.engine.model import resp
-from locklab.engine.model.commands import READ_STEP_DONE, REDIS_READS, Argv, Command
+from locklab.engine.model.commands import READ_STEP_DONE, Command
 from locklab.engine.model.contents import differences, scan
 from locklab.engine.model.exchanges import Exchange, exchanges
+from locklab.engine.model.redis_calls import Access, Action
 from locklab.engine.model.store import Key, TableRow
 from locklab.engine.model.timestamps import find_timestamps
 from locklab.engine.model.trace import Trace
-from locklab.engine.model.transitions import Transition, qualified_key
+from locklab.engine.model.transitions import Transition
 from locklab.sql.access import Unknown, bind
 from locklab.sql.statement import Statement, parse
 from locklab.stores.sql_commands import decode_parameters, decode_session_settings
 
-_OVERWRITES = {b"SET", b"SETEX", b"PSETEX", b"MSET", b"HSET", b"HMSET"}
 _NOTHING_FOUND = (b"$-1", b"_", b"*0", b"%0", b":0")
 _EXISTS = re.compile(r"(?is)\s*select\s+exists\s*\((.*)\)[^()]*")
 Row = Mapping[str, str]
@@ -39,7 +39,7 @@ class Operation:
 
     Attributes:
         visible_at: for a write, the step that committed it.
-        where: the column values, or the hash field, that it selects.
+        where: the column values, or the member of a Redis key, that it selects.
         rows: the old and new versions of the rows that a write changed.
         overwrites: the columns that it sets regardless of their old value, with the new one. The
             column is "" for a Redis value.
@@ -195,31 +195,35 @@ def operations(trace: Trace) -> list[Operation]:
 
 
 def _redis_operations(exchange: Exchange) -> Iterator[Operation]:
-    command, transition, number = exchange.command, exchange.sent.transition, exchange.sent.number
-    for argv in filter(is_redis_read, command.argvs):  # A transaction has several.
-        for key_name in argv[1:] if argv[0].upper() in (b"MGET", b"EXISTS") else argv[1:2]:
-            yield Operation(exchange, qualified_key(command, key_name), False, number, _field(argv))
-    if command.name in REDIS_READS:
-        return
-    where, overwrites = _field(command.argvs[0]), {}
-    for name, *arguments in command.argvs:
-        if name.upper() in _OVERWRITES and len(arguments) > 1:
-            overwrites[""] = _text(arguments[1 if name.upper() == b"SET" else -1])
-    changed = {key for key, _ in changed_locations(transition)}
-    for key in sorted(changed | transition.overwritten_keys):
-        yield Operation(exchange, key, True, number, where, overwrites=overwrites)
+    step, number = exchange.sent.transition, exchange.sent.number
+    # A script that writes decides atomically, so it counts only as a change to its keys.
+    accesses = [each for each in step.accesses if not each.call.in_script or is_query(step)]
+    reads = [each for each in accesses if each.action in (Action.READ, Action.INSPECT)]
+    for key in dict.fromkeys(each.key for each in reads):
+        yield Operation(exchange, key, False, number, _member(reads, key))
+    writes = [each for each in accesses if each.action.writes and each.action is not Action.EXPIRE]
+    stored = {
+        each.key: _text(values_in(step.after.get(each.key)).get(each.member))
+        for each in writes
+        if each.action is Action.OVERWRITE
+    }
+    changed = {key for key, _ in changed_locations(step)}
+    for key in sorted(changed.union(step.overwritten_keys, stored)):
+        overwrites = {"": stored[key]} if key in stored else {}
+        yield Operation(exchange, key, True, number, _member(writes, key), overwrites=overwrites)
 
 
-def is_redis_read(argv: Argv) -> bool:
-    return decode_name(argv[0]).upper() in REDIS_READS
+def is_query(step: Transition) -> bool:
+    """Whether a step only fetched Redis data. A script that returns none may have been refused."""
+    if step.only_reads and step.command and step.command.script:
+        return isinstance(resp.decode(step.reply or resp.NIL), bytes | list)
+    return step.only_reads
 
 
-def _field(argv: Argv) -> Row:
-    has_field = argv[0].upper() in (b"HGET", b"HEXISTS", b"HSET", b"HINCRBY") and len(argv) in (
-        3,
-        4,
-    )
-    return {"field": decode_name(argv[2])} if has_field else {}
+def _member(accesses: list[Access], key: str) -> Row:
+    """Return the field or member of a key, if these accesses use only one."""
+    members = {each.member for each in accesses if each.key == key}
+    return {"member": members.pop()} if len(members) == 1 and "" not in members else {}
 
 
 def _parameters(command: Command) -> Sequence[Any]:

@@ -70,6 +70,13 @@ def test_no_branch_is_shown_unless_both_workers_win(php, code):
     assert passing(php(code)).repeated_path is None
 
 
+@pytest.mark.parametrize("read", ["hKeys('sent')", "multi()->hLen('sent')->exec()"])
+def test_a_read_inside_the_branch_is_not_one_of_its_writes(php, read):
+    branch = f"$redis->{read}; $redis->hMSet('sent', ['a' => 'b']);"
+    code = f"if (!$redis->exists('sent')) {{ {branch} }}"
+    assert list(passing(php(code)).repeated_path.writes) == ["HMSET sent a b"]
+
+
 def test_ignored_data_is_no_branch(php):
     worker = php(REMIND + "$redis->incr('n');")
     assert passing(worker, serializable_outcome.ignoring("reminded")).repeated_path is None
