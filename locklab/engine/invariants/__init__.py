@@ -11,6 +11,7 @@ locks            `correct_lock`: its model of a lock, its rules, its search and 
 ownership        infers which worker owns each lock in Redis
 lost_updates     the monitor of `no_lost_update`
 self_deadlock    the monitor of `no_self_deadlock`
+suspicions       what those two monitors conclude about a step
 capacity         measures how many additional workers can enter the critical section
 effects          counts side effects, respecting idempotency keys
 serial           the serializability checks

@@ -24,11 +24,12 @@ from locklab.engine.invariants.ownership import (
     owners,
     sends_token,
 )
+from locklab.engine.invariants.suspicions import Judgement, Suspicion
 from locklab.engine.model import resp
 from locklab.engine.model.commands import Argv
 from locklab.engine.model.redis_calls import Access, Action
 from locklab.engine.model.transitions import Transition, refusals, written_keys
-from locklab.engine.model.verdict import Doubt, Reason
+from locklab.engine.model.verdict import Reason
 
 
 class Attempt(NamedTuple):
@@ -42,24 +43,17 @@ class Attempt(NamedTuple):
 
 
 class Attempts(NamedTuple):
-    """The monitor's memory. `doubted` is the worker and key of the first doubtful attempt."""
+    """The monitor's memory. `suspicion` is the first attempt that it could not judge."""
 
     locks: frozenset[OwnedLock] = frozenset()
     attempts: frozenset[Attempt] = frozenset()
-    doubted: tuple[str, str] | None = None
-
-    @property
-    def doubt(self) -> Doubt | None:
-        if self.doubted is None:
-            return None
-        worker, key = self.doubted
-        return Doubt(Reason.POSSIBLE_SELF_DEADLOCK, {"worker": worker, "key": key})
+    suspicion: Suspicion | None = None
 
 
 def watch_attempts(
     memory: Attempts, step: Transition, covers: Callable[[str], bool]
 ) -> tuple[Attempts, str | None]:
-    locks, attempts, doubted = owners(memory.locks, step, covers), memory.attempts, memory.doubted
+    attempts, suspicion = memory.attempts, memory.suspicion
     worker, command, written = step.move.worker or "", step.command, set(written_keys(step))
     for access in step.accesses:
         if command is None or not covers(key := access.key):
@@ -76,37 +70,48 @@ def watch_attempts(
             and key not in written
             and all(lock.owner == worker for lock in held)
         ):
-            is_refused = _is_refused(access, attempt, memory, step)
-            if is_refused:
+            judgement = _judge(access, attempt, memory, step)
+            if judgement is Judgement.VIOLATION:
                 name = f"{key} {access.member}".strip()
                 return memory, f"{worker} cannot acquire {name} because it already holds it"
-            if is_refused is None:
-                doubted = doubted or (worker, key)
-    return Attempts(locks, attempts, doubted), None
+            if judgement is Judgement.UNCLEAR and suspicion is None:
+                suspicion = Suspicion(Reason.POSSIBLE_SELF_DEADLOCK, worker, key)
+    return Attempts(owners(memory.locks, step, covers), attempts, suspicion), None
 
 
-def _is_refused(
-    access: Access, attempt: Attempt, memory: Attempts, step: Transition
-) -> bool | None:
-    """Whether an access to the worker's own lock is a refused attempt, or None if unclear."""
-    key = access.key
-    earlier = [each for each in memory.attempts if each[:3] == attempt[:3]]
+def _judge(access: Access, attempt: Attempt, memory: Attempts, step: Transition) -> Judgement:
+    """Decide whether an access to the worker's own lock is a refused attempt to acquire it."""
+    earlier = [
+        each
+        for each in memory.attempts
+        if (each.worker, each.key, each.script) == (attempt.worker, attempt.key, attempt.script)
+    ]
     is_repeat = any(each.argvs == attempt.argvs for each in earlier)
-    actions = {each.action for each in step.accesses if each.key == key}
-    values = occupied(step.before, key.__eq__)
-    may_reenter = Action.READ in actions or (bool(access.member) and Action.INSPECT in actions)
-    may_reenter &= is_repeat or any(
-        sends_token(attempt.argvs, member, value) for (_, member), value in values.items()
-    )
-    if access in refusals(step) and not may_reenter:
-        return True
-    if not attempt.script:
-        return None if is_repeat else False
-    if not earlier:
-        could_acquire = step.command and may_acquire(step.command) and not may_reenter
-        return None if could_acquire and not any(step.changes) else False
-    if not may_reenter:
-        return True
-    if any(each.reply == attempt.reply for each in earlier) or any(a.writes for a in actions):
-        return False
-    return None if resp.decode(attempt.reply or resp.NIL) else True
+    may_reenter = _reads_owner(access, step) and (is_repeat or _has_token(attempt, step))
+    if access in refusals(step) and not may_reenter:  # The server refused.
+        return Judgement.VIOLATION
+    if not attempt.script:  # The client decides.
+        return Judgement.UNCLEAR if is_repeat else Judgement.HARMLESS
+    if earlier:  # This script acquired the lock before.
+        return _judge_reentry(attempt, earlier, step) if may_reenter else Judgement.VIOLATION
+    could_acquire = step.command and may_acquire(step.command) and not may_reenter
+    return Judgement.UNCLEAR if could_acquire and not any(step.changes) else Judgement.HARMLESS
+
+
+def _reads_owner(access: Access, step: Transition) -> bool:
+    """Whether the step can tell who holds the lock, from its value or from a member's name."""
+    actions = {each.action for each in step.accesses if each.key == access.key}
+    return Action.READ in actions or (bool(access.member) and Action.INSPECT in actions)
+
+
+def _has_token(attempt: Attempt, step: Transition) -> bool:
+    held = occupied(step.before, lambda key: key == attempt.key)
+    return any(sends_token(attempt.argvs, member, value) for (_, member), value in held.items())
+
+
+def _judge_reentry(attempt: Attempt, acquisitions: list[Attempt], step: Transition) -> Judgement:
+    """A script has let the owner in again if it renews the lock, or replies as it did at first."""
+    renews = any(each.action.writes for each in step.accesses if each.key == attempt.key)
+    if renews or any(each.reply == attempt.reply for each in acquisitions):
+        return Judgement.HARMLESS
+    return Judgement.UNCLEAR if resp.decode(attempt.reply or resp.NIL) else Judgement.VIOLATION

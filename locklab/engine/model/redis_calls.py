@@ -28,7 +28,7 @@ class Action(Enum):
     INCREMENT = auto()
     UPDATE = auto()  #: built on the current value in another way, as RPUSH does
     EXPIRE = auto()  #: set or removed the TTL. A deadline in the past deletes the key.
-    OTHER = auto()  #: any other write, such as a deletion
+    OTHER = auto()  #: any other write, such as a deletion or a trim by position
 
     @property
     def writes(self) -> bool:
@@ -41,9 +41,9 @@ _WRITES = {
         Action.OVERWRITE: "SET GETSET MSET MSETEX HSET HMSET ZADD LSET RESTORE RENAME COPY",
         Action.CLAIM: "SETNX MSETNX HSETNX SADD RENAMENX DELIFEQ",
         Action.INCREMENT: "INCR INCRBY INCRBYFLOAT DECR DECRBY HINCRBY HINCRBYFLOAT ZINCRBY",
-        Action.UPDATE: "APPEND GETDEL PFADD SMOVE LPUSH RPUSH LPUSHX RPUSHX LINSERT LREM LTRIM "
+        Action.UPDATE: "APPEND GETDEL PFADD SMOVE LPUSH RPUSH LPUSHX RPUSHX LINSERT LREM "
         "LPOP RPOP BLPOP BRPOP LMPOP LMOVE BLMOVE RPOPLPUSH BRPOPLPUSH ZPOPMIN ZPOPMAX ZMPOP "
-        "ZREMRANGEBYSCORE ZREMRANGEBYRANK XADD XACK XDEL XTRIM XCLAIM XAUTOCLAIM XREADGROUP",
+        "ZREMRANGEBYSCORE XADD XACK XDEL XTRIM XCLAIM XAUTOCLAIM XREADGROUP",
         Action.EXPIRE: "EXPIRE PEXPIRE EXPIREAT PEXPIREAT PERSIST",
     }.items()
     for name in names.split()

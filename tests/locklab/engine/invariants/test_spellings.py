@@ -5,9 +5,12 @@ after each command, or a script that starts with "lua". "$" stands for the worke
 """
 
 import pytest
+import redis
 
-from locklab import explore, replay
+from locklab import explore, no_lost_update, replay, serializable
 from locklab.command.invariants import INVARIANTS, parse_invariant
+from locklab.command.report.advice import Advice
+from locklab.command.report.diagnosis import diagnose
 from locklab.drawing.damage import find_damage
 from locklab.drawing.story import Story
 from locklab.stores import sqlite
@@ -60,7 +63,7 @@ OVERWRITES = [
     "GET n | SET tmp$ $ | COPY tmp$ n REPLACE",
     "GET n | SET n nx",
     "EXISTS new | SET new 1",
-    "SELECT 1 | GET n | SETEX n 60 1",
+    "SELECT 1 | GET n | SETEX n 60 $",
     "HGET h f | HSET h f 4",
     "HGETALL new | HMSET new f 1",
     "ZSCORE z m | ZADD z XX CH 4 m",
@@ -80,12 +83,24 @@ PROGRAMS = {
         "GET n | DEL n | SET n $",
         "SMEMBERS s | DEL s; SADD s m $;",
         "HLEN h | HSET h 2 $",
+        "HGET h f | HSET h by $ f 6",
+        "HMGET h x f | hmset h by $ f 6 at 1;",
+        "GET new | SET new 1",
+        "GET new | SET new $ EX 60",
+        "GET n | SETEX n 60 6",
+        "HGET h f | HSET h f 6; EXPIRE h 60;",
+        "GET new | SETEX new 60 1 | GET n | SET n 6",
         "GET n | lua if R('exists','n') == 1 then R('set','n',$) end",
         f"HGET h f | if {NX} | HGET h g | HSET h f $ | DEL k",
     ],
     ("no-lost-update", OK): [
         "GET n | INCRBYFLOAT n 1 | EXPIRE n 60",
         "GET n | APPEND n $",
+        "LPUSH l $ | LTRIM l 0 1",
+        "rpush l $; ltrim l -2 -1; | LRANGE l 0 -1",
+        "LLEN l | LRANGE l 0 0; LTRIM l 1 -1;",
+        "lua local batch = R('lrange','l',0,0) R('ltrim','l',1,-1) return batch",
+        "ZADD z $ $ | ZREMRANGEBYRANK z 0 -3 | ZCARD z",
         "GET n | lua R('set','n',R('get','n') - 1)",
         "GET new | SET new 0 NX; INCR new;",
         "INCR n | GETSET n 0 | INCR n | GET n; SET n 0;",
@@ -102,6 +117,10 @@ PROGRAMS = {
         "RPUSH l $ | LRANGE l 0 -1 | EXPIRE l 0",
         "GET n | SETRANGE n 0 $",
         "DECR n | SET n $",
+        "LRANGE l 0 0 | LTRIM l 1 -1",
+        "lindex l -1 | ltrim l 0 -2;",
+        "RPUSH l $ | LRANGE l 0 -1; | lua R('ltrim','l',1,0)",
+        "ZADD z $ $ | ZRANGE z 0 0 | ZREMRANGEBYRANK z 0 0",
         "GET n | lua if R('get','n') ~= '0' then R('set','n',$) end",
     ],
     ("no-self-deadlock", BUG): [
@@ -148,6 +167,81 @@ ROWS = [
 def test_an_invariant_about_keys(check, program, expected):
     bounds = {"faults": "!", "workers": "A"} if check.endswith(":k") else {}
     assert verdict(check, sends(program), pauses=int("owner" in check), **bounds) == expected
+
+
+def fills(read, write):
+    return lambda me: (send(me.redis, read) or send(me.redis, write)) and None
+
+
+@pytest.mark.parametrize(
+    ("read", "write"),
+    [
+        ("GET new", "SETEX new 60 on"),
+        ("exists new", "set new 1 px 900"),
+        ("GET new;", "SET new on; EXPIRE new 60;"),
+        ("GETEX new", "lua R('psetex','new',900,'on')"),
+        ("HGETALL new", "HSET new f 1 g 2; EXPIRE new 60;"),
+        ("HGET h new", "HSET h new 1; PEXPIRE h 900;"),
+        ("LRANGE new 0 -1", "DEL new; RPUSH new 1 2; EXPIRE new 60;"),
+    ],
+)
+def test_the_same_expiring_value_after_a_miss_may_be_a_cache_or_a_counter(read, write):
+    doubt = explore(fills(read, write), setup=seed, check=no_lost_update, pauses=0).cause
+    assert doubt.reason == LOST
+    assert "initial data" in doubt.next_step and "a pattern" in doubt.next_step
+
+
+@pytest.mark.parametrize("schedule", ["A B A B", "A B B A"])
+def test_a_fill_is_lost_unless_both_writes_expire(schedule):
+    workers = {"A": fills("GET new", "SET new 1"), "B": fills("GET new", "SETEX new 60 1")}
+    assert replay(workers, schedule, check=no_lost_update).broken
+
+
+@pytest.mark.parametrize("read", ["GET n", "MGET x n;", "lua return R('get','n')"])
+def test_a_read_whose_reply_is_lost_cannot_be_stale(read):
+    def reset_on_timeout(me):
+        try:
+            send(me.client(retry=None), read)
+        except redis.RedisError:
+            me.redis.set("n", 0)
+
+    workers = {"A": reset_on_timeout, "B": lambda me: me.redis.incr("n")}
+    assert verdict("no-lost-update", workers, faults="?") == OK
+
+
+@pytest.mark.parametrize(
+    ("read", "write"),
+    [
+        *((read, "HSET k $ 1") for read in ["HLEN k", "HKEYS k", "hvals k;"]),
+        ("lua return R('hkeys','k')", "HMSET k $ 1"),
+        ("ZREVRANGE k 0 0", "ZADD k 1 $"),
+        ("SUNION x k", "SADD k $"),
+    ],
+)
+def test_a_report_names_a_check_then_act(read, write):
+    def book(me):
+        if not send(me.redis, read):
+            send(me.redis, write, me.name)
+
+    found = diagnose(replay(book, "A B A B", check=serializable))
+    assert (found.anomaly, found.advice) == ("check-then-act", Advice.ATOMIC_REDIS)
+
+
+@pytest.mark.parametrize(
+    ("read", "write"),
+    [
+        ("GETRANGE n 0 -1", "GETSET n $"),
+        ("GETEX n", "MSET n $ by me"),
+        ("ZSCORE z m", "ZADD z XX $ m"),
+        ("LINDEX l 1", "LSET l -1 $"),
+    ],
+)
+def test_a_report_names_a_lost_update(read, write):
+    def count(me):
+        send(me.redis, write, int(send(me.redis, read)) + 1)
+
+    found = diagnose(replay(count, "A B A B", setup=seed, check=no_lost_update))
+    assert (found.anomaly, found.advice) == ("lost update", Advice.ATOMIC_REDIS)
 
 
 def guarded(acquire, is_buggy):
