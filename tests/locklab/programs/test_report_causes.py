@@ -102,6 +102,7 @@ def test_the_commit_that_a_read_missed_is_named_and_never_folded():
     trace = replay({"A": save, "B": show}, "A A A B B B A", setup=purse, check=serializable)
     opening = " ".join(render_replay(trace).report.failure.summary)
     assert "after A's DEL balance (step 3) but before A's COMMIT (step 7)" in opening
+    assert opening.startswith('Stale cache entry: A cleared "balance" (step 3)')
     assert essential_steps(trace, [], {2, 5}) == {7}
 
 
