@@ -25,7 +25,7 @@ class _Update(NamedTuple):
 
     @property
     def counted(self) -> bool:
-        return self.reply != b":0\r\n"
+        return not self.reply.startswith(b":0\r\n")
 
 
 def with_row_count_hint(mark: Mark, database: Database) -> Mark:
