@@ -24,6 +24,8 @@ RUN_FIRST = (
     "tests/lockcourse/browser/",
     "tests/locklab/stores/mysql/test_mysql8.py",
     "tests/lockcourse/checklist/patterns/test_laravel_10.py",
+    "tests/lockcourse/checklist/pull_requests/",
+    "tests/notebooks/test_execution.py",
 )
 #: The tests in these files share no fixture, so any process can take the next one. They run last.
 DIVISIBLE = (

@@ -13,7 +13,7 @@ def test_one_lock_of_each_use_gets_no_false_verdict():
     assert set(others.values()) <= {"undecided"} and len(others) <= 3, others
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("work", ["push", "insert", "set", "hset"])
 @pytest.mark.parametrize(
     "use", ["ignores_refusal", "works_after_error", "only_last_lock_counts", "no_second_check"]

@@ -294,7 +294,7 @@ def test_case_counts_and_counterexamples_match_the_catalogue(case):
     assert page.hint(right).startswith("The invariant holds in every schedule (")
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("case", sampled(VARIED), ids=lambda case: case.name)
 def test_random_steps_never_raise_undo_is_exact_and_hints_are_correct(case):

@@ -57,6 +57,7 @@ def test_the_lock_and_redis_pys_own_work_on_a_real_server(redis_server, capsys):
         assert len(ttls) == 1 and 0 < ttls[0] <= 3_000
 
 
+@pytest.mark.repeat
 @pytest.mark.needs("postgresql", "mysql")
 def test_the_fixes_hold_with_pauses_and_on_mysql(chapter_on_mysql):
     hour, code = chapter_on_mysql("one")

@@ -14,6 +14,7 @@ import redis
 from tests.notebooks.contents import NOTEBOOKS, block, cells
 from tests.notebooks.listings import LISTINGS, listing, with_dependencies
 from tests.requirements import php_of
+from tests.tiers import repeat_unless
 
 USES_REDIS = re.compile(r"(?i)redis|cache\b|\$\w*lock->(?!execute|fetch)|createLock")
 
@@ -140,19 +141,20 @@ def cases():
     yield pytest.param(older, php_of("trixie"), id="older-setup", marks=marks)
     for name, driver in DRIVERS.items():
         marks = pytest.mark.needs("current-php")
+        tier = repeat_unless(name in ("withLock", "02-Laravel"))  # on a second client
         if driver.client == "Laravel":
             # Laravel 10 has no CommandFailed event, and lacks two methods.
             yield pytest.param(driver, php_of("testing"), id=name, marks=marks)
             program = php_of("testing") if name in ("03-Laravel", "06b-flexible") else None
             predis = driver._replace(client="Predis")
-            yield pytest.param(predis, program, id=f"{name}-Predis", marks=marks)
+            yield pytest.param(predis, program, id=f"{name}-Predis", marks=[marks, *tier])
             continue
         yield pytest.param(driver, None, id=name, marks=marks)
         if driver.client == "Symfony":
             continue  # It never reuses a connection.
         # phpredis 5 forgets its database after a timeout.
         marks = pytest.mark.needs("php", "laravel-framework")
-        yield pytest.param(driver, "php", id=f"{name}-system-php", marks=marks)
+        yield pytest.param(driver, "php", id=f"{name}-system-php", marks=[marks, *tier])
 
 
 @pytest.mark.needs("mariadb")

@@ -167,6 +167,7 @@ def test_a_shared_counter_is_rejected():
     assert "a Redis counter can repeat" in mark.sentence
 
 
+@pytest.mark.repeat
 @pytest.mark.slow
 @pytest.mark.needs("php")
 def test_a_token_may_combine_the_process_id_with_uniqid():

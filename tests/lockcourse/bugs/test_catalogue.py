@@ -30,7 +30,7 @@ MUTANTS = [
 ]
 
 
-@pytest.mark.sample(30)
+@pytest.mark.sample(10)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("name", NAMES)
 def test_buggy_worker_has_the_recorded_counts_and_counterexample(name):
@@ -39,7 +39,7 @@ def test_buggy_worker_has_the_recorded_counts_and_counterexample(name):
     assert str(result.counterexample.schedule) == CASES[name].counterexample
 
 
-@pytest.mark.sample(20)
+@pytest.mark.sample(10)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize("name", NAMES)
 def test_fixed_worker_holds_without_vacuity(name):

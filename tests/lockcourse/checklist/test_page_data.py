@@ -119,9 +119,10 @@ def assert_same_advice(inputs):
     assert_same(javascript, python, inputs)
 
 
-def test_questions_results_denials_and_records():
-    inputs = [current_answers(seed) for seed in range(400)]
-    inputs += [check(old_answers(seed))[0] for seed in range(200)]
+@pytest.mark.parametrize("count", [40, pytest.param(200, marks=pytest.mark.repeat)])
+def test_questions_results_denials_and_records(count):
+    inputs = [current_answers(seed) for seed in range(2 * count)]
+    inputs += [check(old_answers(seed))[0] for seed in range(count)]
     inputs.append({"problem": "stuck_lock", "double_run": "wasteful", "work_max_ms": 95_000})
     assert_same_advice(inputs)
 

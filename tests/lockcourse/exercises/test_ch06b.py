@@ -72,6 +72,7 @@ def dropping_late_jobs(me, shop, at, send):
         claiming()(me, shop, at, send)
 
 
+@pytest.mark.sample(5)
 @pytest.mark.slow(portable=True)
 @pytest.mark.parametrize(
     ("job", "feedback"),

@@ -2,6 +2,7 @@
 
 import json
 import linecache
+import shutil
 from pathlib import Path
 
 import pytest
@@ -17,10 +18,17 @@ PHP_GRADED = "Graded php/01-spend.php on PostgreSQL."
 PYTHON_GRADED = "Graded the Python function spend() on PostgreSQL."
 
 
+@pytest.fixture(scope="module")
+def working_copies(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("copies")
+    copies.update(files.CHECKOUT, folder)
+    return folder
+
+
 @pytest.fixture(autouse=True)
-def readers_folder(tmp_path, monkeypatch):
+def readers_folder(working_copies, tmp_path, monkeypatch):
     monkeypatch.delenv(files.MODE_VARIABLE, raising=False)
-    copies.update(files.CHECKOUT, tmp_path)
+    shutil.copytree(working_copies, tmp_path, dirs_exist_ok=True)
     monkeypatch.chdir(tmp_path)
 
 

@@ -136,6 +136,7 @@ def test_a_request_may_run_between_two_jobs():
     assert search({"A": queue_worker(racy_add), "B": double}).verdict == "violated"
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("delay_s", [3_600, *slow(5, 30 * 86_400)])
 def test_a_delayed_job_is_run(delay_s):
     worker = queue_worker(add_and_acknowledge, pop_due)

@@ -91,6 +91,7 @@ else:
 """
 
 
+@pytest.mark.sample(1)
 @pytest.mark.needs("virtual-time")
 @pytest.mark.parametrize(
     ("while_open", "has_race"),

@@ -233,7 +233,7 @@ def test_a_function_of_a_module_that_cannot_be_imported_runs_too(monkeypatch):
 
 
 @pytest.mark.slow
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "database",
     [

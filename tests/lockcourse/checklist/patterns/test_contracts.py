@@ -1,7 +1,6 @@
 """Every listing enforces what it needs from its callbacks, its caller and the reader's tables."""
 
 import ast
-import functools
 import itertools
 import re
 from contextlib import suppress
@@ -11,12 +10,13 @@ from pathlib import Path
 import pytest
 
 from lockcourse.checklist.code.laravel_migration import own_tables
-from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import CodeError
 from tests.lockcourse.checklist.patterns.harness.calls import SerialLab, first_calls
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
     databases,
+    is_first_of_its_kind,
     main_stack,
+    rendered,
     requirements,
     scenario,
     selected_patterns,
@@ -34,14 +34,12 @@ ORDINARY_COLUMNS = {
     "deleted_at": "TIMESTAMP NULL INVISIBLE",
     "required_column": "BIGINT NOT NULL INVISIBLE",
 }
-#: Every pytest process needs each listing several times to collect these tests.
-rendered = functools.cache(render)
 
 
 def each_case(applies=lambda code, language: True, ci_language=None):
     """Every case in every language, on MySQL if it uses a database.
 
-    CI runs one language, by default that of the case's main stack.
+    CI runs each variant's first case in one language, by default that of its main stack.
     """
     runs = [
         pytest.param(
@@ -50,10 +48,11 @@ def each_case(applies=lambda code, language: True, ci_language=None):
             language,
             database,
             id=f"{pattern}-{case.name}-{language}",
-            marks=requirements(language, database) + repeat_unless(language == in_ci),
+            marks=requirements(language, database) + repeat_unless(is_first and language == in_ci),
         )
         for pattern in selected_patterns()
         for case in scenario(pattern)["CASES"]
+        for is_first in [is_first_of_its_kind(pattern, case)]
         for in_ci in [ci_language or main_stack(pattern, case)[0]]
         for language, database in stacks(pattern, case)
         if database in ("mysql", "")
@@ -176,6 +175,7 @@ def fill_required_column(worker):
     worker.sql = lambda text: sql(re.sub("^INSERT", "INSERT /*+ SET_VAR(sql_mode='') */", text))
 
 
+@pytest.mark.sample(20)
 @each_case(lambda code, language: own_tables(code.schema))
 def test_on_ordinary_tables(pattern, case, language, database):
     """Only a function that inserts a row may lack a column, and it must fail before any effect."""
@@ -204,6 +204,7 @@ def test_on_ordinary_tables(pattern, case, language, database):
             assert all(after == before for before, after in refusals), refusals
 
 
+@pytest.mark.sample(20)
 @each_case(lambda code, language: code.schema and language == "laravel", ci_language="laravel")
 def test_after_an_idle_disconnect(pattern, case, language, database):
     """MySQL closes the connection of a queue worker that has been idle for `wait_timeout`."""

@@ -11,6 +11,7 @@ from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.scenario import Case
 from lockcourse.checklist.code.texts import load_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import (
+    rendered,
     requirements,
     selected_patterns,
     stack_parameters,
@@ -47,8 +48,8 @@ def each_migration(languages):
         for variant in text.variants:
             for language in languages:
                 for database in text.databases:
-                    schema = render(pattern, "php", database, variant).schema_excerpt
-                    code = render(pattern, language, database, variant)
+                    schema = rendered(pattern, "php", database, variant).schema_excerpt
+                    code = rendered(pattern, language, database, variant)
                     changes = f"{schema} {code.migration}"
                     if own_tables(code.schema) and re.search("(?i)alter|unique", changes):
                         in_ci = pattern in IN_CI and database == "mysql"

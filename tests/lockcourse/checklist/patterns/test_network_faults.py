@@ -71,6 +71,7 @@ def test_late_redis_reply(pattern, case, language, database):
         assert lab.sweep("redis", "delay", count=2 if language == "laravel" else 1)
 
 
+@pytest.mark.sample(3)
 @pytest.mark.needs("php")
 @pytest.mark.parametrize(each_run, [run for run in REDIS_RUNS if run.values[2] == "php"])
 def test_late_redis_reply_on_the_systems_phpredis(pattern, case, language, database):

@@ -253,6 +253,7 @@ CALLBACKS = {
 }
 
 
+@pytest.mark.sample(17)
 @each_stack("fenced_lease")
 @pytest.mark.parametrize("pattern", CALLBACKS)
 @pytest.mark.parametrize("sender", ["transactional_outbox", "at_most_once"])

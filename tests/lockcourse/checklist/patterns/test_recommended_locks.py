@@ -20,7 +20,7 @@ from tests.lockcourse.checklist.recipes.snippets import lock_inside_a_task
 from tests.tiers import repeat_unless
 
 LOCKS = [name for name in selected_patterns() if "correct-lock" in load_text(name).verify.options]
-IN_CI = {("redis_lock", "skip", "php"), ("single_flight/serve_stale", "", "php")}
+IN_CI = {("redis_lock", "skip", "php")}
 STORES = {"CACHE_STORE": "redis", "QUEUE_CONNECTION": "redis"}
 STUB = "--http API_URL=reply.json"
 

@@ -127,6 +127,7 @@ def test_mutant_fails(pattern, mutant, database):
                 lab.check_schedules()
 
 
+@pytest.mark.sample(12)
 @pytest.mark.parametrize("pattern, database", TIMELINES)
 def test_naive_code_fails_and_timeline_is_current(pattern, database):
     recorded = timelines.record(pattern, database)

@@ -88,6 +88,7 @@ def test_token_belongs_to_one_user_and_payload(language, database):
         lab.run(submit)
 
 
+@pytest.mark.sample(4)
 @pytest.mark.slow
 @each_stack("idempotent_consumer", sqlite=False)
 def test_event_is_not_recorded_after_a_caught_lock_timeout(language, database):

@@ -261,11 +261,13 @@ def shop(tmp_path_factory):
 
 @pytest.mark.needs("redis")
 class TestCelery:
+    @pytest.mark.sample(4)
     @pytest.mark.parametrize("style", STYLES)
     @pytest.mark.parametrize("design", DESIGNS)
     def test_a_busy_lock_leads_to_one_run_before_the_rest_of_the_chain(self, shop, design, style):
         assert shop.run(design, style) == ["0", "next"]
 
+    @pytest.mark.sample(4)
     @pytest.mark.parametrize("style", STYLES)
     @pytest.mark.parametrize("design", DESIGNS)
     def test_failing_work_gets_exactly_its_own_retries(self, shop, design, style):

@@ -27,6 +27,9 @@ RACES = {
 }
 #: Their traces fit other fixes too, so their reports name none.
 WITHOUT_ADVICE = {"cache-stampede", "double-submit", "oauth-refresh", "two-editors"}
+#: A Redis lock, an external call and a unique index. CI runs the others without a search, in the
+#: neighbouring files.
+SEARCHED_IN_CI = {"cache-stampede", "oauth-refresh", "find-or-create"}
 
 
 def check(application, name, database):
@@ -47,7 +50,7 @@ def runs(count=None):
             database,
             marks=[
                 needs(database or own_dialect(change)),
-                *repeat_unless(database in ("mysql", None)),
+                *repeat_unless(name in SEARCHED_IN_CI and database in ("mysql", None)),
             ],
         )
         for name, change in pull_requests().items()
@@ -55,7 +58,6 @@ def runs(count=None):
     ]
 
 
-@pytest.mark.sample(3)
 @pytest.mark.parametrize(("name", "database"), runs(1))
 def test_the_check_finds_the_race_and_suggests_this_change(name, database, tmp_path):
     search = check(Application(tmp_path), name, database)

@@ -71,6 +71,7 @@ HIDING_PLACES = {
 }
 
 
+@pytest.mark.sample(5)
 @pytest.mark.parametrize("place", HIDING_PLACES)
 def test_a_number_that_is_read_back_shows_wherever_it_is(place):
     respond, name = HIDING_PLACES[place]

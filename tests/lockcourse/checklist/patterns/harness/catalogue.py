@@ -25,6 +25,8 @@ USUAL_DATABASE = {"python": "postgresql", "php": "mysql"}
 #: Without a file of their own, these get their language's statements.
 ADAPTED = ("django", "symfony")
 WORKERS = tomllib.loads((Path(__file__).parents[1] / "lock_workers.toml").read_text("utf-8"))
+#: Every pytest process needs each listing several times to collect the tests.
+rendered = functools.cache(render)
 
 
 def selected_patterns():

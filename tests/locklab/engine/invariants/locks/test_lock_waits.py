@@ -75,7 +75,7 @@ def test_polls_do_not_count_towards_the_step_limit(few_attempts):
     warnings_of_pass(waiter(work_s=3), pauses=0, moves_max=30)
 
 
-@pytest.mark.sample(2)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "limit, ms",
     [
@@ -90,7 +90,7 @@ def test_the_length_of_a_wait_is_measured(limit, ms, few_attempts, searches):
     assert searches[0].waits == pytest.approx({"A": ms, "B": ms}, abs=200)
 
 
-@pytest.mark.sample(3)
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("sleep", [0.1, 0])
 @pytest.mark.parametrize("limit", [{"attempts": 50}, {"seconds": 100}, {"seconds": 295}])
 def test_working_after_giving_up_fails(sleep, limit, few_attempts):

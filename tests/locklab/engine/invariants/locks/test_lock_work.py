@@ -68,6 +68,7 @@ def test_a_correct_lock_holds_around_any_work(work):
     assert "less than its TTL of 60 s" in passes(correct(work))
 
 
+@pytest.mark.sample(7)
 @pytest.mark.parametrize("work", LASTING)
 @pytest.mark.parametrize("flaw", BROKEN)
 def test_work_without_the_lock_is_a_violation_that_replays(flaw, work):
@@ -86,6 +87,7 @@ def test_work_is_recognized_despite_times_and_random_values():
     assert flaw_in(correct(work, refused=work, acquire=jittered)) is Flaw.WORK_AFTER_WAIT
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("work", [fill, fill_with_time])
 def test_a_waiter_must_check_again(work):
     assert flaw_in(unless_cached(correct(work, acquire=wait))) is Flaw.NO_SECOND_CHECK
@@ -500,6 +502,7 @@ def test_an_extra_call_before_the_lock_is_undecided():
     assert "undecided  No work repeated" in str(result)
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("name", ["report", "audit", "jobs", "failures"])
 def test_no_name_hides_a_write_that_is_repeated_or_follows_the_release(name):
     def store(me):

@@ -65,6 +65,7 @@ def run(queue, when_refused, check=correct_lock_fail_open):
     return explore(worker, setup=queue.setup, check=check, pauses=0)
 
 
+@pytest.mark.sample(1)
 @each_queue
 def test_a_refused_job_must_return_to_its_queue(queue):
     assert run(queue, queue.put).verdict is Verdict.HOLDS

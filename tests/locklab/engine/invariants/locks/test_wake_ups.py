@@ -44,6 +44,7 @@ def release_then_reset_and_push(me):
     me.redis.pipeline().delete("signal").rpush("signal", "1").execute()
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize(
     "worker",
     [

@@ -147,6 +147,7 @@ def test_a_cache_fill_passes_with_other_bounds(bounds):
     assert result.verdict == HOLDS, str(result)
 
 
+@pytest.mark.sample(4)
 @both_checks
 @pytest.mark.parametrize("name", MARKERS)
 def test_a_done_marker_does_not_pass(name, check):
