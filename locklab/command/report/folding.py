@@ -9,7 +9,6 @@ from itertools import groupby
 
 from locklab.command.report.races import (
     Operation,
-    operations,
     selected_values,
     stale_reads,
     versions_of_wrong_row,
@@ -25,14 +24,17 @@ from locklab.stores.transactions import in_transaction_after
 _RELEASE_FUNCTION = re.compile(r"release_(all_)?lock|pg_advisory_unlock")
 
 
-def essential_steps(trace: Trace, damaged: list[Operation], conflicting: Set[int]) -> set[int]:
+def essential_steps(
+    trace: Trace, accesses: list[Operation], damaged: list[Operation], diagnosed: Set[int]
+) -> set[int]:
     """Return the steps that touch the wrong value, and the releases and commits between them.
 
     A later commit is included too, if another worker's read came too early for it.
 
     Args:
-        damaged: the reads and writes of the keys and tables that the violation mentions.
-        conflicting: the reads and writes that the diagnosis shows, which may be of other data.
+        accesses: all reads and writes in the trace.
+        damaged: those of the keys and tables that the violation mentions.
+        diagnosed: the steps that the diagnosis shows, which may touch other data.
     """
     commands = exchanges(trace)
     wrong = list(_wrong_values(trace, damaged))
@@ -50,10 +52,10 @@ def essential_steps(trace: Trace, damaged: list[Operation], conflicting: Set[int
     ends |= {
         each.sent.number for each in commands if releases_sql_lock(each) or _ends_transaction(each)
     }
-    shown = steps | conflicting
+    shown = steps | {each.step for each in accesses if each.step in diagnosed}
     commits = {
         missed.visible_at
-        for read, missed in stale_reads(operations(trace))
+        for read, missed in stale_reads(accesses)
         if missed.step < read.step and {read.step, missed.step} <= shown
     }
     return steps | commits | {end for end in ends if shown and min(shown) < end < max(shown)}

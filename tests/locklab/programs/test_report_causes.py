@@ -8,6 +8,7 @@ import pytest
 from locklab import correct_lock, explore, replay, serializable, serializable_outcome
 from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.folding import essential_steps
+from locklab.command.report.races import operations
 from locklab.command.result import render_replay
 from locklab.engine.invariants.locks.findings import Flaw
 from locklab.engine.model.response import Response
@@ -88,22 +89,24 @@ def purse(lab):
 
 
 @pytest.mark.needs("mariadb")
-def test_the_commit_that_a_read_missed_is_named_and_never_folded():
+@pytest.mark.parametrize("clear, fill", [("DEL", "SET"), ("UNLINK", "MSET")])
+def test_the_commit_that_a_read_missed_is_named_and_never_folded(clear, fill):
     def save(me):
         me.shared.db.execute("BEGIN")
         me.shared.db.execute("UPDATE purse SET n = 70 WHERE id = 1")
-        me.redis.delete("balance")
+        me.redis.execute_command(clear, "balance")
         me.shared.db.execute("COMMIT")
 
     def show(me):
         if not me.redis.get("balance"):
-            me.redis.set("balance", me.shared.db.execute("SELECT n FROM purse").rows[0][0])
+            balance = me.shared.db.execute("SELECT n FROM purse").rows[0][0]
+            me.redis.execute_command(fill, "balance", balance)
 
     trace = replay({"A": save, "B": show}, "A A A B B B A", setup=purse, check=serializable)
     opening = " ".join(render_replay(trace).report.failure.summary)
-    assert "after A's DEL balance (step 3) but before A's COMMIT (step 7)" in opening
+    assert f"after A's {clear} balance (step 3) but before A's COMMIT (step 7)" in opening
     assert opening.startswith('Stale cache entry: A cleared "balance" (step 3)')
-    assert essential_steps(trace, [], {2, 5}) == {7}
+    assert essential_steps(trace, operations(trace), [], {2, 5}) == {7}
 
 
 @pytest.mark.needs("mariadb")
