@@ -216,6 +216,13 @@ def test_a_lost_update_by_a_refused_worker_fails():
 def test_a_worker_may_count_its_own_attempts():
     result = checked(serializable_outcome, lambda me: me.redis.incr(me.name) < 5, stops=True)
     assert result.verdict == HOLDS
+    assert "increment of B (right for a rate limit" in " ".join(str(result).split())
+
+
+def test_a_counter_under_the_lock_is_not_disregarded():
+    result = checked(serializable_outcome, lambda me: None, lambda me, _: me.redis.incr("total"))
+    assert result.verdict == HOLDS
+    assert not result.blind_spots.uncompared
 
 
 @pytest.mark.parametrize("tests_reply", [True, False])
