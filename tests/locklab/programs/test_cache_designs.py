@@ -13,6 +13,7 @@ pytestmark = [pytest.mark.repeat, pytest.mark.needs("php", "virtual-time")]
 
 MANUAL = (Path(__file__).parents[3] / "docs/verdicts.md").read_text("utf-8")
 SECTION = MANUAL.partition("### Check a cache")[2].partition("###")[0]
+[OLD_COPY_ROW] = re.findall("The others get an old copy.*", SECTION)
 PHP = """<?php
 $redis = new Redis();
 $redis->connect(getenv('REDIS_HOST'), (int) getenv('REDIS_PORT'), 1.0, null, 0, 2.5);
@@ -108,7 +109,7 @@ def test_the_manuals_command_judges_each_design(tmp_path, monkeypatch, capsys, l
     [command] = re.findall("locklab (explore .*)", SECTION)
     if language == "plain-python":
         command = command.replace("php report.php", f"{sys.executable} report.py")
-    options = re.findall("`(--.*?)`", SECTION) if design == "old-copy" else []
+    options = re.findall("`(--.*?)`", OLD_COPY_ROW) if design == "old-copy" else []
     main(shlex.split(" ".join([command, *options])))
     report = capsys.readouterr().out
     assert re.match(headline, report), report
