@@ -159,7 +159,8 @@ def verify_call(shop, stack, call, *options):
 @needs()
 def test_the_corrected_release_holds_in_laravel(shop):
     body = filled_in("lock_has_no_effect", "php", "// Do your work here.", "$work->build();")
-    verify_call(shop, "laravel", f"$id = 1; {body}").expect("holds", "API_URL/")
+    imports = r"use Illuminate\Support\Facades\{Cache, Log};"
+    verify_call(shop, "laravel", f"{imports} $id = 1; {body}").expect("holds", "API_URL/")
 
 
 @pytest.mark.repeat
