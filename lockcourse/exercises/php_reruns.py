@@ -66,8 +66,9 @@ def _caught(worker: PhpWorker, name: str, nodes: Sequence[Node]) -> list[dict[st
         copy.write_bytes(source)
         log.touch()
         call = json.dumps({**worker.call, "file": str(copy), "caught_log": str(log)})
+        arguments, environment = list(worker.arguments[1:]), {"LABKIT_CALL": call}
         with (
-            worker.extra_run(name, nodes[0].now_ms, folder, [], {"LABKIT_CALL": call}) as process,
+            worker.extra_run(name, nodes[0].now_ms, folder, arguments, environment) as process,
             contextlib.suppress(LabkitError),  # the run may depart from the recording
         ):
             for node in nodes:

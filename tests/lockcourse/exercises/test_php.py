@@ -74,7 +74,6 @@ LUA = '$lua = \'\nif redis.call("INCR", KEYS[1]) > "0" then\nend\';\n$redis->eva
         ("$redis->incr(\u2018n\u2019);", "a curly quote", "answer.php:3"),
         (LUA, "tonumber()", "answer.php:4  if redis.call"),
         (HIDDEN, "catches and hides this TypeError", "answer.php:4  $redis->incr"),
-        (f"$redis->get($key); {HIDDEN}", "catches and hides this TypeError", "answer.php:4"),
     ],
 )
 def test_an_error_shows_its_line_and_the_output(body, sentence, listing):
@@ -83,6 +82,14 @@ def test_an_error_shows_its_line_and_the_output(body, sentence, listing):
     assert sentence in mark.sentence
     assert listing in mark.excerpt + mark.output
     assert "Failing schedule" not in mark.sentence and "<python>" not in repr(mark)
+
+
+@pytest.mark.needs("php")
+def test_an_error_that_a_catch_block_hides_is_not_called_a_race():
+    mark = grade(source(f"$redis->get($key); {HIDDEN}"))
+    assert "catches and hides this TypeError" in mark.sentence
+    assert "Failing schedule" not in mark.sentence
+    assert "answer.php:4" in mark.excerpt
 
 
 @pytest.mark.needs("php")
