@@ -87,8 +87,9 @@ def test_an_error_shows_its_line_and_the_output(body, sentence, listing):
 @pytest.mark.needs("php")
 def test_an_error_that_a_catch_block_hides_is_not_called_a_race():
     mark = grade(source(f"$redis->get($key); {HIDDEN}"))
+    assert not mark.solved
     assert "catches and hides this TypeError" in mark.sentence
-    assert "Failing schedule" not in mark.sentence
+    assert "Failing schedule" not in mark.sentence and "<python>" not in repr(mark)
     assert "answer.php:4" in mark.excerpt
 
 

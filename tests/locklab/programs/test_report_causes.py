@@ -89,8 +89,10 @@ def purse(lab):
 
 
 @pytest.mark.needs("mariadb")
-@pytest.mark.parametrize("clear, fill", [("DEL", "SET"), ("UNLINK", "MSET")])
-def test_the_commit_that_a_read_missed_is_named_and_never_folded(clear, fill):
+@pytest.mark.parametrize(
+    "clear, fill, options", [("DEL", "SET", []), ("DEL", "SET", ["NX"]), ("UNLINK", "MSET", [])]
+)
+def test_the_commit_that_a_read_missed_is_named_and_never_folded(clear, fill, options):
     def save(me):
         me.shared.db.execute("BEGIN")
         me.shared.db.execute("UPDATE purse SET n = 70 WHERE id = 1")
@@ -100,7 +102,7 @@ def test_the_commit_that_a_read_missed_is_named_and_never_folded(clear, fill):
     def show(me):
         if not me.redis.get("balance"):
             balance = me.shared.db.execute("SELECT n FROM purse").rows[0][0]
-            me.redis.execute_command(fill, "balance", balance)
+            me.redis.execute_command(fill, "balance", balance, *options)
 
     trace = replay({"A": save, "B": show}, "A A A B B B A", setup=purse, check=serializable)
     opening = " ".join(render_replay(trace).report.failure.summary)
