@@ -12,9 +12,9 @@ a test enforces this table:
     drawing    ->  sql engine
     command    ->  sql engine stores servers programs drawing
 
-`command` also loads `lockcourse`, but only inside the functions that need it. `compat` keeps the
-names of earlier releases working. The public names are imported on first use, to keep
-`import locklab` fast.
+`command` also loads `lockcourse`, but only inside the functions that need it, and `engine` loads
+`drawing` when a notebook displays a report. `compat` keeps the names of earlier releases working.
+The public names are imported on first use, to keep `import locklab` fast.
 """
 
 from __future__ import annotations

@@ -1,28 +1,11 @@
-"""Render the evidence below a mark's sentence: source lines, printed output and the timeline."""
+"""Render the evidence below a mark's sentence: source lines and printed output."""
 
 from __future__ import annotations
 
-import re
-from itertools import pairwise
+from locklab.drawing.svg import escape
 
-from locklab.drawing.damage import find_damage
-from locklab.drawing.story import Story
-from locklab.drawing.svg import escape, svg_image
-from locklab.drawing.timeline import timeline
-from locklab.engine.model.trace import Trace
-
-#: A timeline that is much taller than this scrolls, so that a mark fits on one screen.
-_VISIBLE_HEIGHT_PX = 500
-#: A listing of a whole file scrolls beyond this height, for the same reason.
+#: A listing of a whole file scrolls beyond this height, so that a mark fits on one screen.
 _FILE_HEIGHT_PX = 340
-#: The top of the frame around a timeline's decisive step, and the line between two rows of steps.
-_FRAME = re.compile(r'<rect [^>]*\by="(\d+)[^>]*class="frame"')
-_ROW_END = re.compile(r'<path d="M0 (\d+)[.\d]*H')
-
-
-def aside(text: str) -> str:
-    """Return a line of small print, or "" if there is no text."""
-    return f'<div style="margin-top:.2em;font-size:.9em">{escape(text)}</div>' if text else ""
 
 
 def listing(text: str) -> str:
@@ -54,40 +37,4 @@ def graded_php(code: str) -> str:
         '<pre tabindex="0" style="margin:.4em 0;padding:.5em;border:1px solid #8888;'
         "background:none;color:inherit;font-family:monospace;white-space:pre;"
         f'max-height:{_FILE_HEIGHT_PX}px;overflow:auto">{escape(code)}</pre></details>'
-    )
-
-
-def picture(trace: Trace) -> str:
-    """Return the timeline. A long one scrolls, and opens on its decisive step or else its end."""
-    drawn = timeline(trace)
-    image = svg_image(drawn.svg, drawn.alt)
-    height = int(re.findall(r'viewBox="0 0 \d+ (\d+)', drawn.svg)[0])
-    if height <= 1.25 * _VISIBLE_HEIGHT_PX:
-        return f'<div style="margin:.6em 0">{image}</div>'
-    damage, frame = find_damage(Story(trace, "*lock*")), _FRAME.search(drawn.svg)
-    if trace.broken is None or not (damage and frame):
-        note = f"The timeline has {len(trace.steps)} steps. Scroll up in it for the first."
-        return aside(note) + _scrolled_to_end(image, _VISIBLE_HEIGHT_PX)
-    # Without a script, a box cannot start in the middle, so we end the picture with this row.
-    edges = [0, *map(int, _ROW_END.findall(drawn.svg)), height]
-    top, bottom = next(row for row in pairwise(edges) if int(frame[1]) < row[1])
-    box_height = max(_VISIBLE_HEIGHT_PX, bottom - top)
-    note = " Scroll up in the timeline for earlier steps." if bottom > box_height else ""
-    box = _scrolled_to_end(svg_image(_cropped(drawn.svg, bottom), drawn.alt), box_height)
-    rest = f'<details><summary style="cursor:pointer">The whole timeline</summary>{image}</details>'
-    return aside(f"{damage}{note}") + box + (rest if bottom < height else "")
-
-
-def _cropped(svg: str, height: int) -> str:
-    """Keep the top of a drawing. Without a size of its own, it has the shape of its viewBox."""
-    svg = re.sub(r' width="\d+" height="\d+"', "", svg, count=1)
-    return re.sub(r'(viewBox="0 0 \d+) \d+', rf"\1 {height}", svg, count=1)
-
-
-def _scrolled_to_end(image: str, height: int) -> str:
-    """Return a box that starts scrolled to its end, because it is a reversed column."""
-    return (
-        '<div tabindex="0" role="group" aria-label="Timeline" style="margin:.6em 0;display:flex;'
-        f'flex-direction:column-reverse;max-height:{height}px;overflow-y:auto">'
-        f"<div>{image}</div></div>"
     )

@@ -14,6 +14,7 @@ from typing import Any
 from lockcourse.bugs.scorecard import LIMITS
 from lockcourse.exercises import code_errors, mark_html, source_lines
 from lockcourse.search_limits import OUT_OF_TIME, limited, ran_out_of_time, why_undecided
+from locklab.drawing.embedding import picture
 from locklab.engine.explore import explore
 from locklab.engine.invariants.builtin import Invariant
 from locklab.engine.invariants.vacuity import REMOVED
@@ -27,7 +28,7 @@ from locklab.engine.model.verdict import Doubt, Reason
 from locklab.engine.program import Program
 from locklab.engine.replay import replay, simulate
 from locklab.engine.report import HOLDS, Exploration
-from locklab.engine.result_html import FAILED, INCONCLUSIVE, PASSED, Status, result_html
+from locklab.engine.result_html import FAILED, INCONCLUSIVE, PASSED, Status, aside, result_html
 from locklab.engine.runtime import interrupts
 from locklab.engine.runtime.handles import Lab
 from locklab.stores.sql_commands import verb_of
@@ -121,11 +122,11 @@ class Mark:
         return "\n".join(filter(None, parts))
 
     def _repr_html_(self) -> str:
-        parts = [mark_html.aside(self.graded), mark_html.listing(self.excerpt)]
+        parts = [aside(self.graded), mark_html.listing(self.excerpt)]
         output, has_timeline = self.output, False
         if self.trace is not None and self.trace.steps and not self.solved:
             output, has_timeline = output or self.trace.output, True
-            parts.append(mark_html.picture(self.trace))
+            parts.append(picture(self.trace))
             parts.append(mark_html.fold("Lines of your code", self.source))
         elif not self.excerpt:
             parts.append(mark_html.listing(self.source))

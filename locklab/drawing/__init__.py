@@ -9,11 +9,12 @@ assignments  the values that an SQL UPDATE assigns
 row_locks    the database locks that are held and awaited
 accesses     the data that a step reads and writes
 damage       the decisive step, which does the damage or prevents it
-captions     the wording of replies and times
+captions     the wording of replies
 labels       a step's label and result in plain words
 sql_labels   the label of an SQL statement
 columns      the width of each step
 timeline     the timeline renderer (timeline.js is its port to the browser)
+embedding    a timeline inside a notebook's report
 sequence     Mermaid sequence diagrams
 saving       export to SVG, HTML and Markdown files
 tables       tables of schedules, and source listings

@@ -1,4 +1,4 @@
-"""Put replies and times into words. timeline.js has a port of `duration`."""
+"""Put replies into words."""
 
 from __future__ import annotations
 
@@ -12,17 +12,6 @@ _SQL_WRITES = ("INSERT", "UPDATE", "DELETE")
 _CONDITIONAL_SETS = ("SETNX", "HSETNX", "EXPIRE", "PEXPIRE")
 _ROWS_MAX = 3  # a longer result is only counted
 _NAMED_COLUMNS_MAX = 3  # a wider row is shown without its column names
-
-
-def duration(ms: int) -> str:
-    """Format a time, in seconds with at most two decimals unless it is less than a second.
-
-    >>> duration(10_001), duration(1_250), duration(300)
-    ('10 s', '1.25 s', '300 ms')
-    """
-    if 0 < ms < 1000:
-        return f"{ms} ms"
-    return f"{(ms + 5) // 10 / 100:.2f}".rstrip("0").rstrip(".") + " s"
 
 
 def describe_reply(command: Command, reply: bytes, transition: Transition) -> str:

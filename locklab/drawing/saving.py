@@ -11,6 +11,7 @@ from string import Template
 from locklab.drawing.sequence import sequence
 from locklab.drawing.svg import escape, read_asset, show_control_characters
 from locklab.drawing.timeline import outcome, timeline
+from locklab.engine.model.formatting import clock_time
 from locklab.engine.model.trace import RENDERERS, Trace
 
 _COLUMNS = ("#", "step", "time", "command", "reply", "notes")
@@ -84,7 +85,7 @@ def steps_table(trace: Trace) -> str:
             for cell in (
                 step.number,
                 step.move,
-                f"{step.at_ms} ms",
+                clock_time(step.at_ms),
                 step.command,
                 step.reply,
                 "; ".join(step.notes),

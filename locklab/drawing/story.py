@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from locklab.drawing import vocabulary
 from locklab.drawing.accesses import DataAccess, data_accesses
 from locklab.drawing.assignments import SqlEvent, connection_of, sql_events
-from locklab.drawing.captions import describe_reply, duration
+from locklab.drawing.captions import describe_reply
 from locklab.drawing.labels import (
     DEFAULT_LOCKS,
     Label,
@@ -31,6 +31,7 @@ from locklab.engine.model import resp
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import REDIS_READS, RETURNED, SCRIPTS, Command, Ended, Waiting
 from locklab.engine.model.contents import differences
+from locklab.engine.model.formatting import duration
 from locklab.engine.model.redis_calls import Action
 from locklab.engine.model.store import Contents
 from locklab.engine.model.trace import Step, Trace, describe_delay

@@ -10,7 +10,6 @@ import re
 from typing import NamedTuple
 
 from locklab.drawing import story as lanes
-from locklab.drawing.captions import duration
 from locklab.drawing.columns import Phrase, fit_columns, wrap_phrases
 from locklab.drawing.damage import Damage, chosen_damage, find_damage
 from locklab.drawing.labels import Label, shorten_tokens
@@ -41,6 +40,7 @@ from locklab.drawing.vocabulary import (
 )
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Ended
+from locklab.engine.model.formatting import duration
 from locklab.engine.model.redaction import without_secrets
 from locklab.engine.model.store import without_database
 from locklab.engine.model.trace import Trace
@@ -163,7 +163,10 @@ class Timeline(Sheet):
     def _column_text(self, at: int) -> list[Phrase]:
         if at > self.step_count:
             return [phrase for label in self.story.next_labels.values() for phrase in label]
-        phrases = [(SERVER_STEPS.get(self.trace.steps[at - 1].move.kind, ""), "")]
+        step = self.trace.steps[at - 1]
+        phrases = [(SERVER_STEPS.get(step.move.kind, ""), "")]
+        if step.move.kind == moves.TIME and (time := duration(step.at_ms)).count(" ") > 1:
+            phrases.append((time.replace(" ", "\u00a0"), ""))  # "2 days 3 h" stays on one line.
         for marks in self.story.marks.values():
             for mark in (mark for mark in marks if mark.at == at):
                 phrases += [*mark.label, *self._result(mark)]
@@ -294,7 +297,8 @@ class Timeline(Sheet):
         """Step numbers, the schedule and the clock."""
         start_ms = self.trace.steps[self.first - 2].at_ms if self.first > 1 else 0
         self.draw_text("step", LABEL_WIDTH - 8, self.y + 17, "quiet end")
-        self.draw_text(duration(start_ms), LABEL_WIDTH - 8, self.y + 35, "quiet end")
+        largest_unit = " ".join(duration(start_ms).split()[:2])  # The margin has room for one.
+        self.draw_text(largest_unit, LABEL_WIDTH - 8, self.y + 35, "quiet end")
         for step in self.trace.steps[self.first - 1 : self.last]:
             x = self.x(step.number)
             # The CSS class "said" draws text in inverse colours.

@@ -15,6 +15,7 @@ from locklab.engine.invariants.checks import Check
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import NOT_STARTED, Command, Ended, Pending, Waiting
 from locklab.engine.model.errors import LabkitBug, LabkitError, NotModelled, ScheduleError
+from locklab.engine.model.formatting import clock_time, undefined_in_caller
 from locklab.engine.model.schedule import Move, Schedule, thread_name
 from locklab.engine.model.start_time import Start
 from locklab.engine.model.trace import Step, Trace, step_of
@@ -86,6 +87,7 @@ class Execution:
         """Return the trace so far, without running the final-state checks."""
         program, pending = self.program, self.space.pending(self.state)
         text = str(Schedule(step.move for step in self.steps))
+        call = program.call("replay", text, partial=partial)
         return Trace(
             worker=program.name,
             worker_names=self.space.worker_names,
@@ -94,7 +96,8 @@ class Execution:
             broken=self.broken,
             broken_at=len(self.steps) if self.broken_at is None and self.broken else self.broken_at,
             rule=program.checks.description or None,
-            call=program.call("replay", text, partial=partial),
+            call=call,
+            undefined_names=undefined_in_caller(call),
             complete=self.is_complete(),
             start_time_s=program.start_s,
             added_deadlines=program.added_deadlines,
@@ -180,7 +183,7 @@ def why_not_enabled(space: StateSpace, state: State, move: Move) -> str:
         return f"{thread} has already finished ({action})".removesuffix(" (returned)")
     if isinstance(action, Waiting):
         until = space.wakes_at(state, move)
-        return f"{thread} {action}" + ("" if until is None else f", until {until} ms")
+        return f"{thread} {action}" + ("" if until is None else f", until {clock_time(until)}")
     return _why_not_command(space, state, move, action)
 
 

@@ -57,6 +57,11 @@ def result_html(
     )
 
 
+def aside(text: str) -> str:
+    """Return a line of small print, or "" if there is no text."""
+    return f'<div style="margin-top:.2em;font-size:.9em">{escape(text)}</div>' if text else ""
+
+
 def _paragraph(text: str) -> str:
     """A paragraph that starts with an empty line is a table, whose columns must stay aligned."""
     html = escape(text).replace("\n", "<br>")

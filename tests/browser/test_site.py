@@ -221,14 +221,23 @@ def renew_blindly(me):
     me.work(1)
 
 
+def wait_for_days(me):
+    me.redis.set("lock", me.name, nx=True, ex=90_000)
+    for seconds in (900, 2 * 86_400, 86_400):
+        me.sleep(seconds)
+        me.redis.incr("a_counter_with_a_long_name")
+        me.redis.get("a_counter_with_a_long_name")
+
+
 @pytest.mark.parametrize(
     ("schedule", "changes"),
     [
+        ("AtAAttAAt", {"buggy": wait_for_days, "workers": "A", "check": lambda lab: None}),
         ("AAAA", {"buggy": prefixed_keys, "workers": "A"}),
         ("ABBAAB", {"buggy": build_report, "check": lambda lab: "built twice"}),
         ("ABB", {"buggy": renew_blindly, "check": only_the_owner_renews}),
     ],
-    ids=["long lane names", "repeated work", "blind renewal"],
+    ids=["long times", "long lane names", "repeated work", "blind renewal"],
 )
 def test_the_page_labels_a_timeline_as_python_does(scripts, schedule, changes):
     case = replace(faults.named("take-then-expire"), **changes)

@@ -161,6 +161,8 @@ def test_every_import_is_in_the_table():
         allowed = {*TABLE[subpackage], subpackage, "__version__"}
         if path.as_posix() in USE_COMPAT:
             allowed.add("compat")
+        if path.as_posix() == "locklab/engine/report_text.py":
+            allowed.add("drawing")  # only in `as_html`
         if len(name) == 1 or name[1] not in allowed:
             wrong.append(f"{path} imports {'.'.join(name)}")
     assert not wrong, "\n".join(["not in the table in locklab/__init__.py:", *wrong])

@@ -33,7 +33,7 @@ class Walk {
   get steps() {
     return this.history.map((option) => {
       const [at, ...texts] = this.graph.steps[option[3]];
-      return [this.move(option), `${at} ms`, ...texts.slice(0, 4).map((index) => this.string(index))];
+      return [this.move(option), clockTime(at), ...texts.slice(0, 4).map((index) => this.string(index))];
     });
   }
 

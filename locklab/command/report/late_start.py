@@ -6,11 +6,11 @@ from typing import NamedTuple
 
 from locklab.command.report.advice import Advice, Cause
 from locklab.command.report.races import Operation
-from locklab.drawing.captions import duration
 from locklab.engine.invariants.builtin import one_effect_per_key
 from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.invariants.locks.work import key_name
 from locklab.engine.model import schedule as moves
+from locklab.engine.model.formatting import duration
 from locklab.engine.model.trace import Step, Trace
 
 

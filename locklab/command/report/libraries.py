@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 from locklab.command.report.locks import Misuse
 from locklab.command.report.sources import called_files
-from locklab.drawing.captions import duration
 from locklab.engine.invariants.locks.findings import Flaw
+from locklab.engine.model.formatting import duration
 from locklab.programs.call_stacks import Stack
 
 _HOUR_MS = 3_600_000

@@ -14,11 +14,11 @@ from locklab.command.replay_line import command_line
 from locklab.command.report.content import Failure
 from locklab.command.report.diagnosis import diagnose
 from locklab.command.report.locks import locks_in, uses_of
-from locklab.drawing.captions import duration
 from locklab.engine.invariants.locks.findings import Flaw
 from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.invariants.locks.work import key_name
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.formatting import duration
 from locklab.engine.model.trace import Trace
 from locklab.engine.report import GAVE_UP, HOLDS, Exploration
 

@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from locklab.command.report.advice import Cause
 from locklab.command.report.races import Operation, operations
-from locklab.drawing.captions import duration
 from locklab.engine.invariants.locks.findings import FIXES, Flaw, Mistake
 from locklab.engine.invariants.locks.leases import LeaseSpan, lease_spans
 from locklab.engine.invariants.locks.recognition import overruns
@@ -18,7 +17,7 @@ from locklab.engine.invariants.ownership import mentions_key
 from locklab.engine.invariants.serial.outcome.conflicts import is_refusal
 from locklab.engine.model.contents import differences
 from locklab.engine.model.exchanges import Exchange, exchanges
-from locklab.engine.model.formatting import apply_display_names
+from locklab.engine.model.formatting import apply_display_names, duration
 from locklab.engine.model.trace import Step, Trace
 from locklab.stores.http_stub import HttpRequest
 

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
-from locklab.drawing.captions import duration
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import removed_names
+from locklab.engine.model.formatting import duration
 from locklab.engine.model.option_names import option
 from locklab.engine.model.trace import Trace
 from locklab.engine.report import Exploration

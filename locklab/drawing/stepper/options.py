@@ -6,9 +6,9 @@ import string
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from locklab.drawing.captions import duration
 from locklab.drawing.labels import shorten_tokens
 from locklab.engine.model import schedule as moves
+from locklab.engine.model.formatting import duration
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.replay import why_not_enabled
 from locklab.engine.search.state_space import State, StateSpace

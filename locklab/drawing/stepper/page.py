@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from locklab.drawing.captions import describe_reply, duration
+from locklab.drawing.captions import describe_reply
 from locklab.drawing.labels import shorten_tokens
 from locklab.drawing.stepper.model import Stepper
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.formatting import clock_time, duration
 from locklab.engine.model.schedule import Move
 from locklab.engine.model.store import Contents, Key
 from locklab.engine.model.trace import Step, Trace
@@ -59,7 +60,7 @@ def visible_row(step: Step, hidden: Collection[str]) -> Iterator[Row]:
             notes = notes[len(expired) :]
     hidden_prefixes = tuple(f"{lane}{end}" for lane in hidden for end in (" ", "'", ":"))
     kept = "; ".join(note for note in notes if not note.startswith(hidden_prefixes))
-    yield move, f"{step.at_ms} ms", step.command, reply, kept
+    yield move, clock_time(step.at_ms), step.command, reply, kept
 
 
 # -- status messages ------------------------------------------------------------------------------
@@ -93,7 +94,7 @@ def describe_step(step: Step) -> str:
         reply = f" → {describe_reply(command, received, step.transition)}"
     action = step.spoken
     if step.move.kind == moves.TIME:
-        action = action.replace(f"{step.at_ms} ms", duration(step.at_ms), 1)
+        action = action.replace(clock_time(step.at_ms), duration(step.at_ms), 1)
     notes = "".join(f"; {note}" for note in step.notes if note not in step.spoken)
     return shorten_tokens(f"{action}{reply}{notes}.")
 

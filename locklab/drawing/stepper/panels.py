@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from locklab.drawing.captions import duration
 from locklab.drawing.stepper.challenge import Challenge
 from locklab.drawing.stepper.listing import (
     CALLER,
@@ -30,6 +29,7 @@ from locklab.drawing.stepper.strip import strip
 from locklab.drawing.svg import escape, read_asset, without_math
 from locklab.drawing.vocabulary import COLOURS
 from locklab.engine.model.commands import Ended, Waiting
+from locklab.engine.model.formatting import duration
 
 NO_SOURCE = "The source code is not available."
 #: Rows of source code, and characters across all listings, that fit JupyterLab on a laptop.

@@ -16,7 +16,7 @@ from enum import Enum
 from typing import Any
 
 from locklab.engine.model.events import Event
-from locklab.engine.model.formatting import apply_display_names, format_value
+from locklab.engine.model.formatting import apply_display_names, clock_time, format_value
 from locklab.engine.model.log import Log
 from locklab.sql import Statement
 
@@ -181,7 +181,7 @@ class Waiting:
             return f"is blocked on {self.command}" + (
                 until or (" forever" if self.ms is None else "")
             )
-        return self.why if self.ms is None else f"{self.why} for {self.ms} ms"
+        return self.why if self.ms is None else f"{self.why} for {clock_time(self.ms)}"
 
 
 @dataclass(frozen=True, slots=True)

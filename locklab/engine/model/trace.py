@@ -25,7 +25,7 @@ from locklab.engine.model.commands import (
 )
 from locklab.engine.model.contents import differences, removed_names
 from locklab.engine.model.errors import LabkitError
-from locklab.engine.model.formatting import fill, shortened, table, wrapped
+from locklab.engine.model.formatting import clock_time, fill, shortened, table, wrapped
 from locklab.engine.model.redaction import without_secrets
 from locklab.engine.model.schedule import Move, Schedule, thread_name
 from locklab.engine.model.store import Contents
@@ -65,7 +65,7 @@ class Step:
         """A prose description of the step."""
         actor, kind = self.move.worker, self.move.kind
         if kind == moves.TIME:
-            description = f"time passes to {self.at_ms} ms"
+            description = f"time passes to {clock_time(self.at_ms)}"
             return f"{description} ({self.notes[0]})" if self.notes else description
         if kind in moves.SERVER_FAULTS:
             return self.command.strip("()")
@@ -117,6 +117,7 @@ class Trace:
         added_deadlines: the times to which the search let the clock advance unasked, in ms.
         lock_keys: the keys that `correct_lock` has recognized as locks.
         is_redacted: whether text that is derived from the underlying data must hide secrets.
+        undefined_names: the names in `call` that the user's code has not defined or imported.
     """
 
     worker: str
@@ -138,6 +139,7 @@ class Trace:
     added_deadlines: tuple[int, ...] = ()
     lock_keys: frozenset[str] = frozenset()
     is_redacted: bool = False
+    undefined_names: frozenset[str] = field(default=frozenset(), compare=False)
 
     @property
     def output(self) -> str:
@@ -194,7 +196,7 @@ class Trace:
                     (
                         str(step.number),
                         str(step.move),
-                        f"{step.at_ms} ms",
+                        clock_time(step.at_ms),
                         step.command,
                         step.reply,
                         "; ".join(step.notes),
@@ -276,7 +278,7 @@ def step_of(number: int, transition: Transition) -> Step:
     """Format a transition as step `number` of a trace."""
     command = str(transition.command or "")
     if transition.move.kind == moves.TIME:
-        command = f"(time passes to {transition.at_ms} ms)"
+        command = f"(time passes to {clock_time(transition.at_ms)})"
     elif transition.move.kind in moves.SERVER_FAULTS:
         command = f"({_describe_server_fault(transition)})"
     elif transition.move.kind == moves.LATE_START:

@@ -8,8 +8,9 @@ import signal
 import pytest
 
 from labkit import assert_holds, explore, replay, serializable
-from lockcourse.exercises import ch03, ch09, mark_html, running
+from lockcourse.exercises import ch03, ch09, running
 from lockcourse.exercises.marking import Criterion, mark_fix
+from locklab.drawing.embedding import picture
 
 
 def grade(answer, pauses=0):
@@ -66,7 +67,7 @@ def test_a_long_timeline_opens_on_its_decisive_step(before):
     def both_counted(lab):
         return None if lab.redis.get("n") == "2" else "an update is lost"
 
-    html = mark_html.picture(replay(worker, "A B " * 42, check=both_counted))
+    html = picture(replay(worker, "A B " * 42, check=both_counted))
     shown, *whole = (base64.b64decode(data).decode() for data in re.findall('base64,(.*?)"', html))
     bottom = int(re.findall(r'viewBox="0 0 \d+ (\d+)', shown)[0])
     frame = float(re.findall(r' y="([\d.]+)"[^>]*class="frame"', shown)[0])
