@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from decimal import Decimal
 from typing import NamedTuple
 
 
@@ -21,7 +22,7 @@ class Parameter:
     position: int
 
 
-Operand = str | bytes | int | float | Parameter | Unknown | None
+Operand = str | bytes | int | float | Decimal | Parameter | Unknown | None
 
 
 def bind(operand: Operand, parameters: Sequence[Operand]) -> Operand:

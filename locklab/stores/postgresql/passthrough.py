@@ -29,9 +29,9 @@ from locklab.stores.postgresql.settings import (
 )
 from locklab.stores.sql_commands import (
     Value,
-    decode_parameters,
     decode_session_settings,
     encode_session_settings,
+    program_parameters,
 )
 
 _STATUS_BYTES = {
@@ -108,7 +108,7 @@ class PassthroughBackend(Backend):
             return
         if client.begun_ms is not None and client.now_ms is not None and not self.failed:
             self.run_sql(set_clock(client.begun_ms, client.now_ms))
-        values = decode_parameters(argv[:-1])  # the last element holds the settings
+        values = program_parameters(argv)
         if changes_session_setting(statement, values):
             self._settings = None
         self.may_hold_session_locks = self.may_hold_session_locks or takes_session_lock(statement)

@@ -121,7 +121,7 @@ def test_unrestorable_state_is_not_modelled(sql, pattern):
 @pytest.mark.parametrize(
     ("arguments", "pattern"),
     [
-        (("SELECT ?", [1]), r"Parameter 1 is \[1\], of type list.*execute\(sql, 1, 2\)"),
+        (("SELECT ?", [[1]]), r"Parameter 1 is \[1\], of type list.*IN \(\?, \?\)"),
         (("SELECT ?, ?", 1, {"x": 1}), "Parameter 2 is .*of type dict"),
         (("SELECT ?", 1j), "of type complex, which is not supported"),
         ((5,), r"execute\(5\): the statement must be a string"),
