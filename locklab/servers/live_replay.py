@@ -112,6 +112,7 @@ class _LiveReplay:
             self._execute_nonblocking,
             lambda *unblocked: self.unblocked.append(unblocked),
             self._start_extra_redis,
+            in_virtual_time=True,
         )
         #: Requests that are delayed in the network, each with its sender.
         self.delayed: list[tuple[str, Command]] = []

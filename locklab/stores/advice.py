@@ -38,7 +38,8 @@ RESULT_HABITS = {
     "": ROWS,
 }
 
-_PYTHON_CLOCK = "compute the time in Python, from datetime.now(), and pass it as a parameter"
+USE_A_PARAMETER = "pass a value as a parameter"
+PYTHON_CLOCK = "compute the time in Python, from datetime.now(), and pass it as a parameter"
 #: Each key lists functions that a store refuses.
 _FUNCTIONS = {
     "uuid uuid_short uuid_v4 uuid_v7 sys_guid randomblob": "pass me.token() as a parameter",
@@ -52,6 +53,7 @@ _FUNCTIONS = {
     "last_insert_rowid": "end the INSERT with RETURNING id, and use the result's .value",
     "sleep benchmark pg_sleep pg_sleep_for pg_sleep_until": "call me.sleep(seconds) instead",
     "timeofday age current_time localtime": "use now(), as in now()::time or now() - created_at",
+    "'now' 'today' 'tomorrow' 'yesterday'": "use now() or CURRENT_DATE",
     "@": "keep the value in a Python variable, and pass it as a parameter",
 }
 _SQLITE_CLOCKS = {
@@ -64,7 +66,19 @@ _SETTINGS = {
     "names charset character client_encoding": "remove it, because the connection uses UTF-8",
     "autocommit": 'remove it, and start each transaction with execute("BEGIN")',
 }
-_MYSQL_DDL = ("auto_increment", ") engine", "unsigned", "tinyint", "on update current_timestamp")
+_MYSQL_DDL = (
+    "auto_increment",
+    ") engine",
+    "unsigned",
+    "tinyint",
+    "datetime",
+    "on update current_timestamp",
+)
+#: For a foreign key whose table does not exist.
+MISSING_PARENT = (
+    "Each table that is named after REFERENCES must be created first, so add it or move it up. "
+    "If your workers do not use it, delete the foreign key and the comma before it instead."
+)
 
 
 def _look_up(table: Mapping[str, str], name: str) -> str:
@@ -78,17 +92,19 @@ def missing_attribute(owner: str, name: str, habits: Mapping[str, str]) -> Attri
 
 def instead_of(function: str) -> str:
     """Return a clause that says how to replace a server's function, or "@" for a variable."""
-    return _look_up(_FUNCTIONS, function) or "pass a value as a parameter"
+    return _look_up(_FUNCTIONS, function) or USE_A_PARAMETER
 
 
 def instead_of_sqlite(function: str) -> str:
     if function in _SQLITE_CLOCKS:
-        return f"{_PYTHON_CLOCK}, or use postgres(...) or mysql(...), whose clocks are simulated"
+        return f"{PYTHON_CLOCK}, or use postgres(...) or mysql(...), whose clocks are simulated"
     return instead_of(function)
 
 
 def instead_of_setting(statement: Statement) -> str:
     """Return a clause that says how to replace a SET statement, or "" if it is not a usual one."""
+    if statement.verb != "SET":
+        return ""
     words = (word.lstrip("@").rpartition(".")[2] for word in statement.words[1:4])
     return next(filter(None, (_look_up(_SETTINGS, word) for word in words)), "")
 
@@ -130,14 +146,4 @@ def for_mysql_table(sql: str) -> str:
         "UNSIGNED, COLLATE, COMMENT, ON UPDATE CURRENT_TIMESTAMP, each plain KEY, and everything "
         "from ENGINE on. Write BIGSERIAL for an AUTO_INCREMENT column, UNIQUE (...) for a UNIQUE "
         "KEY, TIMESTAMP for DATETIME, INT for TINYINT(1) or INT(11), and TEXT for ENUM."
-    )
-
-
-def for_missing_parent(sql: str) -> str:
-    """Advise on a table definition whose foreign key the server could not create."""
-    if not outline(sql, MYSQL).contains("references"):
-        return ""
-    return (
-        "A table must be created before those that refer to it, so put the table after "
-        "REFERENCES first. If your workers do not use that table, delete the foreign key instead."
     )

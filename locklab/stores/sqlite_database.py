@@ -11,6 +11,9 @@ Open transactions cannot be copied, so restoring a snapshot reloads the committe
 their statements. This is exact for two reasons. Session state outside a transaction is rejected, as
 are clocks and random values. And with a rollback journal, no commit can succeed while another
 transaction is reading, so all open transactions started from the same data.
+
+Known gap: a column's default can read the real clock or a random value. Only a statement that names
+that column is rejected, so a worker can still get the value with `SELECT *`.
 """
 
 from __future__ import annotations
@@ -22,7 +25,7 @@ import tempfile
 import weakref
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, lru_cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -38,6 +41,7 @@ from locklab.engine.model.store import (
     index_by_name,
 )
 from locklab.sql import SQLITE, Statement, outline
+from locklab.stores import advice
 from locklab.stores.connection import Connection, validate_schema
 from locklab.stores.rows import Table, row_contents
 from locklab.stores.sql_commands import decode_parameters, error_reply, reply
@@ -175,7 +179,7 @@ class _Authorizer:
         """Allow or deny one operation of a statement that SQLite is compiling."""
         name = (second or "").lower()
         if action == sqlite3.SQLITE_FUNCTION and name in _NONDETERMINISTIC:
-            self.denial_reason = f"{name}() is nondeterministic: pass a value as a parameter"
+            self.denial_reason = f"{name}() is nondeterministic: {advice.instead_of_sqlite(name)}"
         elif action in _CREATE_TEMP_ACTIONS:
             self.denial_reason = "a temporary table belongs to one connection"
         else:
@@ -206,8 +210,13 @@ class Database:
         self._admin.execute("PRAGMA user_version = 1")  # an empty file cannot be serialized
         self._connections = {"lab": self._connect(guarded=True)}
         self._history: list[HistoryEntry] = []
+        #: Each (table, column) that may have got a nondeterministic default, with its function.
+        self._defaulted: dict[tuple[str, str], str] = {}
         self._load_schema(statements)
         self._version, self._committed = self._data_version(), self._read()
+        if _nondeterministic_defaults(self._committed.schema):
+            for sql in statements:
+                self._record_defaults(outline(sql, SQLITE), self._committed.schema)
 
     def execute(self, command: Command, now_ms: int) -> bytes:
         """Execute a statement in its session and return the encoded reply."""
@@ -216,7 +225,9 @@ class Database:
                 f'"{command}": a worker cannot change the schema. Create tables in the setup.'
             )
         connection, argv = self._connection(command.session), command.argvs[0]
+        self._reject_defaulted_columns(statement_of(argv))
         response, busy = self._run(connection, argv)
+        self._record_defaults(statement_of(argv), self._committed.schema)
         if not connection.in_transaction:
             self._history = [entry for entry in self._history if entry.session != command.session]
             self._refresh_committed()
@@ -252,6 +263,9 @@ class Database:
 
     def table_names(self, snapshot: Snapshot) -> Iterable[str]:
         return (table.name for table in snapshot.committed.tables)
+
+    def reads_clock(self, statement: Statement) -> bool:
+        return False  # It refuses such statements.
 
     def unchecked_race(self, states: Iterable[StatementsAtState]) -> str | None:
         return None  # a statement locks the whole file
@@ -321,6 +335,21 @@ class Database:
                 f"which is not modelled."
             )
 
+    def _record_defaults(self, statement: Statement, schema: tuple[Any, ...]) -> None:
+        """The authorizer does not see the functions that a column's default calls."""
+        for (table, column), function in _nondeterministic_defaults(schema).items():
+            omits_column = statement.contains(f"into {table} (", 'into "" (', "default values")
+            if omits_column and table in statement.names and column not in statement.names:
+                self._defaulted[table, column] = function
+
+    def _reject_defaulted_columns(self, statement: Statement) -> None:
+        for (table, column), function in self._defaulted.items():
+            if {table, column} <= statement.names:
+                raise NotModelled(
+                    f'"{statement}" uses {table}.{column}, whose default is nondeterministic. '
+                    f"Set it in every INSERT: {advice.instead_of_sqlite(function)}."
+                )
+
     def _has_pending_commit(self, session: str) -> bool:
         """Return whether a reader made the session's COMMIT fail, which locks out new readers."""
         return any(entry.busy for entry in self._history if entry.session == session)
@@ -372,6 +401,20 @@ class Database:
             rows = self._admin.execute(f"SELECT 0, * FROM {quoted}").fetchall()
         columns = tuple(column for _, column, *_ in info)
         return Table(name, columns, tuple(position for _, position in keys), tuple(rows))
+
+
+@lru_cache(maxsize=64)
+def _nondeterministic_defaults(schema: tuple[Any, ...]) -> dict[tuple[str, str], str]:
+    """Map each (table, column) whose default calls such a function to that function."""
+    defaults = {}
+    for kind, name, sql in schema:
+        table = outline(sql or "", SQLITE)
+        if kind == "table" and "(" in table.words:
+            for span in table.split(",", table.words.index("(") + 1, (")",)):
+                calls = {table.calls.get(index, "") for index in span} & _NONDETERMINISTIC
+                if calls and "default" in table.words[span.start : span.stop]:
+                    defaults[name.lower(), table.tokens[span.start].name] = min(calls)
+    return defaults
 
 
 def _close(folder: str, connections: list[sqlite3.Connection]) -> None:

@@ -30,6 +30,7 @@ _DUPLICATE_OBJECT_STATES = {"42S01", "42S21", "42P06", "42P07", "42701", "42710"
 #: MySQL and MariaDB errors whose SQLSTATE is in another class, mostly the generic HY000.
 _MYSQL_ERRORS = {
     "1052",  # ER_NON_UNIQ_ERROR
+    "1054",  # ER_BAD_FIELD_ERROR, whose SQLSTATE we miss if a warning comes first
     "1093",  # ER_UPDATE_TABLE_USED
     "1111",  # ER_INVALID_GROUP_FUNC_USE
     "1136",  # ER_WRONG_VALUE_COUNT_ON_ROW

@@ -45,7 +45,8 @@ class _RealProcess:
         """Execute a command for `me.shared`."""
         self.wait_for_turn(str(command))
         self.runner.send(command)
-        return self.runner.recv_bytes()
+        reply: bytes = self.runner.recv()  # pickled, so that it keeps its insert ID
+        return reply
 
     def sleep(self, seconds: float, why: str = "sleeps") -> None:
         time.sleep(seconds)

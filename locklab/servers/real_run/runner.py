@@ -163,7 +163,7 @@ class _Run:
         while self._unblocked:
             session, reply = self._unblocked.pop(0)
             waiter = self.processes[session[0]]
-            waiter.channel.send_bytes(reply)
+            waiter.channel.send(reply)
             self._follow(waiter, _format_reply(self._blocked.pop(waiter.name), reply))
 
     def pause(self, fast_forward: bool) -> None:
@@ -255,7 +255,7 @@ class _Run:
         if isinstance(reply, Waiting):
             self._blocked[worker.name] = command
             return "(waits for another worker)"
-        worker.channel.send_bytes(reply)
+        worker.channel.send(reply)
         return _format_reply(command, reply)
 
     def _execute_on_redis(self, command: Command) -> bytes:

@@ -12,6 +12,7 @@ import os
 import time
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from urllib.parse import parse_qs, unquote, urlsplit
@@ -46,6 +47,13 @@ class MariaServer(RunningServer):
     @property
     def product(self) -> str:
         return MARIADB if MARIADB in self.name else MYSQL
+
+    @cached_property
+    def in_utc(self) -> MariaServer:
+        """This server, with connections whose time zone is UTC, as a private server's is anyway."""
+        if self.process is not None:
+            return self
+        return replace(self, address={**self.address, "init_command": "SET time_zone = '+00:00'"})
 
     def identify(self) -> tuple[str, str]:
         """Ask the server for its product and version."""

@@ -109,7 +109,7 @@ class StoredCode:
                 names, size = set(event.tables), 0
                 while size < len(names):
                     called = [item.tables for item in self.objects if item.name in names]
-                    names, size = self._through_views(names.union(*called)), len(names)
+                    names, size = self.through_views(names.union(*called)), len(names)
                 self.objects[index] = event._replace(tables=frozenset(names & tables))
 
     def reject_use(self, statement: Statement) -> None:
@@ -128,7 +128,11 @@ class StoredCode:
             )
         for name in sorted(self._tables(statement) & self.views.keys()):
             view = self.views[name]
-            calls = [*nondeterministic_calls(view), *sorted(view.functions & NAMED_LOCK_FUNCTIONS)]
+            calls = [
+                *view.clock_calls.values(),
+                *nondeterministic_calls(view),
+                *sorted(view.functions & NAMED_LOCK_FUNCTIONS),
+            ]
             if calls:
                 raise NotModelled(
                     f'"{statement}" uses the view {name}, whose call of {calls[0]} cannot be '
@@ -136,7 +140,7 @@ class StoredCode:
                 )
 
     def _reject_other_databases(self, statement: Statement) -> None:
-        names = self._through_views(statement.names)
+        names = self.through_views(statement.names)
         sources = [statement, *(self.views[name] for name in names & self.views.keys())]
         for database in sorted(names & self.other_databases):
             if any(without_qualifiers(source, [database]) != source.text for source in sources):
@@ -149,7 +153,7 @@ class StoredCode:
         """Return an object that the statement may use, directly or through views."""
         if not self.objects:
             return None
-        names = self._through_views(statement.names)
+        names = self.through_views(statement.names)
         candidates = (item for item in self.objects if item.is_named_in(names))
         return next((item for item in candidates if self._uses(statement, item)), None)
 
@@ -170,11 +174,12 @@ class StoredCode:
         """Return a superset of the tables and views that the statement uses or writes."""
         if statement.verb not in _DATA_VERBS:
             has_query = statement.contains("select") and not written
-            return self._through_views(statement.names if has_query else ())
+            return self.through_views(statement.names if has_query else ())
         access = parse(statement.text, statement.dialect).access
         tables = access.tables_written if written else access.tables
-        return self._through_views(statement.names if access.problem else tables)
+        return self.through_views(statement.names if access.problem else tables)
 
-    def _through_views(self, names: Collection[str]) -> set[str]:
+    def through_views(self, names: Collection[str]) -> set[str]:
+        """Add the names that occur in the definitions of the views among them."""
         reached = set(names).union(*(self.views[name].names for name in self.views.keys() & names))
-        return reached if len(reached) == len(names) else self._through_views(reached)
+        return reached if len(reached) == len(names) else self.through_views(reached)

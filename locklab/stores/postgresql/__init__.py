@@ -9,6 +9,7 @@
     catalog          the loaded tables, and what a statement can reach
     stored_code      rejecting triggers and functions when a worker uses them
     committed        reading and restoring rows and sequences
+    clock            date and time functions in virtual time
     generated_ids    reproducible UUIDs, lastval() and currval()
     settings         timeouts and isolation levels in SET statements
     table_locks      the locks of plain reads, for LOCK TABLE
@@ -27,6 +28,5 @@ For external programs, which connect through a proxy:
     protocol         the wire format
     passthrough      forwarding statements and keeping the original replies
     metadata         answering requests that touch no table data
-    clock            date and time functions in virtual time
     dump             copying the user's database
 """

@@ -14,6 +14,7 @@ from locklab.engine.redis.private_apis import socket_of
 from locklab.engine.redis.store import FakeRedis
 from locklab.servers import Disagreement, ServerGone, differential, live_replay, replay_on
 from locklab.servers.live_replay import replay_trace
+from locklab.stores import mariadb
 from tests.locklab.servers.programs import (
     CASES,
     account,
@@ -325,3 +326,15 @@ def test_a_hung_server_is_reported(own_server, monkeypatch):
     Deadly.count, Deadly.happens = 0, staticmethod(hang)
     with pytest.raises(ServerGone, match=r"hangs \(timed out\).*Start another"):
         replay_on(own_server, naive, "A A A", setup=account, partial=True)
+
+
+@pytest.mark.needs("mariadb")
+def test_a_database_keeps_its_virtual_clock(server):
+    def setup(lab):
+        lab.shared.db = mariadb("CREATE TABLE t (id INT)")
+
+    def worker(me):
+        return me.shared.db.execute("SELECT NOW()").value
+
+    trace = replay_on(server, worker, "A", workers="A", setup=setup)
+    assert trace.pending["A"].value == "2026-01-01 00:00:00"

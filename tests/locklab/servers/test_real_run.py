@@ -10,7 +10,7 @@ from types import ModuleType
 import pytest
 
 from lockcourse import shop
-from locklab import LabkitError, mutual_exclusion
+from locklab import LabkitError, NotModelled, mutual_exclusion
 from locklab.servers.real_run import process, runner
 from locklab.servers.real_run.runner import run_processes
 from locklab.stores import mariadb, postgres, sqlite
@@ -260,3 +260,26 @@ def test_a_process_waits_for_a_locked_row(started, database):
     replies = [line.partition("-> ")[2] for line in lines(account) if "B SELECT" in line]
     assert replies == ["(waits for another worker)", "1"]
     assert "took other steps" in account and "This run did no damage" in account
+
+
+def orders(lab):
+    lab.shared.db = mariadb(
+        "CREATE TABLE orders (id INT AUTO_INCREMENT PRIMARY KEY) AUTO_INCREMENT = 7",
+        "CREATE TABLE log (at TIMESTAMP DEFAULT CURRENT_TIMESTAMP)",
+    )
+
+
+@pytest.mark.slow
+@pytest.mark.needs("mariadb")
+def test_a_process_gets_insert_ids_but_no_automatic_timestamps(started):
+    def order(me):
+        return me.shared.db.execute("INSERT INTO orders VALUES ()").lastrowid
+
+    def log(me):
+        me.shared.db.execute("INSERT INTO log VALUES ()")
+
+    mariadb("CREATE TABLE probe (id INT)").store().close()
+    started.clear()  # The database server outlives the test.
+    assert "A returned 7" in lines(run_processes(order, workers="A", setup=orders))
+    with pytest.raises(NotModelled, match=r"stands still in a real run.*datetime\.now"):
+        run_processes(log, workers="A", setup=orders)

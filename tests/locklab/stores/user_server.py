@@ -4,9 +4,11 @@ import contextlib
 import signal
 import subprocess
 import sys
+import time
+from datetime import UTC, datetime
 from types import SimpleNamespace
 
-from locklab import explore, serializable
+from locklab import explore, serializable, simulate
 from tests.locklab.servers.test_launcher import ROOT
 
 TABLES = (
@@ -57,3 +59,34 @@ def run_process(resource_name, *, killed):
         code += "; os.kill(os.getpid(), 9)"
     result = subprocess.run([sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True)
     assert (result.returncode, result.stderr) == (-signal.SIGKILL if killed else 0, "")
+
+
+#: The rows have the start time, as a seed, as a default and as a literal.
+TIMED_TABLES = (
+    "CREATE TABLE log (id INT PRIMARY KEY, at TIMESTAMP NULL DEFAULT CURRENT_TIMESTAMP, day DATE)",
+    "INSERT INTO log VALUES (1, NOW(), CURRENT_DATE), (2, '2026-01-01 00:00:00', '2026-01-01')",
+)
+
+
+def check_clock_agrees_with_python(declare, monkeypatch):
+    """The server must be behind UTC, so that its date differs too."""
+
+    def worker(me):
+        db = me.shared.db
+        db.execute("INSERT INTO log (id, day) VALUES (3, CURRENT_DATE)")
+        now = datetime.now()
+        sql = "SELECT count(*) FROM log WHERE at = ? AND day = ? AND NOW() = ? AND NOW() = ?"
+        return db.execute(sql, now, now.date(), now, datetime.now(UTC)).value
+
+    def setup(lab):
+        lab.shared.db = declare(*TIMED_TABLES)
+
+    with monkeypatch.context() as patch:
+        patch.setenv("TZ", "Asia/Tokyo")
+        time.tzset()
+        try:
+            trace = simulate(worker, workers="A", setup=setup)
+        finally:
+            patch.undo()
+            time.tzset()
+    assert trace.pending["A"].value == 3

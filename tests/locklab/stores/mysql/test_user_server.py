@@ -10,7 +10,7 @@ from pathlib import Path
 import pymysql
 import pytest
 
-from locklab import LabkitError, process, replay
+from locklab import LabkitError, NotModelled, process, replay
 from locklab.command.database import declare
 from locklab.stores import mariadb
 from locklab.stores.mysql import installation, launcher, tables
@@ -22,6 +22,8 @@ from tests.locklab.servers.test_launcher import wait_until
 from tests.locklab.stores.test_recovery import check_recovery
 from tests.locklab.stores.user_server import (
     TABLES,
+    TIMED_TABLES,
+    check_clock_agrees_with_python,
     exit_handlers,
     outcome,
     run_process,
@@ -110,6 +112,43 @@ def log_in(server, admin, monkeypatch):
     with exit_handlers(monkeypatch, tables):
         yield use
     assert snapshot(admin) == before
+
+
+@pytest.fixture
+def behind_utc(admin):
+    admin("SET GLOBAL time_zone = '-05:00'")
+    yield
+    admin("SET GLOBAL time_zone = DEFAULT")
+
+
+@each_account
+def test_the_clock_agrees_with_python_in_any_time_zone(log_in, grants, behind_utc, monkeypatch):
+    log_in(*grants)
+    check_clock_agrees_with_python(mariadb, monkeypatch)
+
+
+@pytest.mark.needs("php")
+def test_a_program_keeps_the_servers_time_zone(log_in, behind_utc, tmp_path):
+    log_in(*MINIMAL)
+    (tmp_path / "now.php").write_text("""<?php
+        $db = new PDO('mysql:host=' . getenv('DB_HOST') . ';port=' . getenv('DB_PORT')
+            . ';dbname=' . getenv('DB_DATABASE'), getenv('DB_USERNAME'), getenv('DB_PASSWORD'));
+        $db->exec('INSERT INTO log (id) VALUES (3)');
+    """)
+    program, seen = process(["php", str(tmp_path / "now.php")], database="db"), []
+    options = {
+        "setup": lambda lab: setattr(lab.shared, "db", mariadb(*TIMED_TABLES)),
+        "check": lambda lab: seen.extend(
+            lab.shared.db.execute("SELECT id, at FROM log WHERE at = NOW()")
+        ),
+        "start": "2026-01-01 00:00:00",
+    }
+    replay({"A": program}, "A", **options)
+    assert set(seen) == {(1, "2025-12-31 19:00:00"), (3, "2025-12-31 19:00:00")}
+    with pytest.raises(NotModelled, match="time zone is -05:00"):
+        replay(
+            {"A": program, "B": lambda me: me.shared.db.execute("SELECT NOW()")}, "A B", **options
+        )
 
 
 @each_account

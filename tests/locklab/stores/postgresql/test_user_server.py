@@ -20,6 +20,7 @@ from tests.locklab.servers.test_launcher import wait_until
 from tests.locklab.stores.postgresql.test_schemas import check_restoring
 from tests.locklab.stores.user_server import (
     TABLES,
+    check_clock_agrees_with_python,
     exit_handlers,
     outcome,
     run_process,
@@ -271,3 +272,10 @@ def test_copy_and_functions_are_confined(log_in, role):
     ):
         with pytest.raises(LabkitError, match="a.sql, line 1"):
             load(script)
+
+
+@pytest.mark.parametrize("role", ["superuser", "minimal"])
+def test_the_clock_agrees_with_python_in_any_time_zone(log_in, role, monkeypatch):
+    monkeypatch.setenv("PGTZ", "America/New_York")  # like a server's default, for every connection
+    log_in(ROLES[role])
+    check_clock_agrees_with_python(postgres, monkeypatch)
