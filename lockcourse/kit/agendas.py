@@ -54,8 +54,9 @@ def load() -> list[Agenda]:
     for name, entry in data["agendas"].items():
         base = data["agendas"][entry["extends"]] if "extends" in entry else {}
         minutes = base.get("minutes", {}) | entry.get("minutes", {})
+        closing = (data | base | entry)["closing"]
         activities: list[Activity] = []
-        for key in [*base.get("activities", []), *entry["activities"], *data["closing"]]:
+        for key in [*base.get("activities", []), *entry["activities"], *closing]:
             fields = data["activities"][key] | ({"minutes": minutes[key]} if key in minutes else {})
             start = activities[-1].end if activities else 0
             activities.append(Activity(id=key, start=start, **fields))
