@@ -96,6 +96,9 @@ class ObjectStore:
     def table_names(self, snapshot: Any) -> Iterable[str]:
         return ()
 
+    def reads_clock(self, statement: object) -> bool:
+        return False
+
     def skip_ids(self, offsets: Iterator[int]) -> None:
         """Do nothing: there are no row IDs."""
 

@@ -18,6 +18,7 @@ from locklab.engine.model.exchanges import exchanges
 from locklab.engine.model.formatting import shortened
 from locklab.engine.model.rejections import is_redis_rejection, sql_rejection
 from locklab.engine.model.schedule import RUN, TIME
+from locklab.engine.model.slips import Slip
 from locklab.engine.model.trace import Trace
 
 SQL_REJECTED = "The database rejected an SQL statement: "
@@ -31,10 +32,6 @@ _LUA_ERROR = re.compile(
 #: Slips that the engine does not count as rejections. For these, phpredis only returns false.
 _OTHER_REDIS_ERRORS = re.compile(
     r"WRONGTYPE|value is not (an integer|a valid float)|invalid expire time|Error running script"
-)
-#: PHP's ways to count affected rows, in an error message that is followed by its line of code.
-_ROW_COUNT_SLIP = re.compile(
-    r"attribute '(rowCount|row_count|affected_rows)'|not callable\n.*\.rowcount\("
 )
 _MYSQL_MANUAL = re.compile(r"; check the manual .*? to use")
 #: Hints for syntax from other databases, by the error that SQLite reports.
@@ -73,9 +70,8 @@ def python_error(trace: Trace, origins: Origins) -> CodeError | None:
         line = origins.exceptions.get(worker)
         if line and isinstance(error, NameError | AttributeError | TypeError):
             sentence = f"Your function raised {type(error).__name__}: {str(error).rstrip('.')}."
-            if _ROW_COUNT_SLIP.search(f"{error}\n{line.text}"):
-                sentence += " For the number of affected rows, use .rowcount, without parentheses."
-            return CodeError(sentence, listing({line: ()}))
+            advice = Slip(str(error), line.text).advice
+            return CodeError(f"{sentence} {advice}".rstrip(), listing({line: ()}))
     return None
 
 

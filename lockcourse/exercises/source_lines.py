@@ -3,33 +3,21 @@
 from __future__ import annotations
 
 import linecache
-import os
-import sysconfig
 import textwrap
 import traceback
-from collections.abc import Iterable, Mapping, Sequence
-from pathlib import Path
-from types import FrameType
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from locklab.engine.model.commands import Ended
 from locklab.engine.model.formatting import shortened
 from locklab.engine.model.schedule import LATE_REQUEST, Move
+from locklab.engine.model.slips import first_own_place, raising_place
 from locklab.engine.model.trace import Trace
 from locklab.engine.program import Program
 from locklab.engine.replay import Execution, executing
 from locklab.engine.search.state_space import WORKERS
 
-_PROJECT = Path(__file__).parents[2]
 _MAX_LINE_LENGTH = 160
-#: Code in these folders, such as a grader's wrapper or redis-py, is not part of an answer.
-_LIBRARIES = tuple(
-    os.path.join(folder, "")
-    for folder in (
-        *(str(_PROJECT / name) for name in ("labkit", "lockcompat", "lockcourse", "locklab")),
-        *(sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib")),
-    )
-)
 
 
 class SourceFile(NamedTuple):
@@ -130,17 +118,13 @@ def _pending_line(execution: Execution, move: Move) -> Line | None:
     local = execution.state[WORKERS + execution.space.worker_names.index(move.worker)]
     with tree.rerun(tree.nodes[local]) as process:
         frame = process.threads[move.thread - 1].gr_frame
-        return _first_in_answer(traceback.walk_stack(frame)) if frame else None
+        return _line_at(first_own_place(traceback.walk_stack(frame))) if frame else None
 
 
 def raising_line(error: BaseException) -> Line | None:
     """Return the innermost line of the reader's own code in the traceback."""
-    return _first_in_answer(reversed(list(traceback.walk_tb(error.__traceback__))))
+    return _line_at(raising_place(error))
 
 
-def _first_in_answer(frames: Iterable[tuple[FrameType, int]]) -> Line | None:
-    for frame, number in frames:
-        path = frame.f_code.co_filename
-        if not path.startswith(_LIBRARIES) and linecache.getline(path, number).strip():
-            return Line(SourceFile("", tuple(linecache.getlines(path))), number)
-    return None
+def _line_at(place: tuple[str, int] | None) -> Line | None:
+    return Line(SourceFile("", tuple(linecache.getlines(place[0]))), place[1]) if place else None

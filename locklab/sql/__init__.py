@@ -6,6 +6,7 @@
     syntax       builds a syntax tree with sqlglot, including forms that sqlglot lacks
     analysis     derives an `Access` from the syntax tree
     value_use    tells the values that a statement only copies from those that it may compare
+    intervals    finds the lengths of time that a statement mentions
     script       splits a file into statements
     detection    detects the server that a file was written for
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 from locklab.engine.model.commands import Argv, Command, Waiting
 from locklab.engine.model.errors import NotModelled
 from locklab.engine.model.server_use import ServerUse
+from locklab.sql import Statement
 
 
 class TableRow(NamedTuple):
@@ -176,6 +177,9 @@ class Store(Protocol):
 
     def close(self) -> None: ...
     def table_names(self, snapshot: Any) -> Iterable[str]: ...
+    def reads_clock(self, statement: Statement) -> bool:
+        """Whether a statement may read the server's clock, also through a default or a view."""
+
     def skip_ids(self, offsets: Iterator[int]) -> None:
         """Advance each generator of row IDs by the next offset."""
 

@@ -177,6 +177,11 @@ class StoredDeadlines:
             self._ignored,
         )
 
+    def with_times(self, times_ms: Iterable[int]) -> StoredDeadlines:
+        """Return a copy with additional deadlines, which do not depend on the data."""
+        settings = self.reads_clock, self._positions, self._ages, self._grace, self._ignored
+        return StoredDeadlines((*self.explicit, *times_ms), *settings, self._is_relevant)
+
     def only_in(self, is_relevant: Callable[[str], bool]) -> StoredDeadlines:
         """Return a copy that looks only at some keys and rows."""
         settings = self.explicit, self.reads_clock, self._positions, self._ages, self._grace

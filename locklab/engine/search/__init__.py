@@ -17,6 +17,8 @@ footprints          the tables and keys that commands read and write
 context_bounding    tries the schedules with few context switches first
 constant_reads      partial-order reduction for reads of data that no worker writes
 deadline_discovery  finds deadlines that only worker code knows, so that time can pass them
+sql_deadlines       finds those in a Python worker's SQL
+time_alone          tells a race from a failure that needs only the passing of time
 clock_order         keeps a stored time earlier than every later clock reading
 timing              the rules by which time passes
 time_use            finds the clock readings and stored times that have an effect

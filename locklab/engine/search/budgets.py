@@ -63,6 +63,12 @@ class Budgets:
         index = self._kinds.index(moves.TIME)
         return now[index] != start[index]
 
+    def has_faulted(self, budget: int) -> bool:
+        """Whether a limited number of faults has decreased since the start."""
+        now, start = (self._ids.value_of[each] for each in (budget, self.start))
+        counts = zip(self._kinds, now, start, strict=False)
+        return any(left != initial for kind, left, initial in counts if kind != moves.TIME)
+
     def _spend(self, key: tuple[int, Move]) -> int | None:
         budget, move = key
         if move.kind == moves.LATE_START:

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from lockcourse.bugs.workers import account, money_is_right
 from locklab import explore, mutual_exclusion, replay, simulate
 from tests.locklab.engine.programs import lease, withdrawal
 from tests.locklab.engine.runtime.test_clients import optimistic, with_waiting
@@ -56,11 +57,12 @@ def test_output_does_not_depend_on_the_hash_seed():
 
 
 def test_repeated_runs_give_identical_traces():
+    failing = {"setup": account, "check": money_is_right, "faults": "?~!"}
     for run in (
         lambda: replay(lease, "A A t B A B B"),
         lambda: replay(with_waiting, "A B? t A A", partial=True),
         lambda: simulate(optimistic, pause=("A", 2, 1)),
-        lambda: explore(withdrawal(), check=mutual_exclusion, faults="?~!").counterexample.trace,
+        lambda: explore(withdrawal(), **failing).counterexample.trace,
     ):
         first, second = run(), run()
         assert first == second

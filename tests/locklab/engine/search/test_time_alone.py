@@ -1,0 +1,109 @@
+"""A failure that needs only time does not hide a race, and is not presented as one."""
+
+import pytest
+
+from locklab import explore
+from locklab.stores import postgres
+
+NOTE = "needs only time"
+
+
+def due_for_two_days(lab):
+    lab.redis.set("due", 1, ex=2 * 86_400)
+
+
+def one_email(lab):
+    emails = int(lab.redis.get("emails") or 0)
+    return None if emails == 1 else f"{emails} emails were sent"
+
+
+def same_message(lab):
+    return one_email(lab) and "the number of emails is wrong"
+
+
+def racy(me):
+    if me.redis.get("due"):
+        me.redis.delete("due")
+        me.redis.incr("emails")
+
+
+def fixed(me):
+    if me.redis.delete("due"):
+        me.redis.incr("emails")
+
+
+def locked(me):
+    if me.redis.set("lock", me.name, nx=True, ex=10):
+        racy(me)
+        me.redis.delete("lock")
+
+
+def test_the_race_is_shown_although_time_alone_fails_sooner():
+    result = explore(racy, setup=due_for_two_days, check=one_email)
+    assert result.counterexample.reason == "2 emails were sent"
+    assert not result.counterexample.shortest
+    assert NOTE not in str(result)
+
+
+@pytest.mark.parametrize("check", [one_email, same_message])
+def test_a_race_that_needs_a_pause_is_shown_too(check):
+    failure = explore(locked, setup=due_for_two_days, check=check).counterexample
+    assert [step.command for step in failure.trace.steps].count("INCRBY emails 1") == 2
+    assert not failure.needs_only_time
+
+
+def test_the_fix_fails_only_through_time_and_the_report_says_how_to_leave_that_out():
+    result = explore(fixed, setup=due_for_two_days, check=one_email)
+    assert (result.verdict, str(result.counterexample.schedule)) == ("violated", "t A B")
+    assert NOTE in result.outline()[2][0]
+    assert "pauses=0" in result.outline()[2][0]
+    without = explore(fixed, setup=due_for_two_days, check=one_email, pauses=0)
+    assert without.verdict == "holds within bounds"
+
+
+def test_a_crash_with_the_same_result_is_not_blamed_on_time():
+    failure = explore(fixed, setup=due_for_two_days, check=one_email, faults="!").counterexample
+    assert ("!" in str(failure.schedule), failure.needs_only_time) == (True, False)
+
+
+def test_a_repeat_after_the_workers_own_sleep_is_not_blamed_on_time():
+    def worker(me):
+        if me.redis.set("lock", 1, nx=True):
+            me.work(1)
+            me.redis.incr("emails")
+            me.redis.delete("lock")
+
+    assert not explore(worker, check=one_email).counterexample.needs_only_time
+
+
+def test_a_search_that_stopped_early_does_not_rule_out_a_race():
+    result = explore(racy, setup=due_for_two_days, check=one_email, first=True)
+    assert not result.counterexample.needs_only_time
+
+
+@pytest.mark.server
+@pytest.mark.needs("postgresql")
+@pytest.mark.slow
+@pytest.mark.parametrize(("guard", "emails"), [("true", 2), ("owner = '{}'", 0)])
+def test_a_reminder_in_sql_gets_a_pause_long_enough_for_its_race(guard, emails):
+    def setup(lab):
+        lab.shared.db = postgres(
+            "CREATE TABLE carts (id int PRIMARY KEY, owner text, sent int, at timestamptz, "
+            "held timestamptz)",
+            "INSERT INTO carts VALUES (1, NULL, 0, now(), NULL)",
+        )
+
+    def remind(me):
+        db = me.shared.db
+        me.redis.set("cache", 1, ex=10)
+        claimed = db.execute(
+            "UPDATE carts SET owner = ?, held = now() + interval '5 minutes' WHERE sent = 0 "
+            "AND at > now() - interval '2 days' AND (held IS NULL OR held < now())",
+            me.name,
+        )
+        finish = f"UPDATE carts SET sent = 1 WHERE {guard.format(me.name)}"
+        if claimed.rowcount and db.execute(finish).rowcount:
+            me.redis.incr("emails")
+
+    failure = explore(remind, setup=setup, check=one_email).counterexample
+    assert (failure.reason, failure.needs_only_time) == (f"{emails} emails were sent", not emails)
