@@ -1,10 +1,15 @@
 """Reads the checklist's TOML, in which `{{name}}` stands for an entry of shared_texts.toml."""
 
 import re
+import textwrap
 import tomllib
 from functools import cache
 from pathlib import Path
 from typing import Any
+
+#: A comment line that consists of `{{name}}`.
+_COMMENT = re.compile(r"^( *(?://|#|\*) )\{\{(\w+)\}\}$", re.M)
+_COMMENT_WIDTH = 96  # A method in a class is indented by four more.
 
 
 def parse_toml(source: str) -> dict[str, Any]:
@@ -19,9 +24,20 @@ def shared_text(name: str) -> str:
     return texts[name]
 
 
+def expand_comments(source: str) -> str:
+    """Replace each comment line that consists of `{{name}}`, and wrap it at its indentation."""
+
+    def wrapped(match: re.Match[str]) -> str:
+        prefix, text = match[1], shared_text(match[2])
+        lines = textwrap.wrap(text, _COMMENT_WIDTH - len(prefix), break_on_hyphens=False)
+        return "\n".join(prefix + line for line in lines)
+
+    return _COMMENT.sub(wrapped, source)
+
+
 def _expand(value: object) -> object:
     if isinstance(value, str):
-        return re.sub(r"\{\{(\w+)\}\}", lambda match: shared_text(match[1]), value)
+        return re.sub(r"\{\{(\w+)\}\}", lambda match: shared_text(match[1]), expand_comments(value))
     if isinstance(value, list):
         return [_expand(item) for item in value]
     if isinstance(value, dict):

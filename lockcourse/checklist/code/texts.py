@@ -1,6 +1,7 @@
 """The typed contents of a pattern's text.toml."""
 
 import functools
+import re
 import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -18,6 +19,7 @@ TRANSACTION_CONTRACTS = {
     "none": "",
 }
 Facts = Mapping[str, object]
+_COMMENT_BREAK = re.compile(r"\n\+? *(?://|#|\*|--)? *")
 
 
 @dataclass(frozen=True)
@@ -28,6 +30,9 @@ class Conditional:
     when: Mapping[str, Sequence[str]] = field(default_factory=dict)
     #: The recipes for which it would be irrelevant.
     except_in: Sequence[str] = ()
+    #: For a step, words from the comment that says all of it. The step moves to the details if the
+    #: first screen's code shows these words.
+    folded_by: str = ""
 
     def __post_init__(self) -> None:
         for fact, values in self.when.items():
@@ -38,6 +43,11 @@ class Conditional:
         if facts.get("recipe") in self.except_in:
             return False
         return all(facts.get(fact) in values for fact, values in self.when.items())
+
+    def is_folded(self, blocks: Sequence[Mapping[str, str]]) -> bool:
+        """Whether one of the first screen's code blocks has its comment, however it is wrapped."""
+        texts = (_COMMENT_BREAK.sub(" ", block["source"]) for block in blocks)
+        return bool(self.folded_by) and any(self.folded_by in text for text in texts)
 
 
 @dataclass(frozen=True)

@@ -79,6 +79,14 @@ def listings(view: View) -> list[View]:
     return list(view["parts"][1:] if view["lead"]["is_snippet"] else view["parts"])
 
 
+def step_groups(lead: View) -> tuple[list[str], list[str]]:
+    """The steps that come with the code, and those that start with "Before you deploy, "."""
+    prefix = f"{strings()['labels']['before_deploy']}, "
+    once = [step.removeprefix(prefix) for step in lead["steps"] if step.startswith(prefix)]
+    others = [step for step in lead["steps"] if not step.startswith(prefix)]
+    return others, [step[0].upper() + step[1:] for step in once]
+
+
 def open_question_texts(view: View) -> list[str]:
     """Each open question, followed by any answer that the result assumes."""
     return [f"{one['text']} {one['assumed']}".strip() for one in view["open_questions"]]

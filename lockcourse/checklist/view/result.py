@@ -345,12 +345,13 @@ def pattern_view(
     standalone = render()
     code = _fitted(standalone, render, earlier_parts or [], ttl)
     contract = (own_fix and own_fix.transaction) or loser.transaction or text.transaction
+    steps = [step for step in text.steps if step.applies(facts)]
     part: View = {
         "pattern": pattern.partition("/")[0],
         "code_id": pattern,
         "name": loser.name or catalogue().patterns_and_variants[pattern].name,
         "summary": text.companion_for(facts) if is_companion else loser.summary or text.summary,
-        "steps": [step.text for step in text.steps if step.applies(facts)],
+        "steps": [step.text for step in steps],
         "why": text.why,
         "outline": list(text.outline),
         "lock": lock_verdict(text.lock),
@@ -373,9 +374,18 @@ def pattern_view(
     if own_fix and own_fix.has_index:
         part["code"] |= {"migration": "", "schema_excerpt": ""}
     part["key_lines"] = key_lines(part, framework)
+    part |= _with_folded_steps(part, steps)
     if fix:
         part |= _texts_of(fix, pattern, facts)
     return with_php_names(part, [part])
+
+
+def _with_folded_steps(part: View, steps: list[Conditional]) -> View:
+    """Move each step that a comment on the first screen carries to the notes."""
+    pairs = zip(part["steps"], steps, strict=True)
+    folded = [renamed for renamed, step in pairs if step.is_folded(part["key_lines"])]
+    shown = [text for text in part["steps"] if text not in folded]
+    return {"steps": shown, "notes": [*folded, *part["notes"]]}
 
 
 def _fitted(

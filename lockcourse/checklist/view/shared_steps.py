@@ -9,11 +9,12 @@ the file's entries that applies to any of its code:
 
 `when` can test any fact, and `framework`, `database`, `recipe`, `variant` and `code`. That is a
 pattern's folder, "pull_requests/ID", "snippet", or "none" for advice without code.
+`folded_by` moves the step to the details if a comment on the first screen says all of it.
 `laravel.text` replaces `text` for Laravel, and likewise for the other fields.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path
@@ -33,6 +34,8 @@ class SharedStep(Conditional):
     details_only: bool = False
     #: Whether it is a one-time setup, which the first screen shows below the code.
     in_caption: bool = False
+    #: Further steps for the same code, which `folded_by` does not fold.
+    also: Sequence[str] = ()
 
 
 class ShownCode(NamedTuple):
@@ -77,7 +80,11 @@ def shared_steps(facts: Facts, shown: list[ShownCode]) -> list[SharedStep]:
         )
 
     firsts = (next(filter(applies, steps), None) for steps in topics().values())
-    return [step for step in firsts if step]
+    return [one for step in filter(None, firsts) for one in _with_further_steps(step)]
+
+
+def _with_further_steps(step: SharedStep) -> list[SharedStep]:
+    return [step, *(replace(step, text=text, folded_by="") for text in step.also)]
 
 
 def add_shared_steps(facts: Facts, shown: Shown, view: View) -> None:
@@ -87,5 +94,5 @@ def add_shared_steps(facts: Facts, shown: Shown, view: View) -> None:
             lead["caption"] = f"{lead['caption']} {step.text}".strip()
             continue
         view["steps"].append(step.text)
-        if not step.details_only:
+        if not (step.details_only or step.is_folded(lead["code"])):
             lead["steps"].append(step.text)

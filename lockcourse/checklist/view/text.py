@@ -3,7 +3,13 @@
 import textwrap
 from collections.abc import Iterable
 
-from lockcourse.checklist.view.lead import View, complete_blocks, listings, open_question_texts
+from lockcourse.checklist.view.lead import (
+    View,
+    complete_blocks,
+    listings,
+    open_question_texts,
+    step_groups,
+)
 from lockcourse.checklist.view.strings import strings
 from locklab.engine.model.formatting import fill
 
@@ -27,10 +33,12 @@ def first_screen_text(view: View) -> str:
     """What to change, and what to do about a Redis lock. Long code comes last."""
     lead = view["lead"]
     heading = [lead["title"], strings()["provisional"] if view["open_questions"] else ""]
+    steps, before_deploy = step_groups(lead)
     conditions = [
         _field("warning", *view["warnings"]),
-        _bullets(lead["steps"]),
+        _bullets(steps),
         *(_field("companion", f"{one['name']}. {one['text']}") for one in lead["companions"]),
+        _field("before_deploy", *before_deploy),
         _field("assumptions", *(one["text"] for one in view["assumptions"])),
     ]
     code = [*map(_code_block, lead["code"]), wrapped(lead["caption"], indent="")]

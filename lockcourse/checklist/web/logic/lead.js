@@ -62,6 +62,17 @@ function diffLead({ change, entry }, lock) {
   };
 }
 
+export function stepGroups({ steps }) {
+  const prefix = `${data.strings.labels.before_deploy}, `;
+  const once = steps.filter((step) => step.startsWith(prefix)).map((step) => step.slice(prefix.length));
+  return [steps.filter((step) => !step.startsWith(prefix)), once.map((step) => step[0].toUpperCase() + step.slice(1))];
+}
+
+// A port of Conditional.is_folded() in code/texts.py.
+export function isFolded({ folded_by: words }, blocks) {
+  return Boolean(words) && blocks.some(({ source }) => source.replace(/\n\+? *(?:\/\/|#|\*|--)? */g, " ").includes(words));
+}
+
 export const listings = (view) => (view.pull_request ? [] : view.parts.slice(view.lead.is_snippet ? 1 : 0));
 export const usesDatabase = ({ imports, source }) => /\b(db|DB|[Mm]odels|Doctrine)\b/.test(imports + source);
 

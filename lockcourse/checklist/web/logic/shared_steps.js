@@ -1,7 +1,7 @@
 // A port of view/shared_steps.py.
 import { holds } from "./case.js";
 import { data } from "./data.js";
-import { listings } from "./lead.js";
+import { isFolded, listings } from "./lead.js";
 
 export const listingCode = (part) => ({ code: part.code_id, source: part.code.source + part.code.classes, variant: part.variant });
 
@@ -16,7 +16,8 @@ export function sharedSteps(facts, shown) {
   const values = { ...facts, framework: facts.stack_framework, database: facts.stack_database, variant: "" };
   const appliesTo = (step, one) => holds(step.when, { ...values, ...one }) && new RegExp(step.matches).test(one.source);
   const applies = (step) => !step.except_in.includes(facts.recipe) && shown.some((one) => appliesTo(step, one));
-  return data.shared_steps.map((steps) => steps.find(applies)).filter(Boolean);
+  const withFurtherSteps = (step) => [step, ...step.also.map((text) => ({ ...step, text, folded_by: "" }))];
+  return data.shared_steps.map((steps) => steps.find(applies)).filter(Boolean).flatMap(withFurtherSteps);
 }
 
 export function addSharedSteps(facts, shown, view) {
@@ -26,6 +27,6 @@ export function addSharedSteps(facts, shown, view) {
       continue;
     }
     view.steps = [...view.steps, step.text];
-    if (!step.details_only) view.lead.steps = [...view.lead.steps, step.text];
+    if (!step.details_only && !isFolded(step, view.lead.code)) view.lead.steps = [...view.lead.steps, step.text];
   }
 }

@@ -1,6 +1,8 @@
 """Measure the first screens of the recipes' results.
 
-To list those over the limits: python -m tests.lockcourse.checklist.recipes.lengths [GROUP...]
+To list those with many steps, and report the lengths:
+
+    python -m tests.lockcourse.checklist.recipes.lengths [GROUP...]
 """
 
 import statistics
@@ -10,7 +12,7 @@ from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.recipes.paths import STACKS, paths
 
-#: Most screens have three. A condition that prevents data loss is never dropped to meet this.
+#: A screen with more is worth a second look. Never drop or hide a step that prevents a loss for it.
 MAX_STEPS = 6
 
 
@@ -38,20 +40,24 @@ def faults(view):
     lead = view["lead"]
     if not lead["cause"]:
         yield "no cause"
-    if len(lead["steps"]) > MAX_STEPS:
-        yield f"{len(lead['steps'])} steps"
     if len(set(lead["steps"])) < len(lead["steps"]):
         yield "a repeated step"
 
 
 if __name__ == "__main__":
-    lengths, reports = [], {}
+    sizes, reports = [], {}
     groups = sys.argv[1:] or catalogue().recipe_groups
     for recipe in catalogue().recipes.values():
         for answers, view in first_screens(recipe.id) if recipe.group in groups else ():
-            lengths.append(words(view))
-            for fault in faults(view):
-                reports.setdefault((recipe.id, view["lead"]["summary"][:50], fault), answers)
+            lead = view["lead"]
+            lines = sum(len(block["source"].splitlines()) for block in lead["code"])
+            sizes.append((words(view), len(lead["steps"]), lines))
+            if len(lead["steps"]) > MAX_STEPS:
+                count = f"{len(lead['steps'])} steps"
+                reports.setdefault((recipe.id, lead["summary"][:50], count), answers)
     for report, answers in reports.items():
         print(*report, answers["stack_framework"], answers["stack_database"], sep=" | ")
-    print(f"Median: {statistics.median(lengths)} words. Longest: {max(lengths)}.")
+    for unit, values in zip(
+        ("words", "steps", "lines of code"), zip(*sizes, strict=True), strict=True
+    ):
+        print(f"Median: {statistics.median(values)} {unit}. Longest: {max(values)}.")

@@ -1,4 +1,4 @@
-"""A result's first screen is short, and the rules of one operation never contradict each other."""
+"""A first screen is complete, and the rules of one operation never contradict each other."""
 
 import pytest
 
@@ -13,7 +13,7 @@ from tests.lockcourse.checklist.recipes.paths import STACK_FACTS, paths
 @pytest.mark.sample(8)
 @pytest.mark.slow
 @pytest.mark.parametrize("recipe", catalogue().recipes)
-def test_it_has_a_cause_and_few_steps(recipe):
+def test_it_has_a_cause_and_no_repeated_step(recipe):
     screens = list(first_screens(recipe))
     assert screens
     for answers, view in screens:
