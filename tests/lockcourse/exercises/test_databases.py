@@ -81,10 +81,13 @@ def spend_with(sql, *, catches=()):
     ("answer", "feedback"),
     [
         (spend_with("UPDAT customers SET credit = ? WHERE id = ?"), "Did you mean UPDATE?"),
-        (spend_with("UPDATE customers SET credit = credit - %s WHERE id = %s"), "as ?, not as %s"),
+        (spend_with("UPDATE customers SET credit = credit - %s WHERE id = %s"), "fell to -1"),
         (spend_with("INSERT IGNORE INTO customers VALUES (?, ?)"), "in PostgreSQL's dialect"),
         (spend_with("REPLACE INTO customers VALUES (?, ?)"), 'syntax error at or near "REPLACE"'),
-        (spend_with("SET autocommit = 0"), "Start each transaction with BEGIN"),
+        (
+            lambda me, *_: me.shared.db.execute("SET autocommit = 0"),
+            "Start each transaction with BEGIN",
+        ),
         (
             spend_with("UPDATE `customers` SET credit = ? WHERE id = ?", catches=Exception),
             "The database rejected an SQL statement",
