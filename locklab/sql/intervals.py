@@ -15,6 +15,7 @@ _UNITS_S = {
     "year": 366 * _DAY_S,
 }
 _INTERVAL = re.compile(rf"\b([0-9]{{1,9}})'? *({'|'.join(_UNITS_S)})", re.IGNORECASE)
+_SMALL_NUMBER = re.compile(r"\b[0-9]{1,3}\b")
 
 
 def intervals_s(sql: str) -> set[int]:
@@ -25,5 +26,9 @@ def intervals_s(sql: str) -> set[int]:
 
     >>> sorted(intervals_s("a < NOW() - INTERVAL 7 MINUTE OR b < now() - interval '2 days'"))
     [420, 172800]
+    >>> intervals_s("DATEDIFF(due, NOW()) = 10")
+    {864000}
     """
-    return {int(count) * _UNITS_S[unit.lower()] for count, unit in _INTERVAL.findall(sql)}
+    days = _SMALL_NUMBER.findall(sql) if "datediff" in sql.lower() else []
+    found = [*_INTERVAL.findall(sql), *((count, "day") for count in days)]
+    return {int(count) * _UNITS_S[unit.lower()] for count, unit in found}

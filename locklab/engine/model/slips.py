@@ -76,6 +76,11 @@ class Slip(NamedTuple):
     line: str
 
     @property
+    def depends_on_data(self) -> bool:
+        """Whether the same line can work with other data, such as an item that is still there."""
+        return "NoneType" in self.error or self.error.startswith(("Index", "Key", "Value"))
+
+    @property
     def advice(self) -> str:
         text = f"{self.error}\n{self.line}"
         return next((advice for error, advice in _ADVICE.items() if re.search(error, text)), "")

@@ -2,14 +2,16 @@
 
 The real classes are implemented in C and cannot be patched, so workers see subclasses instead.
 Their constructors return instances of the real classes, and `isinstance` accepts those instances.
-Outside a worker, they read the real clock.
+Outside a worker, a setup or a check, they read the real clock.
 """
 
 from __future__ import annotations
 
 import builtins
+import contextlib
 import datetime
 import sys
+from collections.abc import Iterator
 from datetime import date as real_date
 from datetime import datetime as real_datetime
 from types import FrameType, ModuleType
@@ -35,12 +37,24 @@ def read_ms(process: Process, depth: int) -> int:
     return process.now_ms if is_instrumentation(sys._getframe(depth + 1)) else process.read_clock()
 
 
+@contextlib.contextmanager
+def stopped_at(now_ms: int | None) -> Iterator[None]:
+    """Give a setup or a check this virtual time, which its SQL has too. None is the real time."""
+    variables = vars(getcurrent())
+    outer, variables["stopped_at_ms"] = variables.get("stopped_at_ms"), now_ms
+    try:
+        yield
+    finally:
+        variables["stopped_at_ms"] = outer
+
+
 def _now(zone: datetime.tzinfo | None) -> real_datetime:
-    """Return the virtual time inside a worker, and the real time elsewhere."""
+    """Return the virtual time inside a worker or `stopped_at`, and the real time elsewhere."""
     process = getattr(getcurrent(), "process", None)
-    if process is None:
+    now_ms = read_ms(process, depth=2) if process else vars(getcurrent()).get("stopped_at_ms")
+    if now_ms is None:
         return real_datetime.now(zone)
-    ms = start_s() * 1000 + read_ms(process, depth=2)
+    ms = start_s() * 1000 + now_ms
     utc = real_datetime(1970, 1, 1, tzinfo=datetime.UTC) + datetime.timedelta(milliseconds=ms)
     return utc.astimezone(zone) if zone else utc.astimezone().replace(tzinfo=None)
 

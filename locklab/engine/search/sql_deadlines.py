@@ -4,10 +4,10 @@ The server computes the cutoff in `created_at < NOW() - INTERVAL 15 MINUTE`, so 
 Two experiments find such times, on the data after each step of each worker's solo run:
 
 1. A statement that compares the server's clock is tried at many later times. Each change in its
-   reply is a deadline. The times include every stored time plus or minus the statement's own
-   intervals, so a short period such as "three days before the renewal" is found too.
-2. A worker that reads any clock is run after the last known deadline, and again after 400 days. If
-   it acts differently, it compares times in Python, or passes them as parameters.
+   reply or in the rows that it leaves is a deadline. The times include every stored time plus or
+   minus the statement's own intervals, so "three days before the renewal" is found too.
+2. A worker is run after 400 days, and some whole days before or after each stored time. If it acts
+   as it does at no known deadline, it compares times in Python, or passes them as parameters.
 
 If a statement compares the clock, day 400 is a deadline too. It stands for the changes that happen
 only in data that no solo run leaves.
@@ -22,7 +22,7 @@ from __future__ import annotations
 import bisect
 import functools
 import itertools
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 
 from locklab.engine.model import shapes
 from locklab.engine.model.commands import Command, ServerReply
@@ -37,6 +37,7 @@ from locklab.sql.value_use import interpreted_part
 
 #: The extra 61 minutes also change the hour and the minute.
 _LONG_DELAYS_MS = [(days * DAY_S + 3_660) * 1_000 for days in (31, 93, 400)]
+_DAYS_MS = [days * DAY_S * 1_000 for days in (1, 2, 3, 4, 5, 6, 7, 10, 14, 30)]
 _CHANGES_MAX = 4  # for one statement on one state of the data
 _PAST_TIMES_MAX = 3
 _STEPS_MAX = 100
@@ -56,7 +57,7 @@ def has_matched(reply: bytes) -> bool:
 
 def last_deadlines() -> set[int]:
     """Return day 400, unless that is too close to 2038, where MySQL's TIMESTAMP ends."""
-    return set(filter(_is_usable, _LONG_DELAYS_MS[-1:]))
+    return set(_usable_after(0, _LONG_DELAYS_MS[-1:]))
 
 
 class SqlDeadlines:
@@ -80,16 +81,14 @@ class SqlDeadlines:
         # While a transaction is open, a statement might have to wait.
         self._states = [state for state in states if not self._stores.has_sql_session(state)]
         self._run = functools.cache(self._run_alone)
+        self._tried_anchors = {worker: set[int]() for worker in workers}
 
     def find(self, known: StoredDeadlines) -> set[int]:
         """Return the deadlines to add to those that are `known`."""
         comparisons = self._comparisons()
-        found = {ms for command in comparisons for ms in self._reply_changes(command)}
-        known = known.with_times(found)
+        found = {ms for command in comparisons for ms in self._statement_changes(command)}
         for worker, state in itertools.product(self._workers, self._states):
-            if (change_ms := self._later_change(worker, state, known)) is not None:
-                found.add(change_ms)
-                known = known.with_times({change_ms})
+            found.update(self._worker_changes(worker, state, known.with_times(found)))
         return found | last_deadlines() if comparisons else found
 
     def _comparisons(self) -> list[Command]:
@@ -103,49 +102,57 @@ class SqlDeadlines:
                         distinct[command.store, command.argvs] = command
         return list(distinct.values())
 
-    def _reply_changes(self, command: Command) -> Iterator[int]:
+    def _statement_changes(self, command: Command) -> Iterator[int]:
         stores = self._stores
         distinct = {
             (stores.now_ms(state), stores.snapshot_of(state, command.store).fingerprint): state
             for state in reversed(self._states)
         }
+        lengths_ms = [1_000 * length for length in intervals_s(shapes.command_text(command))]
+        offsets_ms = [0, *lengths_ms, *(-length for length in lengths_ms)]
         for state in distinct.values():
-            times = self._times_to_try(command, state)
-            replies = [_matches(stores.try_at(state, command, ms).reply) for ms in times]
-            changes = _changes(times, replies)
-            if len(changes) > _CHANGES_MAX:  # The rows contain the time, so only count them.
-                changes = _changes(times, [reply.partition(b"\r\n")[0] for reply in replies])
-            yield from changes[:_CHANGES_MAX]
+            now_ms = stores.now_ms(state)
+            near = map(sum, itertools.product(_anchors(stores.contents(state)), offsets_ms))
+            delayed = (now_ms + delay for delay in self._delays_ms)
+            times = [now_ms, *_usable_after(now_ms, {*near, *delayed})]
+            effects = [stores.try_at(state, command, ms) for ms in times]
+            replies = [_matches(effect.reply) for effect in effects]
+            row_counts = [reply.partition(b"\r\n")[0] for reply in replies]
+            data = [_timeless_rows(stores.contents(effect.store_state)) for effect in effects]
+            for values in (replies, row_counts, data):
+                # Whatever changes more often is computed from the time, such as an age.
+                if len(changes := _changes(times, values)) <= _CHANGES_MAX:
+                    yield from changes
 
-    def _times_to_try(self, command: Command, state: int) -> list[int]:
-        now_ms, lengths_s = self._stores.now_ms(state), intervals_s(shapes.command_text(command))
-        offsets_ms = {0, *(sign * 1_000 * length for length in lengths_s for sign in (1, -1))}
-        anchors = _just_after_stored_times(self._stores.contents(state))
-        times = {now_ms + delay for delay in self._delays_ms}
-        times.update(map(sum, itertools.product(anchors, offsets_ms)))
-        return [now_ms, *sorted(ms for ms in times if ms > now_ms and _is_usable(ms))]
-
-    def _later_change(self, worker: str, state: int, known: StoredDeadlines) -> int | None:
-        """Return when a worker starts to act differently, after every known deadline."""
-        stores, last = self._stores, state
-        for _ in range(_STEPS_MAX):
-            if (next_ms := stores.next_deadline(last, known)) is None:
-                break
-            last = stores.advance_time(last, next_ms).store_state
-        last_ms = stores.now_ms(last)
-        delayed = (stores.now_ms(state) + delay for delay in self._delays_ms)
-        times = [ms for ms in delayed if ms > last_ms and _is_usable(ms)]
+    def _worker_changes(self, worker: str, state: int, known: StoredDeadlines) -> Iterator[int]:
+        """Yield times at which a worker acts as it does at none of the known deadlines."""
 
         def behavior(at_ms: int) -> Hashable:
             replies, ending = self._run(worker, state, at_ms)
             return ending, *((shapes.outline(sent), has_matched(reply)) for sent, reply in replies)
 
-        def has_changed(at_ms: int) -> bool:
-            return behavior(at_ms) != behavior(last_ms)
+        stops = list(itertools.islice(self._stops(state, known), _STEPS_MAX))
+        delayed = _usable_after(stops[-1], (stops[0] + delay for delay in self._delays_ms))
+        if delayed and behavior(delayed[-1]) != (last := behavior(stops[-1])):
+            stops.append(
+                delayed[bisect.bisect(delayed, False, key=lambda ms: behavior(ms) != last)]
+            )
+            yield stops[-1]
+        # A period can also end again. Trying each day is slow, so do it once for each stored time.
+        anchors = _anchors(self._stores.contents(state)) - self._tried_anchors[worker]
+        self._tried_anchors[worker] |= anchors
+        days = (ms + (-day if ms > stops[0] + 1_000 else day) for ms in anchors for day in _DAYS_MS)
+        for at_ms in _usable_after(stops[0], days):
+            if all(behavior(at_ms) != behavior(stop) for stop in stops):
+                stops.append(at_ms)
+                yield at_ms
 
-        if not (times and has_changed(times[-1])):
-            return None
-        return times[bisect.bisect_left(times, True, key=has_changed)]
+    def _stops(self, state: int, known: StoredDeadlines) -> Iterator[int]:
+        """Yield the time of a state, and each deadline after it if no worker takes a step."""
+        yield self._stores.now_ms(state)
+        while (next_ms := self._stores.next_deadline(state, known)) is not None:
+            state = self._stores.advance_time(state, next_ms).store_state
+            yield next_ms
 
     def _run_alone(
         self, worker: str, state: int, at_ms: int
@@ -165,8 +172,13 @@ class SqlDeadlines:
         return replies, ending
 
 
-def _is_usable(at_ms: int) -> bool:
-    return is_usable_start(start_s() + at_ms // 1_000)
+def _usable_after(now_ms: int, times_ms: Iterable[int]) -> list[int]:
+    """Sort the later times, without distant ones near 2038, where MySQL's TIMESTAMP ends."""
+    return sorted(
+        ms
+        for ms in set(times_ms)
+        if ms > now_ms and (ms <= _DAYS_MS[-1] or is_usable_start(start_s() + ms // 1_000))
+    )
 
 
 def _matches(reply: object) -> bytes:
@@ -176,14 +188,19 @@ def _matches(reply: object) -> bytes:
     return b":1\r\n" if reply.startswith(b":0") and has_matched(reply) else reply[:]
 
 
-def _changes(times: Sequence[int], values: Sequence[bytes]) -> list[int]:
+def _changes(times: Sequence[int], values: Sequence[object]) -> list[int]:
     pairs = zip(times[1:], itertools.pairwise(values), strict=True)
     return [ms for ms, (old, new) in pairs if old != new]
 
 
-def _just_after_stored_times(contents: Contents) -> set[int]:
+def _anchors(contents: Contents) -> set[int]:
     """Return the second after a few future times in the data, and after the latest past ones."""
     stored = {date.ms for key in overlay(contents).values() for date in dates(key.text)}
     past = sorted(ms for ms in stored if ms <= 0)[-_PAST_TIMES_MAX:]
     future = ((seconds - start_s()) * 1_000 for seconds in later_starts(contents))
     return {*future, *(ms + 1_000 for ms in past)}
+
+
+def _timeless_rows(contents: Contents) -> Hashable:
+    rows = ((name, key.text) for name, key in overlay(contents).items() if key.row)
+    return frozenset((name, shapes.without_times(text)) for name, text in rows)

@@ -5,16 +5,19 @@ shortest failing schedule may be `t A B`: two days pass, and then nobody sends i
 race in which both workers send it, and it still fails after that race has been fixed.
 
 So the workers are also run one at a time, with pauses anywhere. A failure *needs only time* if it
-has a pause, and if those runs lead to the same message and to the same data. Any other failure is
-shown first. This only chooses among the failing schedules, and never changes a verdict.
+has a pause, and if those runs lead to the same message and the same data, and let as many workers
+end in the same way. Any other failure is shown first. This only chooses among the failing
+schedules, and never changes a verdict.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Hashable
 from typing import NamedTuple
 
 from locklab.engine.model import shapes
+from locklab.engine.model.commands import Command
 from locklab.engine.model.contents import overlay
 from locklab.engine.model.schedule import Move, Schedule
 from locklab.engine.search.breadth_first import best_schedule
@@ -47,6 +50,7 @@ class TimeAlone:
         self._space, self._final_violation = space, final_violation
         self._serial_messages: set[str | None] = set()
         self._serial_data: set[Hashable] = set()
+        self._serial_endings: Counter[str] = Counter()  # the most workers that had each
 
     def failure_to_show(self, shortest: Schedule) -> Failure:
         """Return the shortest race if there is one, and otherwise a failure without an overlap."""
@@ -74,6 +78,7 @@ class TimeAlone:
             if not self._running(state):
                 self._serial_data.add(self._data(state))
                 self._serial_messages.add(self._message(state))
+                self._serial_endings |= self._endings(state)
             new = {after for _, after in self._one_at_a_time(state)} - seen
             seen |= new
             pending += new
@@ -82,7 +87,11 @@ class TimeAlone:
         if state[MONITOR_STATE] == VIOLATED:
             return True
         message = self._message(state)
-        return message is not None and not (
+        if message is None:
+            return False
+        # An ending that no serial run has, such as "busy", is no sign of a second winner.
+        surplus = (self._endings(state) - self._serial_endings).keys() & self._serial_endings.keys()
+        return bool(surplus) or not (
             self._space.budgets.has_paused(state[BUDGET])
             and message in self._serial_messages
             and self._data(state) in self._serial_data
@@ -97,9 +106,18 @@ class TimeAlone:
         ]
 
     def _running(self, state: State) -> list[str]:
-        """Return the workers that have taken a step, and have not ended."""
+        """Return the workers that have sent a command, and have not ended."""
         nodes = (self._space.reply_tree.nodes[local] for local in state[WORKERS:])
-        return [node.worker for node in nodes if node.parent and not node.ended]
+        return [
+            node.worker
+            for node in nodes
+            if not node.ended
+            and any(isinstance(each.pending, Command) for each in node.path()[:-1])
+        ]
+
+    def _endings(self, state: State) -> Counter[str]:
+        nodes = (self._space.reply_tree.nodes[local] for local in state[WORKERS:])
+        return Counter(str(node.ended) for node in nodes if node.ended)
 
     def _message(self, state: State) -> str | None:
         """Return the violation of a final-state check, if the schedule ends here with one."""
@@ -108,13 +126,9 @@ class TimeAlone:
         return self._final_violation(state)
 
     def _data(self, state: State) -> Hashable:
-        """Return the data without what a pause changes anyway: times, and keys with a TTL."""
+        """Return the data without its times, which a pause changes anyway."""
         contents = overlay(self._space.store_states.contents(state[STORE_STATE]))
-        return frozenset(
-            (name, shapes.without_times(key.text))
-            for name, key in contents.items()
-            if key.expires_at_ms is None
-        )
+        return frozenset((name, shapes.without_times(key.text)) for name, key in contents.items())
 
     def _simplest(self, successors: Successors, is_end: Callable[[State], bool]) -> Schedule | None:
         path = shortest_path(self._space.start, successors, is_end)

@@ -17,8 +17,11 @@ from locklab.engine.model.commands import Command
 from locklab.engine.model.lazy import MemoTable
 from locklab.engine.model.slips import Slip, slip_in
 from locklab.engine.model.verdict import Doubt, Reason
-from locklab.engine.search.state_space import BUDGET, WORKERS, State, StateSpace
+from locklab.engine.search.solo import Sleep, run_alone
+from locklab.engine.search.state_space import BUDGET, STORE_STATE, WORKERS, State, StateSpace
 from locklab.engine.soundness.failing_workers import constant_failures
+
+_STEPS_MAX = 1_000
 
 
 class ConstantSlips:
@@ -54,7 +57,18 @@ class ConstantSlips:
         common = self._common.get(False, frozenset())
         if common and any(node.sleep_ms for node in self._space.reply_tree.nodes):
             common &= self._common.get(True, common)
-        return min(common, default=None)
+        return min(filter(self._needs_no_other_worker, common), default=None)
+
+    def _needs_no_other_worker(self, slip: Slip) -> bool:
+        """A worker that comes second may find the data gone, and then its error is no typo."""
+        if not slip.depends_on_data:
+            return True
+        space, start = self._space, self._space.start[STORE_STATE]
+        return any(
+            slip in self._slips_at[step.local]
+            for worker in space.worker_names
+            for step in run_alone(space, worker, start, limit=_STEPS_MAX, sleep=Sleep.AS_IN_SEARCH)
+        )
 
     def doubt(self, slip: Slip, evidence: Evidence) -> Doubt:
         """Name the worker that always fails or, if that depends on the schedule, the candidates."""

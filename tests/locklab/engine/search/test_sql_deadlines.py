@@ -158,6 +158,24 @@ def by_fetched_clock(me):
     return me.shared.db.execute(CANCEL + "UNIX_TIMESTAMP(at) < ?", now - 900).rowcount
 
 
+def due_in_three_days(me):
+    return me.shared.db.execute(CANCEL + "DATE(at) = ?", date.today() + timedelta(3)).rowcount
+
+
+def counts_the_days(me):
+    due = me.shared.db.execute("SELECT COUNT(*) FROM orders WHERE DATEDIFF(at, NOW()) = 9").value
+    return due and script(CANCEL + "true")(me)
+
+
+def in_stages(me):
+    me.shared.db.execute(
+        "UPDATE orders SET status = CASE WHEN at < NOW() - INTERVAL 30 DAY THEN 'archived' "
+        f"WHEN status = 'new' AND {OLD} THEN 'gone' ELSE status END"
+    )
+    return me.shared.db.execute("SELECT status FROM orders").value == "gone"
+
+
+DUE_LATER = an_order(at="NOW() + INTERVAL 20 DAY")
 IN_TRANSACTION = "BEGIN", f"SELECT 1 FROM orders WHERE {OLD} FOR UPDATE", CANCEL + "true", "COMMIT"
 VIEW = f"CREATE VIEW due AS SELECT id FROM orders WHERE {OLD}"
 
@@ -167,6 +185,9 @@ VIEW = f"CREATE VIEW due AS SELECT id FROM orders WHERE {OLD}"
     [
         case("python", in_python, None, in_ci=True),
         case("parameter", by_parameter, None),
+        case("period", due_in_three_days, DUE_LATER, in_ci=True),
+        case("count", counts_the_days, DUE_LATER),
+        case("stages", in_stages, None, in_ci=True),
         case("fetched", by_fetched_clock, None),
         case("transaction", script(*IN_TRANSACTION), None),
         case("transaction-pg", script(*IN_TRANSACTION), an_order(postgres)),
@@ -210,10 +231,28 @@ def test_a_comparison_that_only_a_race_reaches_gets_a_pause():
     assert "deadline=" in result.counterexample.trace.call
 
 
+@pytest.mark.repeat
+def test_a_start_just_before_2038_still_gets_its_early_deadlines():
+    assert against_payment(script(CANCEL + OLD), start="2037-06-01").verdict == "violated"
+
+
 def test_two_ages_in_a_row_need_a_second_pause():
     touch = "UPDATE orders SET at = NOW() WHERE at < NOW() - INTERVAL 1 HOUR"
     result = against_payment(script(touch, CANCEL + OLD))
     assert (result.verdict, result.cause.retry_with) == ("undecided", {"pauses": 2})
+
+
+def test_the_setup_and_the_invariant_have_the_same_clock_as_their_sql():
+    def setup(lab):
+        an_order()(lab)
+        lab.shared.db.execute("UPDATE orders SET at = ?", datetime.now() + timedelta(hours=1))
+
+    def on_time(lab):
+        assert lab.shared.db.execute("SELECT NOW()").value == str(datetime.now())
+        return "late" if lab.shared.db.execute("SELECT at < NOW() FROM orders").value else None
+
+    trace = explore(script(*PAY, "SELECT NOW()"), setup=setup, check=on_time).counterexample.trace
+    assert trace.steps[-1].at_ms == 3_601_000
 
 
 def not_tried(result):

@@ -76,6 +76,30 @@ def test_a_repeat_after_the_workers_own_sleep_is_not_blamed_on_time():
     assert not explore(worker, check=one_email).counterexample.needs_only_time
 
 
+def test_workers_that_sleep_first_do_not_count_as_one_at_a_time():
+    def worker(me):
+        me.sleep(1)
+        locked(me)
+
+    result = explore(worker, setup=lambda lab: lab.redis.set("due", 1), check=one_email)
+    assert (result.verdict, result.counterexample.needs_only_time) == ("violated", False)
+
+
+def test_a_second_winner_is_a_race_although_the_message_and_the_data_are_the_same():
+    def worker(me):
+        if me.redis.set("lock", me.name, nx=True, ex=10):
+            is_due = bool(me.redis.get("due"))
+            me.redis.delete("due", "lock")
+            return is_due
+        return False
+
+    def one_winner(lab):
+        return None if sum(lab.returned.values()) == 1 else "there is not exactly one winner"
+
+    trace = explore(worker, setup=due_for_two_days, check=one_winner).counterexample.trace
+    assert [outcome.value for outcome in trace.pending.values()] == [True, True]
+
+
 def test_a_search_that_stopped_early_does_not_rule_out_a_race():
     result = explore(racy, setup=due_for_two_days, check=one_email, first=True)
     assert not result.counterexample.needs_only_time

@@ -65,6 +65,17 @@ def test_a_consumer_that_overtakes_its_producer_is_a_race(delay_s):
     assert 'int(me.redis.get("input"))' in first_line
 
 
+def test_an_error_of_whoever_finds_the_data_gone_keeps_the_verdict():
+    def setup(lab):
+        lab.redis.rpush("jobs", 2)
+
+    def worker(me):
+        me.redis.incr("n", int(me.redis.lpop("jobs")))
+
+    assert explore(worker, setup=setup, check=counted_twice).verdict == HOLDS
+    assert explore(worker, check=counted_twice).slips  # There never was a job.
+
+
 def test_a_search_that_stops_early_keeps_its_verdict_and_names_the_error():
     result = explore(typo, check=counted_twice, first=True)
     assert result.verdict == "violated"
