@@ -5,13 +5,14 @@ shortest failing schedule may be `t A B`: two days pass, and then nobody sends i
 race in which both workers send it, and it still fails after that race has been fixed.
 
 So the workers are also run one at a time, with pauses anywhere. A failure *needs only time* if it
-has a pause, and if those runs lead to the same message and the same data, and let as many workers
-end in the same way. Any other failure is shown first. This only chooses among the failing
+has a pause, and if those runs lead as early to the same message and the same data, and let as many
+workers end in the same way. Any other failure is shown first. This only chooses among the failing
 schedules, and never changes a verdict.
 """
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Callable, Hashable
 from typing import NamedTuple
@@ -48,12 +49,12 @@ class TimeAlone:
 
     def __init__(self, space: StateSpace, final_violation: Callable[[State], str | None]) -> None:
         self._space, self._final_violation = space, final_violation
-        self._serial_messages: set[str | None] = set()
+        self._serial_failures: dict[str, int] = {}  # the earliest time for each message, in ms
         self._serial_data: set[Hashable] = set()
         self._serial_endings: Counter[str] = Counter()  # the most workers that had each
 
     def failure_to_show(self, shortest: Schedule) -> Failure:
-        """Return the shortest race if there is one, and otherwise a failure without an overlap."""
+        """Return the shortest race if there is one, and otherwise the earliest serial failure."""
         space, state, has_stall = self._space, self._space.start, False
         for move in shortest:
             # A time step in which a worker wakes up is only that worker's own sleep.
@@ -66,8 +67,11 @@ class TimeAlone:
             return Failure(shortest)
         if race := self._simplest(space.successors, self._is_race):
             return Failure(race)
-        message = self._message(state)
-        serial = self._simplest(self._one_at_a_time, lambda end: self._message(end) == message)
+        first_ms = min(self._serial_failures.values())
+        serial = self._simplest(
+            self._one_at_a_time,
+            lambda end: self._now_ms(end) == first_ms and self._message(end) is not None,
+        )
         return Failure(serial or shortest, needs_only_time=True)
 
     def _run_serially(self) -> None:
@@ -77,8 +81,10 @@ class TimeAlone:
             state = pending.pop()
             if not self._running(state):
                 self._serial_data.add(self._data(state))
-                self._serial_messages.add(self._message(state))
                 self._serial_endings |= self._endings(state)
+            if (message := self._message(state)) is not None:
+                known_ms = self._serial_failures.get(message, self._now_ms(state))
+                self._serial_failures[message] = min(known_ms, self._now_ms(state))
             new = {after for _, after in self._one_at_a_time(state)} - seen
             seen |= new
             pending += new
@@ -93,7 +99,7 @@ class TimeAlone:
         surplus = (self._endings(state) - self._serial_endings).keys() & self._serial_endings.keys()
         return bool(surplus) or not (
             self._space.budgets.has_paused(state[BUDGET])
-            and message in self._serial_messages
+            and self._now_ms(state) >= self._serial_failures.get(message, math.inf)
             and self._data(state) in self._serial_data
         )
 
@@ -114,6 +120,9 @@ class TimeAlone:
             if not node.ended
             and any(isinstance(each.pending, Command) for each in node.path()[:-1])
         ]
+
+    def _now_ms(self, state: State) -> int:
+        return self._space.store_states.now_ms(state[STORE_STATE])
 
     def _endings(self, state: State) -> Counter[str]:
         nodes = (self._space.reply_tree.nodes[local] for local in state[WORKERS:])

@@ -56,9 +56,25 @@ def test_the_fix_fails_only_through_time_and_the_report_says_how_to_leave_that_o
     result = explore(fixed, setup=due_for_two_days, check=one_email)
     assert (result.verdict, str(result.counterexample.schedule)) == ("violated", "t A B")
     assert NOTE in result.outline()[2][0]
-    assert "pauses=0" in result.outline()[2][0]
-    without = explore(fixed, setup=due_for_two_days, check=one_email, pauses=0)
-    assert without.verdict == "holds within bounds"
+    assert "lab.now_ms >= 172_800_001" in result.outline()[2][0]
+
+    def while_due(lab):
+        return None if lab.now_ms >= 172_800_001 else one_email(lab)
+
+    assert explore(fixed, setup=due_for_two_days, check=while_due).verdict == "holds within bounds"
+    assert explore(locked, setup=due_for_two_days, check=while_due).verdict == "violated"
+
+
+def test_the_same_result_is_a_race_if_it_comes_sooner_than_time_alone_allows():
+    def once_a_day(me):
+        if me.redis.set("lock", me.name, nx=True, ex=10):
+            if not me.redis.get("cooldown"):
+                me.redis.set("cooldown", 1, ex=86_400)
+                me.redis.incr("emails")
+            me.redis.delete("lock")
+
+    failure = explore(once_a_day, check=one_email).counterexample
+    assert (failure.trace.steps[-1].at_ms, failure.needs_only_time) == (10_001, False)
 
 
 def test_a_crash_with_the_same_result_is_not_blamed_on_time():
