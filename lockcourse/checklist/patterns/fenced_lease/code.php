@@ -102,6 +102,9 @@ function fencedWrite(\PDO $db, string $name, int $token, callable $write): mixed
             throw new \RuntimeException("The lease on $name was lost. Stop this run.");
         }
         // $write() saves your batch. The lease's row stays locked, so no takeover can intervene.
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         if (($result = $write()) === false) {
             throw new \RuntimeException('The write failed, so it was rolled back.');
         }

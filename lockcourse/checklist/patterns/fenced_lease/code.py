@@ -93,6 +93,9 @@ def fenced_write(db, name, token, write):
         if cursor.rowcount == 0:
             raise RuntimeError(f"The lease on {name} was lost. Stop this run.")
         # write() saves your batch. The lease's row stays locked, so no takeover can intervene.
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         if (result := write()) is False:
             raise RuntimeError("The write failed, so it was rolled back.")
         return result

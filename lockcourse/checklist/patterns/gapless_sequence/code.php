@@ -13,7 +13,10 @@ function issueInvoice(\PDO $db, string $series, int $orderId): int
         try {
             $db->prepare('INSERT INTO invoices (order_id, series, number) VALUES (?, ?, ?)')
                 ->execute([$orderId, $series, $number]);
-            return $number; // The invoice is new. Save its lines before you return.
+            // {{once_here}}
+            // That includes the invoice's lines.
+            // {{lock_parents}}
+            return $number;
         } catch (\PDOException $error) {
             if ($error->errorInfo[1] !== 1062) { // ER_DUP_ENTRY
                 throw $error;
@@ -30,7 +33,9 @@ function issueInvoice(\PDO $db, string $series, int $orderId): int
         );
         $insert->execute([$orderId, $series, $number]);
         if ($insert->rowCount() === 1) {
-            return $number; // The invoice is new. Save its lines before you return.
+            // {{once_here}}
+            // That includes the invoice's lines.
+            return $number;
         }
         $select = $db->prepare('SELECT number FROM invoices WHERE series = ? AND order_id = ?');
         // endif

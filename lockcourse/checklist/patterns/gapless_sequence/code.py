@@ -20,7 +20,10 @@ def issue_invoice(db, series, order_id):
                 "INSERT INTO invoices (order_id, series, number) VALUES (%s, %s, %s)",
                 (order_id, series, number),
             )
-            return number  # The invoice is new. Save its lines before you return.
+            # {{once_here}}
+            # That includes the invoice's lines.
+            # {{lock_parents}}
+            return number
         except IntegrityError as error:
             if error.args[0] != ER.DUP_ENTRY:
                 raise
@@ -36,7 +39,9 @@ def issue_invoice(db, series, order_id):
             (order_id, series, number),
         )
         if cursor.rowcount == 1:
-            return number  # The invoice is new. Save its lines before you return.
+            # {{once_here}}
+            # That includes the invoice's lines.
+            return number
         cursor.execute(
             "SELECT number FROM invoices WHERE series = %s AND order_id = %s", (series, order_id)
         )

@@ -31,7 +31,12 @@ def issue_invoice(series, order_id):
     invoice, created = Invoice.objects.get_or_create(
         order_id=order_id, defaults={"series": series, "number": counter.last_number + 1}
     )
-    if created:  # Save the invoice's lines here too.
+    if created:
+        # {{once_here}}
+        # That includes the invoice's lines.
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         counter.last_number += 1
         counter.save()
     if invoice.series != series:

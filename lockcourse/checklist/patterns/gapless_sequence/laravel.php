@@ -34,7 +34,12 @@ function issueInvoice(string $series, int $orderId): int
             ['order_id' => $orderId],
             ['series' => $series, 'number' => $last + 1],
         ));
-        if ($invoice->wasRecentlyCreated) { // Save the invoice's lines here too.
+        if ($invoice->wasRecentlyCreated) {
+            // {{once_here}}
+            // That includes the invoice's lines.
+            // if mysql mariadb
+            // {{lock_parents}}
+            // endif
             DB::table('number_series')->where($key)->increment('last_number');
         }
         throw_if($invoice->series !== $series, 'The order has an invoice in another series.');

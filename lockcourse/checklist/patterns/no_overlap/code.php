@@ -6,7 +6,10 @@ require_once __DIR__ . '/../../code/includes/transaction.php';
 const HOLD_SECONDS = 900; // Longer than the payment page stays valid.
 // endif
 
-/** Returns false if the period is taken. $onBooked runs in a new booking's transaction. */
+/**
+ * Returns false if the period is taken. $onBooked runs in a new booking's transaction.
+ * {{once_in_callback}}
+ */
 function bookRoom(
     \PDO $db, string $bookingId, int $roomId, int $start, int $end,
     ?callable $onBooked = null,
@@ -18,7 +21,8 @@ function bookRoom(
     if ($db->inTransaction()) {
         throw new \LogicException('Do not call this inside a transaction.');
     }
-    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
+    // {{read_committed}}
+    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     // endif
     return transaction($db, function () use ($db, $bookingId, $roomId, $start, $end, $onBooked) {
         // if postgresql
@@ -81,6 +85,9 @@ function bookRoom(
         if (!is_numeric($latest->fetchColumn())) {
             throw new \LogicException('starts_at and ends_at must be integer columns.');
         }
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         if ($onBooked && $onBooked() === false) {
             throw new \RuntimeException('The booking was not saved.');
         }
@@ -90,7 +97,10 @@ function bookRoom(
 
 // if hold
 // supporting code
-/** Returns false if the hold was cancelled first. $save runs once, in the transaction. */
+/**
+ * Returns false if the hold was cancelled first. $save runs once, in the transaction.
+ * {{once_in_callback}}
+ */
 function confirmBooking(\PDO $db, string $bookingId, callable $save): bool
 {
     return transaction($db, function () use ($db, $bookingId, $save) {

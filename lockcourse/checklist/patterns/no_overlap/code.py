@@ -15,12 +15,14 @@ HOLD_SECONDS = 900  # Longer than the payment page stays valid.
 
 def book_room(db, booking_id, room_id, start, end, on_booked=None):
     """Return False if the period is taken. `on_booked()` runs in a new booking's transaction."""
+    # {{once_in_callback}}
     if start >= end:  # Both are Unix seconds.
         raise ValueError("The booking must end after it starts.")
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     # if mysql mariadb
-    with closing(db.cursor()) as cursor:  # This applies to the next transaction only.
+    # {{read_committed}}
+    with closing(db.cursor()) as cursor:
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
     # endif
     with transaction(db) as cursor:
@@ -83,6 +85,9 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
         cursor.execute("SELECT MAX(ends_at) FROM bookings WHERE room_id = %s", (room_id,))
         if not isinstance(cursor.fetchone()[0], int):
             raise TypeError("starts_at and ends_at must be integer columns.")
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         if on_booked and on_booked() is False:
             raise RuntimeError("The booking was not saved.")
         return True
@@ -92,6 +97,7 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
 # supporting code
 def confirm_booking(db, booking_id, save):
     """Return False if the hold was cancelled first. `save` runs once, in the transaction."""
+    # {{once_in_callback}}
     with transaction(db) as cursor:
         cursor.execute(
             "UPDATE bookings SET held_until = NULL"

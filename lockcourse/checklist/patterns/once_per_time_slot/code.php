@@ -16,6 +16,9 @@ function runDueSlots(\PDO $db, string $name, string $period, callable $work): vo
         try {
             transaction($db, function () use ($db, $name, $period, $slot, $work) {
                 // Only one run records the slot and does the work. Keep it short, and on $db.
+                // if mysql mariadb
+                // {{lock_parents}}
+                // endif
                 if (recordSlot($db, $name, $slot, $period) && $work($slot) === false) {
                     throw new \RuntimeException("$name failed, so its slot stays due.");
                 }

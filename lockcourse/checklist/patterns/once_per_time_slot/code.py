@@ -19,6 +19,9 @@ def run_due_slots(db, name, period, work):
         try:
             with transaction(db):
                 # Only one run records the slot and does the work. Keep it short, and on `db`.
+                # if mysql mariadb
+                # {{lock_parents}}
+                # endif
                 if record_slot(db, name, slot, period) and work(slot) is False:
                     raise RuntimeError(f"{name} failed, so its slot stays due.")
         except Exception:

@@ -22,6 +22,9 @@ def run_due_slots(name, period, work):
             with transaction.atomic():
                 if record_slot(name, slot, period):
                     # Only one run gets here. Keep the work short, and in this database.
+                    # if mysql mariadb
+                    # {{lock_parents}}
+                    # endif
                     result = work(slot)
                     if result is False or transaction.get_rollback():
                         raise RuntimeError(f"{name} failed, so its slot stays due.")

@@ -19,6 +19,9 @@ function runDueSlots(string $name, string $period, callable $work): void
             DB::transaction(function () use ($name, $period, $slot, $work) {
                 if (recordSlot($name, $slot, $period)) {
                     // Only one run gets here. Keep the work short, and on this connection.
+                    // if mysql mariadb
+                    // {{lock_parents}}
+                    // endif
                     throw_if($work($slot) === false, "$name failed, so its slot stays due.");
                 }
             });

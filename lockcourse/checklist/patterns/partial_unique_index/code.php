@@ -26,9 +26,15 @@ function makeDefault(\PDO $db, int $userId, int $addressId): void
 function createUserOnce(\PDO $db, string $email): array
 {
     return atomic($db, function () use ($db, $email) { // A transaction or a savepoint.
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+        // endif
         $user = getOrCreateUser($db, $email);
         if ($user['created']) {
             // Only one request gets here. Add related rows, change totals and so on here.
+            // {{send_after_commit}}
+            // Do that only for a new row.
         }
         return $user;
     });

@@ -32,9 +32,15 @@ def make_default(db, user_id, address_id):
 # else
 def create_user_once(db, email):
     with atomic(db):  # A transaction, or a savepoint in yours.
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+        # endif
         user = get_or_create_user(db, email)
         if user["created"]:
             ...  # Only one request gets here. Add related rows, change totals and so on here.
+            # {{send_after_commit}}
+            # Do that only for a new row.
         return user
 
 

@@ -26,10 +26,16 @@ def make_default(user_id, address_id):
 # else
 @transaction.atomic
 def get_or_create_user(email, **values):
+    # if mysql mariadb
+    # {{lock_parents}}
+    # {{parent_ids_first}}
+    # endif
     # This inserts, or loads the winner's row. Fields outside the index belong in `defaults`.
     user, created = User.objects.get_or_create(email=email, deleted_at=None, defaults=values)
     if created:
         ...  # Only one request gets here. Add related rows, change totals and so on here.
+        # {{send_after_commit}}
+        # Do that only for a new row.
     return {"id": user.pk, "created": created}
 
 

@@ -45,6 +45,9 @@ function saveIfUnchanged(
         if (!$row || $row[0] !== $contents) {
             return false; // The input has changed, so the caller calculates again.
         }
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         if ($save($result) === false) { // Your writes, committed by transaction().
             throw new \RuntimeException('Saving failed, so it was rolled back.');
         }

@@ -30,6 +30,9 @@ def save_if_unchanged(db, cart_id, contents, result, save):
         row = cursor.fetchone()
         if not row or row[0] != contents:
             return False  # The input has changed, so the caller calculates again.
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         if save(result) is False:  # Your writes, on the same connection.
             raise RuntimeError("Saving failed, so it was rolled back.")
         return True

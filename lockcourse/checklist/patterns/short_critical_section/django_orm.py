@@ -20,5 +20,8 @@ def update_cart(cart_id, calculate):
             cart.result = result
             cart.save(update_fields=["result"])  # Add any auto_now field.
             # Make your other checks and writes here. Raise an exception to undo them all.
+            # if mysql mariadb
+            # {{lock_parents}}
+            # endif
             return
     raise RuntimeError(f"Cart {cart_id} keeps changing. Nothing was saved, so retry later.")

@@ -27,6 +27,9 @@ function updateCart(int $cartId, callable $calculate): void
             $cart->result = $result;
             throw_unless($cart->save(), 'An observer cancelled the save.');
             // Make your other checks and writes here. Throw to undo them all.
+            // if mysql mariadb
+            // {{lock_parents}}
+            // endif
             return true;
         });
         if ($saved) {

@@ -15,6 +15,11 @@ function transfer(\PDO $db, int $fromId, int $toId, int|float $cents): void
     $changes = [$fromId => -$cents, $toId => $cents];
     ksort($changes); // Every transfer locks the lower ID first.
     retryTransaction($db, function () use ($db, $changes) {
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+        // endif
+        // {{send_after_commit}}
         $update = $db->prepare(
             'UPDATE accounts SET balance = balance + ? WHERE id = ? AND balance >= ?'
         );

@@ -18,6 +18,11 @@ def transfer(db, from_id, to_id, cents):
         raise ValueError("Transfer a positive amount between two different accounts.")
 
     def work():
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+        # endif
+        # {{send_after_commit}}
         with closing(db.cursor()) as cursor:
             for account_id, delta in sorted([(from_id, -cents), (to_id, cents)]):  # Lower ID first.
                 cursor.execute(

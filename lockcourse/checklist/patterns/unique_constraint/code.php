@@ -6,6 +6,10 @@ require_once __DIR__ . '/../../code/includes/savepoint.php';
 function createAccountUserOnce(\PDO $db, int $accountId, string $email): array
 {
     return atomic($db, function () use ($db, $accountId, $email) { // A transaction or a savepoint.
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+        // endif
         $user = getOrCreateAccountUser($db, $accountId, $email);
         if ($user['created']) {
             // Only one request gets here. Add related rows, change totals and so on here.
@@ -54,9 +58,15 @@ function getOrCreateAccountUser(\PDO $db, int $accountId, string $email): array
 function createUser(\PDO $db, string $email): ?int
 {
     return atomic($db, function () use ($db, $email) { // A transaction or a savepoint.
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+        // endif
         $user = getOrCreateUser($db, $email);
         if ($user['created']) {
             // Only one request gets here. Add related rows, change totals and so on here.
+            // {{send_after_commit}}
+            // Do that only for a new row.
         }
         return $user['created'] ? $user['id'] : null; // An existing row is someone else's.
     });
@@ -66,9 +76,15 @@ function createUser(\PDO $db, string $email): ?int
 function createUserOnce(\PDO $db, string $email): array
 {
     return atomic($db, function () use ($db, $email) { // A transaction or a savepoint.
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+        // endif
         $user = getOrCreateUser($db, $email);
         if ($user['created']) {
             // Only one request gets here. Add related rows, change totals and so on here.
+            // {{send_after_commit}}
+            // Do that only for a new row.
         }
         return $user;
     });

@@ -11,6 +11,10 @@ from lockcourse.checklist.code.includes.savepoint import atomic
 # if composite
 def create_account_user_once(db, account_id, email):
     with atomic(db):  # A transaction, or a savepoint in yours.
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+        # endif
         user = get_or_create_account_user(db, account_id, email)
         if user["created"]:
             ...  # Only one request gets here. Add related rows, change totals and so on here.
@@ -57,18 +61,30 @@ def get_or_create_account_user(db, account_id, email):
 def create_user(db, email):
     """Return the new ID, or None if the email is taken."""
     with atomic(db):  # A transaction, or a savepoint in yours.
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+        # endif
         user = get_or_create_user(db, email)
         if user["created"]:
             ...  # Only one request gets here. Add related rows, change totals and so on here.
+            # {{send_after_commit}}
+            # Do that only for a new row.
         return user["id"] if user["created"] else None  # An existing row is someone else's.
 
 
 # else
 def create_user_once(db, email):
     with atomic(db):  # A transaction, or a savepoint in yours.
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+        # endif
         user = get_or_create_user(db, email)
         if user["created"]:
             ...  # Only one request gets here. Add related rows, change totals and so on here.
+            # {{send_after_commit}}
+            # Do that only for a new row.
         return user
 
 

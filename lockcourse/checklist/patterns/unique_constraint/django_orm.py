@@ -16,8 +16,14 @@ def create_user(email, **values):
     """Return None if the email is taken."""
     try:
         with transaction.atomic():
+            # if mysql mariadb
+            # {{lock_parents}}
+            # {{parent_ids_first}}
+            # endif
             user = User.objects.create(email=email, **values)
             # Only one request gets here. Add related rows, change totals and so on here.
+            # {{send_after_commit}}
+            # Do that only for a new row.
     except IntegrityError:
         if User._base_manager.filter(email=email).exists():  # Includes soft-deleted rows.
             return None
@@ -28,6 +34,10 @@ def create_user(email, **values):
 # elif composite
 @transaction.atomic
 def get_or_create_account_user(account_id, email, **values):
+    # if mysql mariadb
+    # {{lock_parents}}
+    # {{parent_ids_first}}
+    # endif
     # This inserts, or loads the winner's row. Fields outside the index belong in `defaults`.
     user, created = User.objects.get_or_create(account_id=account_id, email=email, defaults=values)
     if created:
@@ -38,10 +48,16 @@ def get_or_create_account_user(account_id, email, **values):
 # else
 @transaction.atomic
 def get_or_create_user(email, **values):
+    # if mysql mariadb
+    # {{lock_parents}}
+    # {{parent_ids_first}}
+    # endif
     # This inserts, or loads the winner's row. Fields outside the index belong in `defaults`.
     user, created = User.objects.get_or_create(email=email, defaults=values)
     if created:
         ...  # Only one request gets here. Add related rows, change totals and so on here.
+        # {{send_after_commit}}
+        # Do that only for a new row.
     return {"id": user.pk, "created": created}
 
 

@@ -17,8 +17,8 @@ from tests.tiers import repeat_unless
 PAYOUT = "idempotency_key/payout"
 #: The comments at which the reader writes, by what the test records there.
 MARKERS = {
-    "new": "Only a new (debit|hold|assignment) gets here|Only one caller gets here"
-    "|Make the other database changes|The invoice is new|Save the invoice's lines",
+    "new": "Only a new (hold|assignment) gets here|Only one caller gets here"
+    "|A repeat succeeds too, but skips this",
     "submitted": "Once, if the provider",
     "paid": "Once: record that it was paid",
     "rejected": "Once: record the rejection",

@@ -53,7 +53,7 @@ PULL_REQUESTS = {
     "overlapping-bookings": (
         "bookings_overlap",
         "Http/Controllers/BookingController.php",
-        "// Only a new booking gets here",
+        "// A repeat succeeds too, but skips this",
         """$isFirst = DB::table('bookings')->doesntExist();
         same($isFirst, send('POST', '/api/rooms/1/bookings', [
             'guest' => 'ana@example.test', 'check_in' => '2026-03-01', 'check_out' => '2026-03-05',

@@ -7,7 +7,12 @@ from .models import Item
 def claim_item(item_id, user_id):
     if user_id is None:
         raise ValueError("Without a user, the item would stay free.")
+    # if mysql mariadb
+    # {{lock_parents}}
+    # {{parent_ids_first}}
+    # endif
     won = Item.objects.filter(pk=item_id, claimed_by=None).update(claimed_by=user_id) == 1
     if won:
         ...  # Only one request gets here. Make the database changes that must happen once.
+        # {{send_after_commit}}
     return won  # False: another request was first, or there is no such item.

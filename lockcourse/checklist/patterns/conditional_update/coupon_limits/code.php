@@ -14,7 +14,8 @@ function redeemCoupon(
     if ($db->inTransaction()) {
         throw new \LogicException('Do not call this inside a transaction.');
     }
-    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
+    // {{read_committed}}
+    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     // endif
     return transaction($db, function () use ($db, $couponId, $customerId, $orderId, $save) {
         // if postgresql
@@ -49,6 +50,9 @@ function redeemCoupon(
         }
         $db->prepare('INSERT INTO redemptions (coupon_id, customer_id, order_id) VALUES (?, ?, ?)')
             ->execute([$couponId, $customerId, $orderId]);
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         if ($save() === false) {
             throw new \RuntimeException('The order was not saved.');
         }

@@ -13,7 +13,8 @@ def redeem_coupon(db, coupon_id, customer_id, order_id, save):
     # if mysql mariadb
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
-    with closing(db.cursor()) as cursor:  # This applies to the next transaction only.
+    # {{read_committed}}
+    with closing(db.cursor()) as cursor:
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
     # endif
     with transaction(db) as cursor:
@@ -47,6 +48,9 @@ def redeem_coupon(db, coupon_id, customer_id, order_id, save):
             return "used_up"
         sql = "INSERT INTO redemptions (coupon_id, customer_id, order_id) VALUES (%s, %s, %s)"
         cursor.execute(sql, (coupon_id, customer_id, order_id))
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         if save() is False:
             raise RuntimeError("The order was not saved.")
         return "redeemed"

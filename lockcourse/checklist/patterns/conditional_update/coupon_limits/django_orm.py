@@ -20,6 +20,9 @@ def redeem_coupon(coupon_id, customer_id, order_id, save):
     coupon.used += 1
     coupon.save()
     Redemption.objects.create(coupon=coupon, customer_id=customer_id, order_id=order_id)
+    # if mysql mariadb
+    # {{lock_parents}}
+    # endif
     if save() is False or transaction.get_rollback():  # Stores the discounted order.
         raise RuntimeError("The order was not saved.")
     return "redeemed"

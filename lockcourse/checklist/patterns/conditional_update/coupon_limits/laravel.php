@@ -10,7 +10,7 @@ function redeemCoupon(int $couponId, int $customerId, int $orderId, callable $sa
     throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     // if mysql mariadb
     if (DB::transactionLevel() === 0 && DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
-        // This applies to the next transaction.
+        // {{read_committed}}
         DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     }
     // endif
@@ -38,6 +38,9 @@ function redeemCoupon(int $couponId, int $customerId, int $orderId, callable $sa
         $coupon->used++;
         throw_unless($coupon->save(), 'An observer cancelled the save.');
         DB::table('redemptions')->insert($redemption + ['order_id' => $orderId]);
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         throw_if($save() === false, 'The order was not saved.'); // Stores the discounted order.
         return 'redeemed';
     });

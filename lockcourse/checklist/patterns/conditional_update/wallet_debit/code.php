@@ -6,6 +6,7 @@ require_once __DIR__ . '/../../../code/includes/transaction.php';
  * Returns false if it is refused or was reversed. $save runs in a new debit's transaction.
  *
  * Pass what the form showed as $seenBalance, to refuse an outdated form.
+ * {{once_in_callback}}
  */
 function debit(
     \PDO $db, int $walletId, string $operationId, int $amount,
@@ -18,7 +19,8 @@ function debit(
     if ($db->inTransaction()) {
         throw new \LogicException('Do not call this inside a transaction.');
     }
-    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
+    // {{read_committed}}
+    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     // endif
     $work = function () use ($db, $walletId, $operationId, $amount, $save, $seenBalance) {
         // if postgresql
@@ -43,6 +45,9 @@ function debit(
         }
         $db->prepare('INSERT INTO ledger (wallet_id, operation_id, amount) VALUES (?, ?, ?)')
             ->execute([$walletId, $operationId, -$amount]);
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         if ($save() === false) {
             throw new \RuntimeException('$save returned false.');
         }

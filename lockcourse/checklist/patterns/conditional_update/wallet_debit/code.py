@@ -12,6 +12,7 @@ def debit(db, wallet_id, operation_id, amount, save, seen_balance=None):
 
     Pass what the form showed as `seen_balance`, to refuse an outdated form.
     """
+    # {{once_in_callback}}
     if amount < 1 or amount % 1:  # The database would round a fraction.
         raise ValueError("The amount must be a positive whole number.")
     operation_id = str(operation_id) if isinstance(operation_id, (int, UUID)) else operation_id
@@ -20,7 +21,8 @@ def debit(db, wallet_id, operation_id, amount, save, seen_balance=None):
     # if mysql mariadb
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
-    with closing(db.cursor()) as cursor:  # This applies to the next transaction only.
+    # {{read_committed}}
+    with closing(db.cursor()) as cursor:
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
     # endif
     with transaction(db) as cursor:
@@ -45,6 +47,9 @@ def debit(db, wallet_id, operation_id, amount, save, seen_balance=None):
             "INSERT INTO ledger (wallet_id, operation_id, amount) VALUES (%s, %s, %s)",
             (wallet_id, operation_id, -amount),
         )
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         if save() is False:
             raise RuntimeError("save() returned False.")
         return True

@@ -25,7 +25,10 @@ def debit(wallet_id, operation_id, amount, seen_balance=None):
     wallet.balance -= amount
     wallet.save()
     Ledger.objects.create(wallet_id=wallet_id, operation_id=operation_id, amount=-amount)
-    # Only a new debit gets here. Make your other database changes here.
+    # {{once_here}}
+    # if mysql mariadb
+    # {{lock_parents}}
+    # endif
     if transaction.get_rollback():  # Django would roll back silently.
         raise RuntimeError("Nothing was saved, because a database error was caught.")
     return True

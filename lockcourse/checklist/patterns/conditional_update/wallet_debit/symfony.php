@@ -8,7 +8,8 @@ require_once __DIR__ . '/../../../code/includes/wrap_in_transaction.php';
 
 /**
  * Returns false if it is refused. $seenBalance is what the form showed, if there is one.
- * Change entities only in $save, which runs once, and refresh() any loaded earlier.
+ * {{once_in_callback}}
+ * Change entities only there, and refresh() any that you loaded earlier.
  */
 function debit(
     EntityManagerInterface $em, int $walletId, string $operationId, int $amount,
@@ -25,6 +26,7 @@ function debit(
         throw new \RuntimeException('The EntityManager is closed. Retry the request.');
     }
     // if mysql mariadb
+    // {{read_committed}}
     $db->executeStatement('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     // endif
     $work = function () use ($db, $walletId, $operationId, $amount, $save, $seenBalance) {
@@ -55,6 +57,9 @@ function debit(
         $db->insert('ledger', [
             'wallet_id' => $walletId, 'operation_id' => $operationId, 'amount' => -$amount,
         ]);
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         if ($save() === false) {
             throw new \RuntimeException('$save returned false.');
         }

@@ -2,7 +2,10 @@
 
 require_once __DIR__ . '/../../../code/includes/transaction.php';
 
-/** Returns false if no unit is free for the whole period. $save runs for a new booking. */
+/**
+ * Returns false if no unit is free for the whole period. $save runs for a new booking.
+ * {{once_in_callback}}
+ */
 function bookUnit(
     \PDO $db, string $bookingId, int $typeId, int $start, int $end, callable $save,
 ): bool {
@@ -13,7 +16,8 @@ function bookUnit(
     if ($db->inTransaction()) {
         throw new \LogicException('Do not call this inside a transaction.');
     }
-    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
+    // {{read_committed}}
+    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     // endif
     return transaction($db, function () use ($db, $bookingId, $typeId, $start, $end, $save) {
         // if postgresql
@@ -48,6 +52,9 @@ function bookUnit(
             'INSERT INTO bookings (id, room_type_id, starts_at, ends_at) VALUES (?, ?, ?, ?)'
         )->execute([$bookingId, $typeId, $start, $end]);
         requireUnixTimes($db, $typeId);
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         if ($save() === false) {
             throw new \RuntimeException('The booking was not saved.');
         }

@@ -7,12 +7,14 @@ from lockcourse.checklist.code.includes.transaction import in_transaction, trans
 
 def book_unit(db, booking_id, type_id, start, end, save):
     """Return False if no unit is free for the whole period. `save` runs for a new booking."""
+    # {{once_in_callback}}
     if start >= end:
         raise ValueError("The booking must end after it starts.")
     # if mysql mariadb
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
-    with closing(db.cursor()) as cursor:  # This applies to the next transaction only.
+    # {{read_committed}}
+    with closing(db.cursor()) as cursor:
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
     # endif
     with transaction(db) as cursor:
@@ -46,6 +48,9 @@ def book_unit(db, booking_id, type_id, start, end, save):
             (booking_id, type_id, start, end),
         )
         require_unix_times(cursor, type_id)
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         if save() is False:
             raise RuntimeError("The booking was not saved.")
         return True

@@ -13,6 +13,7 @@ from .models import Booking, RoomType
 @transaction.atomic(durable=True)  # With ATOMIC_REQUESTS, use non_atomic_requests on the view.
 def book_unit(token, type_id, start, end, on_booked=None):
     """Return False if the type is full. `token` is the booking's ID from the form."""
+    # {{once_in_callback}}
     if not token or start >= end:
         raise ValueError("A booking needs a token, and must end after it starts.")
     # if postgresql
@@ -30,7 +31,10 @@ def book_unit(token, type_id, start, end, on_booked=None):
     if max(occupied, default=0) >= room_type.units:
         return False
     Booking.objects.create(token=token, room_type=room_type, starts_at=start, ends_at=end)
-    # Only a new booking gets here, so on_booked() makes your database changes once.
+    # Only a new booking gets here.
+    # if mysql mariadb
+    # {{lock_parents}}
+    # endif
     if (on_booked and on_booked() is False) or transaction.get_rollback():
         raise RuntimeError("The booking was not saved.")
     return True

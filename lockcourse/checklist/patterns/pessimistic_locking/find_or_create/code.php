@@ -9,7 +9,8 @@ function findOrCreateConversation(\PDO $db, int $contactId): int
     if ($db->inTransaction()) {
         throw new \LogicException('Do not call this inside a transaction.');
     }
-    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
+    // {{read_committed}}
+    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     // endif
     return transaction($db, function () use ($db, $contactId) { // BEGIN, then COMMIT or ROLLBACK.
         // if postgresql

@@ -8,7 +8,8 @@ def find_or_create_conversation(db, contact_id):
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     # if mysql mariadb
-    with closing(db.cursor()) as cursor:  # This applies to the next transaction only.
+    # {{read_committed}}
+    with closing(db.cursor()) as cursor:
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
     # endif
     with transaction(db) as cursor:  # Commits at the end, or rolls back after an exception.

@@ -22,4 +22,7 @@ def find_or_create_conversation(contact_id):
     if conversation is None:
         conversation = conversations.create(contact=contact, status="open")
         # Only one request gets here. Send any email through transaction.on_commit().
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
     return conversation.pk

@@ -11,7 +11,7 @@ function findOrCreateConversation(int $contactId): int
     throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     // if mysql mariadb
     if (DB::transactionLevel() === 0 && DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
-        // This applies to the next transaction.
+        // {{read_committed}}
         DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     }
     // endif
@@ -30,6 +30,9 @@ function findOrCreateConversation(int $contactId): int
         if (!$conversation) {
             $conversation = Conversation::forceCreate($open);
             // Only one request gets here. Send any email through DB::afterCommit().
+            // if mysql mariadb
+            // {{lock_parents}}
+            // endif
         }
         return $conversation->id;
     });

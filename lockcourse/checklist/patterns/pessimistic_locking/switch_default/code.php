@@ -9,7 +9,8 @@ function makeDefault(\PDO $db, int $userId, int $addressId): bool
     if ($db->inTransaction()) {
         throw new \LogicException('Do not call this inside a transaction.');
     }
-    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED'); // For the next transaction.
+    // {{read_committed}}
+    $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     // endif
     return transaction($db, function () use ($db, $userId, $addressId) {
         // if postgresql

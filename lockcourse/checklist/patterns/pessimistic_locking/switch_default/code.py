@@ -10,7 +10,8 @@ def make_default(db, user_id, address_id):
     # if mysql mariadb
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
-    with closing(db.cursor()) as cursor:  # This applies to the next transaction only.
+    # {{read_committed}}
+    with closing(db.cursor()) as cursor:
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
     # endif
     with transaction(db) as cursor:

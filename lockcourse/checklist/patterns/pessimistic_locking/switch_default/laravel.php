@@ -12,7 +12,7 @@ function makeDefault(int $userId, int $addressId): bool
     throw_if(DB::transactionLevel() > $allowed, 'Do not call this inside a transaction.');
     // if mysql mariadb
     if (DB::transactionLevel() === 0 && DB::getDriverName() !== 'sqlite') { // Tests may use SQLite.
-        // This applies to the next transaction.
+        // {{read_committed}}
         DB::unprepared('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     }
     // endif

@@ -22,6 +22,9 @@ function finishItem(\PDO $db, int $batchId, int $itemId, callable $finalStep): b
         $select = $db->prepare('SELECT remaining FROM batches WHERE id = ?');
         $select->execute([$batchId]);
         $isLast = (int) $select->fetchColumn() === 0;
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         if ($isLast && $finalStep() === false) { // Your last step. It commits with the count.
             throw new \RuntimeException('The final step failed, so finish this item again.');
         }

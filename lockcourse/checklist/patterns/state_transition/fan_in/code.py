@@ -18,6 +18,9 @@ def finish_item(db, batch_id, item_id, final_step):
         cursor.execute("UPDATE batches SET remaining = remaining - 1 WHERE id = %s", (batch_id,))
         cursor.execute("SELECT remaining FROM batches WHERE id = %s", (batch_id,))
         is_last = cursor.fetchone()[0] == 0
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         if is_last and final_step() is False:  # Your last step. It commits with the count.
             raise RuntimeError("The final step failed, so finish this item again.")
         return is_last

@@ -17,6 +17,9 @@ function finishItem(int $batchId, int $itemId, callable $finalStep): bool
         // The batch stays locked until the commit, so exactly one job reads 0.
         DB::table('batches')->where('id', $batchId)->decrement('remaining');
         $isLast = (int) DB::table('batches')->where('id', $batchId)->value('remaining') === 0;
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         if ($isLast && $finalStep() === false) { // Your last step. It commits with the count.
             throw new \RuntimeException('The final step failed, so finish this item again.');
         }

@@ -10,12 +10,19 @@ const MAY_REPLACE = [
     'cancelled' => ['new', 'pending', 'failed'],
 ];
 
-/** Returns the status that the order has now. $onChange must write through $db. */
+/**
+ * Returns the status that the order has now. $onChange must write through $db.
+ * {{once_in_callback}}
+ */
 function advanceStatus(\PDO $db, int $orderId, string $status, callable $onChange): string
 {
     $earlier = MAY_REPLACE[$status]
         ?? throw new \InvalidArgumentException("Add $status to MAY_REPLACE.");
     return transaction($db, function () use ($db, $orderId, $status, $earlier, $onChange) {
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+        // endif
         $list = implode(', ', array_fill(0, count($earlier), '?')) ?: 'NULL';
         $update = $db->prepare("UPDATE orders SET status = ? WHERE id = ? AND status IN ($list)");
         $update->execute([$status, $orderId, ...$earlier]);

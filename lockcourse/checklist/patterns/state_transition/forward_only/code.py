@@ -11,6 +11,7 @@ MAY_REPLACE = {
 
 def advance_status(db, order_id, status, on_change):
     """Return the status that the order has now. `on_change` must write through `db`."""
+    # {{once_in_callback}}
     earlier = MAY_REPLACE[status]
     # if sqlite
     placeholders = ", ".join("?" for _ in earlier) or "NULL"
@@ -18,6 +19,10 @@ def advance_status(db, order_id, status, on_change):
     placeholders = ", ".join("%s" for _ in earlier) or "NULL"
     # endif
     with transaction(db) as cursor:
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+        # endif
         cursor.execute(
             f"UPDATE orders SET status = %s WHERE id = %s AND status IN ({placeholders})",
             (status, order_id, *earlier),

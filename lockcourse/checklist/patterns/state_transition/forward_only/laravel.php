@@ -14,6 +14,7 @@ const MAY_REPLACE = [
 /**
  * Returns the status that the order has now.
  * For example: advanceStatus($order->id, 'paid', fn () => $order->invoice()->create());
+ * {{once_in_callback}}
  */
 function advanceStatus(int $orderId, string $status, ?callable $onChange = null): string
 {
@@ -22,11 +23,15 @@ function advanceStatus(int $orderId, string $status, ?callable $onChange = null)
     $earlier = MAY_REPLACE[$status]
         ?? throw new \InvalidArgumentException("Add $status to MAY_REPLACE.");
     return DB::transaction(function () use ($orderId, $status, $earlier, $onChange) {
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+        // endif
         $changed = Order::whereKey($orderId)
             ->whereIn('status', $earlier)
             ->update(['status' => $status]); // Move your observers' work to $onChange.
         if ($changed === 1) {
-            // Only the winner gets here. $onChange makes the writes that must happen once.
+            // Only the winner gets here.
             // The callback must throw if a row that it needs is missing or soft-deleted.
             throw_if($onChange && $onChange() === false, 'The callback failed. Nothing was saved.');
             return $status;

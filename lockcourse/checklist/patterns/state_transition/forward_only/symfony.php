@@ -18,6 +18,7 @@ const MAY_REPLACE = [
 /**
  * Returns the status that the order has now.
  * An entity that you loaded earlier keeps its old values until you refresh() it.
+ * {{once_in_callback}}
  */
 function advanceStatus(
     EntityManagerInterface $em, int $orderId, string $status, ?callable $onChange = null,
@@ -29,13 +30,17 @@ function advanceStatus(
     $earlier = MAY_REPLACE[$status]
         ?? throw new \InvalidArgumentException("Add $status to MAY_REPLACE.");
     $advance = function () use ($db, $orderId, $status, $earlier, $onChange) {
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+        // endif
         $updated = $db->executeStatement(
             'UPDATE orders SET status = :status WHERE id = :id AND status IN (:earlier)',
             ['status' => $status, 'id' => $orderId, 'earlier' => $earlier],
             ['earlier' => ArrayParameterType::STRING],
         );
         if ($updated === 1) {
-            // Only the winner gets here. $onChange makes the writes that must happen once.
+            // Only the winner gets here.
             // The callback must throw if a row that it needs is missing or soft-deleted.
             if ($onChange && $onChange() === false) {
                 throw new \RuntimeException('The callback failed. Nothing was saved.');

@@ -19,6 +19,9 @@ function setLike(\PDO $db, int $postId, int $userId, bool $liked): bool
             $change = -$delete->rowCount();
         }
         if ($change !== 0) { // Of several equal clicks, only one gets here.
+            // if mysql mariadb
+            // {{lock_parents}}
+            // endif
             $db->prepare('UPDATE posts SET like_count = like_count + ? WHERE id = ?')
                 ->execute([$change, $postId]);
         }

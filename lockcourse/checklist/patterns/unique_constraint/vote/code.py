@@ -21,6 +21,9 @@ def set_like(db, post_id, user_id, liked):
             )
             change = -cursor.rowcount
         if change != 0:  # Of several equal clicks, only one gets here.
+            # if mysql mariadb
+            # {{lock_parents}}
+            # endif
             cursor.execute(
                 "UPDATE posts SET like_count = like_count + %s WHERE id = %s", (change, post_id)
             )

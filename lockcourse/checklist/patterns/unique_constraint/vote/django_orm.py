@@ -17,6 +17,9 @@ def set_like(post_id, user_id, liked):
     else:
         changed = Like.objects.filter(post_id=post_id, user_id=user_id).delete()[0] > 0
     if changed:  # Of several equal clicks, only one gets here.
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         post.update(like_count=F("like_count") + (1 if liked else -1))
     return changed
 
