@@ -14,11 +14,30 @@ function fetchLatest(\PDO $db, string $objectId, callable $fetch): bool
     if (!is_string($state)) {
         throw new \TypeError('$fetch must return the state as a string.');
     }
-    $update = $db->prepare( // Affects no row if a later fetch was saved first.
-        'UPDATE remote_objects SET state = ?, saved_fetch = ? WHERE id = ? AND saved_fetch < ?'
-    );
-    $update->execute([$state, $sequence, $objectId, $sequence]);
-    return $update->rowCount() === 1;
+    return transaction($db, function () use ($db, $objectId, $state, $sequence) {
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+        // endif
+        $update = $db->prepare( // This also locks the row.
+            'UPDATE remote_objects SET saved_fetch = ? WHERE id = ? AND saved_fetch < ?'
+        );
+        $update->execute([$sequence, $objectId, $sequence]);
+        if ($update->rowCount() === 0) {
+            return false; // A later fetch was saved first.
+        }
+        $select = $db->prepare('SELECT state FROM remote_objects WHERE id = ?');
+        $select->execute([$objectId]);
+        [$previous] = $select->fetchAll(\PDO::FETCH_COLUMN);
+        $db->prepare('UPDATE remote_objects SET state = ? WHERE id = ?')
+            ->execute([$state, $objectId]);
+        if ($state !== $previous) {
+            // React to the change here, not after this call. Queue email in an outbox.
+            // This is not once-only: a slow reply can bring an old state back for a moment, and
+            // the change then repeats. So never move money here.
+        }
+        return true;
+    });
 }
 
 function nextFetchSequence(\PDO $db, string $objectId): int

@@ -1,6 +1,4 @@
-from contextlib import closing
-
-from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
+from lockcourse.checklist.code.includes.transaction import transaction
 
 
 def fetch_latest(db, object_id, fetch):
@@ -8,19 +6,30 @@ def fetch_latest(db, object_id, fetch):
 
     `fetch(id)` returns the current state as a string, and raises if it fails.
     """
-    with closing(db.cursor()) as cursor:
-        sequence = next_fetch_sequence(db, object_id)  # Number this fetch before it starts.
-        state = fetch(object_id)  # Your API call. Ignore the state in the event.
-        if not isinstance(state, str):
-            raise TypeError("fetch() must return the state as a string.")
-        cursor.execute(  # Affects no row if a later fetch was saved first.
-            "UPDATE remote_objects SET state = %s, saved_fetch = %s"
-            " WHERE id = %s AND saved_fetch < %s",
-            (state, sequence, object_id, sequence),
+    sequence = next_fetch_sequence(db, object_id)  # Number this fetch before it starts.
+    state = fetch(object_id)  # Your API call. Ignore the state in the event.
+    if not isinstance(state, str):
+        raise TypeError("fetch() must return the state as a string.")
+    with transaction(db) as cursor:
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+        # endif
+        cursor.execute(  # This also locks the row.
+            "UPDATE remote_objects SET saved_fetch = %s WHERE id = %s AND saved_fetch < %s",
+            (sequence, object_id, sequence),
         )
-        if in_transaction(db):
-            raise RuntimeError("Use a connection in autocommit mode.")
-        return cursor.rowcount == 1
+        if cursor.rowcount == 0:
+            return False  # A later fetch was saved first.
+        cursor.execute("SELECT state FROM remote_objects WHERE id = %s", (object_id,))
+        [(previous,)] = cursor.fetchall()
+        cursor.execute("UPDATE remote_objects SET state = %s WHERE id = %s", (state, object_id))
+        if state != previous:
+            # React to the change here, not after this call. Queue email in an outbox.
+            # This is not once-only: a slow reply can bring an old state back for a moment, and
+            # the change then repeats. So never move money here.
+            ...
+        return True
 
 
 def next_fetch_sequence(db, object_id):

@@ -24,7 +24,17 @@ def fetch_latest(object_id, fetch):
         raise TypeError("fetch() must return the state as a string.")
 
     with transaction.atomic():
-        if row.select_for_update().get().saved_fetch >= sequence:
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+        # endif
+        previous, saved_fetch = row.select_for_update().values_list("state", "saved_fetch").get()
+        if saved_fetch >= sequence:
             return False  # A later fetch was saved first.
         row.update(state=state, saved_fetch=sequence)
+        if state != previous:
+            # React to the change here, not after this call. Send email in on_commit().
+            # This is not once-only: a slow reply can bring an old state back for a moment, and
+            # the change then repeats. So never move money here.
+            ...
     return True
