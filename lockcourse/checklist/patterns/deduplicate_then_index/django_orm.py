@@ -50,6 +50,7 @@ def merge_user(cursor, duplicate_id, keep_id):
     if is_soft_deleted(cursor, keep_id) and not is_soft_deleted(cursor, duplicate_id):
         raise ValueError(f"User {keep_id} is soft-deleted. Keep user {duplicate_id} instead.")
     # Repeat this update for every model that refers to User, including generic relations.
+    # If a unique key rejects it, as for an entry on both wishlists, combine those two rows first.
     Order._base_manager.filter(user_id=duplicate_id).update(user_id=keep_id)
     # delete() would cascade to rows that you left out. With SQL, their foreign keys stop the merge.
     cursor.execute(f"DELETE FROM {TABLE} WHERE id = %s", (duplicate_id,))

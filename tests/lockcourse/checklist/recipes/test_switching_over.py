@@ -1,0 +1,164 @@
+"""The steps about what the reader's old code leaves behind: open checkouts and a busy flag."""
+
+import json
+import re
+from types import SimpleNamespace
+from typing import Any
+
+import fakeredis
+import pytest
+
+from lockcourse.checklist.code.folders import base_language
+from lockcourse.checklist.code.rendering import render
+from lockcourse.checklist.code.scenario import Case, CodeError
+from lockcourse.checklist.code.texts import load_text
+from lockcourse.checklist.view.result import result_view
+from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, scenario
+from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.tiers import repeat_unless
+
+pytestmark = pytest.mark.slow
+
+on_each_stack = pytest.mark.parametrize(
+    "framework, variant",
+    [
+        pytest.param(
+            framework,
+            variant,
+            marks=requirements(framework, "mysql") + repeat_unless(framework == "laravel"),
+        )
+        for framework in ("laravel", "symfony", "django")
+        for variant in ("order", "")
+    ],
+)
+
+
+class Shop:
+    """One product, whose older orders are each for two items."""
+
+    def __init__(self, worker: Any, stock: int) -> None:
+        self.worker, self.lab = worker, worker.lab
+        self.variant = self.lab.case.variant
+        self.table = scenario("reservation")["table"](self.lab)
+        self.saved: list[str] = []
+        self.lab.sql(f"INSERT INTO {self.table} (id, available) VALUES (1, {stock})")
+
+    @property
+    def stock(self) -> int:
+        return int(self.lab.value(f"SELECT available FROM {self.table}"))
+
+    def backfill(self, order: str, kind: str) -> None:
+        """Run the step's SQL, with the status that the steps give to this kind of order."""
+        facts = {"framework": self.lab.language, "variant": self.variant}
+        steps = " ".join(one.text for one in load_text("reservation").steps if one.applies(facts))
+        [sql] = re.findall("`(INSERT .*?)`", steps)
+        [status] = re.findall(
+            {
+                "paid": r"`(\w+)` if it is paid",
+                "subtracted": r"`(\w+)` if its amount is subtracted",
+                "not subtracted": r"otherwise `(\w+)`",
+            }[kind],
+            steps,
+        )
+        is_php = base_language(self.lab.language) == "php"
+        values = {
+            "id": order,
+            "quantities": '{"1":2}' if is_php else json.dumps([(1, 2)]),
+            "product_id": 1,
+            "quantity": 2,
+            "status": status,
+            "deadline": int(self.lab.now) + 900,
+        }
+        self.lab.sql(re.sub(r":(\w+)", lambda match: repr(values[match[1]]), sql))
+
+    def call(self, verb: str, order: str, *arguments: object) -> object:
+        if self.variant:
+            return self.worker.call(f"{verb}_order", self.worker.db, order, *arguments)
+        return self.worker.call(f"{verb}_reservation", self.worker.db, order, 1, *arguments)
+
+    def confirm(self, order: str) -> object:
+        return self.call("confirm", order, self.saved.append)
+
+
+def run(steps: Any, stock: int, framework: str, variant: str) -> None:
+    def worker(one: Any) -> None:
+        steps(Shop(one, stock))
+
+    case = Case("deploy", worker, lambda _: "", workers="A", variant=variant)
+    with Lab("reservation", case, framework, "mysql") as lab:
+        lab.run()
+
+
+@on_each_stack
+def test_old_code_that_subtracts_at_payment(framework: str, variant: str) -> None:
+    def steps(shop: Shop) -> None:
+        with pytest.raises(CodeError):
+            shop.confirm("first")
+        shop.backfill("paid", "paid")
+        for order in "first", "second", "abandoned":
+            shop.backfill(order, "not subtracted")
+        shop.call("release", "abandoned")
+        shop.call("release", "paid")
+        assert (shop.confirm("paid"), shop.saved, shop.stock) == ("confirmed", [], 2)
+        assert [shop.confirm("first"), shop.confirm("second")] == ["confirmed", "refund"]
+        assert shop.stock == 0
+
+    run(steps, 2, framework, variant)
+
+
+@on_each_stack
+def test_old_code_that_subtracts_at_checkout(framework: str, variant: str) -> None:
+    def steps(shop: Shop) -> None:
+        for order in "first", "abandoned":
+            shop.backfill(order, "subtracted")
+        function, lines = ("reserve_order", [{1: 2}]) if variant else ("reserve", [1, 2])
+        assert shop.worker.call(function, shop.worker.db, "first", *lines) == "held"
+        assert (shop.confirm("first"), shop.stock) == ("confirmed", 0)
+        shop.call("release", "abandoned")
+        assert shop.stock == 2
+
+    run(steps, 0, framework, variant)
+
+
+@on_each_stack
+def test_without_the_pause_an_order_counts_twice(framework: str, variant: str) -> None:
+    def steps(shop: Shop) -> None:
+        shop.backfill("first", "not subtracted")
+        shop.lab.sql(f"UPDATE {shop.table} SET available = available - 2")  # The old webhook.
+        shop.confirm("first")  # The return page, on the new code.
+        assert shop.stock == 6
+
+    run(steps, 10, framework, variant)
+
+
+@pytest.mark.parametrize("keeps_flag", [True, False], ids=["as before", "as advised"])
+def test_a_conversation_recovers_from_a_crash_only_without_its_flag(keeps_flag: bool) -> None:
+    answers = {"recipe": "busy_while_working", "busy_while_working.overlap": "harmless"}
+    stack = {"stack_framework": "django", "stack_database": "mysql"}
+    steps = " ".join(result_view(answers | stack)["lead"]["steps"])
+    assert "Delete any old `busy` flag" in steps
+    [is_typing] = re.findall("ask `(.*?)`", steps)
+    code: dict[str, Any] = {}
+    exec(render("redis_lock/busy_reply", "python", "").source, code)
+    server = fakeredis.FakeServer()
+    client = fakeredis.FakeRedis(server=server)
+    lock = client.lock("lock:conversation:1")
+    conversation = SimpleNamespace(busy=False)
+
+    def die(_: int) -> None:
+        conversation.busy = True
+        server.connected = False  # A killed process releases nothing.
+        raise SystemExit
+
+    def answer(_: int) -> str | None:
+        return None if keeps_flag and conversation.busy else "Hello"
+
+    with pytest.raises(SystemExit):
+        code["reply"](client, SimpleNamespace(reply=die), 1)
+    server.connected = True
+    assert eval(is_typing, {"lock": lock})
+    assert client.ttl(lock.name) > 0
+    client.pexpire(lock.name, 0)
+    assert not eval(is_typing, {"lock": lock})
+    reply = code["reply"](client, SimpleNamespace(reply=answer), 1)
+    assert reply == (None if keeps_flag else "Hello")
