@@ -21,8 +21,18 @@ function claimAndSend(\PDO $db, object $client, string $id, string $payload): st
         return $status === 'sent' ? 'sent' : 'unconfirmed';
     }
     // Only one worker ever gets here. A crash or error leaves 'sending' for a person to check.
+    // Send directly, with your client's retries turned off, because a retry or a queued send
+    // bypasses the claim.
     callOrThrow(fn () => $client->send($payload)); // Your mailer or HTTP client.
     // Save the reply and make your other database changes here, where no repeat runs them.
+    // if mysql mariadb
+    // Make those changes in one transaction.
+    // if companion
+    // {{lock_parents_briefly}}
+    // else
+    // {{lock_parents}}
+    // endif
+    // endif
     $db->prepare("UPDATE deliveries SET status = 'sent' WHERE id = ?")->execute([$id]);
     return 'sent';
 }
@@ -40,7 +50,26 @@ function recordDelivery(\PDO $db, string $deliveryId, string $payload): void
     )->execute([$deliveryId, $payload, time()]);
 }
 
-/** $send($payload) makes your call, and returns the mailer's or HTTP client's result. */
+/**
+ * $send($payload) makes your call, and returns the mailer's or HTTP client's result.
+ * Send directly, with your client's retries turned off, because a retry or a queued send
+ * bypasses the claim.
+ *
+ * The scheduler sends a 'pending' row even if you cancel your own record. So before you cancel
+ * or replace a call, as with a new checkout, set its status to 'cancelled' where it is still
+ * 'pending'. If that changes no row, the call may have been made.
+ *
+ * {{finished_later}}
+ * So make your own writes in $send, after your call.
+// if mysql mariadb
+ * Make those changes in one transaction.
+// if companion
+ * {{lock_parents_briefly}}
+// else
+ * {{lock_parents}}
+// endif
+// endif
+ */
 function sendAtMostOnce(\PDO $db, string $deliveryId, callable $send): string
 {
     if ($db->inTransaction()) {
@@ -58,7 +87,7 @@ function sendAtMostOnce(\PDO $db, string $deliveryId, callable $send): string
     if ($claim->rowCount() === 0) { // It was claimed before.
         return $status === 'sent' ? 'sent' : 'unconfirmed';
     }
-    // Only one worker ever gets here, so make your own database changes in $send too.
+    // Only one worker ever gets here.
     callOrThrow($send, $payload); // A crash or error leaves 'sending' for a person to check.
     $db->prepare("UPDATE deliveries SET status = 'sent' WHERE id = ?")->execute([$deliveryId]);
     return 'sent';
@@ -71,7 +100,12 @@ const STALLED_AFTER_SECONDS = 600;
 
 // if direct
 // else
-/** Sends the stalled rows whose ID starts with $prefix. Returns all IDs stuck in 'sending'. */
+/**
+ * Schedule this for each kind of ID, unless a late call would do harm.
+ * It sends the rows left 'pending' whose ID starts with $prefix. Alert a person to the IDs that
+ * it returns, which are stuck in 'sending'. Never reset them automatically, because some went
+ * through.
+ */
 function resumeDeliveries(\PDO $db, string $prefix, callable $send): array
 {
     foreach (stalledDeliveries($db) as [$id]) {
@@ -100,7 +134,7 @@ function resumeDeliveries(\PDO $db, string $prefix, callable $send): array
 }
 // endif
 
-/** Returns [ID, status] pairs. 'pending' was never sent, and 'sending' needs a person. */
+/** Alert on these [ID, status] pairs. 'pending' was never sent, and 'sending' needs a person. */
 function stalledDeliveries(\PDO $db): array
 {
     $select = $db->prepare(

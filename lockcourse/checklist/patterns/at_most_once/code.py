@@ -30,8 +30,18 @@ def claim_and_send(db, client, delivery_id, payload):
         if in_transaction(db):
             raise RuntimeError("Use a connection in autocommit mode.")
         # Only one worker ever gets here. A crash or error leaves 'sending' for a person to check.
+        # Send directly, with your client's retries turned off, because a retry or a queued send
+        # bypasses the claim.
         call_or_raise(lambda: client.send(payload))  # Your mailer or HTTP client.
         # Save the reply and make your other database changes here, where no repeat runs them.
+        # if mysql mariadb
+        # Make those changes in one transaction.
+        # if companion
+        # {{lock_parents_briefly}}
+        # else
+        # {{lock_parents}}
+        # endif
+        # endif
         cursor.execute("UPDATE deliveries SET status = 'sent' WHERE id = %s", (delivery_id,))
         return "sent"
 
@@ -52,7 +62,26 @@ def record_delivery(db, delivery_id, payload):
 
 
 def send_at_most_once(db, delivery_id, send):
-    """`send(payload)` makes your call, and returns the mailer's or HTTP client's result."""
+    """`send(payload)` makes your call, and returns the mailer's or HTTP client's result.
+
+    Send directly, with your client's retries turned off, because a retry or a queued send bypasses
+    the claim.
+
+    The scheduler sends a "pending" row even if you cancel your own record. So before you cancel or
+    replace a call, as with a new checkout, set its status to "cancelled" where it is still
+    "pending". If that changes no row, the call may have been made.
+    """
+    # {{finished_later}}
+    # So make your own writes in `send`, after your call.
+    # if mysql mariadb
+    # Make those changes in one transaction.
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
+
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     with closing(db.cursor()) as cursor:
@@ -70,7 +99,7 @@ def send_at_most_once(db, delivery_id, send):
             return "sent" if status == "sent" else "unconfirmed"
         if in_transaction(db):
             raise RuntimeError("Use a connection in autocommit mode.")
-        # Only one worker ever gets here, so make your own database changes in send() too.
+        # Only one worker ever gets here.
         call_or_raise(send, payload)  # A crash or error leaves 'sending' for a person to check.
         cursor.execute("UPDATE deliveries SET status = 'sent' WHERE id = %s", (delivery_id,))
         return "sent"
@@ -85,7 +114,12 @@ STALLED_AFTER_SECONDS = 600
 # if direct
 # else
 def resume_deliveries(db, prefix, send):
-    """Send the stalled rows whose ID starts with `prefix`. Return all IDs stuck in 'sending'."""
+    """Schedule this for each kind of ID, unless a late call would do harm.
+
+    It sends the rows left "pending" whose ID starts with `prefix`. Alert a person to the IDs that
+    it returns, which are stuck in "sending". Never reset them automatically, because some went
+    through.
+    """
     for delivery_id, _ in stalled_deliveries(db):
         if not delivery_id.startswith(prefix):
             continue
@@ -103,7 +137,7 @@ def resume_deliveries(db, prefix, send):
 
 # endif
 def stalled_deliveries(db):
-    """Return (ID, status) pairs. "pending" was never sent, and "sending" needs a person."""
+    """Alert on these (ID, status) pairs. "pending" was never sent, and "sending" needs a person."""
     with closing(db.cursor()) as cursor:
         cursor.execute(
             "SELECT id, status FROM deliveries WHERE status IN ('pending', 'sending')"

@@ -21,8 +21,18 @@ def claim_and_send(delivery_id, payload):
         return "sent" if delivery.status == "sent" else "unconfirmed"
     # Only one worker ever gets here. A crash or error leaves "sending" for a person to check.
     # Your call, or send_mail(...). It must raise if it fails.
+    # Send directly, with your client's retries turned off, because a retry or a queued send
+    # bypasses the claim.
     requests.post(settings.PROVIDER_URL, payload, timeout=30).raise_for_status()
     # Save the reply and make your other database changes here, where no repeat runs them.
+    # if mysql mariadb
+    # Make those changes in one transaction.
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
     Delivery.objects.filter(pk=delivery_id).update(status="sent")
     return "sent"
 
@@ -37,7 +47,15 @@ def record_delivery(delivery_id, payload):
 
 
 def send_at_most_once(delivery_id):
-    """Call this after the commit."""
+    """Call this after the commit.
+
+    The scheduler sends a "pending" row even if you cancel your own record. So before you cancel or
+    replace a call, as with a new checkout, set its status to "cancelled" where it is still
+    "pending". If that changes no row, the call may have been made.
+    """
+    # {{finished_later}}
+    # So make your own writes at the end of send().
+
     row = Delivery.objects.using("default").filter(pk=delivery_id)  # Never a replica.
     delivery = row.get()
     with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use non_atomic_requests.
@@ -51,9 +69,21 @@ def send_at_most_once(delivery_id):
 
 
 def send(delivery_id, payload):
-    """Your call, which must raise if it fails. If you have several kinds, choose by the ID."""
+    """Your call, which must raise if it fails. If you have several kinds, choose by the ID.
+
+    Send directly, with your client's retries turned off, because a retry or a queued send bypasses
+    the claim.
+    """
     requests.post(settings.PROVIDER_URL, payload, timeout=30).raise_for_status()
     # Save the reply and make your other database changes here, where no repeat runs them.
+    # if mysql mariadb
+    # Make those changes in one transaction.
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
 
 
 # endif
@@ -65,7 +95,11 @@ STALLED_AFTER_SECONDS = 600
 # if direct
 # else
 def resume_deliveries():
-    """Schedule this. It sends the rows left "pending", and returns the IDs stuck in "sending"."""
+    """Schedule this, unless a late call would do harm. It sends the rows left "pending".
+
+    Alert a person to the IDs that it returns, which are stuck in "sending". Never reset them
+    automatically, because some went through.
+    """
     for delivery_id, _ in stalled_deliveries():
         try:
             send_at_most_once(delivery_id)
@@ -77,7 +111,7 @@ def resume_deliveries():
 
 # endif
 def stalled_deliveries():
-    """Return (ID, status) pairs. "pending" was never sent, and "sending" needs a person."""
+    """Alert on these (ID, status) pairs. "pending" was never sent, and "sending" needs a person."""
     stalled = Delivery.objects.using("default").filter(
         status__in=["pending", "sending"], changed_at__lte=int(time.time()) - STALLED_AFTER_SECONDS
     )

@@ -26,8 +26,18 @@ function claimAndSend(string $id, string $payload): string
     }
     // Only one worker ever gets here. A crash or exception leaves 'sending' for a person to check.
     // Your call, or Mail::to(...)->send(...). It must throw if it fails.
+    // Send directly, with your client's retries turned off, because a retry or a queued send
+    // bypasses the claim.
     Http::withBody($payload, 'application/json')->post(config('services.provider.url'))->throw();
     // Save the reply and make your other database changes here, where no repeat runs them.
+    // if mysql mariadb
+    // Make those changes in one transaction.
+    // if companion
+    // {{lock_parents_briefly}}
+    // else
+    // {{lock_parents}}
+    // endif
+    // endif
     DB::transaction(fn () => $row->update(['status' => 'sent']));
     return 'sent';
 }
@@ -39,7 +49,16 @@ function recordDelivery(string $id, string $payload): void
     DB::transaction(fn () => DB::table('deliveries')->upsert($row, 'id', ['id']));
 }
 
-/** Call this after the commit. */
+/**
+ * Call this after the commit.
+ *
+ * The scheduler sends a 'pending' row even if you cancel your own record. So before you cancel
+ * or replace a call, as with a new checkout, set its status to 'cancelled' where it is still
+ * 'pending'. If that changes no row, the call may have been made.
+ *
+ * {{finished_later}}
+ * So make your own writes at the end of send().
+ */
 function sendAtMostOnce(string $id): string
 {
     $allowed = app()->runningUnitTests() ? 1 : 0; // A rollback would undo the claim, not the call.
@@ -57,11 +76,23 @@ function sendAtMostOnce(string $id): string
     return 'sent';
 }
 
-/** Your call, which must throw if it fails. If you have several kinds, choose by $id. */
+/**
+ * Your call, which must throw if it fails. If you have several kinds, choose by the ID.
+ * Send directly, with your client's retries turned off, because a retry or a queued send
+ * bypasses the claim.
+ */
 function send(string $id, string $payload): void
 {
     Http::withBody($payload, 'application/json')->post(config('services.provider.url'))->throw();
     // Save the reply and make your other database changes here, where no repeat runs them.
+    // if mysql mariadb
+    // Make those changes in one transaction.
+    // if companion
+    // {{lock_parents_briefly}}
+    // else
+    // {{lock_parents}}
+    // endif
+    // endif
 }
 // endif
 
@@ -71,7 +102,11 @@ const STALLED_AFTER_SECONDS = 600;
 
 // if direct
 // else
-/** Schedule this. It sends the rows left 'pending', and returns the IDs stuck in 'sending'. */
+/**
+ * Schedule this, unless a late call would do harm. It sends the rows left 'pending'.
+ * Alert a person to the IDs that it returns, which are stuck in 'sending'. Never reset them
+ * automatically, because some went through.
+ */
 function resumeDeliveries(): array
 {
     foreach (stalledDeliveries() as [$id]) {
@@ -86,7 +121,7 @@ function resumeDeliveries(): array
 }
 // endif
 
-/** Returns [ID, status] pairs. 'pending' was never sent, and 'sending' needs a person. */
+/** Alert on these [ID, status] pairs. 'pending' was never sent, and 'sending' needs a person. */
 function stalledDeliveries(): array
 {
     return DB::table('deliveries')

@@ -30,6 +30,13 @@ function bookRefund(\PDO $db, string $refundId, int $paymentId, int $cents): boo
         // endif
         // Only the first call with this ID gets here. Make all your database changes here.
         // To give up, throw. A return would commit the ID, and the retry would be skipped.
+        // if mysql mariadb
+        // if companion
+        // {{lock_parents_briefly}}
+        // else
+        // {{lock_parents}}
+        // endif
+        // endif
         // Add in SQL, because another refund can change the total concurrently.
         $add = $db->prepare('UPDATE payments SET refunded_cents = refunded_cents + ? WHERE id = ?');
         $add->execute([$cents, $paymentId]);
@@ -68,6 +75,13 @@ function creditWallet(\PDO $db, string $operationId, int $walletId, int $cents):
         // endif
         // Only the first call with this ID gets here. Make all your database changes here.
         // To give up, throw. A return would commit the ID, and the retry would be skipped.
+        // if mysql mariadb
+        // if companion
+        // {{lock_parents_briefly}}
+        // else
+        // {{lock_parents}}
+        // endif
+        // endif
         // Add in SQL, because calls with other IDs run concurrently.
         $update = $db->prepare('UPDATE wallets SET balance = balance + ? WHERE id = ?');
         $update->execute([$cents, $walletId]);

@@ -28,6 +28,13 @@ def book_refund(db, refund_id, payment_id, cents):
         # endif
         # Only the first call with this ID gets here. Make all your database changes here.
         # To give up, raise. A return would commit the ID, and the retry would be skipped.
+        # if mysql mariadb
+        # if companion
+        # {{lock_parents_briefly}}
+        # else
+        # {{lock_parents}}
+        # endif
+        # endif
         # Add in SQL, because another refund can change the total concurrently.
         cursor.execute(
             "UPDATE payments SET refunded_cents = refunded_cents + %s WHERE id = %s",
@@ -63,6 +70,13 @@ def credit_wallet(db, operation_id, wallet_id, cents):
         # endif
         # Only the first call with this ID gets here. Make all your database changes here.
         # To give up, raise. A return would commit the ID, and the retry would be skipped.
+        # if mysql mariadb
+        # if companion
+        # {{lock_parents_briefly}}
+        # else
+        # {{lock_parents}}
+        # endif
+        # endif
         # Add in SQL, because calls with other IDs run concurrently.
         cursor.execute(
             "UPDATE wallets SET balance = balance + %s WHERE id = %s", (cents, wallet_id)

@@ -25,6 +25,13 @@ def book_refund(refund_id, payment_id, cents):
         return False
     # Only the first call with this ID gets here. Make all your database changes here.
     # To give up, raise. A return would commit the ID, and the retry would be skipped.
+    # if mysql mariadb
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
     # Add with F(), because another refund can change the total concurrently.
     payment = Payment.objects.filter(pk=payment_id)
     if not payment.update(refunded_cents=F("refunded_cents") + cents):
@@ -46,6 +53,13 @@ def credit_wallet(operation_id, wallet_id, cents):
         return False
     # Only the first call with this ID gets here. Make all your database changes here.
     # To give up, raise. A return would commit the ID, and the retry would be skipped.
+    # if mysql mariadb
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
     # Add with F(), because calls with other IDs run concurrently.
     if not Wallet.objects.filter(pk=wallet_id).update(balance=F("balance") + cents):
         raise Wallet.DoesNotExist("No such wallet.")  # Rolls back the ID too.

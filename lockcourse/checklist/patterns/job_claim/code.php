@@ -14,9 +14,20 @@ const CLAIM_NOW = 'UNIX_TIMESTAMP()';
 // endif
 
 /**
- * Returns "done" (acknowledge) or "busy" (retry later).
+ * Returns 'done' or 'busy'. Retry 'busy' until after the deadline, as its holder may crash.
+ * Schedule a task that queues abandonedClaims() again, and alerts on failedClaims().
  *
  * $save must write through $db. Either callback fails by throwing or by returning false.
+ *
+ * The work can run twice, so change the database only in $save, and give any output file a
+ * random name.
+// if mysql mariadb
+// if companion
+ * {{lock_parents_briefly}}
+// else
+ * {{lock_parents}}
+// endif
+// endif
  */
 function runClaimed(\PDO $db, string $key, callable $work, callable $save): string
 {
@@ -72,7 +83,7 @@ function abandonedClaims(\PDO $db): array
     return expiredClaims($db, "$isDue AND attempts < " . MAX_CLAIM_ATTEMPTS);
 }
 
-/** Returns the keys of jobs that keep failing, for a person to review. */
+/** Alert a person to these keys. Their jobs keep failing, and are no longer queued again. */
 function failedClaims(\PDO $db): array
 {
     return expiredClaims($db, 'attempts >= ' . MAX_CLAIM_ATTEMPTS);

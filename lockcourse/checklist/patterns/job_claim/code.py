@@ -16,10 +16,22 @@ CLAIM_NOW = "UNIX_TIMESTAMP()"
 
 
 def run_claimed(db, key, work, save):
-    """Return "done" (acknowledge) or "busy" (retry later).
+    """Return "done" or "busy". Retry "busy" until after the deadline, as its holder may crash.
+
+    Schedule a task that queues abandoned_claims() again, and alerts on failed_claims().
 
     `save` must write through `db`. Either callback fails by raising or by returning False.
     """
+    # The work can run twice, so change the database only in `save`, and give any output file a
+    # random name.
+    # if mysql mariadb
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
+
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     token = secrets.token_hex(16)
@@ -72,7 +84,7 @@ def abandoned_claims(db):
 
 
 def failed_claims(db):
-    """Return the keys of jobs that keep failing, for a person to review."""
+    """Alert a person to these keys. Their jobs keep failing, and are no longer queued again."""
     return expired_claims(db, f"attempts >= {MAX_CLAIM_ATTEMPTS}")
 
 

@@ -21,6 +21,20 @@ CLAIM_NOW = RawSQL("UNIX_TIMESTAMP()", [], BigIntegerField())
 #     run_claimed(f"convert:{video.pk}", lambda: convert(video),
 #                 lambda file: Video.objects.filter(pk=video.pk).update(file=file))
 def run_claimed(key, work, save):
+    """Return "done" or "busy". Retry "busy" until after the deadline, as its holder may crash.
+
+    Schedule a task that queues abandoned_claims() again, and alerts on failed_claims().
+    """
+    # The work can run twice, so change the database only in `save`, and give any output file a
+    # random name.
+    # if mysql mariadb
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
+
     with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use non_atomic_requests.
         JobClaim.objects.get_or_create(pk=key)
     row = JobClaim.objects.using("default").filter(pk=key)  # Never a replica.
@@ -33,7 +47,7 @@ def run_claimed(key, work, save):
         with transaction.atomic():  # Save only if the claim is still ours.
             if row.filter(token=token).update(done=1) and save(result) is False:
                 raise RuntimeError(f"The result of {key} was not saved.")
-    return "done" if row.get().done else "busy"  # Retry "busy" later.
+    return "done" if row.get().done else "busy"
 
 
 # supporting code
@@ -48,7 +62,7 @@ def abandoned_claims():
 
 
 def failed_claims():
-    """Return the keys of jobs that keep failing, for a person to review."""
+    """Alert a person to these keys. Their jobs keep failing, and are no longer queued again."""
     return expired_claims(attempts__gte=MAX_CLAIM_ATTEMPTS)
 
 

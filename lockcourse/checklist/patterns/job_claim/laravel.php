@@ -15,6 +15,21 @@ const CLAIM_NOW = 'UNIX_TIMESTAMP()';
 // For example:
 //     runClaimed("convert:$video->id", fn () => convert($video),
 //         fn ($file) => $video->forceFill(['file' => $file])->save());
+
+/**
+ * Returns 'done' or 'busy'. Retry 'busy' until after the deadline, as its holder may crash.
+ * Schedule a task that queues abandonedClaims() again, and alerts on failedClaims().
+ *
+ * The work can run twice, so change the database only in $save, and give any output file a
+ * random name.
+// if mysql mariadb
+// if companion
+ * {{lock_parents_briefly}}
+// else
+ * {{lock_parents}}
+// endif
+// endif
+ */
 function runClaimed(string $key, callable $work, callable $save): string
 {
     throw_if(DB::transactionLevel() > (app()->runningUnitTests() ? 1 : 0),
@@ -36,7 +51,7 @@ function runClaimed(string $key, callable $work, callable $save): string
             }
         });
     }
-    return $row()->value('done') ? 'done' : 'busy'; // Retry 'busy' later.
+    return $row()->value('done') ? 'done' : 'busy';
 }
 
 // supporting code
@@ -50,7 +65,7 @@ function abandonedClaims(): array
         ->whereRaw('expires_at + (attempts - 1) * 600 <= ' . CLAIM_NOW)->pluck('job_key')->all();
 }
 
-/** Returns the keys of jobs that keep failing, for a person to review. */
+/** Alert a person to these keys. Their jobs keep failing, and are no longer queued again. */
 function failedClaims(): array
 {
     return expiredClaims()->where('attempts', '>=', MAX_CLAIM_ATTEMPTS)->pluck('job_key')->all();

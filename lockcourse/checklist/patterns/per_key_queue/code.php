@@ -3,6 +3,8 @@
 require_once __DIR__ . '/../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
+// A job that fails this often blocks its key for good, so alert on old jobs. To run one again,
+// set its failures and retry_at to 0.
 const MAX_JOB_FAILURES = 7; // The attempts span an hour.
 
 /** Safe to repeat, and to call in your transaction. $sequence counts from 1 for each key. */
@@ -78,6 +80,11 @@ function runNextJob(\PDO $db, string $key, callable $process): bool
                 || $job->retry_at > time() || $job->failures >= MAX_JOB_FAILURES) {
                 return false;
             }
+            // A crash restarts the job, so send its operation ID as the idempotency key of any
+            // API call.
+            // if mysql mariadb
+            // {{lock_parents}}
+            // endif
             callOrThrow($process, $job->payload, $job->operation_id); // Your job.
             $db->prepare('UPDATE queued_jobs SET done = 1 WHERE id = ?')->execute([$job->id]);
             $db->prepare('UPDATE job_queues SET last_sequence = ? WHERE queue_key = ?')

@@ -4,6 +4,8 @@ from contextlib import closing
 from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
+# A job that fails this often blocks its key for good, so alert on old jobs. To run one again, set
+# its failures and retry_at to 0.
 MAX_JOB_FAILURES = 7  # The attempts span an hour.
 
 
@@ -82,6 +84,11 @@ def run_next_job(db, key, process):
             # endif
             if sequence > queue[0] + 1 or retry_at > time.time() or failures >= MAX_JOB_FAILURES:
                 return False  # An earlier job has not arrived yet, or this one has failed.
+            # A crash restarts the job, so send its operation ID as the idempotency key of any API
+            # call.
+            # if mysql mariadb
+            # {{lock_parents}}
+            # endif
             call_or_raise(process, payload, operation_id)  # Your job.
             cursor.execute("UPDATE queued_jobs SET done = 1 WHERE id = %s", (job_id,))
             if sequence > queue[0]:

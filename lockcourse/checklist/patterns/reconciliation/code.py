@@ -28,10 +28,26 @@ def record_request(db, reference, payload):
 def send_or_reconcile(db, reference, provider, on_result):
     """Return "done", "rejected" or "requeue". Requeue after an exception too.
 
-    `provider.send` returns "done" or "rejected", which are final, or "pending". It must not retry.
-    `provider.look_up` returns the same, or "missing" for a definite "not found".
-    `on_result(outcome, reference, payload)` makes your own changes on `db`, which commit once.
+    `provider.send()` returns "done" or "rejected", which are final, or "pending". It must not
+    retry. If the request has been cancelled, it must raise before sending. Never return "rejected"
+    for that, because an earlier attempt may have gone through.
+    `provider.look_up()` returns the same, or "missing" for a definite "not found". If the lookup
+    fails, it must raise, because "missing" sends the request again.
+
+    Schedule resume_requests(). It can send the saved request days later, so until the outcome is
+    known, refuse edits and replacements, such as the same customer's new checkout.
     """
+    # {{finished_later}}
+    # So make your own writes in `on_result(outcome, reference, payload)`, which commits once with
+    # the outcome, on the same connection.
+    # if mysql mariadb
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
+
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     request = read_request(db, reference)
@@ -98,7 +114,11 @@ def attempt_reference(db, name):
 
 
 def resume_requests(db, prefix, provider, on_result):
-    """Resume the references that start with `prefix`. Return all that stay pending."""
+    """Run this every five minutes for each kind of reference, such as "charge-".
+
+    It returns all that stay pending. Alert a person to those that it keeps returning, because
+    resending stops after MAX_SENDS attempts or a gap of two days. Never send one by hand.
+    """
     for reference in pending_requests(db):
         try:
             if reference.startswith(prefix):

@@ -20,7 +20,28 @@ def record_request(reference, payload):
 
 
 def send_or_reconcile(reference, provider, on_result):
-    """Return "done", "rejected" or "requeue". Requeue after an exception too."""
+    """Return "done", "rejected" or "requeue". Requeue after an exception too.
+
+    `provider.send()` returns "done" or "rejected", which are final, or "pending". It must not
+    retry. If the request has been cancelled, it must raise before sending. Never return "rejected"
+    for that, because an earlier attempt may have gone through.
+    `provider.look_up()` returns the same, or "missing" for a definite "not found". If the lookup
+    fails, it must raise, because "missing" sends the request again.
+
+    Schedule resume_requests(). It can send the saved request days later, so until the outcome is
+    known, refuse edits and replacements, such as the same customer's new checkout.
+    """
+    # {{finished_later}}
+    # So make your own writes in `on_result(outcome, reference, payload)`, which commits once with
+    # the outcome, on the same connection.
+    # if mysql mariadb
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
+
     row = ExternalRequest.objects.using("default").filter(pk=reference)  # Never a replica.
     with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use non_atomic_requests.
         request = row.first()
@@ -29,7 +50,6 @@ def send_or_reconcile(reference, provider, on_result):
     if request.status != "pending":
         return request.status
     settled = time.time() >= request.retry_at  # Read the clock before the lookup.
-    # Your two calls return "done", "rejected" or "pending". "missing" is a definite "not found".
     outcome = provider.look_up(reference) if request.attempts else "missing"
     if outcome == "missing":
         is_late = request.attempts and time.time() > request.retry_at + RESEND_SECONDS
@@ -64,7 +84,11 @@ def attempt_reference(name):
 
 
 def resume_requests(prefix, provider, on_result):
-    """Resume the references that start with `prefix`. Return all that stay pending."""
+    """Run this every five minutes for each kind of reference, such as "charge-".
+
+    It returns all that stay pending. Alert a person to those that it keeps returning, because
+    resending stops after MAX_SENDS attempts or a gap of two days. Never send one by hand.
+    """
     for reference in pending_requests():
         try:
             if reference.startswith(prefix):

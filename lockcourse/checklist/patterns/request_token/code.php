@@ -3,9 +3,20 @@
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
 /**
- * $payload is the action and its input. $work writes through the same connection
- * and returns a small JSON value, such as the new order's ID.
- * To reject the request, it throws or returns false. Use 0 as a guest's $userId.
+ * $payload is the action and its input. Leave out a card's token, and anything else that may
+ * differ on a retry, or that retry is refused. Use 0 as a guest's $userId.
+ *
+ * $work writes through the same connection and returns a small JSON value, such as the new
+ * order's ID. To reject the request, it throws or returns false.
+ *
+ * {{once_in_callback}}
+// if mysql mariadb
+// if companion
+ * {{lock_parents_briefly}}
+// else
+ * {{lock_parents}}
+// endif
+// endif
  */
 function submitOnce(\PDO $db, int $userId, string $token, string $payload, callable $work): mixed
 {

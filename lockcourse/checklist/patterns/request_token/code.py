@@ -8,9 +8,21 @@ from lockcourse.checklist.code.includes.transaction import transaction
 def submit_once(db, user_id, token, payload, work):
     """`payload` is the action and its input, as a string. Use 0 as a guest's `user_id`.
 
+    Leave a card's token out of `payload`, and anything else that may differ on a retry, or that
+    retry is refused.
+
     `work()` writes through `db` and returns a small JSON value, such as the new order's ID.
     To reject the request, it raises an exception or returns False.
     """
+    # {{once_in_callback}}
+    # if mysql mariadb
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
+
     if not 16 <= len(token.encode()) <= 64:
         raise ValueError("The request token must have 16 to 64 bytes.")
     payload_hash = hashlib.sha256(payload.encode()).hexdigest()

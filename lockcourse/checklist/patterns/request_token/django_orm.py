@@ -13,11 +13,23 @@ from .models import RequestToken
 def submit_once(user_id, token, payload, work):
     """`payload` is the action and its input, as JSON. Use 0 as a guest's `user_id`.
 
+    Leave a card's token out of `payload`, and anything else that may differ on a retry, or that
+    retry is refused.
+
     `work()` saves your record and returns its ID. It queues tasks with on_commit().
 
         payload = json.dumps([request.path, [field.data for field in form]])
         pk = submit_once(user.pk, request.POST["token"], payload, lambda: form.save().pk)
     """
+    # {{once_in_callback}}
+    # if mysql mariadb
+    # if companion
+    # {{lock_parents_briefly}}
+    # else
+    # {{lock_parents}}
+    # endif
+    # endif
+
     if not 16 <= len(token.encode()) <= 64:
         raise ValueError("The request token must have 16 to 64 bytes.")
     payload_hash = hashlib.sha256(payload.encode()).hexdigest()

@@ -7,10 +7,21 @@ require_once __DIR__ . '/../../code/includes/wrap_in_transaction.php';
 // endif
 
 /**
- * $payload is the action and its input, as JSON. Use 0 as a guest's $userId.
+ * $payload is the action and its input, as JSON. Leave out a card's token, and anything else
+ * that may differ on a retry, or that retry is refused. Use 0 as a guest's $userId.
+ *
  * $work persists your entity, calls flush() to generate its ID, and returns that ID.
  * It must refresh() an entity that you loaded earlier before changing it.
  * To reject the request, it throws. Any rollback closes the entity manager.
+ *
+ * {{once_in_callback}}
+// if mysql mariadb
+// if companion
+ * {{lock_parents_briefly}}
+// else
+ * {{lock_parents}}
+// endif
+// endif
  */
 function submitOnce(
     EntityManagerInterface $em, int $userId, string $token, string $payload, callable $work,

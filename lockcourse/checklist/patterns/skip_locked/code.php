@@ -2,7 +2,14 @@
 
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
-/** Returns false if no task is available. $process must write through $db. */
+/**
+ * Call this in an endless loop that logs exceptions and continues.
+ * It returns false if no task is available. `done` stands for your own status column. $process
+ * must write through $db.
+ *
+ * A task stops for good after 8 failures in 18 hours, so alert on those rows. To run one again,
+ * set its failures and retry_at to 0.
+ */
 function processNextTask(\PDO $db, callable $process): bool
 {
     if ($db->inTransaction()) {
@@ -34,6 +41,12 @@ function processNextTask(\PDO $db, callable $process): bool
                 return false;
             }
             [$taskId, $payload, $failures] = $tasks[0];
+            // Only the task is locked, so change a row that tasks share in SQL, or lock it
+            // before you read it.
+            // if mysql mariadb
+            // {{lock_parents}}
+            // endif
+            // {{send_after_commit}}
             if ($process($payload) === false) { // Your changes, on the same connection.
                 throw new \RuntimeException("Task $taskId failed.");
             }

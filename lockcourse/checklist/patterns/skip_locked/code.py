@@ -5,7 +5,14 @@ from lockcourse.checklist.code.includes.transaction import in_transaction, trans
 
 
 def process_next_task(db, process):
-    """Return False if no task is available. `process` must write through `db`."""
+    """Call this in an endless loop that logs exceptions and continues.
+
+    It returns False if no task is available. `done` stands for your own status column. `process`
+    must write through `db`.
+
+    A task stops for good after 8 failures in 18 hours, so alert on those rows. To run one again,
+    set its failures and retry_at to 0.
+    """
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     # if mysql mariadb
@@ -35,6 +42,12 @@ def process_next_task(db, process):
             if not tasks:
                 return False
             task_id, payload, failures = tasks[0]
+            # Only the task is locked, so change a row that tasks share in SQL, or lock it before
+            # you read it.
+            # if mysql mariadb
+            # {{lock_parents}}
+            # endif
+            # {{send_after_commit}}
             if process(payload) is False:  # Your changes, on the same connection.
                 raise RuntimeError(f"Task {task_id} failed.")
             # if mysql mariadb postgresql

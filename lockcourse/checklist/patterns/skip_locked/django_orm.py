@@ -6,7 +6,13 @@ from .models import Task
 
 
 def process_next_task(process):
-    """Return False if no task is available."""
+    """Call this in an endless loop that logs exceptions and continues.
+
+    It returns False if no task is available. `done` stands for your own status column.
+
+    A task stops for good after 8 failures in 18 hours, so alert on those rows. To run one again,
+    set its failures and retry_at to 0.
+    """
     pending = Task.objects.filter(done=False, deleted_at=None, failures__lt=8)
     due = pending.filter(retry_at__lte=int(time.time())).order_by("failures", "id")
     task = None
@@ -19,6 +25,12 @@ def process_next_task(process):
             if task is None:
                 return False
             failures = task.failures
+            # Only the task is locked, so change a row that tasks share in SQL, or lock it before
+            # you read it.
+            # if mysql mariadb
+            # {{lock_parents}}
+            # endif
+            # {{send_after_commit}}
             if process(task.payload) is False:  # Your changes.
                 raise RuntimeError("The task failed.")
             task.done = True

@@ -3,7 +3,13 @@
 use App\Models\Task;
 use Illuminate\Support\Facades\DB;
 
-/** Returns false if no task is available. */
+/**
+ * Call this in an endless loop that logs exceptions and continues.
+ * It returns false if no task is available. `done` stands for your own status column.
+ *
+ * A task stops for good after 8 failures in 18 hours, so alert on those rows. To run one again,
+ * set its failures and retry_at to 0.
+ */
 function processNextTask(callable $process): bool
 {
     throw_if(DB::transactionLevel() > (app()->runningUnitTests() ? 1 : 0),
@@ -29,6 +35,12 @@ function processNextTask(callable $process): bool
                 return false;
             }
             $failures = $task->failures;
+            // Only the task is locked, so change a row that tasks share in SQL, or lock it
+            // before you read it.
+            // if mysql mariadb
+            // {{lock_parents}}
+            // endif
+            // {{send_after_commit}}
             throw_if($process($task->payload) === false, 'The task failed.'); // Your changes.
             $task->done = true;
             $task->failures = 0; // In case you make it pending again.

@@ -2,10 +2,21 @@
 
 require_once __DIR__ . '/../../code/includes/transaction.php';
 
-/** Returns 'applied', 'to_refund' or 'duplicate'. Acknowledge the event unless this throws. */
+/**
+ * Returns 'applied', 'to_refund' or 'duplicate'. Acknowledge the event unless this throws.
+ *
+ * Verify the payment and its amount with the provider first, because this accepts any amount.
+ * Pass the payment's own ID. With an event's or session's ID, one payment looks like two.
+ * Mark orders as paid only here, or their only payment becomes 'to_refund'. Alert a person to
+ * those rows. They refund each at the provider, and then set it to 'refunded'.
+ */
 function recordPayment(\PDO $db, string $paymentId, int $orderId, int $cents): string
 {
     return transaction($db, function () use ($db, $paymentId, $orderId, $cents) {
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+        // endif
         lockOrder($db, $orderId); // Locks the order's row until the commit.
         $known = $db->prepare('SELECT 1 FROM provider_payments WHERE id = ?');
         $known->execute([$paymentId]);
@@ -23,6 +34,7 @@ function recordPayment(\PDO $db, string $paymentId, int $orderId, int $cents): s
         )->execute([$paymentId, $orderId, $cents, $status]);
         if ($status === 'applied') {
             // Only one payment gets here. Make the database changes that fulfil the order.
+            // Store its email here in an outbox table, for a worker to send after the commit.
         }
         return $status;
     });

@@ -15,7 +15,10 @@ function addToOutbox(\PDO $db, string $payload): void
         ->execute([bin2hex(random_bytes(16)), $payload, time()]);
 }
 
-/** Call this in a loop. $send($key, $payload) returns your mailer's or HTTP client's result. */
+/**
+ * Run this every minute. Its retries end, so alert on rows that stay in the table.
+ * $send($key, $payload) returns your mailer's or HTTP client's result.
+ */
 function relayOutbox(\PDO $db, callable $send): void
 {
     if ($db->inTransaction()) {

@@ -19,7 +19,10 @@ def add_to_outbox(db, payload):
 
 
 def relay_outbox(db, send):
-    """Call this in a loop. `send(key, payload)` returns your mailer's or HTTP client's result."""
+    """Run this every minute. Its retries end, so alert on rows that stay in the table.
+
+    `send(key, payload)` returns your mailer's or HTTP client's result.
+    """
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     with closing(db.cursor()) as cursor:

@@ -30,7 +30,10 @@ def add_to_outbox(payload):
 
 
 def relay_outbox():
-    """Run this every minute, from cron or Celery beat."""
+    """Run this every minute, from cron or Celery beat.
+
+    Its retries end, so alert on rows that stay in the table.
+    """
     due = OutboxMessage.objects.filter(due_at__lte=time.time(), attempts__lt=len(OUTBOX_DELAYS))
     for message in due.order_by("due_at"):
         # if keyed

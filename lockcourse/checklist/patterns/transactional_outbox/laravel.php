@@ -25,6 +25,7 @@ class NotifyProvider implements ShouldQueue // Never ShouldBeUnique, which could
     public function __construct(public array $request)
     {
         // The job is a row in the jobs table, so it commits or rolls back with your change.
+        // Run `php artisan queue:work database`, and alert on failed_jobs.
         $this->onConnection('database')->beforeCommit();
     }
 
@@ -59,6 +60,7 @@ class SendReceipt implements ShouldQueue // Never ShouldBeUnique, which could dr
     public function __construct(public string $email)
     {
         // The job is a row in the jobs table, so it commits or rolls back with your change.
+        // Run `php artisan queue:work database`, and alert on failed_jobs.
         $this->onConnection('database')->beforeCommit();
     }
 

@@ -8,8 +8,15 @@ const RETRY_WINDOW_SECONDS = 7200; // 2 hours. The provider must remember keys f
 /**
  * Returns 'submitted', 'paid', 'rejected' (by the provider) or 'refused' (not debited).
  *
- * $send($key, $walletId, $cents) returns one of the first three, and throws if it does not know.
- * wallets.balance is in cents. $seenBalance is its value when the form was opened.
+ * $send($key, $walletId, $cents) returns one of the first three, and throws if it does not
+ * know, as after a timeout. wallets.balance is in cents. $seenBalance is its value when the
+ * form was opened.
+ *
+ * Schedule resumePayouts(). It resends a 'pending' request even if you cancel your own record,
+ * so until the outcome is known, never cancel one or repeat it under a new ID.
+ *
+ * {{finished_later}}
+ * So make your own writes in settlePayout(), which has a comment for each outcome.
  */
 function payOut(
     \PDO $db,
@@ -96,6 +103,9 @@ function settlePayout(\PDO $db, string $payoutId, mixed $outcome): string
             if (!changeStatus($db, $payout->id, $old, $outcome)) {
                 continue;
             }
+            // if mysql mariadb
+            // {{lock_parents}}
+            // endif
             if ($outcome === 'submitted') {
                 // Once, if the provider reports this stage: record that it is under way.
             } elseif ($outcome === 'paid') {
@@ -117,7 +127,10 @@ function readPayout(\PDO $db, string $payoutId): object
     return $select->fetchObject() ?: throw new \DomainException("There is no payout $payoutId.");
 }
 
-/** Schedule this. Returns the IDs that stay pending, because of an error or an expired key. */
+/**
+ * Run this every five minutes, and alert a person to the IDs that it returns.
+ * If one is still 'pending' after 2 hours, they ask the provider and call settlePayout().
+ */
 function resumePayouts(\PDO $db, callable $send): array
 {
     $unresolved = [];

@@ -11,9 +11,16 @@ RETRY_WINDOW_SECONDS = 7200  # 2 hours. The provider must remember keys for long
 def pay_out(db, payout_id, wallet_id, cents, send, seen_balance=None):
     """Return "submitted", "paid", "rejected" (by the provider) or "refused" (not debited).
 
-    `send(key, wallet_id, cents)` returns one of the first three, and raises if it does not know.
-    wallets.balance is in cents. `seen_balance` is its value when the form was opened.
+    `send(key, wallet_id, cents)` returns one of the first three, and raises if it does not know, as
+    after a timeout. wallets.balance is in cents. `seen_balance` is its value when the form was
+    opened.
+
+    Schedule resume_payouts(). It resends a "pending" request even if you cancel your own record, so
+    until the outcome is known, never cancel one or repeat it under a new ID.
     """
+    # {{finished_later}}
+    # So make your own writes in settle_payout(), which has a comment for each outcome.
+
     if cents <= 0 or cents % 1:  # The database would round a fraction.
         raise ValueError("The amount must be a positive whole number.")
     payout_id = str(payout_id) if isinstance(payout_id, (int, UUID)) else payout_id
@@ -82,6 +89,9 @@ def settle_payout(db, payout_id, outcome):
     wallet_id, cents, _, _ = read_payout(db, payout_id)
     with transaction(db) as cursor:
         changed = any(change_status(cursor, payout_id, old, outcome) for old in REPLACES[outcome])
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         if changed and outcome == "submitted":
             ...  # Once, if the provider reports this stage: record that it is under way.
         elif changed and outcome == "paid":
@@ -106,7 +116,10 @@ def read_payout(db, payout_id):
 
 
 def resume_payouts(db, send):
-    """Schedule this. Return the IDs that stay pending, because of an error or an expired key."""
+    """Run this every five minutes, and alert a person to the IDs that it returns.
+
+    If one is still "pending" after 2 hours, they ask the provider and call settle_payout().
+    """
     with closing(db.cursor()) as cursor:
         cursor.execute(
             "SELECT id, wallet_id, cents, created_at FROM payouts WHERE status = 'pending'"

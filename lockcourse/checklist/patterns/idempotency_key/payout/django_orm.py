@@ -10,7 +10,18 @@ RETRY_WINDOW_SECONDS = 7200  # 2 hours. The provider must remember keys for long
 
 
 def pay_out(payout_id, wallet_id, cents, send, seen_balance=None):
-    """`seen_balance` is the number of cents that the form showed."""
+    """Return "submitted", "paid", "rejected" (by the provider) or "refused" (not debited).
+
+    `send(key, wallet_id, cents)` returns one of the first three, and raises if it does not know, as
+    after a timeout. wallets.balance is in cents. `seen_balance` is its value when the form was
+    opened.
+
+    Schedule resume_payouts(). It resends a "pending" request even if you cancel your own record, so
+    until the outcome is known, never cancel one or repeat it under a new ID.
+    """
+    # {{finished_later}}
+    # So make your own writes in settle_payout(), which has a comment for each outcome.
+
     if cents <= 0 or cents % 1:  # The database would round a fraction.
         raise ValueError("The amount must be a positive whole number.")
     with transaction.atomic(durable=True):  # With ATOMIC_REQUESTS, use non_atomic_requests.
@@ -28,12 +39,13 @@ def pay_out(payout_id, wallet_id, cents, send, seen_balance=None):
         return payout.status
     if time.time() - payout.created_at > RETRY_WINDOW_SECONDS:
         raise RuntimeError(f"The key {payout_id} may have expired. Check with the provider.")
-    # Your call, with idempotency_key=payout.pk. It raises if it does not know the outcome.
+    # Your call, with idempotency_key=payout.pk.
     return settle_payout(payout.pk, send(payout.pk, wallet_id, cents))
 
 
 @transaction.atomic(durable=True)
 def settle_payout(payout_id, outcome):
+    """Call this from the provider's webhook too. It credits a rejection back once."""
     stages = ["pending", "submitted", "paid", "rejected"]  # It can still fail after it was paid.
     if outcome not in stages[1:]:
         raise ValueError('The outcome must be "submitted", "paid" or "rejected".')
@@ -41,6 +53,9 @@ def settle_payout(payout_id, outcome):
     if payout.status in stages[: stages.index(outcome)]:
         payout.status = outcome
         payout.save()
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         if outcome == "submitted":
             ...  # Once, if the provider reports this stage: record that it is under way.
         elif outcome == "paid":
@@ -56,7 +71,10 @@ def settle_payout(payout_id, outcome):
 
 
 def resume_payouts(send):
-    """Schedule this. Return the IDs that stay pending, because of an error or an expired key."""
+    """Run this every five minutes, and alert a person to the IDs that it returns.
+
+    If one is still "pending" after 2 hours, they ask the provider and call settle_payout().
+    """
     unresolved = []
     for payout in Payout.objects.filter(status="pending"):
         try:

@@ -7,7 +7,11 @@ const CLAIM_SECONDS = 600; // Much longer than the timeout of $send.
 const MAX_ATTEMPTS = 7; // The last one comes after 26 hours.
 const MAX_RETRY_SECONDS = 36000;
 
-/** $send($occasion, $recipientId) sends one message, and returns the mailer's result. */
+/**
+ * $send($occasion, $recipientId) sends one message, and returns the mailer's result.
+ * A retry can come a day later, so it must skip a deleted or cancelled message, and return
+ * true.
+ */
 function sendToEach(\PDO $db, string $occasion, iterable $recipientIds, callable $send): void
 {
     if ($db->inTransaction()) {
@@ -79,7 +83,10 @@ function markFailed(\PDO $db, string $occasion, int $recipientId, \Throwable $er
     reportError("$occasion for $recipientId $outcome.", $error);
 }
 
-/** Schedule this for each kind of occasion, such as 'reminder:', to retry unsent messages. */
+/**
+ * Schedule this for each kind of occasion, such as 'reminder:', to retry unsent messages.
+ * It gives up after a day, so alert on rows that stay unsent.
+ */
 function resumeMessages(\PDO $db, string $prefix, callable $send): void
 {
     $unsent = $db->query('SELECT occasion, recipient_id FROM mailings WHERE sent_at IS NULL');

@@ -12,7 +12,10 @@ MAX_RETRY_SECONDS = 36000
 
 
 def send_to_each(db, occasion, recipient_ids, send):
-    """`send(occasion, recipient_id)` sends one message, and returns the mailer's result."""
+    """`send(occasion, recipient_id)` sends one message, and returns the mailer's result.
+
+    A retry can come a day later, so it must skip a deleted or cancelled message, and return True.
+    """
     if in_transaction(db):
         raise RuntimeError("Do not call this inside a transaction.")
     recipient_ids = list(recipient_ids)
@@ -93,7 +96,10 @@ def mark_failed(db, occasion, recipient_id, error):
 
 
 def resume_messages(db, prefix, send):
-    """Schedule this for each kind of occasion, such as "reminder:", to retry unsent messages."""
+    """Schedule this for each kind of occasion, such as "reminder:", to retry unsent messages.
+
+    It gives up after a day, so alert on rows that stay unsent.
+    """
     with closing(db.cursor()) as cursor:
         cursor.execute("SELECT occasion, recipient_id FROM mailings WHERE sent_at IS NULL")
         unsent = cursor.fetchall()

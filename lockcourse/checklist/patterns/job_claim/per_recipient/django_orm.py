@@ -17,7 +17,10 @@ def queue_reminders(occasion, user_ids):
 
 
 def send_mailings():
-    """Run this every minute, from cron or Celery beat."""
+    """Run this every minute, from cron or Celery beat.
+
+    It gives up after a day, so alert on rows that stay unsent.
+    """
     unsent = Mailing.objects.filter(sent_at=None, attempts__lt=len(DELAYS))
     for mailing in unsent.filter(claimed_until__lte=time.time()):
         with transaction.atomic(durable=True):  # The claim must be committed before the call.

@@ -37,6 +37,7 @@ class SendReminder implements ShouldQueue // Never ShouldBeUnique, which could d
     {
         $this->occasion = $occasion;
         // The job is a row in the jobs table, so it commits or rolls back with the mailing.
+        // Run `php artisan queue:work database`, and alert on failed_jobs.
         $this->onConnection('database')->beforeCommit();
     }
 

@@ -22,7 +22,10 @@ function queueReminder(EntityManagerInterface $em, string $occasion, int $userId
     );
 }
 
-/** Takes the transport, because MailerInterface may only queue the email. */
+/**
+ * Run this every minute. It gives up after a day, so alert on rows that stay unsent.
+ * It takes the transport, because MailerInterface may only queue the email.
+ */
 function sendMailings(
     EntityManagerInterface $em, TransportInterface $mailer, LoggerInterface $logger,
     string $prefix,

@@ -4,6 +4,8 @@ require_once __DIR__ . '/../../../code/includes/call_or_throw.php';
 require_once __DIR__ . '/../../../code/includes/transaction.php';
 
 const CLAIM_SECONDS = 300; // Longer than the slowest task. It doubles with each attempt.
+// After this many attempts, in about 75 minutes, a row stops for good, even a recurring one. So
+// alert on those rows. If its call did not take effect, restart one with attempts = 0.
 const MAX_ATTEMPTS = 5;
 // The database's clock, in seconds, so that all workers agree on the time.
 // if postgresql
@@ -53,9 +55,17 @@ function claimNextTask(\PDO $db): ?array
 }
 
 /**
- * Call this in a loop. Returns false if no task is available. $work may return a string or
- * array. It fails by throwing, or by returning false or a failed response. $save receives that
- * result or else true, and must write through $db.
+ * Call this in an endless loop that logs exceptions and continues.
+ * It returns false if no row is available. `done` stands for your own status column.
+ *
+ * $work may return a string or array. It fails by throwing, or by returning false or a failed
+ * response. It must time out before CLAIM_SECONDS.
+ * It can run twice, so change the database only in $save. That receives the result or else
+ * true, and must write through $db.
+ *
+ * A claimed row still looks pending. So cancel or restart a row in one UPDATE that sets its
+ * status, zeroes attempts and claimed_until, and requires claimed_until to have passed. If no
+ * row matches, tell the user that it is running or will be retried.
  */
 function runNextTask(\PDO $db, callable $work, callable $save): bool
 {
@@ -74,6 +84,10 @@ function runNextTask(\PDO $db, callable $work, callable $save): bool
             . ' WHERE id = ? AND attempts = ? AND claim_token = ?');
         $finish->execute([$taskId, $attempt, $token]);
         // $save stores the result, unless another worker has claimed the task since.
+        // The claim covers only this row, so lock any shared row before you read it.
+        // if mysql mariadb
+        // {{lock_parents}}
+        // endif
         if ($finish->rowCount() === 1 && $save($taskId, $result) === false) {
             throw new \RuntimeException("The result of task $taskId was not saved.");
         }

@@ -6,6 +6,8 @@ from lockcourse.checklist.code.includes.call_or_raise import call_or_raise
 from lockcourse.checklist.code.includes.transaction import in_transaction, transaction
 
 CLAIM_SECONDS = 300  # Longer than the slowest task. It doubles with each attempt.
+# After this many attempts, in about 75 minutes, a row stops for good, even a recurring one. So
+# alert on those rows. If its call did not take effect, restart one with attempts = 0.
 MAX_ATTEMPTS = 5
 # The database's clock, in seconds, so that all workers agree on the time.
 # if postgresql
@@ -47,10 +49,18 @@ def claim_next_task(db):
 
 
 def run_next_task(db, work, save):
-    """Call this in a loop. Return False if no task is available.
+    """Call this in an endless loop that logs exceptions and continues.
 
-    `work` may return a string, dict or list. It fails by raising, or by returning False or a
-    failed response. `save` receives that result or else True, and must write through `db`.
+    It returns False if no row is available. `done` stands for your own status column.
+
+    `work` may return a str, dict or list. It fails by raising, or by returning False or a failed
+    response. It must time out before CLAIM_SECONDS.
+    It can run twice, so change the database only in `save`. That receives the result or else True,
+    and must write through `db`.
+
+    A claimed row still looks pending. So cancel or restart a row in one UPDATE that sets its
+    status, zeroes attempts and claimed_until, and requires claimed_until to have passed. If no row
+    matches, tell the user that it is running or will be retried.
     """
     if not (task := claim_next_task(db)):
         return False
@@ -66,6 +76,10 @@ def run_next_task(db, work, save):
             (task_id, attempt, token),
         )
         # save() stores the result, unless another worker has claimed the task since.
+        # The claim covers only this row, so lock any shared row before you read it.
+        # if mysql mariadb
+        # {{lock_parents}}
+        # endif
         if cursor.rowcount == 1 and save(task_id, result) is False:
             raise RuntimeError(f"The result of task {task_id} was not saved.")
     return True

@@ -7,11 +7,20 @@ from django.db import transaction
 from .models import Task
 
 CLAIM_SECONDS = 300  # Longer than the slowest task. It doubles with each attempt.
+# After this many attempts, in about 75 minutes, a row stops for good, even a recurring one. So
+# alert on those rows. If its call did not take effect, restart one with attempts = 0.
 MAX_ATTEMPTS = 5
 
 
 def run_next_task():
-    """Call this in a loop. Return False if no task is available."""
+    """Call this in an endless loop that logs exceptions and continues.
+
+    It returns False if no row is available. `done` stands for your own status column.
+
+    A claimed row still looks pending. So cancel or restart a row in one UPDATE that sets its
+    status, zeroes attempts and claimed_until, and requires claimed_until to have passed. If no row
+    matches, tell the user that it is running or will be retried.
+    """
     with transaction.atomic(durable=True):
         # if sqlite
         # SQLite waits only with "transaction_mode": "IMMEDIATE" in OPTIONS (Django 5.1).
@@ -27,7 +36,8 @@ def run_next_task():
         task.claim_token += 1
         task.save()
 
-    # Your work. It must raise an error if it fails.
+    # Your work. It must raise if it fails, and time out before CLAIM_SECONDS.
+    # It can run twice, so change the database only in the transaction below.
     response = requests.post(settings.PROVIDER_URL, json={"payload": task.payload}, timeout=60)
     response.raise_for_status()
 
@@ -35,6 +45,10 @@ def run_next_task():
         row = Task.objects.select_for_update().filter(pk=task.pk)
         task = row.filter(attempts=task.attempts, claim_token=task.claim_token).first()
         if task:  # No other worker has claimed it since, so save your result.
+            # The claim covers only this row, so lock any shared row before you read it.
+            # if mysql mariadb
+            # {{lock_parents}}
+            # endif
             task.result = response.text
             task.done = True
             task.attempts = task.claimed_until = 0  # In case you make it pending again.
