@@ -167,14 +167,6 @@ def counts_the_days(me):
     return due and script(CANCEL + "true")(me)
 
 
-def in_stages(me):
-    me.shared.db.execute(
-        "UPDATE orders SET status = CASE WHEN at < NOW() - INTERVAL 30 DAY THEN 'archived' "
-        f"WHEN status = 'new' AND {OLD} THEN 'gone' ELSE status END"
-    )
-    return me.shared.db.execute("SELECT status FROM orders").value == "gone"
-
-
 DUE_LATER = an_order(at="NOW() + INTERVAL 20 DAY")
 IN_TRANSACTION = "BEGIN", f"SELECT 1 FROM orders WHERE {OLD} FOR UPDATE", CANCEL + "true", "COMMIT"
 VIEW = f"CREATE VIEW due AS SELECT id FROM orders WHERE {OLD}"
@@ -187,7 +179,6 @@ VIEW = f"CREATE VIEW due AS SELECT id FROM orders WHERE {OLD}"
         case("parameter", by_parameter, None),
         case("period", due_in_three_days, DUE_LATER, in_ci=True),
         case("count", counts_the_days, DUE_LATER),
-        case("stages", in_stages, None, in_ci=True),
         case("fetched", by_fetched_clock, None),
         case("transaction", script(*IN_TRANSACTION), None),
         case("transaction-pg", script(*IN_TRANSACTION), an_order(postgres)),
@@ -234,6 +225,20 @@ def test_a_comparison_that_only_a_race_reaches_gets_a_pause():
 @pytest.mark.repeat
 def test_a_start_just_before_2038_still_gets_its_early_deadlines():
     assert against_payment(script(CANCEL + OLD), start="2037-06-01").verdict == "violated"
+
+
+def test_a_statement_that_always_matches_can_still_change_what_it_writes():
+    def in_stages(me):
+        me.shared.db.execute(
+            "UPDATE orders SET day = CASE WHEN at < NOW() - INTERVAL 30 DAY THEN day "
+            f"WHEN status = 'new' AND {OLD} THEN NULL ELSE day END"
+        )
+
+    def has_day(lab):
+        return None if lab.shared.db.execute("SELECT day FROM orders").value else "no day"
+
+    workers = {"A": script(*PAY), "B": in_stages}
+    assert explore(workers, setup=an_order(), check=has_day).verdict == "violated"
 
 
 def test_two_ages_in_a_row_need_a_second_pause():

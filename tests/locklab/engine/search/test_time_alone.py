@@ -1,9 +1,11 @@
 """A failure that needs only time does not hide a race, and is not presented as one."""
 
+from datetime import datetime, timedelta
+
 import pytest
 
 from locklab import explore
-from locklab.stores import postgres
+from locklab.stores import postgres, sqlite
 
 NOTE = "needs only time"
 
@@ -101,19 +103,58 @@ def test_workers_that_sleep_first_do_not_count_as_one_at_a_time():
     assert (result.verdict, result.counterexample.needs_only_time) == ("violated", False)
 
 
-def test_a_second_winner_is_a_race_although_the_message_and_the_data_are_the_same():
+@pytest.mark.slow
+@pytest.mark.parametrize("counts_in_redis", [True, False])
+def test_a_later_race_with_the_same_message_is_told_by_its_data_or_its_winners(counts_in_redis):
+    def setup(lab):  # The job is closed from the first second to the second.
+        lab.redis.set("early", 1, ex=1)
+        lab.redis.set("closed", 1, ex=2)
+
     def worker(me):
-        if me.redis.set("lock", me.name, nx=True, ex=10):
-            is_due = bool(me.redis.get("due"))
-            me.redis.delete("due", "lock")
-            return is_due
-        return False
+        if me.redis.mget("early", "closed") == [None, "1"]:
+            return None
+        if me.redis.set("lock", 1, nx=True, ex=10) and not me.redis.get("done"):
+            me.redis.set("done", 1)
+            if not counts_in_redis:
+                return "won"
+            me.redis.incr("emails")
+        return None
 
-    def one_winner(lab):
-        return None if sum(lab.returned.values()) == 1 else "there is not exactly one winner"
+    def once(lab):
+        count = int(lab.redis.get("emails") or 0) + [*lab.returned.values()].count("won")
+        return None if count == 1 else "not exactly once"
 
-    trace = explore(worker, setup=due_for_two_days, check=one_winner).counterexample.trace
-    assert [outcome.value for outcome in trace.pending.values()] == [True, True]
+    failure = explore(worker, setup=setup, check=once, pauses=3).counterexample
+    assert failure.trace.steps[-1].at_ms > 10_000
+
+
+def test_a_failure_without_any_pause_is_not_blamed_on_time():
+    def worker(me):
+        me.sleep(3 * 86_400)
+        fixed(me)
+
+    result = explore(worker, setup=due_for_two_days, check=one_email)
+    assert (result.verdict, result.counterexample.needs_only_time) == ("violated", False)
+
+
+def test_time_alone_does_not_hide_a_race_that_needs_a_longer_pause():
+    def setup(lab):
+        due_for_two_days(lab)
+        lab.shared.db = sqlite(
+            "CREATE TABLE job (id INT PRIMARY KEY, held TEXT, sent INT)",
+            "INSERT INTO job VALUES (1, NULL, 0)",
+        )
+
+    def worker(me):
+        now, db = datetime.now(), me.shared.db
+        me.redis.set("cache", 1, ex=10)
+        claim = "UPDATE job SET held = ? WHERE NOT sent AND (held IS NULL OR held < ?)"
+        if me.redis.get("due") and db.execute(claim, now + timedelta(minutes=5), now).rowcount:
+            db.execute("UPDATE job SET sent = 1")
+            me.redis.incr("emails")
+
+    result = explore(worker, setup=setup, check=one_email)
+    assert result.counterexample.reason == "2 emails were sent"
 
 
 def test_a_search_that_stopped_early_does_not_rule_out_a_race():
