@@ -12,7 +12,7 @@ from lockcourse.checklist.code.folders import LANGUAGES
 from lockcourse.checklist.code.scenario import Case
 from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.shared_steps import ShownCode, shared_steps, topics
-from tests.lockcourse.checklist.patterns.harness.catalogue import selected_patterns
+from tests.lockcourse.checklist.patterns.harness.catalogue import scenario, selected_patterns
 from tests.lockcourse.checklist.patterns.harness.databases import open_database, query
 from tests.lockcourse.checklist.patterns.harness.foreign_keys import (
     INSERT,
@@ -57,11 +57,29 @@ def first_cases(pattern: str, stack: str, database: str) -> dict[str, Case]:
     offered = cases(pattern, stack, database)
     if pattern == "state_transition":
         offered = [replace(offered[0], worker=mark_paid)]
+    if pattern == "gapless_sequence":  # Stopping the run would roll back a caller's transaction.
+        offered = [replace(case, wrap_in_transaction=False) for case in offered]
+    if worker := REQUESTS.get(pattern):
+        offered = [replace(case, worker=worker) for case in offered]
     return {case.variant: case for case in reversed(offered)}
 
 
 def mark_paid(worker: Any) -> None:
     worker.call("mark_paid", worker.db, 7, lambda: None)
+
+
+def book_room(worker: Any) -> None:
+    period = scenario("no_overlap")["period"](worker.lab, 20, 22)
+    worker.call("book_room", worker.db, "form", 1, *period, lambda: None)
+
+
+def fenced_write(worker: Any) -> None:
+    token = worker.call("acquire_lease", worker.db, "import")
+    worker.call("fenced_write", worker.db, "import", token, lambda: None)
+
+
+#: These replace scenarios that pass no callback.
+REQUESTS = {"no_overlap": book_room, "fenced_lease": fenced_write}
 
 
 def runs() -> Iterator[Any]:
@@ -71,11 +89,13 @@ def runs() -> Iterator[Any]:
         for stack in LANGUAGES:
             if pattern == "conditional_update/claim_row" and stack in ("python", "php"):
                 continue  # These are one UPDATE, which the reader wraps in a transaction.
+            if pattern.endswith("/find_or_create") and stack not in ("laravel", "django"):
+                continue  # These mark no place for the reader's writes.
             for database in ("mysql", "mariadb"):
                 variants = first_cases(pattern, stack, database)
                 in_ci = pattern in IN_CI and (stack, database) == ("laravel", "mysql")
                 marks = needs(stack, database) + repeat_unless(in_ci)
-                for variant in sorted(variants.keys() - {"flag", "taken"}):
+                for variant in sorted(variants.keys() - {"flag", "taken", "in_advance", "reversal"}):
                     run = pattern, variants[variant], stack, database
                     name = f"{pattern}-{variant}-{stack}-{database}"
                     yield pytest.param(*run, marks=marks, id=name)

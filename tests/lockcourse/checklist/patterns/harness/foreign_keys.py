@@ -20,6 +20,9 @@ INSERT = "INSERT INTO children VALUES (1)"
 UPDATE = "UPDATE parents SET total = total + 1 WHERE id = 1"
 #: The comments that invite the reader's writes, besides those that `RollbackLab` fills in.
 INVITATION = re.compile(r"(?:\.\.\.  )?(?:#|//) Once: record that.*")
+#: The same, in listings whose only invitation is the comment about the foreign key.
+ONLY_WARNED = ("pessimistic_locking/find_or_create", "unique_constraint/vote")
+WARNING = re.compile(r"(?:#|//) If you will write a row.*")
 SAVES_RESULT = re.compile(r"so save your result.*(\n +)")
 
 
@@ -58,6 +61,8 @@ class ForeignKeyLab(RollbackLab):
         write = "readersWrite($em ?? null);" if is_php else "readers_write()"
         self.sources = [INVITATION.sub(write, source) for source in self.sources]
         self.sources = [SAVES_RESULT.sub(rf"\1{write}\1", source) for source in self.sources]
+        if pattern in ONLY_WARNED:
+            self.sources = [WARNING.sub(write, source) for source in self.sources]
         self.refers_to_parent = False
         for statement in TABLES:
             self.sql(statement)
