@@ -35,7 +35,7 @@ def review_lock(
     """
     answers = _interview(prompts, interactive, cost if interactive else UNKNOWN)
     if RECIPE in answers:
-        return answers
+        return _row_lock(interactive)
     if "lock" in answers:
         return show_review(prompts, answers, description, interactive)
     prompts.say("\n" + documents.review_text(review_view(answers)))
@@ -65,7 +65,14 @@ def show_review(
     if choice == "q":
         return {}
     again = _interview(prompts, from_library=True)
-    return again if RECIPE in again else show_review(prompts, again, description, interactive)
+    if RECIPE in again:
+        return _row_lock(interactive)
+    return show_review(prompts, again, description, interactive)
+
+
+def _row_lock(interactive: bool) -> dict[str, str]:
+    """A script has no line for the question about the symptom."""
+    return dict(opening().row_lock if interactive else opening().row_lock_check)
 
 
 def _open_cause(prompts: Prompts, view: View) -> None:

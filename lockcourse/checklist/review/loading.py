@@ -140,6 +140,7 @@ class Opening:
     texts: dict[str, str]
     harmless: dict[str, str]
     row_lock: dict[str, str]
+    row_lock_check: dict[str, str]
 
 
 @cache
@@ -153,6 +154,7 @@ def opening() -> Opening:
         table["texts"],
         table["harmless"],
         table["row_lock"],
+        table["row_lock_check"],
     )
 
 

@@ -8,8 +8,9 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import Any
 
+from lockcourse.checklist.model import catalogue
 from lockcourse.checklist.model.case import case_of
-from lockcourse.checklist.model.schema import RECIPE, UNKNOWN, Answers
+from lockcourse.checklist.model.schema import RECIPE, UNKNOWN, Answers, RecipeQuestion
 from lockcourse.checklist.review.gaps import LOCK_WORDS, review, verdict
 from lockcourse.checklist.review.loading import (
     PRIORITIES,
@@ -40,6 +41,20 @@ def has_symptom(answers: Mapping[str, str]) -> bool:
 
 def is_about_a_lock(recipe: str) -> bool:
     return any(recipe in symptom.recipes for symptom in opening().symptoms.values())
+
+
+def row_lock_question() -> RecipeQuestion:
+    """The question that asks the owner of a row lock what they see."""
+    return catalogue().recipes[opening().row_lock[RECIPE]].questions[-1]
+
+
+def has_a_row_lock(answers: Answers) -> bool:
+    """Whether the review would only send the reader back to the result for these answers."""
+    starts = opening().row_lock, opening().row_lock_check
+    if any(start.items() <= answers.items() for start in starts):
+        return True
+    recipe = case_of(answers).recipe
+    return recipe is not None and recipe.id in row_lock_question().redirects.values()
 
 
 def settled(answers: Mapping[str, str]) -> dict[str, str]:

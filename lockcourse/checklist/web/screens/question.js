@@ -1,5 +1,5 @@
 // One question, or the fields that describe the stack.
-import { UNKNOWN, data } from "../logic/data.js";
+import { UNKNOWN, data, own } from "../logic/data.js";
 import { card, form, h, heading, prose, radioGroup } from "./elements.js";
 import { neighboursView, situationBanner, viewAfter } from "./situation.js";
 
@@ -43,10 +43,14 @@ function stackForm(app, facts) {
 
 // Shows the stack for which a result or a pattern is written, and changes it.
 export function stackSwitches(app) {
+  const given = own(data.content, app.state.view) ? app.withStack : app.answers;
   const select = ({ id, question, choices }) => {
     const change = ({ target }) => app.chooseStack({ [id]: target.value }, { view: app.state.view || "result" }, id);
-    const option = ([value, { label }]) => h("option", { value, selected: value === app.facts[id] }, label);
-    return h("select", { name: id, "aria-label": question, change }, Object.entries(choices).map(option));
+    // "I don't know" counts as the cautious choice, but the user has not said that.
+    const isUnknown = given[id] === UNKNOWN;
+    const unknown = isUnknown && { [UNKNOWN]: { label: `${question}: ${data.strings.labels.unknown}` } };
+    const option = ([value, { label }]) => h("option", { value, selected: value === (isUnknown ? UNKNOWN : app.facts[id]) }, label);
+    return h("select", { name: id, "aria-label": question, change }, Object.entries({ ...choices, ...unknown }).map(option));
   };
   const facts = Object.values(data.facts).filter((fact) => fact.kind === "stack");
   return h("div.switches", { role: "group", "aria-label": "Your stack" }, h("span.soft", "Your stack"), facts.map(select));
