@@ -129,8 +129,10 @@ def test_listing(pattern: str, case: Case, stack: str, database: str) -> None:
 )
 def test_snippet_that_saves_everything(stack: str) -> None:
     answers = {"recipe": "half_saved_order", "half_saved_order.missing": "rows"}
-    lead = result_view(answers | {"stack_framework": stack, "stack_database": "mysql"})["lead"]
-    source = re.sub("// Make your.*", "readersWrite($em ?? null);", lead["code"][0]["source"])
+    view = result_view(answers | {"stack_framework": stack, "stack_database": "mysql"})
+    source = view["lead"]["code"][0]["source"]
+    assert re.search(r"(\{|atomic\(\):)\n +(//|#) If you will write a row", source)
+    source = re.sub("// Make your.*", "readersWrite($em ?? null);", source)
 
     def setup(lab: Any) -> None:
         lab.sql("DELETE FROM orders")
@@ -142,7 +144,7 @@ def test_snippet_that_saves_everything(stack: str) -> None:
         lab.refer_to_parent("orders", "id")
         lab.models = [MODELS]
         lab.sources[0] = in_an_application(source, stack)
-        check_step(lab, lead["steps"])
+        check_step(lab, view["steps"])
 
 
 @pytest.mark.parametrize("database", ["mysql", "mariadb"])

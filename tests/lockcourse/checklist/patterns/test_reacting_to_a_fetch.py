@@ -79,4 +79,4 @@ def test_the_first_screen_keeps_money_out(framework: str) -> None:
     answers = {"recipe": "webhooks_out_of_order", "webhooks_out_of_order.source": "fetch"}
     lead = result_view(answers | {"stack_framework": framework, "stack_database": "mysql"})["lead"]
     assert any("never move money here" in block["source"] for block in lead["code"])
-    assert any("its own operation ID" in step for step in lead["steps"])
+    assert any("store an operation ID" in step for step in lead["steps"])
