@@ -45,6 +45,8 @@ WRITTEN_FIRST = {
     "unique_constraint": ("users", "email"),
     "partial_unique_index": ("users", "email"),
 }
+#: Their scenarios reach no place for the reader's writes.
+SKIPPED_VARIANTS = {"flag", "taken", "in_advance", "reversal"}
 
 
 def place_to_lock(steps: list[str]) -> str:
@@ -95,7 +97,7 @@ def runs() -> Iterator[Any]:
                 variants = first_cases(pattern, stack, database)
                 in_ci = pattern in IN_CI and (stack, database) == ("laravel", "mysql")
                 marks = needs(stack, database) + repeat_unless(in_ci)
-                for variant in sorted(variants.keys() - {"flag", "taken", "in_advance", "reversal"}):
+                for variant in sorted(variants.keys() - SKIPPED_VARIANTS):
                     run = pattern, variants[variant], stack, database
                     name = f"{pattern}-{variant}-{stack}-{database}"
                     yield pytest.param(*run, marks=marks, id=name)
