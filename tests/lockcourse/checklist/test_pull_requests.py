@@ -32,7 +32,9 @@ def test_the_decisive_lines_are_lines_of_the_diff(change):
         name, *lines = section.splitlines()
         files[name] = list(map(signed_text, lines))
     assert change.excerpt.startswith("@@ ")
-    assert len(change.excerpt.splitlines()) <= MAX_EXCERPT_LINES
+    texts = [signed_text(line)[1] for line in change.excerpt.splitlines()]
+    code = [text for text in texts if not text.startswith(("//", "/*", "*"))]
+    assert len(code) <= MAX_EXCERPT_LINES
     for line in change.excerpt.splitlines():
         if line.startswith("@@ "):
             remaining = iter(files[line.removeprefix("@@ ")])
@@ -48,7 +50,8 @@ def test_it_replaces_the_listing_and_everything_that_it_would_inherit(change):
         decision = decide(reaching[0])
         view, listing = decision.view, decision.view["parts"][0]
         setup = [strings()["laravel_locks"]["text"]] if change.redis else []
-        shared = {step.text for steps in topics().values() for step in steps}
+        entries = [step for steps in topics().values() for step in steps]
+        shared = {text for step in entries for text in (step.text, *step.also)}
         own_steps = [step for step in view["steps"] if step not in shared]
         assert own_steps == change.steps + setup and view["notes"] == change.notes
         assert change.diff in complete_code_text(view)

@@ -56,8 +56,8 @@ function recordDelivery(\PDO $db, string $deliveryId, string $payload): void
  * bypasses the claim.
  *
  * The scheduler sends a 'pending' row even if you cancel your own record. So before you cancel
- * or replace a call, as with a new checkout, set its status to 'cancelled' where it is still
- * 'pending'. If that changes no row, the call may have been made.
+ * or replace an unfinished call, as with a new checkout, set its status to 'cancelled' where it
+ * is still 'pending'. If that changes no row, refuse, because the call may have been made.
  *
  * {{finished_later}}
  * So make your own writes in $send, after your call.

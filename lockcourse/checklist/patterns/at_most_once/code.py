@@ -68,8 +68,8 @@ def send_at_most_once(db, delivery_id, send):
     the claim.
 
     The scheduler sends a "pending" row even if you cancel your own record. So before you cancel or
-    replace a call, as with a new checkout, set its status to "cancelled" where it is still
-    "pending". If that changes no row, the call may have been made.
+    replace an unfinished call, as with a new checkout, set its status to "cancelled" where it is
+    still "pending". If that changes no row, refuse, because the call may have been made.
     """
     # {{finished_later}}
     # So make your own writes in `send`, after your call.
