@@ -105,7 +105,7 @@ def runs() -> Iterator[Any]:
 
 def check_step(lab: ForeignKeyLab, steps: list[str]) -> None:
     assert re.search("Deadlock|1020", str(lab.contend("")))
-    if "1020, run this transaction at READ COMMITTED" in " ".join(steps):
+    if "1020, run that transaction at READ COMMITTED" in " ".join(steps):
         lab.db.session_setup += ", tx_isolation = 'READ-COMMITTED'"
     assert lab.contend(place_to_lock(steps)) == []
     assert lab.value("SELECT SUM(total) FROM parents") == 3
