@@ -48,7 +48,7 @@ export function stackSwitches(app) {
     const change = ({ target }) => app.chooseStack({ [id]: target.value }, { view: app.state.view || "result" }, id);
     // "I don't know" counts as the cautious choice, but the user has not said that.
     const isUnknown = given[id] === UNKNOWN;
-    const unknown = isUnknown && { [UNKNOWN]: { label: `${question}: ${data.strings.labels.unknown}` } };
+    const unknown = isUnknown && { [UNKNOWN]: { label: `${question.split(" ")[0]}: unknown` } };
     const option = ([value, { label }]) => h("option", { value, selected: value === (isUnknown ? UNKNOWN : app.facts[id]) }, label);
     return h("select", { name: id, "aria-label": question, change }, Object.entries({ ...choices, ...unknown }).map(option));
   };
