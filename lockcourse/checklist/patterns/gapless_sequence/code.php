@@ -8,6 +8,11 @@ function issueInvoice(\PDO $db, string $series, int $orderId): int
 {
     // An error gives the number back, even if you catch it.
     return atomic($db, function () use ($db, $series, $orderId) {
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+
+        // endif
         $number = nextNumber($db, $series);
         // if mysql mariadb
         try {
@@ -15,7 +20,6 @@ function issueInvoice(\PDO $db, string $series, int $orderId): int
                 ->execute([$orderId, $series, $number]);
             // {{once_here}}
             // That includes the invoice's lines.
-            // {{lock_parents}}
             return $number;
         } catch (\PDOException $error) {
             if ($error->errorInfo[1] !== 1062) { // ER_DUP_ENTRY

@@ -13,6 +13,11 @@ from lockcourse.checklist.code.includes.transaction import in_transaction
 def issue_invoice(db, series, order_id):
     """A retry must use the same series."""
     with atomic(db) as cursor:  # An error gives the number back, even if you catch it.
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+
+        # endif
         number = next_number(db, series)
         # if mysql mariadb
         try:
@@ -22,7 +27,6 @@ def issue_invoice(db, series, order_id):
             )
             # {{once_here}}
             # That includes the invoice's lines.
-            # {{lock_parents}}
             return number
         except IntegrityError as error:
             if error.args[0] != ER.DUP_ENTRY:

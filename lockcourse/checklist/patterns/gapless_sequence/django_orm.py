@@ -26,6 +26,11 @@ def next_number(series):
 @transaction.atomic
 def issue_invoice(series, order_id):
     """A retry for the same order gets its first number."""
+    # if mysql mariadb
+    # {{lock_parents}}
+    # {{parent_ids_first}}
+
+    # endif
     # The counter stays locked until the commit, so other requests wait here.
     counter, _ = NumberSeries.objects.select_for_update().get_or_create(name=series)
     invoice, created = Invoice.objects.get_or_create(
@@ -34,9 +39,6 @@ def issue_invoice(series, order_id):
     if created:
         # {{once_here}}
         # That includes the invoice's lines.
-        # if mysql mariadb
-        # {{lock_parents}}
-        # endif
         counter.last_number += 1
         counter.save()
     if invoice.series != series:

@@ -26,6 +26,11 @@ use App\Models\Invoice;
 function issueInvoice(string $series, int $orderId): int
 {
     return transactionOrSavepoint(function () use ($series, $orderId) {
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+
+        // endif
         // Create the counter if it is new, and lock it. Other requests wait until the commit.
         $key = ['name' => $series];
         DB::table('number_series')->upsert($key + ['last_number' => 0], ['name'], ['name']);
@@ -37,9 +42,6 @@ function issueInvoice(string $series, int $orderId): int
         if ($invoice->wasRecentlyCreated) {
             // {{once_here}}
             // That includes the invoice's lines.
-            // if mysql mariadb
-            // {{lock_parents}}
-            // endif
             DB::table('number_series')->where($key)->increment('last_number');
         }
         throw_if($invoice->series !== $series, 'The order has an invoice in another series.');

@@ -25,6 +25,11 @@ function bookRoom(
     $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     // endif
     return transaction($db, function () use ($db, $bookingId, $roomId, $start, $end, $onBooked) {
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+
+        // endif
         // if postgresql
         $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
         // if hold
@@ -85,9 +90,6 @@ function bookRoom(
         if (!is_numeric($latest->fetchColumn())) {
             throw new \LogicException('starts_at and ends_at must be integer columns.');
         }
-        // if mysql mariadb
-        // {{lock_parents}}
-        // endif
         if ($onBooked && $onBooked() === false) {
             throw new \RuntimeException('The booking was not saved.');
         }

@@ -26,6 +26,11 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
     # endif
     with transaction(db) as cursor:
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+
+        # endif
         # if postgresql
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
         # if hold
@@ -85,9 +90,6 @@ def book_room(db, booking_id, room_id, start, end, on_booked=None):
         cursor.execute("SELECT MAX(ends_at) FROM bookings WHERE room_id = %s", (room_id,))
         if not isinstance(cursor.fetchone()[0], int):
             raise TypeError("starts_at and ends_at must be integer columns.")
-        # if mysql mariadb
-        # {{lock_parents}}
-        # endif
         if on_booked and on_booked() is False:
             raise RuntimeError("The booking was not saved.")
         return True

@@ -10,6 +10,7 @@ import pytest
 
 from lockcourse.checklist.code.folders import LANGUAGES
 from lockcourse.checklist.code.scenario import Case
+from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.view.result import result_view
 from lockcourse.checklist.view.shared_steps import ShownCode, shared_steps, topics
 from tests.lockcourse.checklist.patterns.harness.catalogue import scenario, selected_patterns
@@ -44,6 +45,11 @@ WRITTEN_FIRST = {
     "charge": ("orders", "status"),  # A variant of idempotency_key.
     "unique_constraint": ("users", "email"),
     "partial_unique_index": ("users", "email"),
+    "no_overlap": ("bookings", "room_id"),
+    "no_overlap/shared_capacity": ("bookings", "room_type_id"),
+    "gapless_sequence": ("invoices", "order_id"),
+    "capacity": ("members", "user_id"),  # A variant of pessimistic_locking.
+    "skip_locked/next_free_item": ("licence_keys", "order_id"),
 }
 #: Their scenarios reach no place for the reader's writes.
 SKIPPED_VARIANTS = {"flag", "taken", "in_advance", "reversal"}
@@ -114,9 +120,10 @@ def check_step(lab: ForeignKeyLab, steps: list[str]) -> None:
 @pytest.mark.parametrize("pattern, case, stack, database", list(runs()))
 def test_listing(pattern: str, case: Case, stack: str, database: str) -> None:
     facts = {"stack_framework": stack, "stack_database": database}
-    steps = shared_steps(facts, [ShownCode(pattern, "", case.variant)])
+    variant = case.variant or load_text(pattern).losers[-1].variant
+    steps = shared_steps(facts, [ShownCode(pattern, "", variant)])
     with ForeignKeyLab(pattern, case, stack, database) as lab:
-        if written := WRITTEN_FIRST.get(pattern) or WRITTEN_FIRST.get(case.variant):
+        if written := WRITTEN_FIRST.get(pattern) or WRITTEN_FIRST.get(variant):
             lab.refer_to_parent(*written)
             assert "Deadlock" in str(lab.contend("your own writes")), "That should be too late."
         check_step(lab, [step.text for step in steps])
@@ -150,9 +157,10 @@ def test_snippet_that_saves_everything(stack: str) -> None:
 
 
 @pytest.mark.parametrize("database", ["mysql", "mariadb"])
-def test_the_payments_pull_request_locks_before_it_writes_the_order(database: str) -> None:
+@pytest.mark.parametrize("change", ["charged-twice", "overlapping-bookings"])
+def test_a_pull_request_locks_before_it_writes_the_readers_row(change: str, database: str) -> None:
     facts = {"stack_framework": "laravel", "stack_database": database}
-    steps = shared_steps(facts, [ShownCode("pull_requests/charged-twice", "")])
+    steps = shared_steps(facts, [ShownCode(f"pull_requests/{change}", "")])
     assert place_to_lock([step.text for step in steps]) == "this transaction"
 
 

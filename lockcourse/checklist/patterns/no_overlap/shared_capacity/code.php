@@ -20,6 +20,11 @@ function bookUnit(
     $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
     // endif
     return transaction($db, function () use ($db, $bookingId, $typeId, $start, $end, $save) {
+        // if mysql mariadb
+        // {{lock_parents}}
+        // {{parent_ids_first}}
+
+        // endif
         // if postgresql
         $db->exec('SET TRANSACTION ISOLATION LEVEL READ COMMITTED');
         // endif
@@ -29,7 +34,7 @@ function bookUnit(
         // else
         $lock = $db->prepare('SELECT units FROM room_types WHERE id = ? FOR UPDATE');
         // endif
-        $lock->execute([$typeId]); // First in the transaction. Others wait here.
+        $lock->execute([$typeId]); // Before any plain read. Others wait here.
         $type = $lock->fetchObject() ?: throw new \RuntimeException('No such room type.');
         $select = $db->prepare(
             'SELECT id, starts_at, ends_at FROM bookings
@@ -52,9 +57,6 @@ function bookUnit(
             'INSERT INTO bookings (id, room_type_id, starts_at, ends_at) VALUES (?, ?, ?, ?)'
         )->execute([$bookingId, $typeId, $start, $end]);
         requireUnixTimes($db, $typeId);
-        // if mysql mariadb
-        // {{lock_parents}}
-        // endif
         if ($save() === false) {
             throw new \RuntimeException('The booking was not saved.');
         }

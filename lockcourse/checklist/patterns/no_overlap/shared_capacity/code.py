@@ -18,6 +18,11 @@ def book_unit(db, booking_id, type_id, start, end, save):
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
     # endif
     with transaction(db) as cursor:
+        # if mysql mariadb
+        # {{lock_parents}}
+        # {{parent_ids_first}}
+
+        # endif
         # if postgresql
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
         # endif
@@ -48,9 +53,6 @@ def book_unit(db, booking_id, type_id, start, end, save):
             (booking_id, type_id, start, end),
         )
         require_unix_times(cursor, type_id)
-        # if mysql mariadb
-        # {{lock_parents}}
-        # endif
         if save() is False:
             raise RuntimeError("The booking was not saved.")
         return True

@@ -16,6 +16,11 @@ def book_unit(token, type_id, start, end, on_booked=None):
     # {{once_in_callback}}
     if not token or start >= end:
         raise ValueError("A booking needs a token, and must end after it starts.")
+    # if mysql mariadb
+    # {{lock_parents}}
+    # {{parent_ids_first}}
+
+    # endif
     # if postgresql
     with connection.cursor() as cursor:
         cursor.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
@@ -32,9 +37,6 @@ def book_unit(token, type_id, start, end, on_booked=None):
         return False
     Booking.objects.create(token=token, room_type=room_type, starts_at=start, ends_at=end)
     # Only a new booking gets here.
-    # if mysql mariadb
-    # {{lock_parents}}
-    # endif
     if (on_booked and on_booked() is False) or transaction.get_rollback():
         raise RuntimeError("The booking was not saved.")
     return True
