@@ -15,9 +15,10 @@ function fetchLatest(\PDO $db, string $objectId, callable $fetch): bool
         throw new \TypeError('$fetch must return the state as a string.');
     }
     return transaction($db, function () use ($db, $objectId, $state, $sequence) {
-        // if mysql mariadb
-        // {{lock_parents}}
-        // {{parent_ids_first}}
+        // if mysql mariadb postgresql
+        // If your reaction reads or writes other rows of the same owner, such as a customer,
+        // first lock the owner here with FOR UPDATE. Look up its ID before the transaction.
+        // Otherwise two events can miss each other's change, or deadlock on a foreign key.
         // endif
         $update = $db->prepare( // This also locks the row.
             'UPDATE remote_objects SET saved_fetch = ? WHERE id = ? AND saved_fetch < ?'
@@ -31,7 +32,9 @@ function fetchLatest(\PDO $db, string $objectId, callable $fetch): bool
         [$previous] = $select->fetchAll(\PDO::FETCH_COLUMN);
         $db->prepare('UPDATE remote_objects SET state = ? WHERE id = ?')
             ->execute([$state, $objectId]);
-        if ($state !== $previous) {
+        $select->execute([$objectId]); // The column may reformat the state.
+        [$saved] = $select->fetchAll(\PDO::FETCH_COLUMN);
+        if ($saved !== $previous) {
             // React to the change here, not after this call. Queue email in an outbox.
             // This is not once-only: a slow reply can bring an old state back for a moment, and
             // the change then repeats. So never move money here.

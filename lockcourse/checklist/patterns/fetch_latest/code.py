@@ -6,14 +6,24 @@ def fetch_latest(db, object_id, fetch):
 
     `fetch(id)` returns the current state as a string, and raises if it fails.
     """
+    # if postgresql
+    autocommit = db.autocommit
+    # elif sqlite
+    autocommit = db.isolation_level is None
+    # else
+    autocommit = db.get_autocommit()
+    # endif
+    if not autocommit:
+        raise RuntimeError("Use a connection in autocommit mode.")
     sequence = next_fetch_sequence(db, object_id)  # Number this fetch before it starts.
     state = fetch(object_id)  # Your API call. Ignore the state in the event.
     if not isinstance(state, str):
         raise TypeError("fetch() must return the state as a string.")
     with transaction(db) as cursor:
-        # if mysql mariadb
-        # {{lock_parents}}
-        # {{parent_ids_first}}
+        # if mysql mariadb postgresql
+        # If your reaction reads or writes other rows of the same owner, such as a customer,
+        # first lock the owner here with FOR UPDATE. Look up its ID before the transaction.
+        # Otherwise two events can miss each other's change, or deadlock on a foreign key.
         # endif
         cursor.execute(  # This also locks the row.
             "UPDATE remote_objects SET saved_fetch = %s WHERE id = %s AND saved_fetch < %s",
@@ -24,7 +34,8 @@ def fetch_latest(db, object_id, fetch):
         cursor.execute("SELECT state FROM remote_objects WHERE id = %s", (object_id,))
         [(previous,)] = cursor.fetchall()
         cursor.execute("UPDATE remote_objects SET state = %s WHERE id = %s", (state, object_id))
-        if state != previous:
+        cursor.execute("SELECT state FROM remote_objects WHERE id = %s", (object_id,))
+        if cursor.fetchall()[0][0] != previous:  # As stored, because the column may reformat it.
             # React to the change here, not after this call. Queue email in an outbox.
             # This is not once-only: a slow reply can bring an old state back for a moment, and
             # the change then repeats. So never move money here.

@@ -24,15 +24,17 @@ def fetch_latest(object_id, fetch):
         raise TypeError("fetch() must return the state as a string.")
 
     with transaction.atomic():
-        # if mysql mariadb
-        # {{lock_parents}}
-        # {{parent_ids_first}}
+        # if mysql mariadb postgresql
+        # If your reaction reads or writes other rows of the same owner, such as a customer,
+        # first lock the owner here with select_for_update(). Look up its ID before this block.
+        # Otherwise two events can miss each other's change, or deadlock on a foreign key.
         # endif
         previous, saved_fetch = row.select_for_update().values_list("state", "saved_fetch").get()
         if saved_fetch >= sequence:
             return False  # A later fetch was saved first.
         row.update(state=state, saved_fetch=sequence)
-        if state != previous:
+        saved = row.values_list("state", flat=True).get()  # The column may reformat it.
+        if saved != previous:
             # React to the change here, not after this call. Send email in on_commit().
             # This is not once-only: a slow reply can bring an old state back for a moment, and
             # the change then repeats. So never move money here.

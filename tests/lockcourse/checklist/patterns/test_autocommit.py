@@ -20,6 +20,7 @@ from lockcourse.checklist.code.rendering import render
         ),
         ("transactional_outbox", "add_to_outbox(db, 'a')", "relay_outbox(db, service)"),
         ("idempotency_key", "", "call_once(db, 'a', 'b', service, service)"),
+        ("fetch_latest", "", "fetch_latest(db, 'a', service)"),
     ],
 )
 def test_connection_without_autocommit_is_rejected(pattern, preparation, call):

@@ -17,6 +17,7 @@ from tests.tiers import repeat_unless
 pytestmark = pytest.mark.slow
 
 PLACE = re.compile("(?:#|//) React to the change here.*")
+OWNER_PLACE = re.compile("(?:#|//) If your reaction reads or writes other rows.*")
 MAIL = "INSERT INTO mails VALUES (1)"
 
 
@@ -30,12 +31,16 @@ def on(languages: tuple[str, ...], databases: tuple[str, ...]) -> pytest.MarkDec
     return pytest.mark.parametrize("language, database", stacks)
 
 
+def create_mails(lab: Lab) -> None:
+    lab.sql("CREATE TABLE IF NOT EXISTS mails (id INT)")
+    lab.sql("DELETE FROM mails")
+
+
 def open_lab(
     handle: Callable[[Any], object], mails: int, language: str, database: str, write: str = MAIL
 ) -> Lab:
     def setup(lab: Lab) -> None:
-        lab.sql("CREATE TABLE IF NOT EXISTS mails (id INT)")
-        lab.sql("DELETE FROM mails")
+        create_mails(lab)
         lab.sql("INSERT INTO remote_objects (id, state) VALUES ('sub_1', 'active')")
 
     def check(lab: Lab) -> str:
@@ -74,9 +79,60 @@ def test_comparing_around_the_call_sends_two(language: str, database: str) -> No
             lab.check_schedules()
 
 
+@on(LANGUAGES, ("mysql",))
+@pytest.mark.parametrize("column, state", [("JSON", '{"b":1,"a":2}'), ("DECIMAL(8, 2)", "9.5")])
+def test_a_reformatted_state_is_no_change(
+    language: str, database: str, column: str, state: str
+) -> None:
+    def setup(lab: Lab) -> None:
+        create_mails(lab)
+        lab.sql(f"ALTER TABLE remote_objects MODIFY state {column}")
+
+    def handle(worker: Any) -> None:
+        worker.call("fetch_latest", worker.db, "sub_1", lambda _: state)
+
+    case = Case("format", handle, lambda _: "", setup, changes_schema=True)
+    with Lab("fetch_latest", case, language, database) as lab:
+        lab.sources[0] = PLACE.sub(WRITES[language].format(MAIL), lab.sources[0])
+        lab.run()
+        assert lab.value("SELECT COUNT(*) FROM mails") == 1
+
+
+@on(("laravel",), ("mysql", "mariadb", "postgresql"))
+@pytest.mark.parametrize("locks_owner", [True, False], ids=["as advised", "without the lock"])
+def test_the_last_cancellation_is_noticed(language: str, database: str, locks_owner: bool) -> None:
+    def setup(lab: Lab) -> None:
+        create_mails(lab)
+        lab.sql("CREATE TABLE IF NOT EXISTS owners (id INT PRIMARY KEY)")
+        lab.sql("DELETE FROM owners")
+        lab.sql("INSERT INTO owners VALUES (1)")
+        lab.sql("INSERT INTO remote_objects (id, state) VALUES ('A', 'active'), ('B', 'active')")
+
+    def handle(worker: Any) -> None:
+        worker.call("fetch_latest", worker.db, worker.name, lambda _: "cancelled")
+
+    def check(lab: Lab) -> str:
+        assert lab.value("SELECT COUNT(*) FROM mails") == 1, "Nobody saw both cancellations."
+        return ""
+
+    none_left = "DB::table('remote_objects')->where('state', 'active')->doesntExist()"
+    reaction = f"if ({none_left}) {{ {WRITES[language].format(MAIL)} }}"
+    lock = "DB::table('owners')->lockForUpdate()->find(1);"
+    with Lab("fetch_latest", Case("siblings", handle, check, setup), language, database) as lab:
+        lab.sources[0] = PLACE.sub(reaction, lab.sources[0])
+        if locks_owner:
+            lab.sources[0] = OWNER_PLACE.sub(lock, lab.sources[0])
+            lab.check_schedules()
+        else:
+            lab.run()
+            with pytest.raises(Violation, match="Nobody saw"):
+                lab.check_schedules()
+
+
 @pytest.mark.parametrize("framework", ["laravel", "symfony", "django", "other"])
 def test_the_first_screen_keeps_money_out(framework: str) -> None:
     answers = {"recipe": "webhooks_out_of_order", "webhooks_out_of_order.source": "fetch"}
     lead = result_view(answers | {"stack_framework": framework, "stack_database": "mysql"})["lead"]
     assert any("never move money here" in block["source"] for block in lead["code"])
+    assert any("first lock the owner here" in block["source"] for block in lead["code"])
     assert any("store an operation ID" in step for step in lead["steps"])
