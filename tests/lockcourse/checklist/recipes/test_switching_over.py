@@ -47,18 +47,23 @@ class Shop:
     def stock(self) -> int:
         return int(self.lab.value(f"SELECT available FROM {self.table}"))
 
-    def backfill(self, order: str, kind: str) -> None:
-        """Run the step's SQL, with the status that the steps give to this kind of order."""
+    @property
+    def steps(self) -> str:
         facts = {"framework": self.lab.language, "variant": self.variant}
-        steps = " ".join(one.text for one in load_text("reservation").steps if one.applies(facts))
-        [sql] = re.findall("`(INSERT .*?)`", steps)
+        return " ".join(one.text for one in load_text("reservation").steps if one.applies(facts))
+
+    def backfill(self, order: str, kind: str, deadline: int | None = None) -> None:
+        """Run the step's SQL, with the status that the steps give to this kind of order."""
+        [sql] = re.findall("`(INSERT .*?)`", self.steps)
         [status] = re.findall(
             {
-                "paid": r"`(\w+)` if it is paid",
+                "paid": r"`(\w+)` only if the old code has already recorded the payment",
+                "refunded": r"`(\w+)` if it was refunded",
+                "webhook waiting": r"webhook is waiting, is `(\w+)`",
                 "subtracted": r"`(\w+)` if its amount is subtracted",
                 "not subtracted": r"otherwise `(\w+)`",
             }[kind],
-            steps,
+            self.steps,
         )
         is_php = base_language(self.lab.language) == "php"
         values = {
@@ -67,7 +72,7 @@ class Shop:
             "product_id": 1,
             "quantity": 2,
             "status": status,
-            "deadline": int(self.lab.now) + 900,
+            "deadline": deadline or int(self.lab.now) + 900,
         }
         self.lab.sql(re.sub(r":(\w+)", lambda match: repr(values[match[1]]), sql))
 
@@ -78,6 +83,12 @@ class Shop:
 
     def confirm(self, order: str) -> object:
         return self.call("confirm", order, self.saved.append)
+
+    def expire_all_due(self) -> None:
+        """Run the expiry job as if years had passed, by the real clock and by the fake one."""
+        holds = "order_holds" if self.variant else "reservations"
+        self.lab.sql(f"UPDATE {holds} SET expires_at = expires_at - 100000000")
+        self.worker.call("expire_holds" if self.variant else "expire_reservations", self.worker.db)
 
 
 def run(steps: Any, stock: int, framework: str, variant: str) -> None:
@@ -121,6 +132,37 @@ def test_old_code_that_subtracts_at_checkout(framework: str, variant: str) -> No
 
 
 @on_each_stack
+def test_orders_that_are_not_open_checkouts(framework: str, variant: str) -> None:
+    def steps(shop: Shop) -> None:
+        [far] = re.findall(r"`(\d+)` for an order that is paid later", shop.steps)
+        shop.backfill("invoice", "subtracted", int(far))
+        shop.backfill("refunded", "refunded")
+        shop.backfill("waiting", "webhook waiting")
+        assert (shop.confirm("refunded"), shop.saved) == ("refund", [])
+        assert (shop.confirm("waiting"), shop.saved) == ("confirmed", ["confirmed"])
+        shop.expire_all_due()
+        assert shop.stock == 2
+        assert (shop.confirm("invoice"), shop.stock) == ("confirmed", 2)
+
+    run(steps, 2, framework, variant)
+
+
+@on_each_stack
+def test_the_old_clean_up_job_restocks_once(framework: str, variant: str) -> None:
+    def steps(shop: Shop) -> None:
+        [verb] = re.findall(r"clean-up job call `([a-z]+)_\w+\(\)` instead", shop.steps)
+        for order in "before", "after":
+            shop.backfill(order, "subtracted")
+        shop.call(verb, "before")
+        shop.expire_all_due()
+        assert shop.stock == 4
+        shop.call(verb, "after")
+        assert shop.stock == 4
+
+    run(steps, 0, framework, variant)
+
+
+@on_each_stack
 def test_without_the_pause_an_order_counts_twice(framework: str, variant: str) -> None:
     def steps(shop: Shop) -> None:
         shop.backfill("first", "not subtracted")
@@ -136,7 +178,7 @@ def test_a_conversation_recovers_from_a_crash_only_without_its_flag(keeps_flag: 
     answers = {"recipe": "busy_while_working", "busy_while_working.overlap": "harmless"}
     stack = {"stack_framework": "django", "stack_database": "mysql"}
     steps = " ".join(result_view(answers | stack)["lead"]["steps"])
-    assert "Delete any old `busy` flag" in steps
+    assert "Delete any old `busy` flag and its check once only the new code runs" in steps
     [is_typing] = re.findall("ask `(.*?)`", steps)
     code: dict[str, Any] = {}
     exec(render("redis_lock/busy_reply", "python", "").source, code)
