@@ -40,8 +40,29 @@ def locked(me):
         me.redis.delete("lock")
 
 
+def search(worker, *, setup=lambda lab: None, **options):
+    """The workers also send a time in SQL, after their work."""
+
+    def with_table(lab):
+        lab.shared.db = sqlite("CREATE TABLE t (at TEXT)")
+        setup(lab)
+
+    def with_sql(me):
+        result = worker(me)
+        me.shared.db.execute("SELECT '2026-01-01 00:00:00'")
+        return result
+
+    return explore(with_sql, setup=with_table, **options)
+
+
+def test_without_times_in_sql_the_shortest_schedule_stays():
+    for worker in (racy, fixed):
+        failure = explore(worker, setup=due_for_two_days, check=one_email).counterexample
+        assert (str(failure.schedule), failure.needs_only_time) == ("t A B", worker is fixed)
+
+
 def test_the_race_is_shown_although_time_alone_fails_sooner():
-    result = explore(racy, setup=due_for_two_days, check=one_email)
+    result = search(racy, setup=due_for_two_days, check=one_email)
     assert result.counterexample.reason == "2 emails were sent"
     assert not result.counterexample.shortest
     assert NOTE not in str(result)
@@ -49,22 +70,22 @@ def test_the_race_is_shown_although_time_alone_fails_sooner():
 
 @pytest.mark.parametrize("check", [one_email, same_message])
 def test_a_race_that_needs_a_pause_is_shown_too(check):
-    failure = explore(locked, setup=due_for_two_days, check=check).counterexample
+    failure = search(locked, setup=due_for_two_days, check=check).counterexample
     assert [step.command for step in failure.trace.steps].count("INCRBY emails 1") == 2
     assert not failure.needs_only_time
 
 
 def test_the_fix_fails_only_through_time_and_the_report_says_how_to_leave_that_out():
-    result = explore(fixed, setup=due_for_two_days, check=one_email)
-    assert (result.verdict, str(result.counterexample.schedule)) == ("violated", "t A B")
+    result = search(fixed, setup=due_for_two_days, check=one_email)
+    assert (result.verdict, str(result.counterexample.schedule)) == ("violated", "t A A B B")
     assert NOTE in result.outline()[2][0]
     assert "lab.now_ms >= 172_800_001" in result.outline()[2][0]
 
     def while_due(lab):
         return None if lab.now_ms >= 172_800_001 else one_email(lab)
 
-    assert explore(fixed, setup=due_for_two_days, check=while_due).verdict == "holds within bounds"
-    assert explore(locked, setup=due_for_two_days, check=while_due).verdict == "violated"
+    assert search(fixed, setup=due_for_two_days, check=while_due).verdict == "holds within bounds"
+    assert search(locked, setup=due_for_two_days, check=while_due).verdict == "violated"
 
 
 def test_the_same_result_is_a_race_if_it_comes_sooner_than_time_alone_allows():
@@ -75,12 +96,12 @@ def test_the_same_result_is_a_race_if_it_comes_sooner_than_time_alone_allows():
                 me.redis.incr("emails")
             me.redis.delete("lock")
 
-    failure = explore(once_a_day, check=one_email).counterexample
+    failure = search(once_a_day, check=one_email).counterexample
     assert (failure.trace.steps[-1].at_ms, failure.needs_only_time) == (10_001, False)
 
 
 def test_a_crash_with_the_same_result_is_not_blamed_on_time():
-    failure = explore(fixed, setup=due_for_two_days, check=one_email, faults="!").counterexample
+    failure = search(fixed, setup=due_for_two_days, check=one_email, faults="!").counterexample
     assert ("!" in str(failure.schedule), failure.needs_only_time) == (True, False)
 
 
@@ -91,7 +112,7 @@ def test_a_repeat_after_the_workers_own_sleep_is_not_blamed_on_time():
             me.redis.incr("emails")
             me.redis.delete("lock")
 
-    assert not explore(worker, check=one_email).counterexample.needs_only_time
+    assert not search(worker, check=one_email).counterexample.needs_only_time
 
 
 def test_workers_that_sleep_first_do_not_count_as_one_at_a_time():
@@ -99,7 +120,7 @@ def test_workers_that_sleep_first_do_not_count_as_one_at_a_time():
         me.sleep(1)
         locked(me)
 
-    result = explore(worker, setup=lambda lab: lab.redis.set("due", 1), check=one_email)
+    result = search(worker, setup=lambda lab: lab.redis.set("due", 1), check=one_email)
     assert (result.verdict, result.counterexample.needs_only_time) == ("violated", False)
 
 
@@ -124,7 +145,7 @@ def test_a_later_race_with_the_same_message_is_told_by_its_data_or_its_winners(c
         count = int(lab.redis.get("emails") or 0) + [*lab.returned.values()].count("won")
         return None if count == 1 else "not exactly once"
 
-    failure = explore(worker, setup=setup, check=once, pauses=3).counterexample
+    failure = search(worker, setup=setup, check=once, pauses=3).counterexample
     assert failure.trace.steps[-1].at_ms > 10_000
 
 
@@ -133,7 +154,7 @@ def test_a_failure_without_any_pause_is_not_blamed_on_time():
         me.sleep(3 * 86_400)
         fixed(me)
 
-    result = explore(worker, setup=due_for_two_days, check=one_email)
+    result = search(worker, setup=due_for_two_days, check=one_email)
     assert (result.verdict, result.counterexample.needs_only_time) == ("violated", False)
 
 
