@@ -21,6 +21,10 @@ def ids(agenda):
     return [activity.id for activity in agenda.activities]
 
 
+def from_own_invariant(agenda):
+    return agenda.activities[ids(agenda).index("own-invariant") :]
+
+
 def required_ids(agenda):
     return [activity.id for activity in agenda.activities if not activity.optional]
 
@@ -38,8 +42,10 @@ def test_at_least_half_of_the_time_is_exercises_and_discussion(agenda):
 
 @each_agenda
 def test_the_last_part_is_the_pairs_own_operation(agenda):
-    assert ids(agenda)[-4:] == OWN_OPERATION
-    assert sum(activity.minutes for activity in agenda.activities[-4:]) >= 25
+    closing = [each for each in from_own_invariant(agenda) if each.id != "checklist-demo"]
+    model = ["own-model"] if agenda.id in LONG else []
+    assert [each.id for each in closing] == [OWN_OPERATION[0], *model, *OWN_OPERATION[1:]]
+    assert sum(activity.minutes for activity in closing) >= 25
 
 
 @each_agenda
@@ -69,8 +75,8 @@ def test_a_long_workshop_teaches_when_a_lock_is_right(agenda):
 
 
 @each_long_agenda
-def test_a_long_workshop_has_ten_minutes_of_buffer_before_the_checklist(agenda):
-    before = agenda.activities[ids(agenda).index("checklist-demo") - 1]
+def test_a_long_workshop_has_ten_minutes_of_buffer_before_the_pairs_own_operation(agenda):
+    before = agenda.activities[ids(agenda).index("own-invariant") - 1]
     assert before.kind == "buffer" and before.minutes >= 10
 
 
@@ -82,7 +88,7 @@ def test_the_timetable_of_the_hour_has_no_gap_or_overlap():
 
 def test_the_full_day_is_the_half_day_plus_modules():
     half_day = ids(AGENDAS["half-day"])
-    morning = half_day[: half_day.index("checklist-demo")]
+    morning = half_day[: half_day.index("own-invariant")]
     assert ids(AGENDAS["full-day"])[: len(morning) + 1] == [*morning, "lunch"]
 
 
