@@ -68,7 +68,8 @@ def touches_no_rows(statement: Statement, tables: Collection[str]) -> bool:
     if statement.verb != "SELECT":
         return False
     return not (
-        nondeterministic_calls(statement)
+        statement.clock_calls
+        or nondeterministic_calls(statement)
         or _uses_user_variable(statement)
         or statement.functions & {"last_insert_id", *NAMED_LOCK_FUNCTIONS}
         or statement.contains("into")

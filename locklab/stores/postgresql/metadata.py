@@ -83,6 +83,7 @@ def touches_no_rows(statement: Statement, tables: Collection[str]) -> bool:
         referenced &= statement.access.tables | statement.functions
     return only_catalogs and not (
         referenced
+        or statement.clock_calls
         or statement.contains("into")
         or any(name.startswith(_STATEFUL_PREFIXES) for name in statement.functions)
     )

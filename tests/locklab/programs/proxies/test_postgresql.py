@@ -103,6 +103,12 @@ said = db.execute("SELECT at, now(), statement_timestamp(), CURRENT_DATE FROM lo
     assert replies(code, "A A t A A") == [began, began, later, "2026-01-01"]
 
 
+@pytest.mark.needs("virtual-time")
+def test_the_clock_is_virtual_in_a_query_without_a_table():
+    code = 'said = db.execute("SELECT now()").fetchone()'
+    assert replies(code, "A A A") == ["2026-01-01 00:00:00+00:00"]
+
+
 @pytest.mark.parametrize(("move", "left"), [("A?", 70), ("A~", 100), ("A!", 100)])
 def test_a_commit_without_a_reply_has_an_unknown_outcome(php, move, left):
     worker = php(LOCKED, PDO, database="db")
