@@ -23,6 +23,7 @@ from collections.abc import Hashable
 from locklab.engine.model.commands import Command, Pending
 from locklab.engine.model.formatting import WORD_WITH_DIGIT, apply_display_names
 from locklab.engine.model.start_time import has_date
+from locklab.engine.model.store import Contents
 from locklab.engine.model.timestamps import as_text, find_timestamps
 from locklab.engine.model.value_guesses import IN_POLL, IN_PRINTED_LINE
 from locklab.sql import Statement, parse
@@ -48,6 +49,11 @@ def without_times(text: str, placeholder: str = _TIME) -> str:
     for match in reversed(find_timestamps(text)):
         text = text[: match.start] + placeholder + text[match.end :]
     return text
+
+
+def timeless_data(contents: Contents) -> Hashable:
+    """Return a value that is equal for data that differs only in its times."""
+    return frozenset((name, without_times(key.text)) for name, key in contents.items())
 
 
 def without_digits(text: str) -> str:

@@ -202,5 +202,4 @@ def _anchors(contents: Contents) -> set[int]:
 
 
 def _timeless_rows(contents: Contents) -> Hashable:
-    rows = ((name, key.text) for name, key in overlay(contents).items() if key.row)
-    return frozenset((name, shapes.without_times(text)) for name, text in rows)
+    return shapes.timeless_data({name: key for name, key in overlay(contents).items() if key.row})

@@ -136,8 +136,7 @@ class TimeAlone:
 
     def _data(self, state: State) -> Hashable:
         """Return the data without its times, which a pause changes anyway."""
-        contents = overlay(self._space.store_states.contents(state[STORE_STATE]))
-        return frozenset((name, shapes.without_times(key.text)) for name, key in contents.items())
+        return shapes.timeless_data(overlay(self._space.store_states.contents(state[STORE_STATE])))
 
     def _simplest(self, successors: Successors, is_end: Callable[[State], bool]) -> Schedule | None:
         path = shortest_path(self._space.start, successors, is_end)
