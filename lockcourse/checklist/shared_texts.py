@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 #: A comment line that consists of `{{name}}`.
-_COMMENT = re.compile(r"^( *(?://|#|\*) )\{\{(\w+)\}\}$", re.M)
+_COMMENT = re.compile(r"^( *(?://|#|\*|--) )\{\{(\w+)\}\}$", re.M)
 _COMMENT_WIDTH = 96  # A method in a class is indented by four more.
 
 

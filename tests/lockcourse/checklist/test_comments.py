@@ -19,7 +19,7 @@ COMMENTS = ["lock_parents", "once_here", "once_in_callback", "finished_later", "
 
 
 def prose(code):
-    return re.sub(r"\n\+? *(//|#|\*)? *", " ", code)
+    return re.sub(r"\n\+? *(//|#|\*|--)? *", " ", code)
 
 
 def shown_code(view):
@@ -59,6 +59,26 @@ def test_a_diff_has_the_same_words_as_the_shared_comments(change):
     for comment in map(shared_text, COMMENTS):
         assert (comment[:30] in prose(change.diff)) == (comment in prose(change.diff))
         assert comment[:30] not in prose(change.excerpt) or comment in prose(change.diff)
+
+
+@pytest.mark.parametrize("framework", ["laravel", "symfony", "django", "php", "python", "other"])
+def test_the_queue_says_where_the_numbers_of_an_existing_key_start(framework):
+    answers = {"recipe": "jobs_out_of_order", "jobs_out_of_order.order": "numbered"}
+    answers |= {"jobs_out_of_order.restart": "yes", "stack_framework": framework}
+    view = result_view(answers | {"stack_database": "mysql", "stack_redis": "yes"})
+    assert shared_text("existing_sequences") in shown_code(view)
+
+
+@pytest.mark.parametrize("framework", ["laravel", "django"])
+@pytest.mark.parametrize(
+    "recipe, choice",
+    [("lock_has_no_effect", "row"), ("replica_lag", "decision"), ("deadlock_found", "database")],
+)
+def test_a_row_lock_warns_of_the_foreign_key_and_of_sending(recipe, choice, framework):
+    path = next(path for path in paths(recipe) if choice in path.values())
+    view = result_view(path | {"stack_framework": framework, "stack_database": "mysql"})
+    for comment in ("lock_parents", "send_after_commit"):
+        assert shared_text(comment) in shown_code(view)
 
 
 def test_one_time_steps_have_their_own_heading():

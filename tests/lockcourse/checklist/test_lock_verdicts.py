@@ -10,6 +10,8 @@ from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.model import UNKNOWN, catalogue
 from lockcourse.checklist.records import record
 from lockcourse.checklist.review.gaps import asks_about_a_lock, form, review, verdict
+from lockcourse.checklist.review.loading import opening
+from lockcourse.checklist.review.result import review_view
 from lockcourse.checklist.view.lock_verdict import lock_verdict
 from tests.lockcourse.checklist.test_terminal import DEADLOCK, LARAVEL, converse
 
@@ -46,7 +48,7 @@ def test_a_review_calls_a_lock_enough_only_if_it_has_no_serious_gap():
     approved = 0
     for values in product(*([*question.choices, UNKNOWN] for question in form().questions)):
         answers = dict(zip(ids, values, strict=True))
-        if verdict(answers)["headline"] == "Your Redis lock is enough.":
+        if verdict(answers)["headline"] == "Your lock is enough, if all workers share it.":
             approved += 1
             assert answers["invariant"] == "efficiency"
             assert {gap.id for gap in review(answers)} <= {"unnoticed_expiry", "untested"}
@@ -67,6 +69,15 @@ def test_the_verdict_of_a_review(answers, expected):
     assert verdict(answers)["verdict"] == expected
 
 
+def test_a_review_does_not_assume_that_the_lock_is_in_redis():
+    """Laravel, Symfony and Django can also keep their locks in files or in the database."""
+    reviews = [{"symptom": "overlap", "cost": cost} for cost in opening().costs]
+    reviews += [{key: values[0] for key, values in one.when.items()} for one in form().verdicts]
+    for answers in reviews:
+        judged = review_view(answers)["lock"]
+        assert "Redis" not in judged["headline"] + judged["why"], answers
+
+
 def test_only_a_question_about_a_lock_offers_the_review():
     assert asks_about_a_lock("We call redis.lock('prices'). Is what we have enough?")
     assert not asks_about_a_lock("Is it safe to retry after a deadlock?")
@@ -76,4 +87,4 @@ def test_only_a_question_about_a_lock_offers_the_review():
 @pytest.mark.parametrize("start", [["Is our lock enough?"], [*DEADLOCK, *LARAVEL]])
 def test_the_terminal_leads_from_a_search_and_from_a_result_to_the_review(start):
     _, text = converse(*start, "=Is our lock enough", *"111111")
-    assert "Your Redis lock is enough." in text
+    assert "Your lock is enough, if all workers share it." in text

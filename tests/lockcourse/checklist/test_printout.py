@@ -87,11 +87,11 @@ def test_a_step_that_depends_on_an_answer_has_its_condition(decide):
 
 def test_a_redis_lock_states_its_precondition_and_only_the_steps_of_its_mode(decide):
     when = {"framework": ["laravel"], "loser": ["requeue"]}
-    [step] = (one.text for one in load_text("redis_lock").steps if one.when == when)
+    steps = [one.text for one in load_text("redis_lock").steps if one.when == when]
     waiting, requeueing = (
         " ".join(decide(f"redis_lock {STACK} {mode}").split()) for mode in ("", "--mode requeue")
     )
-    assert step in requeueing and step not in waiting
+    assert steps and all(step in requeueing and step not in waiting for step in steps)
     assert "A rare double run is tolerable" in waiting and "--mode requeue" in waiting
 
 

@@ -15,6 +15,7 @@ function enqueueJob(
     string $payload,
     int $sequence = 0,
 ): void {
+    // {{existing_sequences}}
     // if mysql mariadb
     $db->prepare(
         'INSERT INTO queued_jobs (operation_id, queue_key, sequence_number, payload)'

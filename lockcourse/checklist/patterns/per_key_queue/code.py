@@ -11,6 +11,7 @@ MAX_JOB_FAILURES = 7  # The attempts span an hour.
 
 def enqueue_job(db, key, operation_id, payload, sequence=0):
     """Safe to repeat, and to call in your transaction. `sequence` counts from 1 for each key."""
+    # {{existing_sequences}}
     with closing(db.cursor()) as cursor:
         # if mysql mariadb
         cursor.execute(

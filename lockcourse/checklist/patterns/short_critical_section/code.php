@@ -48,6 +48,7 @@ function saveIfUnchanged(
         // if mysql mariadb
         // {{lock_parents}}
         // endif
+        // {{send_after_commit}}
         if ($save($result) === false) { // Your writes, committed by transaction().
             throw new \RuntimeException('Saving failed, so it was rolled back.');
         }

@@ -33,6 +33,7 @@ def save_if_unchanged(db, cart_id, contents, result, save):
         # if mysql mariadb
         # {{lock_parents}}
         # endif
+        # {{send_after_commit}}
         if save(result) is False:  # Your writes, on the same connection.
             raise RuntimeError("Saving failed, so it was rolled back.")
         return True

@@ -23,5 +23,6 @@ def update_cart(cart_id, calculate):
             # if mysql mariadb
             # {{lock_parents}}
             # endif
+            # {{send_after_commit}}
             return
     raise RuntimeError(f"Cart {cart_id} keeps changing. Nothing was saved, so retry later.")

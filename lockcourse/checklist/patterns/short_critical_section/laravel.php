@@ -30,6 +30,7 @@ function updateCart(int $cartId, callable $calculate): void
             // if mysql mariadb
             // {{lock_parents}}
             // endif
+            // {{send_after_commit}}
             return true;
         });
         if ($saved) {

@@ -39,9 +39,9 @@ def screen(framework, recipe="same_job_twice_at_once", **choices):
 
 def quoted(lead, start):
     """The code between backticks in a screen's steps that starts with `start`."""
-    [code] = [
+    [code] = {
         one for one in re.findall("`(.*?)`", " ".join(lead["steps"])) if one.startswith(start)
-    ]
+    }
     return code
 
 

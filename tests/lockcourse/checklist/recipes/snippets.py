@@ -17,6 +17,7 @@ def snippet_replacing(listing, framework, database):
 
 
 def lock_inside_a_task():
-    """The PHP that a step gives in place of `withoutOverlapping()`, around `$work()`."""
-    acquire, release = (one for one in shared_text("task_lock").split("`") if "$" in one)
+    """The PHP that two steps give in place of `withoutOverlapping()`, around `$work()`."""
+    steps = shared_text("task_lock") + shared_text("task_release")
+    acquire, release = (one for one in steps.split("`") if "$" in one)
     return f"{acquire} try {{ $work(); }} finally {{ {release} }}"

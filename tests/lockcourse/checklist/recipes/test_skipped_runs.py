@@ -136,6 +136,7 @@ def test_a_first_screen_with_such_a_lock_says_so(recipe: str) -> None:
         view = result_view(path | {"stack_framework": "laravel"})
         steps = " ".join(view["lead"]["steps"])
         is_in_a_step = shared_text("task_lock") in steps
+        assert (shared_text("task_release") in steps) == is_in_a_step, path
         skips = any(part["variant"] == "skip" for part in listings(view))
         assert steps.count(HEARTBEAT) == (is_in_a_step or skips), path
         assert FREE in steps or not is_in_a_step, path

@@ -155,7 +155,8 @@ def test_the_terminal_prints_setup_once_and_a_saved_review_has_it_under_every_fi
     view = review_view({"lock": "laravel_lock", "symptom": "overlap"})
     text = review_text(view)
     assert text.count("Requeuing uses up") == text.count("Setup step 2: Requeuing") == 1
-    assert "needs setup steps 1 and 2, above" in text.partition("\n3. ")[2].partition("\n4. ")[0]
+    third_cause = text.partition("\n3. ")[2].partition("\n4. ")[0]
+    assert "needs setup steps 1, 2, 3 and 4, above" in third_cause
     assert "Requeuing uses up" in review_markdown(view).split("\n### ")[3]
     text = review_text(review_view({"lock": "symfony", "symptom": "vanished"}))
     assert text.count("Load the data after acquiring") == 2  # It prevents lost updates.
@@ -181,7 +182,8 @@ def test_a_review_is_saved_reopened_and_checked():
 
 def test_enter_accepts_what_is_filled_in():
     replies = ["=Cache::lock", "=Nothing has", "=Wasted work", "", "1", "", "1", "", "1"]
-    assert "Your Redis lock is enough." in converse(*replies, start="review", interactive=True)[1]
+    _, text = converse(*replies, start="review", interactive=True)
+    assert "Your lock is enough, if all workers share it." in text
 
 
 def test_a_script_can_start_from_its_library_and_continue_to_a_situation():
@@ -271,7 +273,7 @@ def test_only_a_script_answers_the_cost_again_after_a_redirect(interactive):
 def test_a_review_takes_the_cost_from_the_result():
     replies = ["=Two syncs", "1", "1", "1", "1", "1", "=Is our lock enough", "1", "1"]
     _, text = converse(*replies, start="two syncs run at once", interactive=True)
-    assert "worst result" not in text and "A Redis lock is enough here." in text
+    assert "worst result" not in text and "This kind of lock is enough here." in text
     assert known_cost({"recipe": "same_job_twice_at_once"}) == "unknown"
 
 
