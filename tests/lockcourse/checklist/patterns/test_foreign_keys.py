@@ -25,6 +25,7 @@ from tests.lockcourse.checklist.patterns.harness.foreign_keys import (
 )
 from tests.lockcourse.checklist.patterns.test_rollbacks import cases, needs
 from tests.lockcourse.checklist.recipes.test_snippet_rollbacks import MODELS, in_an_application
+from tests.requirements import ROOT
 from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
@@ -157,11 +158,18 @@ def test_snippet_that_saves_everything(stack: str) -> None:
 
 
 @pytest.mark.parametrize("database", ["mysql", "mariadb"])
-@pytest.mark.parametrize("change", ["charged-twice", "overlapping-bookings"])
-def test_a_pull_request_locks_before_it_writes_the_readers_row(change: str, database: str) -> None:
+def test_a_pull_request_locks_before_it_writes_the_readers_row(database: str) -> None:
     facts = {"stack_framework": "laravel", "stack_database": database}
-    steps = shared_steps(facts, [ShownCode(f"pull_requests/{change}", "")])
+    steps = shared_steps(facts, [ShownCode("pull_requests/charged-twice", "")])
     assert place_to_lock([step.text for step in steps]) == "this transaction"
+
+
+@pytest.mark.parametrize("file", ["change.diff", "text.toml"])
+def test_the_booking_invites_no_query_before_the_rooms_lock(file: str) -> None:
+    """A model's eager load would fix the snapshot, and so hide the other booking."""
+    source = (ROOT / "lockcourse/checklist/pull_requests/overlapping-bookings" / file).read_text()
+    order = ["Room::lockForUpdate()", "If you will write a row", "$booking = $room->bookings()->c"]
+    assert sorted(order, key=source.index) == order
 
 
 @pytest.mark.needs("postgresql")

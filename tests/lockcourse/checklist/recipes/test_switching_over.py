@@ -41,6 +41,7 @@ class Shop:
         self.variant = self.lab.case.variant
         self.table = scenario("reservation")["table"](self.lab)
         self.saved: list[str] = []
+        self.recipe = ""
         self.lab.sql(f"INSERT INTO {self.table} (id, available) VALUES (1, {stock})")
 
     @property
@@ -49,7 +50,7 @@ class Shop:
 
     @property
     def steps(self) -> str:
-        facts = {"framework": self.lab.language, "variant": self.variant}
+        facts = {"framework": self.lab.language, "variant": self.variant, "recipe": self.recipe}
         return " ".join(one.text for one in load_text("reservation").steps if one.applies(facts))
 
     def backfill(self, order: str, kind: str, deadline: int | None = None) -> None:
@@ -62,6 +63,8 @@ class Shop:
                 "webhook waiting": r"webhook is waiting, is `(\w+)`",
                 "subtracted": r"`(\w+)` if its amount is subtracted",
                 "not subtracted": r"otherwise `(\w+)`",
+                "finished job": r"`(\w+)` if the work has finished",
+                "running job": r"Unfinished work is `(\w+)`",
             }[kind],
             self.steps,
         )
@@ -148,9 +151,41 @@ def test_orders_that_are_not_open_checkouts(framework: str, variant: str) -> Non
 
 
 @on_each_stack
+def test_old_code_that_subtracts_at_shipping(framework: str, variant: str) -> None:
+    def steps(shop: Shop) -> None:
+        kinds = {"paid": "is paid", "subtracted": "will be paid later"}
+        [covered] = re.findall("subtract now instead for each unshipped order (.*?),", shop.steps)
+        for kind, words in kinds.items():
+            if words in covered:
+                shop.lab.sql(f"UPDATE {shop.table} SET available = available - 2")
+            shop.backfill(kind, kind, 9999999999)
+        shop.expire_all_due()
+        assert [shop.confirm(kind) for kind in kinds] == ["confirmed", "confirmed"]
+        assert shop.stock == 1
+        assert "Shipping must then subtract nothing" in shop.steps
+
+    run(steps, 5, framework, variant)
+
+
+@pytest.mark.needs("mysql")
+def test_only_unfinished_jobs_get_their_cost_back() -> None:
+    def steps(shop: Shop) -> None:
+        shop.recipe = "balance_overdrawn"
+        assert "shipping" not in shop.steps
+        for kind in "finished job", "running job":
+            shop.backfill(kind, kind)
+        shop.expire_all_due()
+        assert shop.stock == 2
+
+    run(steps, 0, "python", "")
+
+
+@on_each_stack
 def test_the_old_clean_up_job_restocks_once(framework: str, variant: str) -> None:
     def steps(shop: Shop) -> None:
-        [verb] = re.findall(r"clean-up job call `([a-z]+)_\w+\(\)` instead", shop.steps)
+        [verb] = re.findall(
+            r"cancellation or clean-up job call `([a-z]+)_\w+\(\)` instead", shop.steps
+        )
         for order in "before", "after":
             shop.backfill(order, "subtracted")
         shop.call(verb, "before")

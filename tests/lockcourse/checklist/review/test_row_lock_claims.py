@@ -1,12 +1,16 @@
 """What the results on row locks say about Laravel and Doctrine, on real servers."""
 
 import json
+import re
 import subprocess
 from contextlib import closing
 from pathlib import Path
 
 import pytest
 
+from lockcourse.checklist.view.result import result_view
+from locklab import explore
+from locklab.stores import mysql
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements
 from tests.lockcourse.checklist.patterns.harness.databases import open_database
 from tests.php_stacks import current_php
@@ -65,3 +69,68 @@ def test_each_mistake_and_remedy_does_what_the_results_say(database: str, tmp_pa
     seen = json.loads(php.stdout)
     expected = ON_POSTGRESQL if database == "postgresql" else ON_MYSQL
     assert {name: seen[name] for name, part in expected.items() if part not in seen[name]} == {}
+
+
+def add_item(steps: str):
+    """Add a second item to order 1, which allows two, with the lock that `steps` ask for."""
+
+    def worker(me):
+        db = me.shared.db
+        ids = [id for (id,) in db.execute("SELECT id FROM items WHERE order_id = 1")]
+        db.execute("BEGIN")
+        if re.search("to count or total them.*? lock their parent row before any other", steps):
+            db.execute("SELECT id FROM orders WHERE id = 1 FOR UPDATE")
+            items = db.execute("SELECT id FROM items WHERE order_id = 1 FOR UPDATE")
+        else:
+            marks = ", ".join("?" * len(ids))
+            items = db.execute(f"SELECT id FROM items WHERE id IN ({marks}) FOR UPDATE", ids)
+        if items.rowcount < 2:
+            db.execute("INSERT INTO items VALUES (?, 1)", ord(me.name))
+        db.execute("COMMIT")
+
+    return worker, "SELECT COUNT(*) > 2 FROM items"
+
+
+def spend(steps: str):
+    """Each worker has an item of its own, and spends 8 of the 10 in the row that it joined."""
+
+    def worker(me):
+        db = me.shared.db
+        db.execute("BEGIN")
+        db.execute("INSERT INTO items VALUES (?, 1)", ord(me.name))
+        lock = "FOR UPDATE" if re.search("joined row.*? its own locking query", steps) else ""
+        if db.execute(f"SELECT total FROM orders WHERE id = 1 {lock}").value >= 8:
+            db.execute("UPDATE orders SET total = total - 8 WHERE id = 1")
+        db.execute("COMMIT")
+
+    return worker, "SELECT total < 0 FROM orders"
+
+
+@pytest.mark.needs("mariadb")
+@pytest.mark.parametrize(
+    "program, recipe, answer",
+    [
+        (add_item, "deadlock_found", "work=database"),
+        (add_item, "deadlock_found", "work=with_effects"),
+        (spend, "deadlock_found", "work=database"),
+        (spend, "lock_wait_timeout", "holder=not_found"),
+    ],
+)
+def test_a_narrower_lock_keeps_the_invariant_only_as_the_steps_say(program, recipe, answer):
+    question, choice = answer.split("=")
+    stack = {"stack_framework": "laravel", "stack_database": "mysql"}
+    view = result_view({"recipe": recipe, f"{recipe}.{question}": choice} | stack)
+
+    def setup(lab):
+        lab.shared.db = mysql(SCHEMA)
+
+    def verdict(steps):
+        worker, is_broken = program(steps)
+
+        def check(lab):
+            return "broken" if lab.shared.db.execute(is_broken).value else None
+
+        return explore(worker, setup=setup, check=check, pauses=0).verdict
+
+    assert verdict("") == "violated"
+    assert verdict(" ".join(view["lead"]["steps"])) == "holds within bounds"
