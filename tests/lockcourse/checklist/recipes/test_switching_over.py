@@ -155,6 +155,7 @@ def test_old_code_that_subtracts_at_shipping(framework: str, variant: str) -> No
     def steps(shop: Shop) -> None:
         kinds = {"paid": "is paid", "subtracted": "will be paid later"}
         [covered] = re.findall("subtract now instead for each unshipped order (.*?),", shop.steps)
+        assert shop.steps.index(covered) < shop.steps.index("choose each hold's status")
         for kind, words in kinds.items():
             if words in covered:
                 shop.lab.sql(f"UPDATE {shop.table} SET available = available - 2")
@@ -184,7 +185,7 @@ def test_only_unfinished_jobs_get_their_cost_back() -> None:
 def test_the_old_clean_up_job_restocks_once(framework: str, variant: str) -> None:
     def steps(shop: Shop) -> None:
         [verb] = re.findall(
-            r"cancellation or clean-up job call `([a-z]+)_\w+\(\)` instead", shop.steps
+            r"every cancellation or clean-up .*? call `([a-z]+)_\w+\(\)`", shop.steps
         )
         for order in "before", "after":
             shop.backfill(order, "subtracted")

@@ -78,7 +78,7 @@ def add_item(steps: str):
         db = me.shared.db
         ids = [id for (id,) in db.execute("SELECT id FROM items WHERE order_id = 1")]
         db.execute("BEGIN")
-        if re.search("to count or total them.*? lock their parent row before any other", steps):
+        if re.search("to count or total them.*? lock that parent before any other", steps):
             db.execute("SELECT id FROM orders WHERE id = 1 FOR UPDATE")
             items = db.execute("SELECT id FROM items WHERE order_id = 1 FOR UPDATE")
         else:
@@ -89,6 +89,24 @@ def add_item(steps: str):
         db.execute("COMMIT")
 
     return worker, "SELECT COUNT(*) > 2 FROM items"
+
+
+def replace_default(steps: str):
+    """Detach all the items of order 1 and add one, so that exactly one is left."""
+
+    def worker(me):
+        db = me.shared.db
+        ids = [id for (id,) in db.execute("SELECT id FROM items WHERE order_id = 1")]
+        db.execute("BEGIN")
+        if re.search("all of a parent's rows.*? lock that parent before any other", steps):
+            db.execute("SELECT id FROM orders WHERE id = 1 FOR UPDATE")
+            db.execute("UPDATE items SET order_id = NULL WHERE order_id = 1")
+        else:
+            db.execute("UPDATE items SET order_id = NULL WHERE id = ?", ids[0])
+        db.execute("INSERT INTO items VALUES (?, 1)", ord(me.name))
+        db.execute("COMMIT")
+
+    return worker, "SELECT COUNT(*) > 1 FROM items WHERE order_id = 1"
 
 
 def spend(steps: str):
@@ -111,7 +129,7 @@ def spend(steps: str):
     "program, recipe, answer",
     [
         (add_item, "deadlock_found", "work=database"),
-        (add_item, "deadlock_found", "work=with_effects"),
+        (replace_default, "deadlock_found", "work=with_effects"),
         (spend, "deadlock_found", "work=database"),
         (spend, "lock_wait_timeout", "holder=not_found"),
     ],
