@@ -3,6 +3,8 @@
 import sys
 from pathlib import Path
 
+from locklab.command.checkup import LAB_PY
+
 #: The location of the original notebooks in an installed wheel and in a Git checkout.
 INSTALLED = Path(__file__).with_name("notebooks")
 CHECKOUT = Path(__file__).resolve().parents[2] / "notebooks"
@@ -32,7 +34,7 @@ def source() -> Path:
 
 def command(name: str) -> str:
     """Return the command line for a workbook subcommand, for use in messages."""
-    program = "python3 lab.py" if in_project() else f"{sys.executable} -m lockcourse.workbook"
+    program = LAB_PY if in_project() else f"{sys.executable} -m lockcourse.workbook"
     return f"{program} {name}"
 
 

@@ -11,6 +11,7 @@ import pytest
 from lockcourse.workbook import copies
 from lockcourse.workbook.__main__ import main
 from lockcourse.workbook.files import WorkbookError, find_by_number, originals
+from locklab.command.checkup import LAB_PY
 from tests.project.source import ROOT
 
 NAME = "01-break-it.ipynb"
@@ -128,7 +129,7 @@ def test_an_edited_copy_is_kept(project):
     for _ in range(2):  # the notice repeats until the copy is reset
         (line,) = project.update()
         assert "yours is kept" in line
-        assert "python3 lab.py reset 01" in line
+        assert f"{LAB_PY} reset 01" in line
         assert project.mine.read_text() == edited
 
 

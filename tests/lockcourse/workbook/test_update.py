@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from locklab.command.checkup import LAB_PY
 from tests.project.source import ROOT
 
 pytestmark = pytest.mark.slow
@@ -121,7 +122,7 @@ def test_an_edited_copy_survives_an_update_until_it_is_reset(reader, upstream):
     assert (reader.mine / FIRST).read_bytes() == mine
     output = reader.copy()
     assert "yours is kept" in output
-    assert "python3 lab.py reset 01" in output
+    assert f"{LAB_PY} reset 01" in output
     assert (reader.mine / FIRST).read_bytes() == mine
 
     output = reader.reset("01")
