@@ -19,6 +19,7 @@
     statement_races  races within statements, which no schedule covers
     server           starting a private server, or connecting to the user's
     pg_ctl           running the private server on Windows
+    windows_folder   its temporary folder there, and removing abandoned ones
     private_database a database and an unprivileged login on the private server
     scratch          a scratch database and a confined login on the user's server
     privileges       checking what an account could change on the user's server

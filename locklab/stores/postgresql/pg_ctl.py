@@ -16,6 +16,8 @@ import sys
 import threading
 from pathlib import Path
 
+_NOT_RUNNING = 3  # an exit code of `pg_ctl status`
+
 
 def command(bin_dir: Path, data: Path, options: list[str]) -> list[str]:
     """Return the command that runs this script. A shell reads the server's `options` unquoted."""
@@ -26,6 +28,16 @@ def stop(script: subprocess.Popen[bytes], bin_dir: Path, data: Path) -> None:
     """Stop the server, even if the script is gone: a Jupyter kernel kills its children on exit."""
     script.communicate()  # closes its input
     _shut_down(bin_dir, data)
+
+
+def has_ended(bin_dir: Path, data: Path) -> bool:
+    """Whether no server runs in `data`. One that was killed leaves its PID file behind."""
+    if not (data / "postmaster.pid").exists():
+        return True
+    status = subprocess.run(
+        [bin_dir / "pg_ctl", "status", "-D", data], stdin=subprocess.DEVNULL, capture_output=True
+    )
+    return status.returncode == _NOT_RUNNING
 
 
 def _shut_down(bin_dir: Path, data: Path) -> None:

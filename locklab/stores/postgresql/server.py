@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from locklab.engine.model.errors import NoServer
-from locklab.stores.postgresql import pg_ctl
+from locklab.stores.postgresql import pg_ctl, windows_folder
 from locklab.stores.server_process import (
     NOBODY,
     SOCKET_PATH_MAX,
@@ -161,13 +161,10 @@ def _find_installations() -> dict[str, Path]:
 
 def _start_private_server() -> PostgresServer:
     with contextlib.ExitStack() as stack:
-        directory = stack.enter_context(temporary_folder())
-        if os.name != "posix":
-            # An administrator's temporary directory is closed to initdb and the server, which drop
-            # those rights. An ordinary one inherits the permissions of the user's own TEMP folder.
-            directory.rmdir()
-            directory.mkdir()
-        bin_dir, user = next(iter(_find_installations().values())), unprivileged_user(directory)
+        bin_dir = next(iter(_find_installations().values()))
+        folder = temporary_folder() if os.name == "posix" else windows_folder.server_folder(bin_dir)
+        directory = stack.enter_context(folder)
+        user = unprivileged_user(directory)
         if user:
             bin_dir = _accessible_binaries(bin_dir, directory)
         listen_settings, url = _address(directory)
