@@ -14,6 +14,7 @@ pytest_plugins = [
     "tests.on_mysql",
     "tests.php_stacks",
     "tests.upstream_bugs",
+    "tests.windows",
 ]
 
 

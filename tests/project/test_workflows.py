@@ -55,12 +55,15 @@ def test_every_group_has_a_job_that_runs_for_every_change():
     assert {"push", "pull_request"} <= workflow[TRIGGERS].keys()
 
 
-def test_every_change_runs_the_repeats_and_each_system_runs_the_portable_tests():
+def test_every_change_runs_the_repeats_and_the_portable_tests():
     workflow = load("test.yml")
     assert workflow["jobs"]["with-programs"]["env"]["TIER"] == "${{ inputs.tier || 'repeats' }}"
     assert workflow[TRIGGERS]["workflow_call"]["inputs"]["tier"]["default"] == "repeats"
-    for name in "default", "windows":
-        assert any("--portable" in step.get("run", "") for step in workflow["jobs"][name]["steps"])
+    assert any("--portable" in step.get("run", "") for step in workflow["jobs"]["default"]["steps"])
+
+
+def test_the_windows_job_runs_the_command_of_the_readme():
+    assert {"run": "python lab.py test"} in load("test.yml")["jobs"]["windows"]["steps"]
 
 
 @pytest.mark.parametrize("path", WORKFLOWS, ids=lambda path: path.name)

@@ -1,7 +1,6 @@
 """`locklab decide`, run as a subprocess."""
 
 import os
-import pty
 import subprocess
 import sys
 
@@ -45,8 +44,9 @@ def test_piped_input_answers_one_prompt_per_line_and_remembers_nothing(tmp_path,
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="pseudo-terminals (not on Windows)")
 def test_a_paste_is_one_answer_even_without_a_final_newline(monkeypatch):
-    keyboard, terminal = pty.openpty()
+    keyboard, terminal = os.openpty()
     with open(keyboard, "wb", buffering=0), open(terminal, encoding="utf-8") as stdin:
         monkeypatch.setattr(sys, "stdin", stdin)
         os.write(keyboard, b"Deadlock found\n1\nq")
