@@ -56,6 +56,7 @@ GROUPS = {
         "tests/project/test_dependency_versions.py",
         "tests/project/test_distribution.py",
         "tests/project/test_images.py",
+        "tests/project/wine/",
     ),
     "project": ("",),  # all the rest
 }

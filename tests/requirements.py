@@ -26,6 +26,8 @@ RABBITMQ = Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "locklab")
 #: A Redis that has DELEX.
 REDIS_8 = CACHE / "redis-8/bin"
+#: The last file that .ci/install-wine writes.
+WINE = CACHE / "wine-10/installed"
 #: The libraries on PHP's include path that the Laravel code runs against.
 LARAVEL = [f"Illuminate/{name}" for name in ("Database", "Cache", "Redis", "Console", "Events")]
 LARAVEL += ["Cron"]
@@ -164,6 +166,7 @@ REQUIREMENTS = {
         _succeeds("go", "list", "github.com/gomodule/redigo/redis", **GO_ENVIRONMENT),
     ),
     "firefox": Requirement("Firefox", Tier.ALL, firefox_path),
+    "wine": Requirement("Wine with a Windows Python", Tier.ALL, WINE.exists),
     "newest-packages": Requirement("the newest packages", Tier.ALL, _uv),
 }
 
