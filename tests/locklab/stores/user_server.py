@@ -38,6 +38,14 @@ def withdraw(me):
     me.shared.db.execute("UPDATE account SET balance = ? WHERE id = 1", balance - 30)
 
 
+def withdraw_locked(me):
+    me.shared.db.execute("BEGIN")
+    balance = me.shared.db.execute("SELECT balance FROM account WHERE id = 1 FOR UPDATE").value
+    me.shared.db.execute("UPDATE account SET balance = ? WHERE id = 1", balance - 30)
+    me.shared.db.execute("COMMIT")
+    return balance
+
+
 def outcome(resource, sql):
     """The error that a worker gets for one statement, or else the verdict."""
     errors = []

@@ -29,6 +29,7 @@ from tests.locklab.stores.user_server import (
     run_process,
     search,
     withdraw,
+    withdraw_locked,
 )
 
 pytestmark = [
@@ -350,3 +351,9 @@ def test_recovering_from_an_interrupt_leaves_other_sessions_alone(log_in, grants
     with contextlib.closing(Backend(servers.mariadb_server())) as bystander:
         check_recovery(mariadb, 5)
         assert bystander.run_sql("SELECT 1") == [((1,),)]
+
+
+@pytest.mark.repeat
+def test_several_workers_can_wait_for_one_row(log_in):
+    log_in(*MINIMAL)
+    assert search(mariadb(*TABLES), withdraw_locked, "ABC").verdict == "holds within bounds"

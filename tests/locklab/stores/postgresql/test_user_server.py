@@ -10,6 +10,7 @@ from psycopg.conninfo import conninfo_to_dict, make_conninfo
 
 from lockcourse.bugs import named
 from locklab import LabkitError, process
+from locklab.engine.model.errors import NondeterminismError
 from locklab.stores import postgres
 from locklab.stores.postgresql import server as servers
 from locklab.stores.postgresql import tables
@@ -26,6 +27,7 @@ from tests.locklab.stores.user_server import (
     run_process,
     search,
     withdraw,
+    withdraw_locked,
 )
 
 pytestmark = [
@@ -106,6 +108,55 @@ def test_searches_give_the_same_results_as_on_a_private_server(log_in, role):
         case = named(name)
         report = case.explore(case.buggy)
         assert (report.violating, report.schedules) == case.violation_counts
+
+
+def test_only_several_waiters_for_one_row_make_a_pass_undecided(log_in):
+    def lock_both(me):
+        me.shared.db.execute("BEGIN")
+        me.shared.db.execute("UPDATE account SET balance = balance + 1")
+        me.shared.db.execute("COMMIT")
+
+    def lock_own(me):
+        me.shared.db.execute("UPDATE account SET balance = 0 WHERE id = ?", "BC".index(me.name) + 1)
+
+    log_in(ROLES["createdb"])
+    resource = postgres(*TABLES, "INSERT INTO account VALUES (2, 100)")
+    assert search(resource, withdraw_locked).verdict == "holds within bounds"
+    for_two_rows = search(resource, {"A": lock_both, "B": lock_own, "C": lock_own}, "ABC")
+    assert for_two_rows.verdict == "holds within bounds"
+    assert f"Unset {servers.URL}" in search(resource, withdraw_locked, "ABC").undecided
+
+
+def test_waiters_for_one_unique_key_race_too(log_in):
+    def insert(me):
+        me.shared.db.execute("BEGIN")
+        me.shared.db.execute("INSERT INTO account VALUES (2, 0) ON CONFLICT DO NOTHING")
+        me.shared.db.execute("ROLLBACK" if me.name == "A" else "COMMIT")
+
+    log_in(ROLES["createdb"])
+    assert f"Unset {servers.URL}" in search(postgres(*TABLES), insert, "ABC").undecided
+
+
+def withdraw_in_a_transaction(me):
+    me.shared.db.execute("BEGIN")
+    withdraw(me)
+    me.shared.db.execute("COMMIT")
+
+
+def test_a_bug_is_found_although_waiters_race(log_in):
+    log_in(ROLES["createdb"])
+    assert search(postgres(*TABLES), withdraw_in_a_transaction, "ABC").verdict == "violated"
+
+
+@pytest.mark.repeat
+def test_a_failure_that_another_winner_does_not_repeat_is_undecided(log_in, monkeypatch):
+    def differs(*_):
+        raise NondeterminismError("The second time, C got the row.")
+
+    log_in(ROLES["createdb"])
+    monkeypatch.setattr("locklab.engine.bounded_search.confirm", differs)
+    report = search(postgres(*TABLES), withdraw_in_a_transaction, "ABC")
+    assert f"Unset {servers.URL}" in report.undecided
 
 
 @pytest.mark.sample(1)
