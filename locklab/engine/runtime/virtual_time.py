@@ -14,6 +14,7 @@ from __future__ import annotations
 import asyncio
 import builtins
 import contextlib
+import ctypes
 import datetime
 import functools
 import inspect
@@ -230,17 +231,25 @@ def virtual_environment(*functions: Any) -> Iterator[None]:
 def _in_utc() -> Iterator[None]:
     """Set the time zone to UTC, so that naive datetimes mean the same on every machine."""
     previous_zone = os.environ.get("TZ")
-    if previous_zone == "UTC" or not hasattr(time, "tzset"):  # Windows has no tzset
+    if previous_zone == "UTC":
         yield
         return
     os.environ["TZ"] = "UTC"
-    time.tzset()
+    _tzset()
     try:
         yield
     finally:
         os.environ.pop("TZ")
         if previous_zone is not None:
             os.environ["TZ"] = previous_zone
+        _tzset()
+
+
+def _tzset() -> None:
+    """Make the C library read TZ again."""
+    if sys.platform == "win32":  # Its C library has the function, but Python does not export it.
+        ctypes.cdll.ucrtbase._tzset()
+    elif hasattr(time, "tzset"):  # A build for WebAssembly may lack it.
         time.tzset()
 
 
