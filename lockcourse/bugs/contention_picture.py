@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from lockcourse.bugs.contention import Contention
 from locklab.drawing.sheet import COLUMNS, Picture, Sheet
-from locklab.drawing.svg import number, path
+from locklab.drawing.svg import number
 from locklab.drawing.vocabulary import DEFAULT_WIDTH, LABEL_WIDTH, MARGIN
 
 #: The height of the plot area in pixels, which represents the whole pool.
@@ -57,9 +57,7 @@ class _PoolPlot(Sheet):
         )
         line = f"M{LABEL_WIDTH} {self._y_for(bottoms[0])}{upper_edge}{lower_edge}Z"
         # `back` is the background layer. A CSS class such as "wA" or "hA" selects the colour.
-        self.back += [
-            path(line, f"{kind}{colour}", style="stroke:none") for kind in ("tint w", "hatch h")
-        ]
+        self.back += [self.path(line, f"area {kind}{colour}") for kind in ("tint w", "hatch h")]
 
     def _y_for(self, workers: float) -> str:
         return number(self._top + HEIGHT - workers * self._worker_height)
@@ -68,8 +66,8 @@ class _PoolPlot(Sheet):
         """Draw the axes and the legend."""
         right = LABEL_WIDTH + len(result.busy) * self._sample_width
         top, bottom = number(self._top), number(self._top + HEIGHT)
-        self.back.append(path(f"M{LABEL_WIDTH} {top}H{number(right)}", "time"))
-        self.back.append(path(f"M{LABEL_WIDTH} {bottom}H{number(right)}", "guide"))
+        self.back.append(self.path(f"M{LABEL_WIDTH} {top}H{number(right)}", "time"))
+        self.back.append(self.path(f"M{LABEL_WIDTH} {bottom}H{number(right)}", "guide"))
         self.draw_text(f"{result.setting.workers} workers", LABEL_WIDTH - 8, self._top + 4.5, "end")
         self.draw_text("0", LABEL_WIDTH - 8, self._top + HEIGHT + 4.5, "end")
         for tick in range(7):

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from lockcourse.bugs.lease import CriticalSection, Run
 from locklab.drawing.sheet import COLUMNS, Picture, Sheet
 from locklab.drawing.story import Span
-from locklab.drawing.svg import element, number, path, text
+from locklab.drawing.svg import number, text
 from locklab.drawing.vocabulary import DEFAULT_WIDTH, LABEL_WIDTH, MARGIN, WIDTH_MIN
 
 #: The height depends only on the number of workers, so nothing jumps when a slider moves.
@@ -86,7 +86,7 @@ class _TimeSheet(Sheet):
             label, ends = "A releases in time", [run.sections[0].leave_ms]
         top = _LOCK_Y - 23
         ticks = "".join(f"H{number(self.x(at))}v39v-39" for at in ends)
-        self.back.append(path(f"M{number(self.x(ends[0]))} {top}{ticks}", "arrow"))
+        self.back.append(self.path(f"M{number(self.x(ends[0]))} {top}{ticks}", "arrow"))
         (x,) = self._spread([label], [(ends[0] + ends[-1]) / 2])
         self.draw_text(label, x, top - 5)
 
@@ -100,8 +100,8 @@ class _TimeSheet(Sheet):
         self._label_span([["waits for the lock"], ["waits"]], 0, start, y, on_line=True)
         self._label_span([["paused"]], end - pause_ms, end, y, on_line=True)
         self.front += [
-            element("circle", cx=self.x(start), cy=y, r=4, class_=f"open {colour}"),
-            element("circle", cx=self.x(end), cy=y, r=6, class_=f"full {colour}"),
+            self.circle(self.x(start), y, 4, f"open {colour}"),
+            self.circle(self.x(end), y, 6, f"full {colour}"),
         ]
         read, write = f"reads {section.read}", f"writes {section.wrote}"
         read_x, write_x = self._spread([read, write], [start, end])
@@ -110,7 +110,7 @@ class _TimeSheet(Sheet):
         self._pill(write, write_x, y - 23, ["frame"] if section.is_stale else usual)
         for x, at in ((read_x, start), (write_x, end)):
             leader = f"M{number(x)} {number(y - 13)}L{number(self.x(at))} {number(y)}"
-            self.back.append(path(leader, f"thin {colour}"))
+            self.back.append(self.path(leader, f"thin {colour}"))
         if section.is_stale:
             note = "without the lock"
             (x,) = self._spread([note], [end])
@@ -133,7 +133,7 @@ class _TimeSheet(Sheet):
             tip = min(max(x, centre - reach), centre + reach)
             top = _lane_y(run.sections.index(section))
             arrow = f"M{number(x)} {top}V{y - 21}L{number(tip)} {y - 16}v7m-3-4l3 4l3-4"
-            self.under.append(path(arrow, f"thin w{section.worker}", opacity="0.6"))
+            self.under.append(self.path(arrow, f"thin w{section.worker}", opacity="0.6"))
 
     def axis(self, end_ms: int) -> None:
         """Label the time axis with as many round numbers as fit."""
@@ -185,7 +185,7 @@ class _TimeSheet(Sheet):
 
     def _plain_text(self, label: str, x: float, y: float) -> None:
         """Centre a label on a point, without the halo that would show on a tinted background."""
-        self.front.append(text(label, x, y + 4, style="stroke:none"))
+        self.front.append(text(label, x, y + 4, "plain"))
 
     def _lane_title(self, title: str, y: float) -> None:
-        self.front.append(text(title, MARGIN, y + 4, "start", style="font-weight:700"))
+        self.front.append(text(title, MARGIN, y + 4, "lane-title start"))

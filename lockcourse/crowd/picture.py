@@ -19,7 +19,7 @@ from lockcourse.crowd.run import (
     sharing_note,
 )
 from locklab.drawing.sheet import Picture, Sheet
-from locklab.drawing.svg import number, path, wrap
+from locklab.drawing.svg import number, wrap
 from locklab.drawing.vocabulary import SANS_EM
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.program import Setup
@@ -193,20 +193,20 @@ class _Panels(Sheet):
         row_height = min(_ROW_MAX, max(_ROW_MIN, _ROWS_HEIGHT // len(run.requests)))
         height = row_height * len(run.requests) + 4
         for ms in _ticks_ms(self.end_ms):
-            self.under.append(_stroke(self._x_at(ms), self.y, f"v{height}", "guide"))
+            self.under.append(self._stroke(self._x_at(ms), self.y, f"v{height}", "guide"))
             self.draw_text(f"{ms / 1000:g} s", self._x_at(ms), self.y + height + 14, "quiet")
         for ms in run.expiries_ms:
-            self.front.append(_stroke(self._x_at(ms), self.y, f"v{height}", "arrow later"))
+            self.front.append(self._stroke(self._x_at(ms), self.y, f"v{height}", "arrow later"))
         for outcome, marker in _with_markers(run):
             for request in outcome.requests:
                 y = self.y + 2 + (run.requests.index(request) + 0.5) * row_height
                 self._row(request, y, _HOLLOW if run.is_partly_locked else _SOLID)
-                self.front.append(_stroke(self._x_at(request.end_ms), y, *marker))
+                self.front.append(self._stroke(self._x_at(request.end_ms), y, *marker))
         self.y += height + 14
 
     def _row(self, request: Request, y: float, unlocked_class: str) -> None:
         start, end = self._x_at(request.arrival_ms), self._x_at(request.end_ms)
-        self.back.append(_stroke(start, y, f"H{number(end)}", "thin w"))
+        self.back.append(self._stroke(start, y, f"H{number(end)}", "thin w"))
         for span in request.work:
             left, right = self._x_at(span.start_ms), self._x_at(span.end_ms)
             class_ = _SOLID if span.is_locked else unlocked_class
@@ -216,7 +216,7 @@ class _Panels(Sheet):
     def _outcomes(self, title: str) -> None:
         run = self.runs[title]
         for outcome, marker in _with_markers(run):
-            self.front.append(_stroke(self.left + 4, self.y + 8.5, *marker))
+            self.front.append(self._stroke(self.left + 4, self.y + 8.5, *marker))
             class_ = "label" if outcome.status is Status.ANSWERED else "label damage"
             self._text(str(outcome), class_, indent=15)
         self._text(run.summary, "label")
@@ -236,10 +236,10 @@ class _Panels(Sheet):
         x, y = _PADDING, self.y + 10
         self.back.append(self.rect(x, y - 4, 24, 8, _SOLID))
         self.draw_text("working", x + 30, y + 4, "quiet start")
-        self.back.append(_stroke(x + 100, y, "h24", "thin w"))
+        self.back.append(self._stroke(x + 100, y, "h24", "thin w"))
         self.draw_text("waiting", x + 130, y + 4, "quiet start")
         if any(run.expiries_ms for run in self.runs.values()):
-            self.back.append(_stroke(x + 200, y - 8, "v17", "arrow later"))
+            self.back.append(self._stroke(x + 200, y - 8, "v17", "arrow later"))
             self.draw_text("the lock expires", x + 208, y + 4, "quiet start")
         if any(run.is_partly_locked for run in self.runs.values()):
             self.back.append(self.rect(x, y + _TEXT_LINE - 4, 24, 8, _HOLLOW))
@@ -247,9 +247,8 @@ class _Panels(Sheet):
             self.y += _TEXT_LINE
         self.y += 26
 
-
-def _stroke(x: float, y: float, commands: str, class_: str) -> str:
-    return path(f"M{number(x)} {number(y)}{commands}", class_)
+    def _stroke(self, x: float, y: float, commands: str, class_: str) -> str:
+        return self.path(f"M{number(x)} {number(y)}{commands}", class_)
 
 
 def _with_markers(run: Run) -> Iterator[tuple[Outcome, tuple[str, str]]]:

@@ -8,7 +8,7 @@ from functools import cache
 
 from lockcourse.site import frame
 from lockcourse.site.graph import Graph
-from locklab.drawing import svg, vocabulary
+from locklab.drawing import styles, svg, vocabulary
 from locklab.drawing.svg import escape
 
 _SOURCES = ("walk.js", "challenge.js", "panels.js", "sharing.js", "stepper.js")
@@ -60,9 +60,14 @@ def element(
 
 
 def drawing_constants() -> dict[str, object]:
-    """The constants and style sheets that timeline.js shares with `locklab.drawing`."""
+    """The constants and style rules that timeline.js shares with `locklab.drawing`."""
     shared = {name: value for name, value in vars(vocabulary).items() if name.isupper()}
-    return shared | {"SHEETS": {theme: svg.style("NAME", (), theme) for theme in vocabulary.THEMES}}
+    return shared | {
+        "INHERITED": styles.INHERITED,
+        "RULES": styles.RULES,
+        "WORKER_RULES": styles.WORKER_RULES,
+        "HALOS": {theme: styles.halo(theme) for theme in vocabulary.THEMES},
+    }
 
 
 @cache

@@ -1,6 +1,7 @@
 """Render traces as SVG timelines, diagrams and tables.
 
 vocabulary   dimensions, colours and labels
+styles       how each class of element looks
 svg          helpers for SVG markup and text wrapping
 sheet        the canvas: layout and drawing primitives
 story        the content of a timeline's lanes, extracted from a trace

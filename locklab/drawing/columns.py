@@ -89,6 +89,6 @@ def _share(limits: list[tuple[int, int]], available: int) -> list[int]:
 
 
 def _font(class_: str) -> tuple[int, float]:
-    """The size and the character width of a CSS class, as in timeline.css."""
+    """The size and the character width of a CSS class, as in styles.py."""
     size = 11 if "small" in class_ else 13 if class_ else 12
     return size, MONO_EM if "code" in class_ else SANS_EM

@@ -15,7 +15,7 @@ from locklab.drawing.damage import Damage, chosen_damage, find_damage
 from locklab.drawing.labels import Label, shorten_tokens
 from locklab.drawing.sheet import Picture, Sheet
 from locklab.drawing.story import Mark, Span, Story, Write
-from locklab.drawing.svg import element, escape, number, path
+from locklab.drawing.svg import element, escape, number
 from locklab.drawing.vocabulary import (
     COMMAND_LINES,
     CREATED,
@@ -31,7 +31,6 @@ from locklab.drawing.vocabulary import (
     PAUSE,
     SANS_EM,
     SERVER_STEPS,
-    THEMES,
     TIMED,
     VALUE_LANES_MAX,
     VIOLATED,
@@ -120,7 +119,7 @@ def outcome(trace: Trace) -> str:
 
 
 class Timeline(Sheet):
-    """Draws the lanes of a `Story`. The CSS classes are described in timeline.css.
+    """Draws the lanes of a `Story`. The CSS classes are described in styles.py.
 
     Attributes:
         symbols: the keys of `LEGEND` that have been drawn.
@@ -210,7 +209,7 @@ class Timeline(Sheet):
             gap_top, gap_bottom = self.guide_gaps.get(step.number, (end, end))
             guide = f"M{x} {number(top + 40)}V{gap_top}M{x} {gap_bottom}V{end}"
             is_time = step.move.kind == moves.TIME
-            self.under.append(path(guide, "time" if is_time else "guide"))
+            self.under.append(self.path(guide, "time" if is_time else "guide"))
         self.y += 8
         self._list_abbreviated()
 
@@ -230,7 +229,7 @@ class Timeline(Sheet):
         self.abbreviated = []
 
     def separator(self) -> None:
-        self.under.append(path(f"M0 {number(self.y)}H{self.width}", "guide"))
+        self.under.append(self.path(f"M0 {number(self.y)}H{self.width}", "guide"))
         self.y += 12
 
     def legend(self) -> None:
@@ -244,7 +243,7 @@ class Timeline(Sheet):
                 x, self.y = MARGIN, self.y + 20
             for data, class_ in icon:
                 classes = f"icon {class_.replace('@', self.worker_names[0])}"
-                self.front.append(path(f"M{x + 11} {number(self.y + 6)}{data}", classes))
+                self.front.append(self.path(f"M{x + 11} {number(self.y + 6)}{data}", classes))
             self.draw_text(label, x + 27, self.y + 10, "legend quiet start")
             x += width
         self.y += 24 * (x > MARGIN)
@@ -254,11 +253,10 @@ class Timeline(Sheet):
         self._after_badge(violation, 146)
 
     def lead_with(self, headline: Headline, remark: str | None, theme: str) -> None:
-        """Draw a verdict above the lanes."""
+        """Draw a verdict above the lanes. Its class gives it the `theme`'s colour."""
         self.lead = [self.redact(str(part)) for part in (headline, remark) if part]
-        width, fill = 172, f"fill:{THEMES[theme][headline.colour]}"
-        badge = element("rect", x=MARGIN, y=self.y - 3, width=width, height=25, rx=4, style=fill)
-        self.front.append(badge)
+        width = 172
+        self.front.append(self.rect(MARGIN, self.y - 3, width, 25, headline.colour, 4))
         self.draw_text(headline.label, MARGIN + width / 2, self.y + 15, "head said")
         self._after_badge(headline.sentence, width)
         if remark:
@@ -322,7 +320,7 @@ class Timeline(Sheet):
     def _worker(self, worker: str) -> float:
         """Draw a worker's lane and return the y coordinate of its line."""
         y = self.y + self.above
-        badge = element("circle", cx=LABEL_WIDTH - 28, cy=y, r=12, class_=f"line w{worker}")
+        badge = self.circle(LABEL_WIDTH - 28, y, 12, f"line w{worker}")
         self.front.append(badge)
         self.draw_text(worker, LABEL_WIDTH - 28, y + 5.5, "name")
         for span in self.story.sections[worker]:
@@ -370,7 +368,7 @@ class Timeline(Sheet):
         elif self.in_row(end) and all(mark.fault != moves.CRASH for mark in marks):
             self.symbols.add("end")
             stop = f"M{number(self.x(end))} {number(y)}h14m0-9v18"
-            self.front.append(path(stop, f"line w{worker}"))
+            self.front.append(self.path(stop, f"line w{worker}"))
 
     def _idle(self, span: Span, y: float) -> None:
         """A labelled box that covers the worker's line while it is paused or waiting."""
@@ -426,7 +424,7 @@ class Timeline(Sheet):
         x = self.x(mark.at)
         tooltip = element("title", escape(f"{mark.command} → {mark.reply}"))
         first_element = len(self.front)
-        self.front.append(_marker(mark, worker, x, y))
+        self.front.append(_marker(self, mark, worker, x, y))
         self.symbols |= {"crash"} if mark.fault == moves.CRASH else {mark.kind, mark.fault}
         lines = self._caption(mark)
         if mark.fencing_token:
@@ -537,7 +535,7 @@ class Timeline(Sheet):
         """Draw a write. Return the number of lines of text below it."""
         x = self.x(write.at)
         self.symbols.add(write.kind)
-        self.front.append(_shape(write.kind, write.worker, x, y))
+        self.front.append(_shape(self, write.kind, write.worker, x, y))
         # The text may extend into the neighbouring columns, up to halfway to the next write.
         gaps = [abs(self.x(other.at) - x) for other in lane if other.at != write.at]
         room = min(WRITE_LABEL_MAX, 2 * (x - LABEL_WIDTH), 2 * (self.width - x), *gaps)
@@ -549,13 +547,13 @@ class Timeline(Sheet):
         return len(text_lines)
 
 
-def _marker(mark: Mark, worker: str, x: float, y: float) -> str:
+def _marker(sheet: Sheet, mark: Mark, worker: str, x: float, y: float) -> str:
     """Return the SVG symbol for a step, with a broken arrow if a message was lost."""
     if mark.kind == lanes.WAKE:
         return ""
     if mark.fault == moves.CRASH:
-        return path(f"M{number(x - 9)} {number(y - 9)}l18 18m0-18l-18 18", "crash")
-    shape = _shape(mark.kind, worker, x, y)
+        return sheet.path(f"M{number(x - 9)} {number(y - 9)}l18 18m0-18l-18 18", "crash")
+    shape = _shape(sheet, mark.kind, worker, x, y)
     if mark.fault in (moves.LOST_REPLY, moves.LOST_REQUEST):
         arrow_x = number(x + 20)
         arrow = (
@@ -563,21 +561,19 @@ def _marker(mark: Mark, worker: str, x: float, y: float) -> str:
             if mark.kind == lanes.UNSENT
             else f"M{arrow_x} {number(y + 10)}v-14m0-6v-10m-5 6l5-6l5 6"
         )
-        shape += path(arrow, "arrow")
+        shape += sheet.path(arrow, "arrow")
     return shape
 
 
-def _shape(kind: str, worker: str, x: float, y: float) -> str:
+def _shape(sheet: Sheet, kind: str, worker: str, x: float, y: float) -> str:
     """The marker for a kind of command."""
     if kind == lanes.CONTROL:
-        return path(f"M{number(x - 6)} {number(y - 6)}h12v12h-12z", f"full w{worker}")
+        return sheet.path(f"M{number(x - 6)} {number(y - 6)}h12v12h-12z", f"full w{worker}")
     class_ = {lanes.WRITE: "full", lanes.UNSENT: "open wait"}.get(kind, "open")
-    shape = element(
-        "circle", cx=x, cy=y, r=5.5 if kind == lanes.READ else 8, class_=f"{class_} w{worker}"
-    )
+    shape = sheet.circle(x, y, 5.5 if kind == lanes.READ else 8, f"{class_} w{worker}")
     if kind == lanes.REMOVED:
-        shape += path(f"M{number(x - 4)} {number(y)}h8", f"line w{worker}")
+        shape += sheet.path(f"M{number(x - 4)} {number(y)}h8", f"line w{worker}")
     if kind == lanes.REFUSED:
         cross = f"M{number(x - 4)} {number(y - 4)}l8 8m0-8l-8 8"
-        shape += path(cross, f"line w{worker}")
+        shape += sheet.path(cross, f"line w{worker}")
     return shape

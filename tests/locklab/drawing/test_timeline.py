@@ -244,13 +244,13 @@ def test_everything_is_escaped():
 def test_two_timelines_share_no_ids_or_css_rules():
     found = []
     for name in ("overlap", "crash"):
-        svg = timeline(TRACES[name]()).svg
+        svg = timeline(TRACES[name](), theme="live").svg
         found.append(set(re.findall(r' id="([^"]+)"', svg)))
         own = ET.fromstring(svg).get("id")
         rules = re.search(r"<style>(.*)</style>", svg)[1]
-        for selectors in re.findall(r"([^{}]+)\{", rules):
+        for selectors in re.findall(r"([^{}]+)\{[^{}]*\}", rules):
             assert all(one.startswith(f"#{own} ") for one in selectors.split(","))
-        assert set(re.findall(r"url\(#([^)]+)\)", rules)) <= found[-1]
+        assert set(re.findall(r"url\(#([^)]+)\)", svg)) <= found[-1]
     assert not found[0] & found[1]
 
 
