@@ -59,7 +59,7 @@ def progress() -> ProgressReport:
     )
     selectable_line = (
         '<pre style="margin:.5em 0;background:none;white-space:pre-wrap;word-break:normal;'
-        f'user-select:all">{escape(line)}</pre>'
+        f'-webkit-user-select:all;user-select:all">{escape(line)}</pre>'
     )
     html = result_html(_HEADING, headline, evidence=selectable_line + _table(states))
     return ProgressReport(line, html)

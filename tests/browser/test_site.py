@@ -384,6 +384,24 @@ def test_one_button_saves_the_picture_and_offers_its_caption(visit, button, begi
     assert caption.startswith("A's DEL lock deleted a lock held by B.\nA A t B A: A runs SET")
 
 
+#: Like Safari's, this clipboard accepts text only while the click is being handled.
+STRICT_CLIPBOARD = """() => {
+    navigator.clipboard.writeText = async (text) => {
+        if (window.event?.type !== "click") throw new DOMException("Too late.", "NotAllowedError");
+        window.copied = text;
+    };
+}"""
+
+
+def test_the_caption_is_copied_before_the_picture_is_rendered(visit):
+    page = visit("cases/F04.html#AAtBA")
+    page.evaluate(STRICT_CLIPBOARD)
+    page.locator("summary:visible").click()
+    page.get_by_role("button", name="Save as PNG").click()
+    assert "The caption is on your clipboard." in page.get_by_text("Saved as").inner_text()
+    assert page.evaluate("copied").startswith("A's DEL lock deleted a lock held by B.")
+
+
 def test_the_site_works_in_firefox_without_network_requests(site, tab):
     tab.open(f"{site.as_uri()}/index.html")
     middle = tab.evaluate(f"({HANDLE})('300')")

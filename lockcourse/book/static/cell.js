@@ -11,7 +11,8 @@
       that it prints, or ${INSTEAD}.`,
     noJspi: `This browser cannot run the code, because it lacks WebAssembly JSPI, so the page shows saved
       outputs. Use Chrome or Edge 137, Firefox 153, Safari 27 or a later version, or ${INSTEAD}.
-      On an iPhone or iPad, every browser needs iOS 27. Safari and iOS are untested.`,
+      On an iPhone or iPad, every browser needs iOS 27. The site is tested in WebKitGTK on
+      Linux, which is not Safari.`,
     failure: `You can also ${INSTEAD}.`,
   };
   const CONTROLS = `
