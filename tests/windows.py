@@ -28,8 +28,12 @@ SUPPORTED = (
     "tests/project/test_lab.py",
     "tests/project/test_static_analysis.py",
 )
-#: Files among those that are not collected, because they need POSIX.
-EXCEPT = ("tests/lockcourse/exercises/test_php.py",)
+#: Files among those that are not collected, because they use PHP or `locklab explore`.
+EXCEPT = (
+    "tests/lockcourse/exercises/test_php.py",
+    "tests/locklab/engine/model/test_interfaces.py",
+    "tests/locklab/engine/soundness/test_typed_results.py",
+)
 LEFT_OUT = """\
 Windows runs the tests of the workbook, its Python exercises, the checklist and the checker's
 Python API (see tests/windows.py). It leaves out those of `locklab explore`, PHP, the database

@@ -53,11 +53,12 @@ def test_the_first_command_serves_the_hour(windows, tmp_path):
     assert lab.wait() == 0, log.read_text(errors="replace")
 
 
-def test_the_second_command_passes_and_says_what_it_left_out(windows):
-    result = subprocess.run([ON_WINE, "lab.py", "test"], stdout=subprocess.PIPE, **windows)
-    output = result.stdout.decode(errors="replace")
-    print(output)
-    assert result.returncode == 0
+def test_the_second_command_passes_and_says_what_it_left_out(windows, tmp_path):
+    log = tmp_path / "log"  # a file, so that you can follow this long run
+    with log.open("wb") as file:
+        status = subprocess.call([ON_WINE, "lab.py", "test"], stdout=file, **windows)
+    output = log.read_text(errors="replace")
+    assert status == 0, output
     assert "left out on Windows" in output
     groups = re.findall(r"\d+ tests  (\w+)", output)
     assert {"workbook", "graders", "checklist", "engine", "project"} <= {*groups}
