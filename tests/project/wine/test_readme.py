@@ -47,7 +47,7 @@ def test_the_first_command_serves_the_hour(windows, tmp_path):
             return response.read()
 
     assert b"JupyterLab" in request("lab")
-    hour = json.loads(request("api/contents/one-hour.ipynb"))
+    hour = json.loads(request("api/contents/my-notebooks/one-hour.ipynb"))
     assert "Redis locks in one hour" in hour["content"]["cells"][0]["source"]
     request("api/shutdown", data=b"")
     assert lab.wait() == 0, log.read_text(errors="replace")

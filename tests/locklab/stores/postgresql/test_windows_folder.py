@@ -96,8 +96,9 @@ def test_a_folder_stays_until_its_server_has_ended(temp, bin_dir):
     subprocess.run(command, cwd=ROOT, env=environment, check=True)
     (data,) = temp.glob("labkit-*/data")
     try:
+        tables = {*data.glob("base/*/[0-9]*")}
         start_another(bin_dir)
-        assert (data / "PG_VERSION").exists()
+        assert tables and tables == {*data.glob("base/*/[0-9]*")}
         pid_file = (data / "postmaster.pid").read_bytes()
     finally:
         pg_ctl._shut_down(bin_dir, data)
