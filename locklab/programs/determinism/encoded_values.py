@@ -1,4 +1,4 @@
-"""Read the data inside base64 strings and Python pickles.
+"""Read the data inside base64 strings, Python pickles and entries of Symfony Cache.
 
 Such a value differs between runs as soon as one of its fields is a timestamp or a token. Its other
 fields are still data, which `random_values` must not mistake for part of that token.
@@ -11,6 +11,8 @@ import pickletools
 import re
 import struct
 from datetime import datetime
+
+from locklab.engine.model.symfony_entries import with_readable_times
 
 _CONTROL_CHARACTER = re.compile(rb"[\x01-\x08\x0e-\x1f\x7f]")
 #: The standard or the URL-safe alphabet. Shorter random strings may decode to text by chance.
@@ -38,6 +40,8 @@ def decode(value: bytes) -> bytes | None:
     """
     if value.startswith(_PICKLE_PROTOCOLS):
         return _pickle_contents(value)
+    if entry := with_readable_times(value):
+        return entry if is_text(entry) else None
     if not _BASE64.fullmatch(value):
         return None
     try:

@@ -30,6 +30,7 @@ from locklab.programs.isolation.seccomp import Notification
 from locklab.programs.isolation.shared_files import RUNTIME_FILE, Run
 from locklab.programs.isolation.socket_table import TCP_SYN_SENT
 from locklab.programs.php.php_sessions import SessionIds
+from locklab.programs.php.symfony_cache import is_stampede_lock
 
 _TCP_INFO = struct.Struct("B119xQ")  # tcpi_state and tcpi_bytes_acked
 _POLL_INTERVAL_MS = 2
@@ -141,6 +142,8 @@ class Sandbox:
                 error = self._decide_file_call(listener, call)
             elif call.syscall == "listen":
                 self._own_listeners.add(call)
+            elif call.syscall == "flock" and is_stampede_lock(os.readlink(call.fd_path)):
+                error = errno.ENOLCK
             elif call.syscall != "getrandom":
                 self._record(call)
             elif not seccomp.unavailable():

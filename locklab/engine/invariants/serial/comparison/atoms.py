@@ -6,10 +6,13 @@ import functools
 from collections.abc import Container
 from typing import NamedTuple
 
+from locklab.engine.model.symfony_entries import BEFORE_COMPUTATION_TIME
 from locklab.engine.model.timestamps import DAY_S, Timestamp, find_timestamps
 from locklab.engine.model.value_guesses import ATOM
 
 DATE, DAY, TOKEN, NUMBER = "date", "day", "token", "number"
+#: How many ms Symfony Cache took to compute an entry. A pause lengthens it as it delays a time.
+DURATION = "duration"
 DAY_MS = DAY_S * 1_000
 
 #: Every Unix time near a supported start time has at least this many digits.
@@ -25,6 +28,8 @@ class Atom(NamedTuple):
 
     @property
     def timestamp(self) -> Timestamp | None:
+        if self.kind == DURATION:
+            return Timestamp(int(self.text), 1)
         if self.kind == DAY:
             midnight = find_timestamps(f"{self.text} 00:00")
             return Timestamp(midnight[0].ms, DAY_MS) if midnight else None
@@ -65,6 +70,8 @@ def split(text: str) -> Parts:
     """
     atoms, end = [], 0
     for match in ATOM.finditer(text):
-        atoms.append(Atom(text[end : match.start()], match.lastgroup or "", match[0]))
+        prefix = text[end : match.start()]
+        is_duration = prefix == BEFORE_COMPUTATION_TIME and match[0].isdecimal()
+        atoms.append(Atom(prefix, DURATION if is_duration else match.lastgroup or "", match[0]))
         end = match.end()
     return Parts(tuple(atoms), text[end:])

@@ -14,6 +14,7 @@ from locklab.engine.invariants.serial.net_changes import values_by_location
 from locklab.engine.model.contents import differences
 from locklab.engine.model.formatting import apply_display_names, format_value
 from locklab.engine.model.store import Contents, Key, Stream, in_database, split_database
+from locklab.engine.model.symfony_entries import with_readable_times
 
 _DIGEST_SIZES = 16, 20, 32, 64  # in bytes: UUID or MD5, SHA-1, SHA-256 and SHA-512
 
@@ -137,6 +138,8 @@ def _text(value: Any) -> str | None:
         return None
     if isinstance(value, tuple):
         return f"[{', '.join(str(_text(item)) for item in value)}]"
-    return format_value(
-        value if isinstance(value, bytes) else str(value).encode("utf-8", "backslashreplace")
-    )
+    if not isinstance(value, bytes):
+        return format_value(str(value).encode("utf-8", "backslashreplace"))
+    text, entry = format_value(value), with_readable_times(value)
+    # An entry that varies between runs has a label, which already shows what can be compared.
+    return format_value(entry) if entry and not text.startswith("token-") else text
