@@ -12,6 +12,7 @@ from typing import Any
 
 from locklab.engine.model.commands import RAISED, Ended, FailedAfterResponse
 from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.formatting import ELLIPSIS
 from locklab.engine.model.option_names import option
 from locklab.engine.model.response import Response
 from locklab.engine.model.verdict import Doubt, Reason
@@ -85,6 +86,8 @@ class RequestWorker(ExternalWorker):
         # After an injected fault, a worker may fail. What counts is whether it claimed success.
         if errors and action.result.status < 500 and not output.has_lost_reply:
             raise FailedAfterResponse(f"{errors[0]}, after the status {action.result.status}")
+        if errors and not any(errors[0] in line for line in log):  # a long stack trace followed it
+            log = (errors[0], ELLIPSIS, *log)
         text = "\n".join(log) if action.result.status >= 500 else ""
         return replace(action.result, output=self._output_mode, log=text)
 

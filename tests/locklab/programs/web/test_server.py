@@ -315,3 +315,10 @@ def test_a_node_server_is_followed_through_a_timer_after_its_response(folder):
     (folder / "app.js").write_text(NODE)
     worker = request("node app.js", "POST /later", NODE_PATH=str(NODE_MODULES))
     assert "1350 ms INCR after 1 A returned HTTP 201" in alone(worker, "A t A t A")
+
+
+def test_an_error_is_quoted_although_a_long_stack_trace_follows(tmp_path):
+    layers = "function f($n) { $n ? f($n - 1) : throw new Exception('No MAIL_FROM'); } f(9);"
+    (app := tmp_path / "index.php").write_text(f"{PHP} $r->incr('n'); {layers}")
+    with pytest.raises(LabkitError, match="Uncaught Exception: No MAIL_FROM"):
+        explore(request(app, "POST /"), check=serializable_outcome, pauses=0)
