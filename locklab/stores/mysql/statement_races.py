@@ -298,6 +298,14 @@ def _deadlock_message(worker: str, a: LockFootprint, other: str, b: LockFootprin
             "tables. For a verdict, split the locking join into one locking query per table, each "
             "by its primary key."
         )
+    elif columns := _distinguishing_columns(a, b):
+        advice = (
+            f"The code may be correct, because they select different values of {columns}, but the "
+            "checker cannot tell which other rows a search locks unless it uses a unique index. If "
+            "no two rows may have the values that they search for, add such an index."
+        )
+        if not (a.rows or b.rows):
+            advice += " To check two workers that want the same rows, give both the same input."
     else:
         advice = (
             "Make both lock the same row first, in a transaction: "
@@ -309,6 +317,22 @@ def _deadlock_message(worker: str, a: LockFootprint, other: str, b: LockFootprin
         f"(deadlock). This was not checked. {advice} If a library such as a queue sends these "
         "statements, call your own code directly for this check."
     )
+
+
+def _distinguishing_columns(a: LockFootprint, b: LockFootprint) -> str:
+    """Name the columns with different values, if both search one table by the same columns."""
+    first, second = (each.source.statement.access for each in (a, b))
+    if first.compound or second.compound or not (a.scans and b.scans):
+        return ""
+    if first.fixed_columns.keys() != second.fixed_columns.keys():
+        return ""
+    columns = []
+    for column in sorted(first.fixed_columns.keys() - first.assigned_columns):
+        ours = bind(first.fixed_columns[column], a.source.parameters)
+        theirs = bind(second.fixed_columns[column], b.source.parameters)
+        if Unknown.VALUE not in (ours, theirs) and str(ours).lower() != str(theirs).lower():
+            columns.append(column)
+    return " and ".join(columns)
 
 
 def _scan_message(worker: str, scan: LockFootprint) -> str:
