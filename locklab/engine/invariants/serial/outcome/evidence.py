@@ -73,6 +73,24 @@ class Evidence:
         ours, usual = self.response, alone and response_in(alone.ended)
         return bool(ours and usual and ours.status == usual.status and ours.output != "compare")
 
+    def only_reads(self) -> bool:
+        """Whether it has no work to do, or only fills a cache and has a result that is compared.
+
+        One that has seen a temporary value, such as "building", may have given up on purpose.
+        """
+        if not self.is_writer:
+            return True
+        if self.ending is not Ending.UNCLEAR or self.saw_temporary_value:
+            return False
+        serial = [run.ended for run in self._baseline.runs[self.worker]]
+        if ours := self.response:
+            usual = [each for each in map(response_in, serial) if each]
+            is_new = not (self.has_new_status() or any(map(ours.resembles, usual)))
+            is_wrong = is_new and ours.output == "compare"
+        else:
+            is_wrong = self.ended.value is not None and str(self.ended) not in map(str, serial)
+        return is_wrong and self._baseline.only_fills_cache(self.worker)
+
     def came_too_late(self) -> bool:
         """Whether an expiry, such as that of its session, turns it away whatever the others do.
 

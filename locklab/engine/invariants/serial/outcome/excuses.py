@@ -159,9 +159,11 @@ LEFT_OUT = (
         "It never finishes."),
     Row(FAILED, lambda w: isinstance(w.ended.error, FailedAfterResponse), VIOLATED,
         "It dies after sending its response, so the client does not know."),
-    Row(ANY, lambda w: not (w.met_conflict or w.is_writer), VIOLATED,
+    Row(ANY, lambda w: not w.met_conflict and w.only_reads(), VIOLATED,
         "It only reads, and met no conflict, yet its result matches no serial run. It must have "
-        "read another worker's half-finished changes."),
+        "read another worker's half-finished changes. This includes a reader that fills a cache "
+        "after a miss, if it saw no temporary value. For a request, that needs "
+        "`--output compare`."),
     Row(FAILED, lambda w: not (w.met_conflict or w.saw_temporary_value), VIOLATED,
         "Nothing explains its failure: it met no conflict and saw no temporary value."),
     Row(UNCLEAR, lambda w: w.is_writer and w.has_status_of_success(), _MAY_SAY_BUSY,
