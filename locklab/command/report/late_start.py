@@ -1,7 +1,11 @@
-"""Explain why a worker that starts late, like a scheduled job's second server, repeats the work."""
+"""Explain why a worker repeats the work without any race.
+
+It may start late, like a scheduled job's second server, or handle a webhook that arrives again.
+"""
 
 from __future__ import annotations
 
+from itertools import permutations
 from typing import NamedTuple
 
 from locklab.command.report.advice import Advice, Cause
@@ -12,6 +16,7 @@ from locklab.engine.invariants.locks.work import key_name
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.formatting import duration
 from locklab.engine.model.trace import Step, Trace
+from locklab.stores.http_stub import HttpRequest
 
 
 class RepeatedRun(NamedTuple):
@@ -23,7 +28,13 @@ class RepeatedRun(NamedTuple):
 
 def repeated_run(trace: Trace, damage: list[Operation]) -> RepeatedRun | None:
     """`damage` has the writes to the data that the violation mentions."""
-    if len(trace.worker_names) != 2 or any(step.move.is_fault for step in trace.steps):
+    if any(step.move.is_fault for step in trace.steps):
+        return None
+    return _late_run(trace, damage) or _second_delivery(trace)
+
+
+def _late_run(trace: Trace, damage: list[Operation]) -> RepeatedRun | None:
+    if len(trace.worker_names) != 2:
         return None
     for first, late in trace.worker_names, trace.worker_names[::-1]:
         if not (start := _late_start(trace, late)):
@@ -40,6 +51,38 @@ def repeated_run(trace: Trace, damage: list[Operation]) -> RepeatedRun | None:
     return None
 
 
+def _second_delivery(trace: Trace) -> RepeatedRun | None:
+    """The search stops at the repeat, so a schedule may overlap the workers without any need."""
+    if one_effect_per_key.name not in str(trace.rule):
+        return None
+    for first, late in permutations(trace.worker_names, 2):
+        own = [step for step in trace.steps if step.move.worker == late]
+        if not (own and _repeats_effect(trace, first, late)):
+            continue
+        commands = [step.transition.command for step in own if step.transition.command]
+        if _runs_alone(trace, own[0]):
+            why, steps, cause = _why_no_key_helped(trace, first, late)
+            text = (
+                f"{late} began after {first} had finished, so this is not a race, and no lock can "
+                f"prevent it. {why}"
+            )
+            return RepeatedRun(text, steps, Advice.RECORDED_EVENT, cause)
+        if len(commands) == 1 and HttpRequest.of(commands[0]):
+            text = (
+                f"{late} checks no record before its call (step {own[0].number}), so it would also "
+                f"repeat it after {first} had finished. No lock can prevent that."
+            )
+            return RepeatedRun(text, {own[0].number}, Advice.RECORDED_EVENT, None)
+    return None
+
+
+def _runs_alone(trace: Trace, start: Step) -> bool:
+    """Whether every other worker that has sent a command had finished before this step."""
+    others = {step.move.worker for step in trace.steps} - {start.move.worker, None, ""}
+    turns = (turn for step in trace.steps[: start.number - 1] for turn in step.transition.turns)
+    return bool(others) and others <= {turn.worker for turn in turns if turn.ended}
+
+
 def _late_start(trace: Trace, worker: str) -> Step | None:
     """Return the step in which the worker wakes, if it has sent no command before."""
     for step in trace.steps:
@@ -52,7 +95,8 @@ def _late_start(trace: Trace, worker: str) -> Step | None:
 
 def _repeats_effect(trace: Trace, first: str, late: str) -> bool:
     """Ask the violation, because an effect before a worker's first command belongs to no step."""
-    return str(trace.broken).startswith(late) and f"which {first} had" in str(trace.broken)
+    broken = str(trace.broken)
+    return broken.startswith(f"{late} ") and f"which {first} had" in broken
 
 
 def _repeats_write(damage: list[Operation], first: str, start: Step) -> bool:

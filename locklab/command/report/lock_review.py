@@ -13,9 +13,8 @@ from dataclasses import replace
 from locklab.command.replay_line import command_line
 from locklab.command.report.content import Failure
 from locklab.command.report.diagnosis import diagnose
-from locklab.command.report.locks import locks_in, uses_of
+from locklab.command.report.locks import locks_in, overwritten_locks, uses_of
 from locklab.engine.invariants.locks.findings import Flaw
-from locklab.engine.invariants.locks.leases import lease_spans
 from locklab.engine.invariants.locks.work import key_name
 from locklab.engine.model.errors import LabkitError
 from locklab.engine.model.formatting import duration
@@ -33,7 +32,7 @@ def reviewed(
     trace, diagnosis = failure.trace, failure.diagnosis
     expired = [each for each in locks_in(trace) if each.has_expired and each.end in diagnosis.steps]
     is_expiry = diagnosis.anomaly == "expired lease" and bool(expired)
-    if diagnosis.lock or search.locks or not (is_expiry or _overwritten_keys(trace)):
+    if diagnosis.lock or search.locks or not (is_expiry or overwritten_locks(trace)):
         return failure
     try:
         review = check_lock()
@@ -54,17 +53,6 @@ def reviewed(
     )
 
 
-def _overwritten_keys(trace: Trace) -> set[str]:
-    """Return the keys that two workers set unconditionally, and that are deleted again."""
-    return {
-        each.key
-        for each in lease_spans(step.transition for step in trace.steps)
-        if each.end and not (each.is_atomic or each.has_expired)
-        for step in trace.steps[each.start : each.end - 1]
-        if each.key in step.transition.overwritten_keys and step.move.worker != each.worker
-    }
-
-
 def _with_mistake(failure: Failure, other: Trace) -> Failure | None:
     """The other schedule's mistake is the cause of this failure only if this schedule has it."""
     trace, own, found = failure.trace, failure.diagnosis, diagnose(other)
@@ -72,7 +60,7 @@ def _with_mistake(failure: Failure, other: Trace) -> Failure | None:
         return None
     problem = _STEP_NUMBER.sub("", misuse.problem or str(other.broken).rstrip("."))
     failure = replace(failure, lock_command=_command())
-    if misuse.flaw is Flaw.NOT_ATOMIC and misuse.key in _overwritten_keys(trace):
+    if misuse.flaw is Flaw.NOT_ATOMIC and misuse.key in overwritten_locks(trace):
         # The workers may have the opposite roles in the other schedule.
         problem = f"the acquisition is not atomic, so two workers held {key_name(misuse.key)}"
         diagnosis = replace(

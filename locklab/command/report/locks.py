@@ -100,6 +100,44 @@ def locks_in(trace: Trace) -> list[LeaseSpan]:
     ]
 
 
+def overwritten_locks(trace: Trace) -> set[str]:
+    """Return the keys that two workers set unconditionally, and that are deleted again."""
+    return {
+        each.key
+        for each in lease_spans(step.transition for step in trace.steps)
+        if each.end and not (each.is_atomic or each.has_expired)
+        for step in trace.steps[each.start : each.end - 1]
+        if each.key in step.transition.overwritten_keys and step.move.worker != each.worker
+    }
+
+
+def checked_then_set(trace: Trace, accesses: list[Operation], work: Set[int]) -> Misuse | None:
+    """Find a lock around a write in `work` that its holder acquired with a read and a plain SET.
+
+    A cache entry is read and set too, but it is computed in between, and its writer leaves it.
+    """
+    for lease in reversed(lease_spans(step.transition for step in trace.steps)):
+        own = [each for each in accesses if each.worker == lease.worker]
+        sent = [e for e in exchanges(trace) if e.worker == lease.worker]
+        *before, store = (each for each in sent if each.sent.number <= lease.start)
+        words = [word.upper() for word in store.command.argvs[0][3:]]
+        is_plain = store.command.name in ("SET", "SETEX", "PSETEX") and b"GET" not in words
+        if lease.is_atomic or not (is_plain and before):
+            continue
+        check = before[-1].sent.number
+        is_checked = any(e.step == check and e.target == lease.key and e.found_nothing for e in own)
+        is_lock = lease.is_released or lease.key in trace.lock_keys or is_lock_name(lease.key)
+        writes = (each.step for each in own if each.is_write and each.target != lease.key)
+        if is_checked and is_lock and any(map(lease.covers, work & set(writes))):
+            problem = (
+                f"the acquisition of {_quoted(lease.key)} is not atomic, because {lease.worker} "
+                f"checks it (step {check}) and sets it (step {lease.start}) separately"
+            )
+            steps = set(without_polls(lease.key, trace)) | {check, lease.start}
+            return Misuse.of(Flaw.NOT_ATOMIC, lease.key, problem, steps)
+    return None
+
+
 def _tries_release(lease: LeaseSpan, trace: Trace) -> bool:
     return any(
         each.worker == lease.worker and each.command.name in ("EVAL", "DEL")

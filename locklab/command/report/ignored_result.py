@@ -1,0 +1,173 @@
+"""Recognize a worker whose conditional write changes no row, and that carries on regardless.
+
+A trace does not show whether the code looks at the row count. So the worker must go on exactly as
+it does after a success, and the serial runs must show that the refusal matters.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence, Set
+from typing import NamedTuple
+
+from locklab.command.report.races import Operation, selected_values, stale_reads
+from locklab.engine.invariants.serial.net_changes import has_written
+from locklab.engine.invariants.serial.outcome.conflicts import Request
+from locklab.engine.model.commands import READ_STEP_DONE, Ended
+from locklab.engine.model.exchanges import Exchange, exchanges
+from locklab.engine.model.response import response_in
+from locklab.engine.model.trace import Trace
+from locklab.engine.model.transitions import Transition
+
+
+class IgnoredResult(NamedTuple):
+    """The `refused` write, the other worker's that came first, and the step of the later work.
+
+    Attributes:
+        extra: the worker's steps whose command it does not send if the `winner` finishes first.
+    """
+
+    refused: Exchange
+    winner: Operation
+    work: int
+    extra: Set[int]
+
+    @property
+    def steps(self) -> set[int]:
+        return {self.winner.step, self.refused.sent.number, self.work}
+
+    def __str__(self) -> str:
+        worker = self.refused.worker
+        return (
+            f"{worker}'s conditional {self.refused.command.name} (step {self.refused.sent.number}) "
+            f"matched no row, because {self.winner.worker} had changed it (step "
+            f"{self.winner.step}). {worker} carried on as if it had succeeded (step {self.work})."
+        )
+
+
+def ignored_results(
+    trace: Trace, accesses: list[Operation], is_damaged: Callable[[Operation], bool]
+) -> Iterator[IgnoredResult]:
+    """`is_damaged` tells whether the violation mentions the key or table of an operation."""
+    if any(step.move.is_fault for step in trace.steps):
+        return
+    for refused in filter(_is_refused, exchanges(trace)):
+        winner = _winner(refused, accesses)
+        if winner is None or _is_routine(refused, trace):
+            continue
+        serial = _after_winner(refused.worker, winner.worker, trace)
+        sent = {str(step.command) for step in serial}
+        extra = {
+            each.sent.number
+            for each in exchanges(trace)
+            if serial and each.worker == refused.worker and str(each.command) not in sent
+        }
+        has_other_race = any(
+            read.target != winner.target and is_damaged(read) and read.step not in extra
+            for read, _ in stale_reads(accesses)
+            if read.worker == refused.worker
+        )
+        if has_other_race or not _goes_on_as_usual(refused, winner, trace):
+            continue
+        own = (each for each in accesses if each.is_write and each.worker == refused.worker)
+        writes = [each for each in own if each.step > refused.sent.number]
+        work = [e.step for e in writes if is_damaged(e) and (e.step in extra or not serial)]
+        if not any(any(_effects_in(step, refused.worker, trace)) for step in serial):
+            later = trace.steps[refused.completed.number - 1 :]
+            work += (
+                e.number for e in later if any(_effects_in(e.transition, refused.worker, trace))
+            )
+        if is_damaged(winner) and _from_command(refused, refused.worker, serial):
+            work += (each.step for each in writes)  # Its own change is missing.
+        if work:
+            yield IgnoredResult(refused, winner, work[0], extra)
+
+
+def _after_winner(worker: str, winner: str, trace: Trace) -> list[Transition]:
+    """Return the worker's steps in a serial run in which it follows the winner, if there is one."""
+    runs = (steps for order, steps in trace.serial_runs.items() if order[:2] == (winner, worker))
+    return [step for step in next(runs, ()) if step.move.worker == worker]
+
+
+def _is_refused(exchange: Exchange) -> bool:
+    """Without a condition on a column that it sets, an UPDATE may just have found its new value."""
+    statement, reply = exchange.command.statement, exchange.reply
+    if not (statement and reply) or reply == READ_STEP_DONE or reply.startswith(b"-"):
+        return False
+    access = statement.access
+    tested = {each.column for each in access.conditions}
+    is_guarded = access.operation == "DELETE" or not tested.isdisjoint(access.assigned_columns)
+    return is_guarded and not has_written(reply)
+
+
+def _winner(refused: Exchange, accesses: list[Operation]) -> Operation | None:
+    """Return the last write to the row that the statement looked for, if it is another worker's."""
+    assert refused.command.statement
+    table, at = refused.command.statement.access.target or "", refused.completed.number
+    sought = Operation(refused, table, False, at, selected_values(refused.command))
+    earlier = [e for e in accesses if e.is_write and e.visible_at <= at and sought.selects(e)]
+    return earlier[-1] if earlier and earlier[-1].worker != refused.worker else None
+
+
+def _is_routine(refused: Exchange, trace: Trace) -> bool:
+    """Whether the statement changes no row in some serial run too."""
+    return any(
+        str(step.command) == str(refused.command) and step.reply == refused.reply
+        for steps in trace.serial_runs.values()
+        for step in steps
+        if step.move.worker == refused.worker
+    )
+
+
+def _goes_on_as_usual(refused: Exchange, winner: Operation, trace: Trace) -> bool:
+    """Compare the worker with its own run as the first worker or, without one, with the winner."""
+    worker, steps = refused.worker, [step.transition for step in trace.steps]
+    alone = next((run for order, run in trace.serial_runs.items() if order[0] == worker), None)
+    ours = _from_command(refused, worker, steps[refused.sent.number - 1 :])
+    model, model_steps = (worker, alone) if alone else (winner.worker, steps[winner.step - 1 :])
+    usual = _from_command(refused, model, model_steps)
+    if not usual:
+        return False
+    pairs = [(a.command, b.command) for a, b in zip(ours, usual, strict=False)]
+    if any(a and b and Request.of(a) != Request.of(b) for a, b in pairs):
+        return False
+    # Later commands may contain generated IDs, and another worker has other inputs.
+    spell: Callable[[object], str] = str if alone else _without_numbers
+    if any(spell(a) != spell(b) for a, b in pairs[1:2]):
+        return False
+    ended, usual_end = _ending(worker, steps), _ending(model, model_steps)
+    if ended and usual_end:
+        return len(ours) == len(usual) and _are_alike(ended, usual_end)
+    return len(ours) <= len(usual)
+
+
+def _from_command(like: Exchange, worker: str, steps: Iterable[Transition]) -> list[Transition]:
+    """Return a worker's commands, from the first that differs from this one only in its numbers."""
+    own = [step for step in steps if step.command and step.move.worker == worker]
+    texts = [_without_numbers(step.command) for step in own]
+    text = _without_numbers(like.command)
+    return own[texts.index(text) :] if text in texts else []
+
+
+def _without_numbers(value: object) -> str:
+    return re.sub(r"\d+", "#", str(value))
+
+
+def _ending(worker: str, steps: Sequence[Transition]) -> Ended | None:
+    turns = (turn for step in steps for turn in step.turns if turn.worker == worker)
+    return next((turn.ended for turn in turns if turn.ended), None)
+
+
+def _are_alike(ours: Ended, theirs: Ended) -> bool:
+    if (response := response_in(ours)) and (usual := response_in(theirs)):
+        return response.resembles(usual)
+    first, second = (_without_numbers((str(each), each.output[-1:])) for each in (ours, theirs))
+    return first == second
+
+
+def _effects_in(step: Transition, worker: str, trace: Trace) -> Iterator[str]:
+    """Yield those of a worker's effects and emails in one step that the violation names."""
+    for event in (event for turn in step.turns if turn.worker == worker for event in turn.events):
+        name = event.email or (event.name == "effect" and event["key"])
+        if name and str(name) in str(trace.broken):
+            yield str(name)
