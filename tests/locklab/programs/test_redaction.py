@@ -48,6 +48,15 @@ def test_no_format_shows_a_secret(worker, exit_code, tmp_path, capsys):
         assert "masked-" in text and not FRAGMENT.findall(text)
 
 
+def test_a_hashed_key_has_the_same_name_in_sentences_and_steps():
+    def worker(me):
+        key = "schedule-" + "ca8bb738f2" * 4
+        me.redis.set(key, int(me.redis.get(key) or 0) + 1)
+
+    text = str(explore(worker, check=serializable, pauses=0))
+    assert set(re.findall(r"schedule-\w+\.*", text)) == {"schedule-ca8bb7..."}
+
+
 def test_an_unfinished_replay_shows_no_secret(tmp_path, capsys):
     result = render_replay(replay(fails, schedule="A A", partial=True))
     assert not FRAGMENT.findall("".join(every_format(result, tmp_path, capsys)))
