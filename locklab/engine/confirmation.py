@@ -19,12 +19,14 @@ from locklab.engine.report import Counterexample
 from locklab.engine.runtime import interrupts
 from locklab.engine.runtime.time_limit import OutOfTime
 from locklab.engine.search.state_space import STORE_STATE, StateSpace
+from locklab.engine.serial_repeat import serial_repeat
 
 
 def confirm(program: Program, space: StateSpace, schedule: Schedule) -> Counterexample:
     """Replay a schedule that was found in `space`, and return it as a counterexample.
 
-    If the replay times out or is interrupted, the counterexample is marked as unconfirmed.
+    If the replay times out or is interrupted, the counterexample is marked as unconfirmed. A
+    repeated effect that needs no overlap is shown without one; see `serial_repeat`.
 
     Raises:
         NondeterminismError: if the fresh run differs from the search.
@@ -33,6 +35,8 @@ def confirm(program: Program, space: StateSpace, schedule: Schedule) -> Countere
     first = trace_of(searched, schedule)
     if first.broken is None:
         raise LabkitBug(f'"{schedule}" violated an invariant in the search, but not when replayed.')
+    if serial := serial_repeat(program, space, first):
+        return confirm(program, space, serial)
     faults = [move.kind for move in schedule if move.is_fault]
     try:
         with executing(program, faults) as execution:

@@ -16,7 +16,6 @@ from locklab.engine.invariants.locks.work import key_name
 from locklab.engine.model import schedule as moves
 from locklab.engine.model.formatting import duration
 from locklab.engine.model.trace import Step, Trace
-from locklab.stores.http_stub import HttpRequest
 
 
 class RepeatedRun(NamedTuple):
@@ -52,27 +51,18 @@ def _late_run(trace: Trace, damage: list[Operation]) -> RepeatedRun | None:
 
 
 def _second_delivery(trace: Trace) -> RepeatedRun | None:
-    """The search stops at the repeat, so a schedule may overlap the workers without any need."""
+    """A worker repeated an effect after the others had finished."""
     if one_effect_per_key.name not in str(trace.rule):
         return None
     for first, late in permutations(trace.worker_names, 2):
         own = [step for step in trace.steps if step.move.worker == late]
-        if not (own and _repeats_effect(trace, first, late)):
-            continue
-        commands = [step.transition.command for step in own if step.transition.command]
-        if _runs_alone(trace, own[0]):
+        if own and _repeats_effect(trace, first, late) and _runs_alone(trace, own[0]):
             why, steps, cause = _why_no_key_helped(trace, first, late)
             text = (
                 f"{late} began after {first} had finished, so this is not a race, and no lock can "
                 f"prevent it. {why}"
             )
             return RepeatedRun(text, steps, Advice.RECORDED_EVENT, cause)
-        if len(commands) == 1 and HttpRequest.of(commands[0]):
-            text = (
-                f"{late} checks no record before its call (step {own[0].number}), so it would also "
-                f"repeat it after {first} had finished. No lock can prevent that."
-            )
-            return RepeatedRun(text, {own[0].number}, Advice.RECORDED_EVENT, None)
     return None
 
 

@@ -101,3 +101,13 @@ def test_correct_lock_advises_removing_the_time_only_from_a_released_key(is_rele
     assert ("without a time" in text) is is_released, text
     late_start = COMMAND.strip().removeprefix("locklab explore ").replace("php job.php", "JOB")
     assert (late_start in text) is not is_released, text
+
+
+@pytest.mark.parametrize("needs_overlap", [False, pytest.param(True, marks=pytest.mark.repeat)])
+def test_a_repeat_that_needs_no_overlap_is_shown_without_one(needs_overlap, report):
+    key = "done" if needs_overlap else "other"
+    job = f"if (!$redis->get('done')) {{ send(); $redis->set('{key}', 1); }}"
+    text = report(
+        job, command="locklab explore 'php job.php' --check one-effect-per-key --pauses 0"
+    )
+    assert text.startswith("FAILED") and ("this is not a race" in text) is not needs_overlap, text

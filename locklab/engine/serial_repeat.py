@@ -1,0 +1,55 @@
+"""Find out whether a program repeats an effect even if its workers do not overlap.
+
+The shortest counterexample to `one_effect_per_key` stops the first worker right after its effect.
+That looks like a race, and invites a lock, even if a second run would repeat the effect anyway.
+"""
+
+from __future__ import annotations
+
+from locklab.engine.invariants.builtin import one_effect_per_key
+from locklab.engine.model import schedule as moves
+from locklab.engine.model.commands import Ended
+from locklab.engine.model.errors import LabkitError
+from locklab.engine.model.schedule import Move, Schedule
+from locklab.engine.model.trace import Trace
+from locklab.engine.program import Program
+from locklab.engine.replay import Execution
+from locklab.engine.search.state_space import StateSpace
+
+#: Ends the attempt if a worker polls for another one.
+_MAX_STEPS = 500
+
+
+def serial_repeat(program: Program, space: StateSpace, found: Trace) -> Schedule | None:
+    """Return a schedule without an overlap that has the same repeat as `found`, if there is one.
+
+    Python functions keep the shortest schedule, because lessons ask for it.
+    """
+    broken = str(found.broken)
+    is_repeat = one_effect_per_key.name in str(found.rule) and "repeated the operation" in broken
+    is_plain = all(step.move.kind == moves.RUN for step in found.steps)
+    if not (space.has_external_worker and is_repeat and is_plain and found.steps):
+        return None
+    late = broken.split()[0]
+    first = next((name for name in space.worker_names if f"which {name} had" in broken), late)
+    execution = Execution(program, space)
+    try:
+        for worker in first, late:
+            if not _run(execution, worker):
+                break
+    except LabkitError:  # The counterexample that was found still stands.
+        return None
+    schedule = Schedule(step.move for step in execution.steps)
+    has_finished = isinstance(space.pending(execution.state)[first], Ended)
+    is_new = list(schedule) != [step.move for step in found.steps]
+    return schedule if execution.broken == broken and has_finished and is_new else None
+
+
+def _run(execution: Execution, worker: str) -> bool:
+    """Run one worker until it stops or violates the invariant. Return whether it has finished."""
+    move, space = Move(moves.RUN, worker), execution.space
+    while not execution.broken and len(execution.steps) < _MAX_STEPS:
+        if space.after(execution.state, move) is None:
+            break
+        execution.make(move)
+    return isinstance(space.pending(execution.state)[worker], Ended)
