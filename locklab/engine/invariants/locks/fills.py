@@ -10,6 +10,9 @@ of its work the entry saves:
 
 A fill is complete only with all of that work and the write. So a worker that `WATCH` or a unique
 index has stopped does not complete one.
+
+A plain write that precedes all of that work, such as `SETEX menu 600 building`, is a *placeholder*.
+It does not end the fill, because it stops no worker that has already missed the entry.
 """
 
 from __future__ import annotations
@@ -31,6 +34,7 @@ class Fill(NamedTuple):
     Attributes:
         saved: the work that it skips if another worker has stored the key, lasting work first.
         remaining: the shapes of that work that it has not done since its miss. None without a miss.
+        has_placeholder: whether it stores a placeholder before that work.
     """
 
     worker: str
@@ -38,6 +42,7 @@ class Fill(NamedTuple):
     saved: tuple[Work, ...]
     remaining: frozenset[str] | None = None
     is_complete: bool = False
+    has_placeholder: bool = False
 
     def after(self, step: Transition, done: Iterable[Work]) -> Fill:
         """Follow a step, in which this worker has `done` some work."""
@@ -46,7 +51,8 @@ class Fill(NamedTuple):
             if remaining == frozenset() and self._is_stored_by(step):
                 return self._replace(remaining=None, is_complete=True)
             if self.key in step.after:
-                remaining = None
+                if not (self.has_placeholder and _overwrites(step, self.key)):
+                    remaining = None
             elif remaining is None:
                 remaining = frozenset(work.shape for work in self.saved)
         return self._replace(remaining=remaining and remaining - {work.shape for work in done})
@@ -65,18 +71,35 @@ def find_fills(observer: Observer, alone: SoloRun, later: Sequence[SoloRun]) -> 
     actions = [each for _, each in observer.walk(alone)]
     for key in sorted({key for step in steps for key in stored_keys(step)}):
         uses = [index for index, step in enumerate(steps) if _uses(step, key)]
-        store = next((index for index in uses if key in steps[index].after), None)
         hits = [run for run in later if _only_finds(run, key)]
-        name = shape_of(key_name(key))
-        if store is None or not hits or all(w.data != name for w in _work(actions[store])):
+        if not hits:
             continue
+        name = shape_of(key_name(key))
         usual = {work.shape for run in hits for work in observer.work_in(run)}
-        done = (work for each in actions[uses[0] : store] for work in _work(each))
-        saved = [work for work in done if work.shape not in usual]
-        has_idempotency_key = any(work.is_message and not work.message for work in saved)
-        if saved and not has_idempotency_key:
-            saved.sort(key=lambda work: (not work.is_message, not work.is_lasting))
-            yield Fill(alone.worker, key, tuple(saved))
+        has_placeholder = False
+        for store in (index for index in uses if key in steps[index].after):
+            if all(work.data != name for work in _work(actions[store])):
+                break
+            done = (work for each in actions[uses[0] : store] for work in _work(each))
+            saved = [work for work in done if work.shape not in usual]
+            if has_placeholder:
+                saved = [work for work in saved if work.data != name]
+            if not saved and _overwrites(steps[store], key):
+                has_placeholder = True
+                continue
+            has_idempotency_key = any(work.is_message and not work.message for work in saved)
+            if saved and not has_idempotency_key:
+                saved.sort(key=lambda work: (not work.is_message, not work.is_lasting))
+                yield Fill(alone.worker, key, tuple(saved), has_placeholder=has_placeholder)
+            break
+
+
+def _overwrites(step: Transition, key: str) -> bool:
+    """Whether a step sets the key without learning whether it existed, unlike a claim."""
+    command = step.command
+    if not command or command.name not in ("SET", "SETEX", "PSETEX") or writes_if_absent(command):
+        return False
+    return step.reply == b"+OK\r\n" and key in step.after
 
 
 def _work(actions: Iterable[Action]) -> Iterator[Work]:

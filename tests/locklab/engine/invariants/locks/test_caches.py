@@ -56,7 +56,18 @@ def claim_and_send(me):
         send(me)
 
 
+def send_after_placeholder(me):
+    me.redis.set("report", "building", ex=600)
+    send(me)
+
+
+def send_after_swap(me):
+    if me.redis.set("report", "building", get=True) is None:
+        send(me)
+
+
 STAMPEDES = {
+    "placeholder": cached(send_after_placeholder),
     "sleep": cached(lambda me: time.sleep(2)),
     "query": cached(query, fill_with_time),
     "hash": cached(query, lambda me: me.redis.hset("report", "total", 1)),
@@ -66,6 +77,7 @@ OTHERS = {
     "no visible work": cached(nothing),
     "WATCH": watching,
     "claim after a read": cached(query, add),
+    "placeholder as a claim": cached(send_after_swap),
     "claim inside": cached(claim_and_send),
     "idempotent": cached(lambda me: me.event("effect", key="pay", idempotency_key="1")),
     "counter": lambda me: me.redis.set("m", int(me.redis.get("m") or me.redis.get("n")) + 1),
