@@ -11,7 +11,8 @@ autocommit  finds a row lock outside a transaction
 pauses      measures how long a worker stalls
 locks       finds an expired lease, or work outside a lock
 busy_lock   finds a worker that failed after it was refused a lock
-late_start  explains why a worker that starts late repeats the work
+ignored_result  finds a worker that carried on after its conditional write changed no row
+late_start  explains why a worker repeats the work without a race
 libraries   gives the fix for a lock in the terms of the user's library
 declarations  finds the user's line for a lock that Laravel acquires on its own
 lock_review searches for a mistake in the lock that an expiry hides
