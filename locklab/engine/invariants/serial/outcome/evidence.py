@@ -117,8 +117,12 @@ class Evidence:
         return bool(self.response and usual and not self.response.resembles(usual))
 
     def timed_out(self) -> bool:
-        """Whether time passed while a lock was unavailable. Few applications handle that."""
-        return bool(self.refusals) and self._elapsed_ms() > 0
+        """Whether time passed while a lock was unavailable. Few applications handle that.
+
+        `refusals` omits those of Symfony Lock, whose release also ends with a script that says no.
+        """
+        is_locked_out = any(key in self.conflicts.busy for key, _ in self._baseline.serial.locks)
+        return bool(self.refusals or is_locked_out) and self._elapsed_ms() > 0
 
     def has_serial_failure(self) -> bool:
         """Whether the same statement is aborted in a serial run, and it then fails or not alike."""

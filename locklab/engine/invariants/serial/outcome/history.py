@@ -32,6 +32,7 @@ class Conflicts(NamedTuple):
         contended: the locations that it accessed after another worker had written to them.
         faulted: whether an injected fault, other than a mere delay, affected it.
         statement: the statement that it is in the middle of, if that takes two steps.
+        busy: the keys whose latest request was refused while they held another worker's value.
     """
 
     refusals: frozenset[tuple[Request, Request | None]] = frozenset()
@@ -39,6 +40,7 @@ class Conflicts(NamedTuple):
     contended: frozenset[Location] = frozenset()
     faulted: bool = False
     statement: Command | None = None
+    busy: frozenset[str] = frozenset()
 
 
 class History(NamedTuple):
@@ -83,7 +85,9 @@ def track_history(history: History, transition: Transition) -> History:
             and change.location[0] in transition.after
             and is_within(change.location, target)
         }
-        own = own._replace(contended=own.contended | contended)
+        is_busy = contended and command.name == "EVAL" and is_refusal(command, reply)
+        busy = own.busy | {target} if is_busy else own.busy - {target}
+        own = own._replace(contended=own.contended | contended, busy=busy)
         conflicts[worker] = _after_reply(own, command, reply)
     events = [event for turn in transition.turns for event in turn.events]
     emails = [event.email for event in events if event.email]
