@@ -24,7 +24,7 @@ from locklab.command.dry_run import DryRunResult
 from locklab.command.explore_options import Options
 from locklab.command.http_stubs import load_stubs
 from locklab.command.initial_state import InitialState
-from locklab.command.invariants import parse_invariant, with_accepted, with_ignored
+from locklab.command.invariants import parse_invariant, with_accepted, with_forbidden, with_ignored
 from locklab.command.result import (
     EXIT_NOT_RUN,
     FORMATS,
@@ -140,7 +140,10 @@ def _prepare(options: Options) -> dict[str, Any]:
     return {
         "worker": workers,
         "setup": initial.setup,
-        "check": with_accepted(with_ignored(invariants, options.ignore), options.accept),
+        "check": with_accepted(
+            with_forbidden(with_ignored(invariants, options.ignore), options.forbid_leftover),
+            options.accept,
+        ),
         "deadline": options.deadline,
         "start": initial.start,
     }

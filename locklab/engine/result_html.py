@@ -24,6 +24,11 @@ FAILED = Status("✗", "FAILED", "#e5534b")
 INCONCLUSIVE = Status("?", "UNDECIDED", "#bf8700")
 
 
+def label(word: str, headline: str) -> str:
+    """Return the status with its punctuation. A pass and its condition form one sentence."""
+    return f"{word}," if word == PASSED.word and headline.startswith("if ") else f"{word}:"
+
+
 def result_html(
     status: Status,
     headline: str,
@@ -38,7 +43,7 @@ def result_html(
     Args:
         evidence: HTML to show above the trace. It is not escaped.
     """
-    label = f"<strong>{status.symbol} {escape(status.word)}:</strong>"
+    title = f"<strong>{status.symbol} {escape(label(status.word, headline))}</strong>"
     body = "<br>".join(map(_paragraph, (headline, *lines)))
     details = ""
     if trace:
@@ -53,7 +58,7 @@ def result_html(
     return (
         '<div class="tex2jax_ignore mathjax_ignore" style="padding:.5em .8em;line-height:1.5;'
         f'border-left:4px solid {status.color};background:{status.color}1a">'
-        f'<div style="white-space:pre-wrap">{label} {body}</div>{evidence}{details}</div>'
+        f'<div style="white-space:pre-wrap">{title} {body}</div>{evidence}{details}</div>'
     )
 
 

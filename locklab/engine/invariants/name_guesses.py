@@ -10,6 +10,7 @@ These guesses keep to the rule:
     comparison.states          violated -> undecided     is_log, is_session
     outcome.response_content   violated -> undecided     is_cache
     expired_sessions           violated -> undecided     is_session
+    middleware                 violated -> undecided     is_session, throttle_keys
     job_claims                 violated -> undecided     is_queue
     job_turns                  violated -> undecided     is_queue
     incidental                 holds -> undecided        is_cache, is_session
@@ -25,6 +26,7 @@ These guesses keep to the rule:
     locks.recognition          only the explanation      is_lock_name
     leftover_jobs              only a note               is_queue, is_queue_name
     dry_run                    only a note               is_bookkeeping
+    leftovers                  only a pass's condition   is_session, throttle_keys
     serial_summary             only the order of a list  is_bookkeeping, is_session
 
 These are the exceptions, in which a name can lead to "holds". They go through `leave_out`, so the
@@ -35,6 +37,8 @@ tables with the modules that import this one.
         A lock row that was never released does not count as a difference.
     serializability            violated -> holds         is_queue
         If the user also ignores the queue, its jobs may run in any order.
+    judge                      violated -> holds         is_session
+        A refused worker may write a session's value again, if that is what is stored.
     business_data              undecided -> holds        is_bookkeeping
         Such a table may stay empty or unchanged, even if a worker or the invariant queries it,
         provided that other data changes.
@@ -81,6 +85,7 @@ from collections.abc import Callable, Iterable
 from locklab.engine.invariants.serial.comparison.atoms import split
 from locklab.engine.invariants.serial.comparison.ignored import pattern_for
 from locklab.engine.invariants.serial.comparison.records import Kind, Record
+from locklab.engine.model.store import in_database, split_database
 from locklab.engine.search.findings import Findings
 
 _LOGS = {"log", "logs", "audit", "audits", "telescope", "watchdog"}
@@ -189,6 +194,16 @@ def is_session(record: Record) -> bool:
         return is_named and any(cell.column.lower() in _PAYLOAD_COLUMNS for cell in record.cells)
     has_payload = any(_LARAVEL_PAYLOAD in (cell.text or "") for cell in record.cells)
     return record.expires_at_ms is not None and (is_named or has_payload)
+
+
+def throttle_keys(names: Iterable[str]) -> set[str]:
+    """Return the counters of Laravel's rate limiter, each of which has a ":timer" beside it."""
+    return {
+        in_database(database, each)
+        for database, key in map(split_database, names)
+        if key.endswith(":timer")
+        for each in (key, key.removesuffix(":timer"))
+    }
 
 
 def is_login_page(url: str) -> bool:

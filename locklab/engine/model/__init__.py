@@ -16,7 +16,9 @@ exchanges     the commands of a trace, paired with their replies
 verdict       verdicts, doubts, and the reasons why a search stops early
 reasons       the code and the sentences of each reason for "undecided"
 doubts        which of several doubts are worth reporting
+leftovers     what a refused worker has left behind, as the condition of a pass
 timestamps    lease deadlines that are stored as values instead of TTLs
+symfony_entries the times that Symfony Cache packs into an entry
 value_guesses the guesses that recognize a generated value by its shape
 shapes        masks that decide whether two commands are the same, apart from their values
 start_time    the choice of a start time that suits the initial data

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from contextvars import ContextVar
 
 #: The repeatable options that are methods of an invariant in Python.
-_METHODS = {"ignore": "ignoring", "accept": "accepting"}
+_METHODS = {"ignore": "ignoring", "accept": "accepting", "forbid_leftover": "forbidding_leftover"}
 _flags: ContextVar[Mapping[str, str] | None] = ContextVar("flags", default=None)
 
 

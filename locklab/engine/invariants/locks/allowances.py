@@ -103,7 +103,7 @@ def wake_up_token(end: End, options: Options) -> Options:
 
 def private_data(end: End, options: Options) -> Options:
     """A refused worker may write data that no other worker uses, such as a count of skips."""
-    places = set(options.ignored)
+    places = set[str]()
     for worker, own in end.workers.items():
         others = (w for name, each in end.workers.items() if name != worker for w in each.fallback)
         shared = end.locks.touched | {w.data for w in others if w.activity is Activity.READ}
@@ -112,7 +112,8 @@ def private_data(end: End, options: Options) -> Options:
             is_loss = work.is_deletion or (work.jobs > 0 and not own.jobs)
             if work.place and not is_loss and work.data not in shared:
                 places.add(work.place)
-    return options._replace(ignored=tuple(sorted(places)))
+    ignored = tuple(sorted(places.union(options.ignored)))
+    return options._replace(ignored=ignored, private=tuple(sorted(places)))
 
 
 def requeued_job(end: End, options: Options) -> Options:

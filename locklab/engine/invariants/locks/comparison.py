@@ -37,7 +37,10 @@ class LockOutcome(OutcomeCheck):
                 return finding
         results = matching_results(final.history.changes, self._serial, final.store_state)
         complete = (result for omitted, result in results if not omitted)
-        return None if any(self._is_covered(final, each) for each in complete) else finding
+        if not any(self._is_covered(final, each) for each in complete):
+            return finding
+        self._record_stopped(final, options.refused)
+        return None
 
     def _is_covered(self, final: FinalState, result: SerialResult) -> bool:
         """Whether each effect happened at least once, and no worker wrongly claims a success."""

@@ -12,6 +12,8 @@ late_arrivals    keeps a worker from being moved to before a deadline that it st
 time_order       finds stored times that have swapped places, so that a later run skips work
 timeouts         recognizes a worker that has been timed out, which may be intended
 expired_sessions recognizes a request that has replaced its expired session
+middleware       recognizes the session and the throttle of a request that was refused
+leftovers        finds what a refused worker leaves behind, on which a pass then depends
 uncompared       lists the stored data that a pass could not see
 agreement        records which tables and keys agree with a serial execution, for the report
 net_changes      tracks what each worker has changed, for the serializability check

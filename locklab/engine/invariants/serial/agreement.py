@@ -27,7 +27,7 @@ def record_agreement(
     final = serial.space.findings.final
     if (
         isinstance(finding, Doubt)
-        and finding.reason is Reason.BOOKKEEPING_DIFFERS
+        and finding.reason in (Reason.BOOKKEEPING_DIFFERS, Reason.MIDDLEWARE_DATA)
         and finding.retry_with
     ):
         patterns = finding.retry_with["ignore"]  # without these, the check passed

@@ -25,6 +25,7 @@ class Options(NamedTuple):
         may_stall: whether slow runs count, which cost further runs of a program.
         any_job_order: whether queued jobs may run in any order, even if the queue is not ignored.
         refused: the workers that a lock turned away. Only `correct_lock` sets this and the rest.
+        private: the patterns among `ignored` for data that only a refused worker uses.
         unjudged: the workers whose result may differ, because the user accepts that risk.
         repeats: how many effects they may have repeated.
         may_stop: the workers that may stop without their work.
@@ -35,6 +36,7 @@ class Options(NamedTuple):
     may_stall: bool = False
     any_job_order: bool = False
     refused: frozenset[str] = frozenset()
+    private: tuple[str, ...] = ()
     unjudged: frozenset[str] = frozenset()
     repeats: int = 0
     may_stop: frozenset[str] = frozenset()

@@ -32,7 +32,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from locklab.engine.invariants.effects import add_effects
 from locklab.engine.invariants.ownership import Location
-from locklab.engine.invariants.serial.net_changes import Change, changed_locations
+from locklab.engine.invariants.serial.net_changes import UNCHANGED, Change, changed_locations
 from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending
 from locklab.engine.invariants.serial.outcome.history import History, conflicts_in, track_history
 from locklab.engine.invariants.serial.serializability import SerialExecutions, SoloRun
@@ -168,5 +168,5 @@ def _has_effects(steps: Iterable[Transition]) -> bool:
 
 def _last_values(changes: Iterable[Change], worker: str) -> set[tuple[Location, str]]:
     """Return what a worker last wrote to each location, without its timestamps."""
-    own = (each for each in changes if each.worker == worker and each.new is not None)
+    own = (each for each in changes if each.worker == worker and each.new not in (None, UNCHANGED))
     return {(each.location, POSSIBLE_TIMESTAMP.sub("", str(each.new))) for each in own}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending, FinalState
+from locklab.engine.invariants.serial.outcome.evidence import Evidence
 from locklab.engine.invariants.serial.outcome.response_summary import (
     compare_responses,
     responses_in,
@@ -26,14 +27,29 @@ def excess_successes(baseline: Baseline, final: FinalState) -> str | None:
         for worker, response in responses.items()
         if _is_success(baseline, worker, response, declined)
     }
-    if not results or any(
-        winners.isdisjoint(run.worker for run in declined & {*each.runs}) for each in results
-    ):
+
+    def is_possible(winners: set[str]) -> bool:
+        losers = ((run.worker for run in declined & {*each.runs}) for each in results)
+        return not results or any(map(winners.isdisjoint, losers))
+
+    if is_possible(winners):
         return None
-    if not any(matching_results(final.history.changes, serial, final.store_state)):
+    matches = list(matching_results(final.history.changes, serial, final.store_state))
+    idle = {worker for omitted, _ in matches for worker in omitted & winners}
+    if not matches or is_possible(
+        winners - {w for w in idle if _was_sent_back(baseline, final, w)}
+    ):
         return None
     usual = [responses_in({run.worker: run.ended for run in result.runs}) for result in results]
     return compare_responses(responses, usual)
+
+
+def _was_sent_back(baseline: Baseline, final: FinalState, worker: str) -> bool:
+    """Whether a refused request is redirected elsewhere than a success. `excuses` judges that."""
+    evidence, success = Evidence(baseline, final, worker), _success_of(baseline, worker)
+    ours = evidence.response
+    is_elsewhere = bool(ours and success and ours.location and not ours.resembles(success))
+    return is_elsewhere and evidence.met_conflict
 
 
 def _success_of(baseline: Baseline, worker: str) -> Response | None:

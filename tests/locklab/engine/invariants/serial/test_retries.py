@@ -216,7 +216,7 @@ def test_a_lost_update_by_a_refused_worker_fails():
 def test_a_worker_may_count_its_own_attempts():
     result = checked(serializable_outcome, lambda me: me.redis.incr(me.name) < 5, stops=True)
     assert result.verdict == HOLDS
-    assert "increment of B (right for a rate limit" in " ".join(str(result).split())
+    assert "a refused worker has already incremented A or B." in str(result)
 
 
 def test_a_counter_under_the_lock_is_not_disregarded():

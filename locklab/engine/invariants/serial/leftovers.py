@@ -1,0 +1,102 @@
+"""Find what a refused or failed worker leaves behind in a schedule that passes.
+
+A quota and a rate limit send the same commands:
+
+    INCR exports:today        B counts its request,
+    SET lock NX -> nil        and is then refused.
+
+That is right for a rate limit, but uses up a quota. Only the user can tell which it is, so the pass
+begins with this condition. It goes away if the key is ignored, and fails if it is forbidden.
+
+Known gap: nothing is reported about a row, or about a value that another worker has deleted or
+replaced by the end.
+"""
+
+from __future__ import annotations
+
+import glob
+from collections.abc import Iterator, Mapping
+
+from locklab.engine.invariants.name_guesses import is_session, throttle_keys
+from locklab.engine.invariants.serial.cache_entries import CacheEntries
+from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
+from locklab.engine.invariants.serial.comparison.records import Record, records_of
+from locklab.engine.invariants.serial.net_changes import NON_COUNTER_WRITE, TTL, UNCHANGED, Change
+from locklab.engine.invariants.serial.outcome.history import History
+from locklab.engine.invariants.serial.serializability import SerialExecutions
+from locklab.engine.model.contents import overlay
+from locklab.engine.model.leftovers import Action, Cause, Leftover
+from locklab.engine.model.response import response_in
+from locklab.engine.model.store import without_database
+
+
+def find_leftovers(
+    serial: SerialExecutions, store_state: int, history: History, stopped: Mapping[str, Cause]
+) -> Iterator[tuple[str, Record, Leftover]]:
+    """Yield each worker among the `stopped` that leaves something, with that record."""
+    contents = serial.contents(store_state)
+    ignored = serial.origin.comparison.ignored
+    for change in sorted(history.changes, key=lambda each: (each.worker, each.location)):
+        name, member = change.location
+        if change.worker not in stopped or name not in contents:
+            continue
+        records = records_of(name, contents[name])
+        record = next((each for each in records if member in (TTL, each.location[1])), None)
+        if record is None or ignored.covers(record):
+            continue
+        cause = stopped[change.worker]
+        action = _action(serial, store_state, history, change, record, cause)
+        if action and not _is_fresh_entry(serial, name, store_state):
+            alone = serial.run_alone(change.worker, serial.start)
+            actor = "request" if alone and response_in(alone.ended) else "worker"
+            pattern = narrow_pattern(serial, record)
+            role = " (Laravel's rate limiter)" if name in throttle_keys(overlay(contents)) else ""
+            yield change.worker, record, Leftover(cause, action, pattern, actor, role)
+
+
+def narrow_pattern(serial: SerialExecutions, record: Record) -> str:
+    """Name a key exactly if serial runs have it. `cache*` for a hashed key would cover too much."""
+    states = serial.start, *serial.final_states(serial.worker_names)
+    if record.table or all(record.location[0] not in serial.contents(each) for each in states):
+        return pattern_for(record)
+    return glob.escape(without_database(record.container))
+
+
+def _action(
+    serial: SerialExecutions,
+    store_state: int,
+    history: History,
+    change: Change,
+    record: Record,
+    cause: Cause,
+) -> Action | None:
+    """Say what the worker has done to this record, or return None if that needs no condition."""
+    location, worker = change.location, change.worker
+    if change.new not in (None, UNCHANGED, serial.value(store_state, location)):
+        return None  # Another worker has replaced the value.
+    if location in serial.locks:
+        # Every holder that fails leaves its locks, and a refusal may count in the lock itself.
+        was_busy = location in history.conflicts_of(worker).contended
+        return Action.ACQUIRED if cause is Cause.REFUSED and not was_busy else None
+    if is_session(record) and (location[1] == TTL or change.new is UNCHANGED):
+        return None  # Every request renews its session.
+    if location[1] == TTL:
+        # A new counter keeps its first TTL even if the worker undoes its increment.
+        initial = serial.contents(serial.start).get(location[0])
+        return Action.RENEWED if initial and initial.expires_at_ms is not None else None
+    overwrites = (e.new for e in history.changes if e[:2] == (worker, NON_COUNTER_WRITE))
+    if change.delta is not None and location not in next(overwrites, ()):
+        return Action.INCREMENTED if change.delta > 0 else Action.DECREMENTED
+    is_private = Ignored(serial.options.private, set()).covers(record)
+    return Action.STORED if record.expires_at_ms is not None or is_private else None
+
+
+def _is_fresh_entry(serial: SerialExecutions, name: str, store_state: int) -> bool:
+    """A worker's own entry may be a reservation instead, so only a shared one counts."""
+    entries = serial.shared(CacheEntries)
+    return (
+        name in entries.reads
+        and entries.is_shared(name)
+        and entries.is_entry(name)
+        and entries.is_fresh(name, store_state)
+    )

@@ -1,0 +1,122 @@
+"""Recognize what a framework's default middleware writes even in a request that is refused.
+
+    SETEX session:B ...        It saves the session after every response, changed or not.
+    INCR 5c785c03...           Laravel's `throttle` counts the request, beside 5c785c03...:timer.
+
+Without this, such a write keeps the request from being left out of the serial run, and the report
+blames the data under the lock. Only a save that changed nothing can lead to "holds".
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from locklab.engine.invariants.name_guesses import is_session, throttle_keys
+from locklab.engine.invariants.serial.comparison.records import Record, records_of
+from locklab.engine.invariants.serial.leftovers import narrow_pattern
+from locklab.engine.invariants.serial.net_changes import UNCHANGED, Change, without_writes_to
+from locklab.engine.invariants.serial.outcome.history import History, is_within
+from locklab.engine.invariants.serial.serializability import SerialExecutions
+from locklab.engine.model.contents import overlay
+from locklab.engine.model.verdict import Doubt, Reason
+
+#: The lengths in PHP's serialize(), which change with anything that is added.
+_LENGTH = re.compile(r"\b[asO]:\d+:")
+SESSION = "a message in its session, as from back()->withErrors()"
+THROTTLE = "its count in Laravel's rate limiter, as from the throttle middleware"
+
+
+def without_unchanged_sessions(
+    serial: SerialExecutions, store_state: int, history: History, changes: Iterable[Change]
+) -> tuple[History, list[Record]]:
+    """Drop the writes to sessions that equalled what was stored at that moment, and list those."""
+    kept, sessions = history.changes, list[Record]()
+    for change in changes:
+        name = change.location[0]
+        if change.new is UNCHANGED and (record := _session_in(serial, store_state, name)):
+            own = frozenset(each for each in kept if each.worker == change.worker)
+            if all(each.new is UNCHANGED for each in own if each.location[0] == name):
+                kept = kept - own | without_writes_to(own, [name])
+                sessions.append(record)
+        for table in sorted(change.tables):  # These statements had no visible effect.
+            if record := _session_in(serial, store_state, f"{name}.{table}".lower()):
+                kept -= {change}
+                change = change._replace(tables=change.tables - {table})
+                kept |= {change} if change.tables else set()
+                sessions.append(record)
+    return history._replace(changes=kept), sessions
+
+
+def middleware_data(
+    serial: SerialExecutions, store_state: int, history: History, changes: Iterable[Change]
+) -> dict[str, list[Record]]:
+    """Return the records of `SESSION` and `THROTTLE` that these changes have written."""
+    contents, found = serial.contents(store_state), dict[str, list[Record]]()
+    throttles = throttle_keys(overlay(contents))
+    for change in changes:
+        name = change.location[0]
+        for record in records_of(name, contents[name]) if name in contents else ():
+            if name in throttles:
+                found.setdefault(THROTTLE, []).append(record)
+            elif _only_adds_to_own_session(serial, history, change.worker, record):
+                found.setdefault(SESSION, []).append(record)
+    return found
+
+
+def patterns_for_all(serial: SerialExecutions, found: dict[str, list[Record]]) -> tuple[str, ...]:
+    """Also name the other workers' keys of these kinds, because any of them may be refused."""
+    records = [record for each in found.values() for record in each]
+    for state in serial.final_states(serial.worker_names):
+        contents = overlay(serial.contents(state))
+        throttles = throttle_keys(contents)
+        records += (
+            record
+            for name, key in contents.items()
+            for record in records_of(name, key)
+            if (THROTTLE in found and name in throttles)
+            or (SESSION in found and is_session(record) and not record.table)
+        )
+    return tuple(sorted({narrow_pattern(serial, record) for record in records}))
+
+
+def as_doubt(found: dict[str, list[Record]], patterns: tuple[str, ...]) -> Doubt:
+    details = {"data": ", and ".join(sorted(found))}
+    return Doubt(Reason.MIDDLEWARE_DATA, details, retry_with={"ignore": patterns})
+
+
+def _session_in(serial: SerialExecutions, store_state: int, target: str) -> Record | None:
+    """Return a record of this key or table if it is a session. It need not expire."""
+    records = (
+        replace(record, expires_at_ms=0)
+        for name, key in overlay(serial.contents(store_state)).items()
+        if is_within((name, ""), target)
+        for record in records_of(name, key)
+    )
+    return next(filter(is_session, records), None)
+
+
+def _only_adds_to_own_session(
+    serial: SerialExecutions, history: History, worker: str, record: Record
+) -> bool:
+    """Whether no other worker wrote this session, and it lacks nothing that a success keeps."""
+    name = record.location[0]
+    is_shared = any(e.location[0] == name and e.worker != worker for e in history.changes)
+    if record.table or is_shared or not is_session(record):
+        return False
+    alone = serial.run_alone(worker, serial.start)
+    kept = _words(_records(serial, serial.start, name))
+    kept &= _words(_records(serial, alone.store_state, name)) if alone else kept
+    return kept <= _words([record])
+
+
+def _records(serial: SerialExecutions, store_state: int, name: str) -> Iterator[Record]:
+    if key := serial.contents(store_state).get(name):
+        yield from records_of(name, key)
+
+
+def _words(records: Iterable[Record]) -> Counter[str]:
+    text = " ".join(cell.text or "" for record in records for cell in record.cells)
+    return Counter(re.findall(r"\w+", _LENGTH.sub(" ", text)))

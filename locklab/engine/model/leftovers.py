@@ -1,0 +1,88 @@
+"""What a worker that stopped has left behind, and the words for the pass that depends on it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from enum import StrEnum
+from typing import NamedTuple
+
+from locklab.engine.model.option_names import option
+
+_NAMES_MAX = 3  # for one action in a headline
+
+
+class Cause(StrEnum):
+    """Why a worker stopped. A key is reported with the first cause that leaves it."""
+
+    REFUSED = "refused"
+    CRASHED = "crashed"
+    FAILED = "failed"  # after any other injected fault
+
+
+class Action(StrEnum):
+    """What the worker has done. A key is reported with the first action that applies to it."""
+
+    INCREMENTED = "incremented"
+    DECREMENTED = "decremented"
+    ACQUIRED = "acquired and kept"
+    STORED = "written"
+    RENEWED = "changed the TTL of"
+
+
+class Leftover(NamedTuple):
+    """One key or table that a worker has written before it stopped.
+
+    Attributes:
+        pattern: its name, as for `ignoring`.
+        actor: "worker" or "request".
+        role: words that follow a name which would mean nothing to the reader.
+    """
+
+    cause: Cause
+    action: Action
+    pattern: str
+    actor: str
+    role: str = ""
+
+
+def one_per_key(leftovers: Iterable[Leftover]) -> tuple[Leftover, ...]:
+    def rank(each: Leftover) -> tuple[int, int, Leftover]:
+        return [*Cause].index(each.cause), [*Action].index(each.action), each
+
+    firsts: dict[str, Leftover] = {}
+    for each in sorted(leftovers, key=rank):
+        firsts.setdefault(each.pattern, each)
+    return tuple(firsts.values())
+
+
+def condition(leftovers: Sequence[Leftover]) -> str:
+    """Return the clause that follows "PASSED,".
+
+    >>> condition([Leftover(Cause.REFUSED, Action.INCREMENTED, "quota:today", "request")])
+    'if it is harmless that a refused request has already incremented quota:today.'
+    """
+    groups: dict[Cause, dict[Action, list[str]]] = {}
+    for cause, action, pattern, _, role in leftovers:
+        groups.setdefault(cause, {}).setdefault(action, []).append(pattern + role)
+    clauses = (
+        f"a {cause} {leftovers[0].actor} has already "
+        + ", and ".join(f"{action} {_some(patterns)}" for action, patterns in actions.items())
+        for cause, actions in groups.items()
+    )
+    return f"if it is harmless that {', and that '.join(clauses)}."
+
+
+def advice(leftovers: Sequence[Leftover]) -> str:
+    patterns = tuple(each.pattern for each in leftovers)
+    keys = "that key" if len(patterns) == 1 else "those keys"
+    return (
+        "If that does harm, write only once the work is certain to happen, or undo the write. "
+        f"To check that, add {option('forbid_leftover', patterns)}\n"
+        f"If it is harmless, you can remove the condition, which also hides any race on {keys}. "
+        f"For that, add {option('ignore', patterns)}"
+    )
+
+
+def _some(patterns: Sequence[str]) -> str:
+    rest = len(patterns) - _NAMES_MAX
+    return " or ".join([*patterns[:_NAMES_MAX], *([f"{rest} more"] if rest > 0 else [])])

@@ -1,0 +1,123 @@
+"""A pass that depends on what a refused worker leaves behind begins with that condition."""
+
+import pytest
+
+from locklab import LabkitError, correct_lock, explore, mutual_exclusion, serializable_outcome
+from locklab.engine.report import HOLDS
+from tests.locklab.engine.programs import COMPARE_AND_DELETE
+
+pytestmark = pytest.mark.slow(portable=True)
+
+
+def shop(lab):
+    lab.redis.mset({"total": 0, "fee": "low", "wish:A": "front", "wish:B": "back"})
+    for name in "AB":
+        lab.redis.set(f"premium:{name}", "yes", ex=3600)
+
+
+def locked(me, key="lock", work=lambda me: me.redis.set("total", int(me.redis.get("total")) + 10)):
+    if not me.redis.set(key, token := me.token(), nx=True, ex=10):
+        return "busy"
+    work(me)
+    me.redis.eval(COMPARE_AND_DELETE, 1, key, token)
+    return "done"
+
+
+def check(worker, invariant=serializable_outcome, **bounds):
+    return explore(worker, setup=shop, check=invariant, pauses=0, first=True, **bounds)
+
+
+def remember(me, key, source):
+    if me.redis.get(key) is None:
+        me.redis.set(key, me.redis.get(source), ex=600)
+
+
+def quota(me):
+    if me.redis.incr("quota") == 1:
+        me.redis.expire("quota", 86400)
+    return locked(me)
+
+
+def quota_beside_a_fill(me):
+    remember(me, "settings", "fee")
+    return quota(me)
+
+
+def seat_held(me):
+    remember(me, f"hold:{me.name}", f"wish:{me.name}")
+    return locked(me)
+
+
+def first_lock_kept(me):
+    me.redis.set(own := f"lock:{me.name}", token := me.token(), nx=True, ex=600)
+    if (result := locked(me)) == "done":
+        me.redis.eval(COMPARE_AND_DELETE, 1, own, token)
+    return result
+
+
+def access_renewed(me):
+    me.redis.expire(f"premium:{me.name}", 86400)
+    return locked(me)
+
+
+def paid_after_the_refusal(me):
+    if (result := locked(me)) == "busy":
+        me.redis.set(f"order:{me.name}", "paid")
+    return result
+
+
+@pytest.mark.parametrize(
+    "worker, invariant, deed",
+    [
+        (quota, serializable_outcome, "incremented quota"),
+        (quota_beside_a_fill, serializable_outcome, "incremented quota"),
+        (seat_held, serializable_outcome, "written hold:A or hold:B"),
+        (first_lock_kept, serializable_outcome, "acquired and kept lock:A or lock:B"),
+        (access_renewed, serializable_outcome, "changed the TTL of premium:A or premium:B"),
+        (paid_after_the_refusal, correct_lock, "written order:A or order:B"),
+    ],
+)
+def test_the_condition_leads_and_each_option_settles_it(worker, invariant, deed):
+    result = check(worker, invariant)
+    keys = [each.pattern for each in result.blind_spots.leftovers]
+    headline, forbid, ignore = str(result).splitlines()[:3]
+    assert headline == f"PASSED, if it is harmless that a refused worker has already {deed}."
+    assert f".forbidding_leftover({keys[0]!r}" in forbid
+    assert "hides any race" in ignore
+    assert not {*keys, "settings"} & set(result.compared)
+
+    failure = check(worker, invariant.forbidding_leftover(*keys)).counterexample
+    assert "was refused, but has" in failure.reason
+    assert str(check(worker, invariant.ignoring(*keys))).startswith("PASSED: ")
+
+
+def test_undoing_the_write_passes_with_the_option():
+    def given_back(me):
+        if (result := quota(me)) == "busy":
+            me.redis.decr("quota")
+        return result
+
+    result = check(given_back, serializable_outcome.forbidding_leftover("quota"))
+    assert str(result).startswith("PASSED: ")
+
+
+def test_a_shared_fresh_entry_needs_no_condition():
+    result = check(lambda me: remember(me, "settings", "fee") or locked(me))
+    assert (result.verdict, result.blind_spots.leftovers) == (HOLDS, ())
+
+
+def test_the_replay_line_has_the_option():
+    result = explore(quota, setup=shop, check=correct_lock.forbidding_leftover("quota"), pauses=0)
+    assert "correct_lock.forbidding_leftover('quota')" in result.counterexample.trace.call
+
+
+def test_a_crash_may_leave_its_lock_but_not_a_count():
+    assert str(check(locked, faults="!")).startswith("PASSED: ")
+    result = check(lambda me: me.redis.incr("quota") and me.redis.incrby("total", 10), faults="!")
+    assert "that a crashed worker has already incremented quota." in str(result).splitlines()[0]
+
+
+@pytest.mark.parametrize("invariant, key", [(mutual_exclusion, "quota"), (correct_lock, "")])
+def test_a_misplaced_option_is_explained(invariant, key):
+    with pytest.raises(LabkitError, match="one pattern per key"):
+        invariant.forbidding_leftover(key)
