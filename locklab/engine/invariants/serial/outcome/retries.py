@@ -48,7 +48,6 @@ from locklab.engine.invariants.serial.outcome.conflicts import Request
 from locklab.engine.invariants.serial.outcome.endings import Baseline, FinalState
 from locklab.engine.invariants.serial.outcome.history import is_within
 from locklab.engine.invariants.serial.serializability import SerialResult, SoloRun
-from locklab.engine.model.formatting import apply_display_names
 from locklab.engine.model.transitions import Transition
 from locklab.engine.model.verdict import Doubt, Reason
 
@@ -64,7 +63,7 @@ class Retries:
         self._baseline, self._serial, self._final = baseline, baseline.serial, final
 
     def matches(self) -> Iterator[tuple[frozenset[str], SerialResult, list[str]]]:
-        """Yield further `matching_results`, each with the disregarded writes for the report."""
+        """Yield further `matching_results`, each with the disregarded keys and tables."""
         serial = self._serial
         if serial.options.any_job_order:  # In those serial runs, an omitted worker takes a job too.
             return
@@ -81,7 +80,7 @@ class Retries:
                 targets = set[str]().union(*written.values())
                 for result in serial.possible_results(serial.worker_names - omitted, now_ms):
                     if self._are_harmless(list(written), targets, result):
-                        yield omitted, result, [_describe(target) for target in targets]
+                        yield omitted, result, sorted(targets)
 
     def doubt(self, omitted: frozenset[str], result: SerialResult) -> Doubt | None:
         """Object to one of the `matches` if only its TTL suggests that a value is a fill."""
@@ -235,8 +234,3 @@ def _targets(steps: Iterable[Transition]) -> Iterator[str]:
 
 def _is_in(difference: Difference, targets: Iterable[str]) -> bool:
     return any(is_within(difference.record.location, target) for target in targets)
-
-
-def _describe(target: str) -> str:
-    name = apply_display_names(target)
-    return f"a refused worker's write to {name} (its retry still does the work)"

@@ -104,6 +104,7 @@ def test_undoing_the_write_passes_with_the_option():
 def test_a_shared_fresh_entry_needs_no_condition():
     result = check(lambda me: remember(me, "settings", "fee") or locked(me))
     assert (result.verdict, result.blind_spots.leftovers) == (HOLDS, ())
+    assert result.compared == ("lock", "total")
 
 
 def test_the_replay_line_has_the_option():
