@@ -21,7 +21,7 @@ from locklab.engine.invariants.name_guesses import is_session, throttle_keys
 from locklab.engine.invariants.serial.cache_entries import CacheEntries
 from locklab.engine.invariants.serial.comparison.ignored import Ignored, pattern_for
 from locklab.engine.invariants.serial.comparison.records import Record, records_of
-from locklab.engine.invariants.serial.net_changes import NON_COUNTER_WRITE, TTL, UNCHANGED, Change
+from locklab.engine.invariants.serial.net_changes import TTL, UNCHANGED, Change, is_increment
 from locklab.engine.invariants.serial.outcome.history import History
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.contents import overlay
@@ -78,14 +78,15 @@ def _action(
         # Every holder that fails leaves its locks, and a refusal may count in the lock itself.
         was_busy = location in history.conflicts_of(worker).contended
         return Action.ACQUIRED if cause is Cause.REFUSED and not was_busy else None
-    if is_session(record) and (location[1] == TTL or change.new is UNCHANGED):
-        return None  # Every request renews its session.
     if location[1] == TTL:
-        # A new counter keeps its first TTL even if the worker undoes its increment.
         initial = serial.contents(serial.start).get(location[0])
-        return Action.RENEWED if initial and initial.expires_at_ms is not None else None
-    overwrites = (e.new for e in history.changes if e[:2] == (worker, NON_COUNTER_WRITE))
-    if change.delta is not None and location not in next(overwrites, ()):
+        if initial is None or initial.expires_at_ms is None:
+            return None  # A new counter keeps its first TTL even if the increment is undone.
+        is_longer = (record.expires_at_ms or 0) >= initial.expires_at_ms
+        return None if is_longer and is_session(record) else Action.RENEWED
+    if change.new is UNCHANGED and is_session(record):
+        return None
+    if change.delta and is_increment(history.changes, change):
         return Action.INCREMENTED if change.delta > 0 else Action.DECREMENTED
     is_private = Ignored(serial.options.private, set()).covers(record)
     return Action.STORED if record.expires_at_ms is not None or is_private else None

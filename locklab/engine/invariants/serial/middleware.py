@@ -9,15 +9,21 @@ blames the data under the lock. Only a save that changed nothing can lead to "ho
 
 from __future__ import annotations
 
+import math
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from dataclasses import replace
 
 from locklab.engine.invariants.name_guesses import is_session, throttle_keys
 from locklab.engine.invariants.serial.comparison.records import Record, records_of
 from locklab.engine.invariants.serial.leftovers import narrow_pattern
-from locklab.engine.invariants.serial.net_changes import UNCHANGED, Change, without_writes_to
+from locklab.engine.invariants.serial.net_changes import (
+    UNCHANGED,
+    Change,
+    is_increment,
+    without_writes_to,
+)
 from locklab.engine.invariants.serial.outcome.history import History, is_within
 from locklab.engine.invariants.serial.serializability import SerialExecutions
 from locklab.engine.model.contents import overlay
@@ -25,6 +31,7 @@ from locklab.engine.model.verdict import Doubt, Reason
 
 #: The lengths in PHP's serialize(), which change with anything that is added.
 _LENGTH = re.compile(r"\b[asO]:\d+:")
+_MESSAGE_KEYS = {"errors", "error"}
 SESSION = "a message in its session, as from back()->withErrors()"
 THROTTLE = "its count in Laravel's rate limiter, as from the throttle middleware"
 
@@ -59,9 +66,9 @@ def middleware_data(
     for change in changes:
         name = change.location[0]
         for record in records_of(name, contents[name]) if name in contents else ():
-            if name in throttles:
+            if name in throttles and _only_counts(serial, history, change):
                 found.setdefault(THROTTLE, []).append(record)
-            elif _only_adds_to_own_session(serial, history, change.worker, record):
+            elif _only_adds_a_message(serial, history, change, record):
                 found.setdefault(SESSION, []).append(record)
     return found
 
@@ -69,15 +76,16 @@ def middleware_data(
 def patterns_for_all(serial: SerialExecutions, found: dict[str, list[Record]]) -> tuple[str, ...]:
     """Also name the other workers' keys of these kinds, because any of them may be refused."""
     records = [record for each in found.values() for record in each]
-    for state in serial.final_states(serial.worker_names):
-        contents = overlay(serial.contents(state))
+    for result in serial.results(serial.worker_names, 0):
+        contents = overlay(serial.contents(result.store_state))
         throttles = throttle_keys(contents)
+        used = {access.key for step in result.steps for access in step.accesses}
         records += (
             record
-            for name, key in contents.items()
-            for record in records_of(name, key)
+            for name in sorted(used & contents.keys())
+            for record in records_of(name, contents[name])
             if (THROTTLE in found and name in throttles)
-            or (SESSION in found and is_session(record) and not record.table)
+            or (SESSION in found and is_session(record))
         )
     return tuple(sorted({narrow_pattern(serial, record) for record in records}))
 
@@ -98,23 +106,28 @@ def _session_in(serial: SerialExecutions, store_state: int, target: str) -> Reco
     return next(filter(is_session, records), None)
 
 
-def _only_adds_to_own_session(
-    serial: SerialExecutions, history: History, worker: str, record: Record
+def _only_counts(serial: SerialExecutions, history: History, change: Change) -> bool:
+    """Whether a write is an atomic increment, or starts a window that no other worker uses."""
+    is_new = change.location[0] not in serial.contents(serial.start)
+    return is_increment(history.changes, change) or (is_new and _is_own(history, change))
+
+
+def _only_adds_a_message(
+    serial: SerialExecutions, history: History, change: Change, record: Record
 ) -> bool:
-    """Whether no other worker wrote this session, and it lacks nothing that a success keeps."""
-    name = record.location[0]
-    is_shared = any(e.location[0] == name and e.worker != worker for e in history.changes)
-    if record.table or is_shared or not is_session(record):
+    """Whether the worker's own session has gained an error, and lost neither data nor time."""
+    if record.table or not (is_session(record) and _is_own(history, change)):
         return False
-    alone = serial.run_alone(worker, serial.start)
-    kept = _words(_records(serial, serial.start, name))
-    kept &= _words(_records(serial, alone.store_state, name)) if alone else kept
-    return kept <= _words([record])
+    name, start = record.location[0], serial.contents(serial.start)
+    initial = list(records_of(name, start[name])) if name in start else []
+    old, new = _words(initial), _words([record])
+    is_shorter = any((e.expires_at_ms or math.inf) > (record.expires_at_ms or 0) for e in initial)
+    return old <= new and not (is_shorter or _MESSAGE_KEYS.isdisjoint(new - old))
 
 
-def _records(serial: SerialExecutions, store_state: int, name: str) -> Iterator[Record]:
-    if key := serial.contents(store_state).get(name):
-        yield from records_of(name, key)
+def _is_own(history: History, change: Change) -> bool:
+    name, worker = change.location[0], change.worker
+    return all(each.worker == worker for each in history.changes if each.location[0] == name)
 
 
 def _words(records: Iterable[Record]) -> Counter[str]:

@@ -115,12 +115,17 @@ def test_a_server_error_that_no_serial_run_has_is_a_violation():
     assert "got 500, which would not happen" in reason
 
 
-@pytest.mark.parametrize("fails_after_wait", [False, True])
-def test_a_timeout_is_recognized_although_the_release_ends_with_a_refusal(fails_after_wait):
+@pytest.mark.parametrize(
+    "attempts, fails_after_wait, verdict",
+    [(2, False, "holds within bounds"), (2, True, "violated"), (1, False, "violated")],
+)
+def test_a_timeout_is_recognized_although_the_release_ends_with_a_refusal(
+    attempts, fails_after_wait, verdict
+):
     """Like Symfony Lock, the worker uses scripts, and asks whether its release has worked."""
 
     def worker(me):
-        for attempt in range(2):
+        for attempt in range(attempts):
             if me.redis.eval(
                 "return redis.call('SET', KEYS[1], ARGV[1], 'NX')", 1, "lock", me.name
             ):
@@ -131,8 +136,7 @@ def test_a_timeout_is_recognized_although_the_release_ends_with_a_refusal(fails_
             me.sleep(1)
         return Response(500)
 
-    verdict = search(worker, pauses=1).verdict
-    assert verdict == ("violated" if fails_after_wait else "holds within bounds")
+    assert search(worker, pauses=1).verdict == verdict
 
 
 def test_a_server_error_after_waiting_for_a_lock_is_a_timeout():

@@ -121,8 +121,8 @@ class Evidence:
 
         `refusals` omits those of Symfony Lock, whose release also ends with a script that says no.
         """
-        is_locked_out = any(key in self.conflicts.busy for key, _ in self._baseline.serial.locks)
-        return bool(self.refusals or is_locked_out) and self._elapsed_ms() > 0
+        has_waited = any(key in self.conflicts.waited_for for key, _ in self._baseline.serial.locks)
+        return bool(self.refusals or has_waited) and self._elapsed_ms() > 0
 
     def has_serial_failure(self) -> bool:
         """Whether the same statement is aborted in a serial run, and it then fails or not alike."""

@@ -33,6 +33,7 @@ class Conflicts(NamedTuple):
         faulted: whether an injected fault, other than a mere delay, affected it.
         statement: the statement that it is in the middle of, if that takes two steps.
         busy: the keys whose latest request was refused while they held another worker's value.
+        waited_for: those among them whose request before that was refused too.
     """
 
     refusals: frozenset[tuple[Request, Request | None]] = frozenset()
@@ -41,6 +42,7 @@ class Conflicts(NamedTuple):
     faulted: bool = False
     statement: Command | None = None
     busy: frozenset[str] = frozenset()
+    waited_for: frozenset[str] = frozenset()
 
 
 class History(NamedTuple):
@@ -87,7 +89,8 @@ def track_history(history: History, transition: Transition) -> History:
         }
         is_busy = contended and command.name == "EVAL" and is_refusal(command, reply)
         busy = own.busy | {target} if is_busy else own.busy - {target}
-        own = own._replace(contended=own.contended | contended, busy=busy)
+        waited_for = (own.waited_for | (own.busy & {target})) & busy
+        own = own._replace(contended=own.contended | contended, busy=busy, waited_for=waited_for)
         conflicts[worker] = _after_reply(own, command, reply)
     events = [event for turn in transition.turns for event in turn.events]
     emails = [event.email for event in events if event.email]

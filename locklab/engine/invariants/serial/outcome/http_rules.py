@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from urllib.parse import urlsplit
+
+from locklab.engine.invariants.serial.net_changes import NON_COUNTER_WRITE
 from locklab.engine.invariants.serial.outcome.endings import Baseline, Ending, FinalState
 from locklab.engine.invariants.serial.outcome.evidence import Evidence
 from locklab.engine.invariants.serial.outcome.response_summary import (
@@ -9,7 +12,7 @@ from locklab.engine.invariants.serial.outcome.response_summary import (
     responses_in,
 )
 from locklab.engine.invariants.serial.serializability import SoloRun, matching_results
-from locklab.engine.model.response import Response, response_in
+from locklab.engine.model.response import SESSION, Response, response_in
 
 
 def excess_successes(baseline: Baseline, final: FinalState) -> str | None:
@@ -45,11 +48,19 @@ def excess_successes(baseline: Baseline, final: FinalState) -> str | None:
 
 
 def _was_sent_back(baseline: Baseline, final: FinalState, worker: str) -> bool:
-    """Whether a refused request is redirected elsewhere than a success. `excuses` judges that."""
+    """Whether a refused request stores a message, and is redirected elsewhere than a success.
+
+    The worker can be left out, so what it has stored is ignored, or else in a session file.
+    `excuses` then judges its response.
+    """
     evidence, success = Evidence(baseline, final, worker), _success_of(baseline, worker)
     ours = evidence.response
-    is_elsewhere = bool(ours and success and ours.location and not ours.resembles(success))
-    return is_elsewhere and evidence.met_conflict
+    if not (ours and success and ours.location and evidence.met_conflict):
+        return False
+    written = {each.location for each in final.history.changes if each.worker == worker}
+    has_message = bool(written - baseline.serial.locks - {NON_COUNTER_WRITE})
+    has_message |= dict(ours.parts).get(SESSION) != dict(success.parts).get(SESSION)
+    return has_message and urlsplit(ours.location).path != urlsplit(success.location).path
 
 
 def _success_of(baseline: Baseline, worker: str) -> Response | None:

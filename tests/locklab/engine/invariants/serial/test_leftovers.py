@@ -13,6 +13,7 @@ def shop(lab):
     lab.redis.mset({"total": 0, "fee": "low", "wish:A": "front", "wish:B": "back"})
     for name in "AB":
         lab.redis.set(f"premium:{name}", "yes", ex=3600)
+        lab.redis.set(f"session:{name}", "ana", ex=3600)
 
 
 def locked(me, key="lock", work=lambda me: me.redis.set("total", int(me.redis.get("total")) + 10)):
@@ -105,6 +106,12 @@ def test_a_shared_fresh_entry_needs_no_condition():
     result = check(lambda me: remember(me, "settings", "fee") or locked(me))
     assert (result.verdict, result.blind_spots.leftovers) == (HOLDS, ())
     assert result.compared == ("lock", "total")
+
+
+@pytest.mark.parametrize("ttl, keys", [(9000, []), (2, ["session:A", "session:B"])])
+def test_a_session_may_be_renewed_but_not_cut_short(ttl, keys):
+    result = check(lambda me: me.redis.expire(f"session:{me.name}", ttl) and locked(me))
+    assert [each.pattern for each in result.blind_spots.leftovers] == keys
 
 
 def test_the_replay_line_has_the_option():

@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow(portable=True)
 
 
 def logins(lab):
-    lab.redis.set("total", 0)
+    lab.redis.mset({"total": 0, "auction": "nobody", "auction:timer": "noon"})
     for key in "session:A", "session:B", "draft:A", "draft:B":
         lab.redis.set(key, json.dumps({"user": "ana", "cart": "tea"}), ex=7200)
 
@@ -24,7 +24,9 @@ def check(worker, invariant=serializable_outcome, setup=logins):
     return explore(worker, setup=setup, check=invariant, pauses=0, first=True)
 
 
-def with_session(key="session:{}", refused=dict, done=dict, before=lambda me: None):
+def with_session(
+    key="session:{}", refused=dict, done=dict, before=lambda me: None, refused_ttl=7200
+):
     """Load a session, and save what `refused` or `done` makes of it."""
 
     def worker(me):
@@ -32,7 +34,7 @@ def with_session(key="session:{}", refused=dict, done=dict, before=lambda me: No
         before(me)
         result = locked(me)
         session = done(session) if result == "done" else refused(session)
-        me.redis.set(name, json.dumps(session), ex=7200)
+        me.redis.set(name, json.dumps(session), ex=7200 if result == "done" else refused_ttl)
         return result
 
     return worker
@@ -45,6 +47,22 @@ def flash(session):
 def throttle(me):
     me.redis.set(f"hits-{me.name}:timer", "soon", nx=True, ex=60)
     me.redis.incr(f"hits-{me.name}")
+
+
+def overwrites_beside_a_timer(me):
+    result = locked(me)
+    me.redis.set("auction", me.name)
+    return result
+
+
+def refuses_both(me):
+    session = me.redis.get(f"session:{me.name}")
+    me.redis.incr("lock")
+    if is_alone := me.redis.get("lock") == "1":
+        me.redis.incrby("total", 10)
+    me.redis.decr("lock")
+    me.redis.set(f"session:{me.name}", session, ex=7200)
+    return "done" if is_alone else "busy"
 
 
 def test_a_session_may_be_saved_unchanged():
@@ -74,9 +92,16 @@ def test_a_session_row_may_be_saved_unchanged():
         with_session("draft:{}"),
         with_session("session:A", done=flash),
         with_session("session:A", refused=flash, done=lambda session: session | {"paid": "yes"}),
-        with_session(refused=lambda session: flash({"user": session["user"]})),
+        with_session(refused=lambda session: flash({"user": "ana"}), done=lambda _: {}),
+        with_session(refused=lambda session: session | {"paid": "yes"}),
+        with_session(refused=flash, refused_ttl=2),
+        overwrites_beside_a_timer,
+        refuses_both,
     ],
-    ids=["no session", "stale save", "message over another's data", "cart lost"],
+    ids=[
+        *("no session", "stale save", "message over another's data", "cart lost", "no message"),
+        *("logged out early", "no counter", "no work"),
+    ],
 )
 def test_other_writes_still_fail(worker):
     assert check(worker).verdict == VIOLATED
@@ -123,10 +148,16 @@ def test_an_unchanged_session_does_not_let_a_quota_pass():
     assert result.leading_doubt.retry_with == {"ignore": ("quota",)}
 
 
-@pytest.mark.parametrize("target, verdict", [("/form", "undecided"), ("/thanks", VIOLATED)])
-def test_a_redirect_back_is_not_a_second_success(target, verdict):
+@pytest.mark.parametrize(
+    "target, has_message, verdict",
+    [("/form", True, "undecided"), ("/form", False, VIOLATED), ("/thanks?again", True, VIOLATED)],
+)
+def test_a_redirect_back_is_not_a_second_success(target, has_message, verdict):
     def worker(me):
         if not me.redis.set("lock", me.token(), nx=True, ex=10):
+            if has_message:
+                name = f"session:{me.name}"
+                me.redis.set(name, json.dumps(flash(json.loads(me.redis.get(name)))), ex=7200)
             return Response(302, location=target)
         is_left = me.redis.get("total") == "0" and me.redis.set("total", 10)
         me.redis.delete("lock")
