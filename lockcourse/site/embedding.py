@@ -66,7 +66,7 @@ def drawing_constants() -> dict[str, object]:
         "INHERITED": styles.INHERITED,
         "RULES": styles.RULES,
         "WORKER_RULES": styles.WORKER_RULES,
-        "HALOS": {theme: styles.halo(theme) for theme in vocabulary.THEMES},
+        "SHEETS": {theme: styles.halo(theme) for theme in vocabulary.THEMES},
     }
 
 
