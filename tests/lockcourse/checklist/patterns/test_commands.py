@@ -12,6 +12,7 @@ from lockcourse.checklist.code.rendering import render
 from lockcourse.checklist.code.texts import load_text
 from tests.lockcourse.checklist.patterns.harness.catalogue import selected_patterns
 
+#: Comments do not count, because a warning is never cut to meet a number.
 MAX_LINES = 20
 TRANSACTION_CONTROL = re.compile("BEGIN|STARTTRANSACTION|COMMIT|ROLLBACK")
 REDIS_COMMAND = re.compile(r"^redis> (\w+).*\n((?:    .*\n)*)", re.M)
@@ -54,7 +55,8 @@ def test_commands_are_those_of_the_tested_code(pattern):
         for variant in text.variants:
             code = render(pattern, "python", database, variant)
             assert code.commands or not (database or "redis." in code.source)
-            assert len(code.commands.splitlines()) <= MAX_LINES, (database, variant)
+            statements = [e for e in code.commands.splitlines() if not e.startswith("--")]
+            assert len(statements) <= MAX_LINES, (database, variant)
             tested = code
             if "redis.lock(" in code.source:
                 tested = render(pattern, "php", database, variant)
