@@ -6,7 +6,8 @@ A quota and a rate limit send the same commands:
     SET lock NX -> nil        and is then refused.
 
 That is right for a rate limit, but uses up a quota. Only the user can tell which it is, so the pass
-begins with this condition. It goes away if the key is ignored, and fails if it is forbidden.
+begins with this condition. A user who ignores the key gets a plain pass, and one who forbids it as
+a leftover gets a failure.
 
 Known gap: nothing is reported about a row, or about a value that another worker has deleted or
 replaced by the end.
