@@ -40,6 +40,7 @@ class Shop:
         self.worker, self.lab = worker, worker.lab
         self.variant = self.lab.case.variant
         self.table = scenario("reservation")["table"](self.lab)
+        self.holds = "order_holds" if self.variant else "reservations"
         self.saved: list[str] = []
         self.recipe = ""
         self.lab.sql(f"INSERT INTO {self.table} (id, available) VALUES (1, {stock})")
@@ -89,8 +90,7 @@ class Shop:
 
     def expire_all_due(self) -> None:
         """Run the expiry job as if years had passed, by the real clock and by the fake one."""
-        holds = "order_holds" if self.variant else "reservations"
-        self.lab.sql(f"UPDATE {holds} SET expires_at = expires_at - 100000000")
+        self.lab.sql(f"UPDATE {self.holds} SET expires_at = expires_at - 100000000")
         self.worker.call("expire_holds" if self.variant else "expire_reservations", self.worker.db)
 
 
@@ -168,6 +168,30 @@ def test_old_code_that_subtracts_at_shipping(framework: str, variant: str) -> No
     run(steps, 5, framework, variant)
 
 
+@on_each_stack
+def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
+    def steps(shop: Shop) -> None:
+        [restocked] = re.findall(r"if the hold is `(\w+)` after that call", shop.steps)
+
+        def restock_if(status: object) -> None:
+            if status == restocked:
+                shop.lab.sql(f"UPDATE {shop.table} SET available = available + 2")
+
+        for kind in "paid", "webhook waiting":
+            before = shop.stock
+            shop.backfill(kind, kind)
+            shop.call("release", kind)
+            restock_if(shop.lab.value(f"SELECT status FROM {shop.holds} WHERE id = '{kind}'"))
+            assert shop.stock == before + 2
+        shop.confirm("webhook waiting")
+        if "in your callback if a late payment confirms a cancelled order" in shop.steps:
+            restock_if(*shop.saved)
+        shop.expire_all_due()
+        assert shop.stock == 4
+
+    run(steps, 0, framework, variant)
+
+
 @pytest.mark.needs("mysql")
 def test_only_unfinished_jobs_get_their_cost_back() -> None:
     def steps(shop: Shop) -> None:
@@ -184,9 +208,7 @@ def test_only_unfinished_jobs_get_their_cost_back() -> None:
 @on_each_stack
 def test_the_old_clean_up_job_restocks_once(framework: str, variant: str) -> None:
     def steps(shop: Shop) -> None:
-        [verb] = re.findall(
-            r"every cancellation or clean-up .*? call `([a-z]+)_\w+\(\)`", shop.steps
-        )
+        [verb] = re.findall(r"every cancellation or clean-up call `([a-z]+)_\w+\(\)`", shop.steps)
         for order in "before", "after":
             shop.backfill(order, "subtracted")
         shop.call(verb, "before")

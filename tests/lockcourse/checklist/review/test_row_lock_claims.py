@@ -152,3 +152,32 @@ def test_a_narrower_lock_keeps_the_invariant_only_as_the_steps_say(program, reci
 
     assert verdict("") == "violated"
     assert verdict(" ".join(view["lead"]["steps"])) == "holds within bounds"
+
+
+@pytest.mark.needs("mariadb")
+def test_a_lock_by_id_does_not_deadlock_with_a_lock_on_all_children():
+    """A changes the items in the order of an index, while B changes them by ID."""
+    stack = {"stack_framework": "laravel", "stack_database": "mysql"}
+    view = result_view({"recipe": "deadlock_found", "deadlock_found.work": "database"} | stack)
+
+    def setup(lab):
+        lab.shared.db = mysql(SCHEMA + "INSERT INTO items VALUES (2, 1);")
+
+    def verdict(steps):
+        def worker(me):
+            db = me.shared.db
+            db.execute("BEGIN")
+            if me.name == "A" or "in every other transaction that locks those rows" in steps:
+                db.execute("SELECT id FROM orders WHERE id = 1 FOR UPDATE")
+            # One statement for each row, because the checker cannot stop inside a statement.
+            for item in (2, 1) if me.name == "A" else (1, 2):
+                db.execute("UPDATE items SET order_id = NULL WHERE id = ?", item)
+            db.execute("COMMIT")
+
+        def check(lab):
+            return "a deadlock" if "raised" in lab.outcome.values() else None
+
+        return explore(worker, setup=setup, check=check, pauses=0).verdict
+
+    assert verdict("") == "violated"
+    assert verdict(" ".join(view["lead"]["steps"])) == "holds within bounds"
