@@ -52,7 +52,7 @@ def load(file: Path) -> Settings | None:
     except (ValueError, KeyError, TypeError):
         problem = f"is damaged: it must name one of {', '.join(CHOICES)}, and may name a language"
     raise LabkitError(
-        f"Your setting, {file}, {problem}. Run choose_database() at the top of chapter 00 and "
+        f"Your setting, {file}, {problem}. Run choose_database() at the end of chapter 00 and "
         f"choose again, or delete the file to use {Settings()}."
     )
 
