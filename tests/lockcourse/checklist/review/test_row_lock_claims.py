@@ -167,7 +167,7 @@ def test_a_lock_by_id_does_not_deadlock_with_a_lock_on_all_children():
         def worker(me):
             db = me.shared.db
             db.execute("BEGIN")
-            if me.name == "A" or "in every other transaction that locks those rows" in steps:
+            if me.name == "A" or "in every other transaction that locks" in steps:
                 db.execute("SELECT id FROM orders WHERE id = 1 FOR UPDATE")
             # One statement for each row, because the checker cannot stop inside a statement.
             for item in (2, 1) if me.name == "A" else (1, 2):
