@@ -47,7 +47,7 @@ def find_leftovers(
             continue
         cause = stopped[change.worker]
         action = _action(serial, store_state, history, change, record, cause)
-        if action and not _is_fresh_entry(serial, name, store_state):
+        if action and not serial.shared(CacheEntries).is_fresh_shared_entry(name, store_state):
             alone = serial.run_alone(change.worker, serial.start)
             actor = "request" if alone and response_in(alone.ended) else "worker"
             pattern = narrow_pattern(serial, record)
@@ -91,14 +91,3 @@ def _action(
         return Action.INCREMENTED if change.delta > 0 else Action.DECREMENTED
     is_private = Ignored(serial.options.private, set()).covers(record)
     return Action.STORED if record.expires_at_ms is not None or is_private else None
-
-
-def _is_fresh_entry(serial: SerialExecutions, name: str, store_state: int) -> bool:
-    """A worker's own entry may be a reservation instead, so only a shared one counts."""
-    entries = serial.shared(CacheEntries)
-    return (
-        name in entries.reads
-        and entries.is_shared(name)
-        and entries.is_entry(name)
-        and entries.is_fresh(name, store_state)
-    )
