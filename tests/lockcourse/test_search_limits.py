@@ -35,13 +35,19 @@ LESSONS = {
 
 
 def test_running_out_of_work_never_hides_a_bug(monkeypatch):
-    for units in itertools.count(step=3):
+    for units in range(0, 300, 3):
         monkeypatch.setattr(search_limits, "WORK_MAX", units)
         result = LESSONS["demonstration"]()
         if result.trace.broken:
             break
         assert str(result).startswith("Undecided: There are too many schedules")
-    assert units > 0
+    assert units > 0 and result.trace.broken
+
+
+def test_a_search_that_gave_up_does_not_point_to_an_edit(monkeypatch):
+    monkeypatch.setattr(search_limits, "WORK_MAX", 0)
+    caption = demonstrate(buy, "A A B B", should_fail=True, **CHECKOUT).caption
+    assert "earlier cell" not in caption and "For a longer search" in caption
 
 
 @pytest.mark.parametrize("lesson", LESSONS)
