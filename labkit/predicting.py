@@ -171,6 +171,7 @@ def _view(prediction: Prediction) -> StoredWidget:
     button = widgets.Button(
         description="Check my answer", tooltip="The first answer counts", disabled=True
     )
+    button.add_class("ll-check-prediction")  # workbook.js opens the folded answer on a click
     verdict = widgets.HTML()
 
     def on_select(_: Any) -> None:

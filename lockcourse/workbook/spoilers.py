@@ -9,6 +9,9 @@ comment on a line of its own:
     <!-- end of answer -->
     This is a stale write ...    visible, because a reader who wins does not open the answer
 
+The conclusion of a prediction would give its answer away, so there the fold continues to the next
+heading, "Try it" or the end of the comment's cell. Answering a prediction opens its fold.
+
 Nothing is folded in an original, so it has labels that warn of its hints and answers. Each is a
 Markdown cell that starts with `LABEL`, and which the copies, the website and the slides leave out.
 """
@@ -28,7 +31,11 @@ QUESTIONS = ("predict", "be_the_scheduler")
 _QUESTION = re.compile(rf"\b(?:{'|'.join(QUESTIONS)})\(")
 #: A collapsed heading hides the cells up to the next heading of the same or a higher level.
 _ANSWER_HEADING, _NEXT_HEADING = "### Show the answer", "### What this shows"
+#: Takes the place of `_NEXT_HEADING` after a prediction, whose conclusion is inside the fold.
+_AFTER_PREDICTION = "### Read on"
 _ENDS_SECTION = re.compile("#{1,3} ")
+#: The marker and the text that follows it. A single # could be a comment in a listing.
+_CONCLUSION = re.compile(rf"(?ms)^{END}\s*(.*?)\s*(?=^#{{2,}} |^\*\*Try it|\Z)")
 #: Ends a question that was handed out with the notebook, and so is not the reader's work.
 _PREVIEW_END = "Run the cell to answer.\n"
 
@@ -38,9 +45,23 @@ def without_labels(cells: list[AnyCell]) -> list[AnyCell]:
     return [cell for cell in cells if not "".join(cell["source"]).startswith(LABEL)]
 
 
+def with_conclusions_in_answers(cells: list[Cell]) -> list[Cell]:
+    """Move the end of each prediction's answer below the conclusion that follows it."""
+    cells = list(cells)
+    for first, last in answers(cells):
+        if _is_prediction(cells[first - 1]):
+            source = _CONCLUSION.sub(rf"\1\n\n{END}\n\n", "".join(cells[last]["source"]))
+            cells[last] = {**cells[last], "source": source}
+    return cells
+
+
+def _is_prediction(question: Cell) -> bool:
+    return "predict(" in "".join(question["source"])
+
+
 def fold_answers(cells: list[Cell]) -> list[Cell]:
     """Put each answer's cells under a collapsed heading."""
-    cells = list(cells)
+    cells = with_conclusions_in_answers(cells)
     for first, last in reversed(list(answers(cells))):  # backwards, so that indexes stay valid
         cell_id, following = cells[last]["id"], cells[last + 1 :]
         answer, _, rest = (part.strip() for part in "".join(cells[last]["source"]).partition(END))
@@ -51,7 +72,8 @@ def fold_answers(cells: list[Cell]) -> list[Cell]:
         if not rest and following and following[0]["cell_type"] == "markdown":
             rest = "".join(following.pop(0)["source"])
         if not _ENDS_SECTION.match(rest):
-            rest = f"{_NEXT_HEADING}\n\n{rest}"
+            title = _AFTER_PREDICTION if _is_prediction(cells[first - 1]) else _NEXT_HEADING
+            rest = f"{title}\n\n{rest}"
         cells[first:] = [heading, *folded, _markdown(f"{cell_id}-lesson", rest), *following]
     return cells
 

@@ -172,7 +172,8 @@ def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapte
     cells = [
         new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
         new_code_cell(TIMELINE),
-        new_markdown_cell(f"The walk-through.\n\n{END}\n\nThe definition."),
+        new_markdown_cell(f"The walk-through.\n\n{END}"),
+        new_markdown_cell("The definition."),
     ]
     open_chapter(*nbformat.from_dict(fold_answers(cells)))
     page.evaluate(RUN_ALL)
@@ -185,6 +186,20 @@ def test_a_folded_answer_runs_and_its_timeline_fits_the_screen(page, open_chapte
     output = page.locator(".jp-RenderedSVG")
     expect(output.get_by_role("img", name="A runs INCRBY count")).to_be_visible()
     assert output.evaluate("node => node.scrollWidth <= node.clientWidth")
+
+
+def test_the_conclusion_of_a_prediction_appears_when_the_reader_answers(page, open_chapter):
+    cells = [
+        new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
+        new_markdown_cell(f"The walk-through.\n\n{END}\n\nSo 70 is left.\n\n## Next"),
+    ]
+    open_chapter(*nbformat.from_dict(fold_answers(cells)))
+    page.evaluate(RUN_ALL)
+    conclusion = page.get_by_role("paragraph").filter(has_text="So 70 is left.")
+    page.get_by_role("radio", name="70").check()
+    assert not conclusion.is_visible()
+    page.get_by_role("button", name="Check my answer").press("Enter")
+    expect(conclusion).to_be_visible()
 
 
 @pytest.mark.repeat
@@ -200,7 +215,8 @@ def test_shift_enter_leaves_an_answer_folded_but_runs_it(page, open_chapter):
         new_markdown_cell("The start."),
         new_code_cell('import labkit\nlabkit.predict("What is left?", [40, 70], answer=70)'),
         new_code_cell("print('It is', 7 * 10)"),
-        new_markdown_cell(f"The walk-through.\n\n{END}\n\nThe definition."),
+        new_markdown_cell(f"The walk-through.\n\n{END}"),
+        new_markdown_cell("The definition."),
     ]
     open_chapter(*nbformat.from_dict(fold_answers(cells)))
     active, answer = page.locator(".jp-Cell.jp-mod-active"), page.get_by_text("It is 70")

@@ -103,7 +103,7 @@ def test_an_answer_has_one_fold_around_its_figures_and_text(render):
     page = render(
         code('from labkit import predict\npredict("01-crash")'),
         code(EXAMPLE, printed="a timeline", hide=True),
-        f"First answer.\n\n{END}\n\nVisible.",
+        f"First answer.\n\n{END}\n\nIts conclusion.\n\n## Visible.",
         code('predict("02-third-worker")'),
         f"Second answer.\n\n{END}",
         code('predict("01-second-update")'),
@@ -111,6 +111,7 @@ def test_an_answer_has_one_fold_around_its_figures_and_text(render):
     )
     first, second = re.findall(r'(?s)<details class="answer">(.*?)</details>', page)
     assert "<svg" in first and "First answer." in first and "Second answer." in second
+    assert "Its conclusion." in first
     assert "Visible." in page and "Visible." not in first + second
 
 

@@ -14,20 +14,20 @@ from lockcourse.workbook.spoilers import END
 from tests.lockcourse.workbook.test_copies import NAME, Project
 
 
-def chapter(*prose: str) -> str:
+def chapter(*prose: str, question: str = 'predict("03-pause")') -> str:
     """A prediction, the code that answers it, and Markdown cells."""
     stored = predict("What is left?", [40, 70], answer=70)._repr_mimebundle_()
     data = {mime: stored[mime] for mime in ("text/plain", "text/html")}
     cells = [
-        new_code_cell('predict("03-pause")', outputs=[new_output("execute_result", data)]),
+        new_code_cell(question, outputs=[new_output("execute_result", data)]),
         new_code_cell("replay(buy)", outputs=[new_output("stream", text="<70\n\n40")]),
         *map(new_markdown_cell, prose),
     ]
     return nbformat.writes(new_notebook(cells=cells))
 
 
-def edition(*prose: str) -> list:
-    notebook = nbformat.reads(readers_edition(chapter(*prose)), as_version=4)
+def edition(*prose: str, **question: str) -> list:
+    notebook = nbformat.reads(readers_edition(chapter(*prose, **question)), as_version=4)
     nbformat.validate(notebook)
     return notebook.cells
 
@@ -59,8 +59,23 @@ def test_the_answer_stays_real_cells_under_a_collapsed_heading():
         ([END, "### Next"], "### Next"),
     ],
 )
-def test_a_heading_ends_the_fold_before_the_lesson(prose, lesson):
-    assert [cell.source for cell in edition(*prose)[2:]] == ["replay(buy)", lesson]
+def test_a_heading_ends_the_fold_before_the_lesson_of_a_challenge(prose, lesson):
+    cells = edition(*prose, question="be_the_scheduler(buy)")
+    assert [cell.source for cell in cells[2:]] == ["replay(buy)", lesson]
+
+
+@pytest.mark.parametrize(
+    ("rest", "visible"),
+    [
+        ("", "### Read on\n\nMore."),
+        ("\n\n## Next\n\nText.", "## Next\n\nText."),
+        ("\n\n**Try it.** Edit.", "### Read on\n\n**Try it.** Edit."),
+    ],
+)
+def test_the_conclusion_of_a_prediction_is_folded_with_its_answer(rest, visible):
+    conclusion = "A lost update.\n\n```python\n# A comment\n```"
+    cells = edition(f"It is 70.\n\n{END}\n\n{conclusion}{rest}", "More.")
+    assert [cell.source for cell in cells[3:5]] == [f"It is 70.\n\n{conclusion}", visible]
 
 
 def test_nothing_is_folded_without_a_marker():

@@ -98,6 +98,18 @@
     describe();
   }
 
+  // -- predictions --------------------------------------------------------------------------------
+
+  /** A prediction's fold also holds its conclusion, which a reader who was right needs too. */
+  function openAnsweredPredictions(notebook) {
+    const onClick = ({ target }) => {
+      if (!target.closest(".ll-check-prediction")) return;
+      const next = notebook.widgets[notebook.widgets.findIndex(({ node }) => node.contains(target)) + 1];
+      if (next?.model.sharedModel.source === ANSWER_HEADING) next.headingCollapsed = false;
+    };
+    notebook.node.addEventListener("click", onClick, { capture: true });
+  }
+
   // -- Shift+Enter --------------------------------------------------------------------------------
 
   /**
@@ -250,6 +262,7 @@
       if (context.model.sharedModel.cells.some(({ source }) => /\blabkit\b/.test(source))) {
         panel.addClass(WORKBOOK);
         describePictures(panel.content);
+        openAnsweredPredictions(panel.content);
         await watchKernel(context);
       }
     });
