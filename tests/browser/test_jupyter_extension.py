@@ -203,6 +203,18 @@ def test_the_conclusion_of_a_prediction_appears_when_the_reader_answers(page, op
 
 
 @pytest.mark.repeat
+def test_the_php_scripts_of_chapter_09_are_highlighted_as_php(page, open_chapter):
+    chapter = nbformat.read(ROOT / "notebooks" / "09-test-and-watch.ipynb", 4)
+    scripts = [cell.source for cell in chapter.cells if 'r"""<?php' in cell.source]
+    open_chapter(*map(new_code_cell, [*scripts, "import labkit"]))
+    page.set_viewport_size({"width": 1366, "height": 1400})
+    page.evaluate(f"{PANEL}.sessionContext.restartKernel()")
+    page.wait_for_function(READY)
+    keywords = page.locator(".cm-line span").get_by_text("new", exact=True)
+    expect(keywords).to_have_count(3, timeout=20_000)
+
+
+@pytest.mark.repeat
 def test_a_chart_is_described_by_its_data(page, open_chapter):
     open_chapter(new_code_cell(CHART))
     page.evaluate(RUN_ALL)

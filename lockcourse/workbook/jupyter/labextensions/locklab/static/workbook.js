@@ -12,6 +12,7 @@
   const WORKBOOK = "ll-workbook";
   /** The heading under which spoilers.py folds an answer. */
   const ANSWER_HEADING = "### Show the answer";
+  const PHP_SCRIPT = /^\w+ = r"""<\?php(?:(?!""")[^])*"""\s*$/;
   /** The widgets that get taller as the reader uses them. */
   const GROWING = ".ll-stepper, .ll-lease";
   const MARGIN_PX = 8;
@@ -108,6 +109,18 @@
       if (next?.model.sharedModel.source === ANSWER_HEADING) next.headingCollapsed = false;
     };
     notebook.node.addEventListener("click", onClick, { capture: true });
+  }
+
+  // -- PHP ----------------------------------------------------------------------------------------
+
+  /** Highlight a cell as PHP if it only assigns a PHP script to a variable. It still runs as Python. */
+  function highlightPhp({ cells }) {
+    for (const cell of cells) {
+      if (!PHP_SCRIPT.test(cell.sharedModel.source)) continue;
+      const choosePhp = () => (cell.mimeType = "text/x-php");
+      cell.mimeTypeChanged.connect(choosePhp); // Jupyter resets it whenever a kernel starts
+      choosePhp();
+    }
   }
 
   // -- Shift+Enter --------------------------------------------------------------------------------
@@ -263,6 +276,7 @@
         panel.addClass(WORKBOOK);
         describePictures(panel.content);
         openAnsweredPredictions(panel.content);
+        highlightPhp(context.model);
         await watchKernel(context);
       }
     });
