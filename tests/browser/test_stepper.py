@@ -213,6 +213,18 @@ def test_controls_source_and_timeline_fit_a_laptop_screen(scheduler):
     opened.screenshot("stepper-layouts")
 
 
+@pytest.mark.repeat
+def test_the_code_is_as_legible_as_the_cell_above_it(scheduler):
+    page = scheduler(f'{SHOP}\nbe_the_scheduler(buy, "A A", check=mutual_exclusion)').page
+    page.set_viewport_size({"width": 1440, "height": 900})
+    code, size = page.locator(".ll-code").first, "node => getComputedStyle(node).fontSize"
+    assert code.evaluate(size) == page.locator(".cm-line").first.evaluate(size)
+    colours = "nodes => new Set(nodes.map(node => getComputedStyle(node).color)).size"
+    assert code.locator("span").evaluate_all(colours) >= 5
+    assert "A▶" in code.locator("[aria-current]").last.inner_text()
+    assert page.locator(".ll-variables").bounding_box()["width"] > 200
+
+
 def contains(outer, inner):
     """Whether one element lies within another, allowing for rounding."""
     a, b = outer.bounding_box(), inner.bounding_box()

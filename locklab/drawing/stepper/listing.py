@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import lru_cache
 
 from locklab.drawing.stepper.source import Function, Position
 
@@ -18,11 +19,13 @@ class Line:
     Attributes:
         markers: worker -> CURRENT or CALLER, on the first line of a statement.
         workers: the workers whose current statement includes this line.
+        html: the text with syntax highlighting, if it is code.
     """
 
     text: str
     markers: dict[str, str] = field(default_factory=dict)
     workers: list[str] = field(default_factory=list)
+    html: str = ""
 
     @property
     def gutter(self) -> str:
@@ -72,10 +75,25 @@ def _join(blocks: Sequence[list[Line]]) -> list[Line]:
     return [line for block in blocks for line in (Line(""), *block)][1:]
 
 
+@lru_cache(256)
+def _highlighted(code: str) -> list[str]:
+    """The HTML of each line. A function is lexed as a whole, because a string can span lines."""
+    # Pygments comes with Jupyter, and the rest of locklab must work without either.
+    from pygments import highlight
+    from pygments.formatters import HtmlFormatter
+    from pygments.lexers import PythonLexer
+
+    html: str = highlight(code, PythonLexer(stripnl=False), HtmlFormatter(nowrap=True))
+    return html.split("\n")
+
+
 def _mark_current_lines(
     function: Function, positions: Mapping[str, Sequence[Position]]
 ) -> list[Line]:
-    lines = {number: Line(text) for number, text in enumerate(function.lines, function.first)}
+    texts = zip(function.lines, _highlighted("\n".join(function.lines)), strict=False)
+    lines = {
+        number: Line(text, html=html) for number, (text, html) in enumerate(texts, function.first)
+    }
     for worker, stack in positions.items():
         for position in stack:
             statement = [lines[number] for number in position.statement if number in lines]

@@ -33,9 +33,9 @@ from locklab.engine.model.formatting import duration
 
 NO_SOURCE = "The source code is not available."
 #: Rows of source code, and characters across all listings, that fit JupyterLab on a laptop.
-_SOURCE_SIZE, _PRESENTER_SOURCE_SIZE = (18, 110), (10, 82)
+_SOURCE_SIZE, _PRESENTER_SOURCE_SIZE = (18, 103), (10, 82)
 _GUTTER = 8
-_VARIABLES_WIDTH = 22  # characters that the variables take from a listing beside them
+_VARIABLES_WIDTH = 10  # characters that the variables take from a listing beside them
 _MESSAGE_CLASSES = {VIOLATED: "ll-violated", REACHED: "ll-reached"}
 _Group = dict[str, list[Position]]
 
@@ -71,8 +71,8 @@ def report(stepper: Stepper, hidden: Collection[str] = (), present: bool = False
     """
     groups = _groups(stepper, hidden)
     rows_max, width = _PRESENTER_SOURCE_SIZE if present else _SOURCE_SIZE
-    if len(groups) == 1:  # otherwise, the variables are below each listing
-        width -= _VARIABLES_WIDTH
+    is_single = len(groups) == 1  # otherwise, the variables are below each listing
+    width -= _VARIABLES_WIDTH * is_single
     panes, helpers = [], ""
     for group in groups:
         columns = max(20, width // len(groups) - _GUTTER)
@@ -80,10 +80,12 @@ def report(stepper: Stepper, hidden: Collection[str] = (), present: bool = False
         lines, rest = complete_listing(functions, group, rows_max, columns)
         if height(rest, columns) > (0 if present else rows_max):  # too long to show in full
             lines, rest = excerpt(listing(group), rows_max, columns), []
-        panes.append(_pane(stepper, group, lines))
+        panes.append(_pane(stepper, group, lines, "" if is_single else _variables(stepper, group)))
         helpers += _helpers(stepper, group, rest) if rest else ""
-    if SERVER not in hidden:
-        panes.append(_scrollable("ll-data", "Stored data", _data(stepper)))
+    state = _variables(stepper, groups[0]) if is_single else ""
+    state += "" if SERVER in hidden else _data(stepper)
+    if state:
+        panes.append(_scrollable("ll-data", "Current state", state))
     history = _scrollable("ll-trace", "Trace", _trace(stepper, hidden))
     if not hidden:
         table = f"<details><summary>All steps as a table</summary>{history}</details>"
@@ -153,18 +155,16 @@ def _heading(stepper: Stepper, group: _Group) -> str:
     return " · ".join(names)
 
 
-def _pane(stepper: Stepper, group: _Group, lines: Sequence[Line]) -> str:
+def _pane(stepper: Stepper, group: _Group, lines: Sequence[Line], below: str) -> str:
     markers = {marker for line in lines for marker in line.markers.values()}
     meanings = {CURRENT: "current line", CALLER: "caller"}
     legend = " ".join(f"{marker} {text}" for marker, text in meanings.items() if marker in markers)
     code = "".join(_line(line, stepper.trace.worker_names) for line in lines) or NO_SOURCE
-    variables = "".join(_variables(stepper, worker) for worker, stack in group.items() if stack)
     return (
-        f'<div class="ll-source" style="--gutter:{3 * len(group)}ch"><div class="ll-listing">'
+        f'<div class="ll-source" style="--gutter:{3 * len(group)}ch">'
         f'<div class="ll-heading"><span>{_heading(stepper, group)}</span>'
         f"<small>{legend}</small></div>"
-        f"{_scrollable('ll-code', 'Source code of ' + ', '.join(group), code)}</div>"
-        f"{_scrollable('ll-variables', 'Variables of ' + ', '.join(group), variables)}</div>"
+        f"{_scrollable('ll-code', 'Source code of ' + ', '.join(group), code)}{below}</div>"
     )
 
 
@@ -177,7 +177,12 @@ def _helpers(stepper: Stepper, group: _Group, lines: Sequence[Line]) -> str:
     )
 
 
-def _variables(stepper: Stepper, worker: str) -> str:
+def _variables(stepper: Stepper, group: _Group) -> str:
+    html = "".join(_variables_of(stepper, worker) for worker, stack in group.items() if stack)
+    return _scrollable("ll-variables", f"Variables of {', '.join(group)}", html)
+
+
+def _variables_of(stepper: Stepper, worker: str) -> str:
     """A worker's variables, and what it is waiting for if it is blocked."""
     pending = stepper.trace.pending[worker]
     title = f"{worker}'s last variables" if isinstance(pending, Ended) else f"{worker}'s variables"
@@ -204,7 +209,7 @@ def _line(line: Line, worker_names: Sequence[str]) -> str:
         colour = _colour(line.workers[0], worker_names)
         current = f' aria-current="step" style="--worker:{colour}"'
     indent = len(line.text) - len(line.text.lstrip()) + 2  # of continuation rows
-    text = f'<span style="--indent:{min(indent, 18)}ch">{escape(line.text)}</span>'
+    text = f'<span style="--indent:{min(indent, 18)}ch">{line.html or escape(line.text)}</span>'
     return f"<div{current}><b>{line.gutter}</b>{text}</div>"
 
 

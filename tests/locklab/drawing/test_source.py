@@ -31,7 +31,7 @@ def test_the_marker_enters_helpers_and_follows_undo():
 def test_finished_and_crashed_workers_have_source_but_no_marker():
     stepper = Stepper(look_then_take, "A A B A!", setup=account, faults="!")
     assert marked(stepper) == marked(stepper, "B") == []
-    assert "def look_then_take" in panels.report(stepper)
+    assert "def look_then_take(me):" in listed(panels.report(stepper))
 
 
 def test_identical_commands_on_different_lines_survive_state_merging():
@@ -95,7 +95,19 @@ def test_a_worker_without_source_can_still_be_stepped():
 
 
 def listed(html):
-    return re.findall(r'<span style="--indent[^>]*>([^<]*)', html)
+    lines = re.findall(r'<span style="--indent[^>]*>(.*?)</div>', html)
+    return [re.sub("<[^>]*>", "", line) for line in lines]
+
+
+def test_a_string_is_highlighted_on_all_of_its_lines():
+    def worker(me):
+        me.redis.eval(
+            """
+            return 1 < 2""",
+            0,
+        )
+
+    assert re.search(r'<span class="s\w*"> *return 1 &lt; 2', panels.report(Stepper(worker)))
 
 
 def test_workers_share_one_complete_listing_that_never_changes():
