@@ -85,6 +85,7 @@ class Mark:
         php: the content of the PHP file that was graded, because the cell shows only Python.
         explains_errors: whether the sentence describes an unusual situation, without which an
             error in the code would make no sense to the learner.
+        blamed: the number and the label of the step to mark, if the timeline finds none itself.
     """
 
     solved: bool
@@ -97,6 +98,7 @@ class Mark:
     graded: str = ""
     php: str = ""
     explains_errors: bool = False
+    blamed: tuple[int, str] | None = None
 
     def __post_init__(self) -> None:
         interrupts.raise_if_cell_interrupted()  # an incomplete search must not lead to a mark
@@ -126,7 +128,7 @@ class Mark:
         output, has_timeline = self.output, False
         if self.trace is not None and self.trace.steps and not self.solved:
             output, has_timeline = output or self.trace.output, True
-            parts.append(picture(self.trace))
+            parts.append(picture(self.trace, self.blamed))
             parts.append(mark_html.fold("Lines of your code", self.source))
         elif not self.excerpt:
             parts.append(mark_html.listing(self.source))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from itertools import pairwise
 
-from locklab.drawing.damage import find_damage
+from locklab.drawing.damage import chosen_damage, find_damage
 from locklab.drawing.story import Story
 from locklab.drawing.svg import svg_image
 from locklab.drawing.timeline import timeline
@@ -20,14 +20,20 @@ _FRAME = re.compile(r'<rect [^>]*\by="(\d+)[^>]*class="frame"')
 _ROW_END = re.compile(r'<path d="M0 (\d+)[.\d]*H')
 
 
-def picture(trace: Trace) -> str:
-    """Return the timeline. A long one scrolls, and opens on its decisive step or else its end."""
-    drawn = timeline(trace)
+def picture(trace: Trace, blamed: tuple[int, str] | None = None) -> str:
+    """Return the timeline. A long one scrolls, and opens on its decisive step or else its end.
+
+    Args:
+        blamed: the number and the label of the decisive step, if the trace alone does not show it.
+    """
+    story = Story(trace, LOCK_KEYS)
+    found = find_damage(story)
+    drawn = timeline(trace, damage=None if found else blamed)
     image = svg_image(drawn.svg, drawn.alt)
     height = int(re.findall(r'viewBox="0 0 \d+ (\d+)', drawn.svg)[0])
     if height <= 1.25 * _VISIBLE_HEIGHT_PX:
         return f'<div style="margin:.6em 0">{image}</div>'
-    damage, frame = find_damage(Story(trace, LOCK_KEYS)), _FRAME.search(drawn.svg)
+    damage, frame = found or chosen_damage(story, blamed or 0), _FRAME.search(drawn.svg)
     if trace.broken is None or not (damage and frame):
         note = f"The timeline has {len(trace.steps)} steps. Scroll up in it for the first."
         return aside(note) + _scrolled_to_end(image, _VISIBLE_HEIGHT_PX)

@@ -114,3 +114,8 @@ def test_the_php_starter_needs_all_three_fixes(bug, database):
     answer = edited(STARTER, *(edit for name, edit in PHP_FIXES.items() if name != bug))
     mark = returns_webhook(answer, database=database)
     assert mark.solved == (bug is None) and DAMAGE.get(bug, "") in mark.sentence, mark
+
+
+def test_the_starters_timeline_opens_on_the_second_refund():
+    html = returns_webhook(pull_request())._repr_html_()
+    assert "Step 15 repeats the refund of step 5." in html
