@@ -249,24 +249,25 @@ class Timeline(Sheet):
         self.y += 24 * (x > MARGIN)
 
     def verdict(self, violation: str) -> None:
-        self.warning_label(VIOLATED, MARGIN, self.y, 146)
-        self._after_badge(violation, 146)
+        self.y += 3
+        self._headline(Headline(VIOLATED, violation, "damage"))
 
     def lead_with(self, headline: Headline, remark: str | None, theme: str) -> None:
         """Draw a verdict above the lanes. Its class gives it the `theme`'s colour."""
         self.lead = [self.redact(str(part)) for part in (headline, remark) if part]
-        width = 172
-        self.front.append(self.rect(MARGIN, self.y - 3, width, 25, headline.colour, 4))
-        self.draw_text(headline.label, MARGIN + width / 2, self.y + 15, "head said")
-        self._after_badge(headline.sentence, width)
+        self._headline(headline)
         if remark:
             self.paragraph(remark, "label", 13)
         self.y += 4
         self.separator()
 
-    def _after_badge(self, sentence: str, badge_width: int) -> None:
-        """Write a sentence beside a badge if it fits on one line, and otherwise below it."""
-        indent = MARGIN + badge_width + 10
+    def _headline(self, headline: Headline) -> None:
+        """Draw a badge, with its sentence beside it if that fits on one line, or else below it."""
+        label, sentence, colour = headline
+        width = 172
+        self.front.append(self.rect(MARGIN, self.y - 3, width, 25, colour, 4))
+        self.draw_text(label, MARGIN + width / 2, self.y + 15, "head said")
+        indent = MARGIN + width + 10
         if len(sentence) * 15 * SANS_EM < self.width - MARGIN - indent:
             self.paragraph(sentence, "strong", 15, indent)
         else:
