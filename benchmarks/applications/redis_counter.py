@@ -20,7 +20,7 @@ from locklab.programs.child_process import loopback_server
 from locklab.servers.launcher import STARTED, running_in
 
 REPEATS = 3
-FRONTRUN = "0.7.0"
+FRONTRUN = "0.8.0"
 #: Each variant's title, and whether it is correct.
 VARIANTS = {
     "get_then_set": ("`GET`, then `SET`", False),

@@ -38,12 +38,15 @@ def _resolve_links(app: Sphinx, document: nodes.document) -> None:
             section["ids"].append(section["slug"])
     for link in list(document.findall(nodes.reference)):
         url = urlsplit(link.get("refuri", ""))
-        if url.scheme or url.netloc or not url.path:
+        if url.scheme or url.netloc or not (url.path or url.fragment):
             continue
-        if target := _target(app, url.path, link):
+        if url.path.endswith(".ipynb") or not url.path:
             # Jupyter keeps the capitals of a heading in its anchor.
-            anchor = url.fragment.lower() if url.path.endswith(".ipynb") else url.fragment
-            link["refuri"] = url._replace(path=target, fragment=anchor).geturl()
+            url = url._replace(fragment=url.fragment.lower())
+        if not url.path:
+            link["refuri"] = url.geturl()
+        elif target := _target(app, url.path, link):
+            link["refuri"] = url._replace(path=target).geturl()
         else:
             link.replace_self(link.children)
 
