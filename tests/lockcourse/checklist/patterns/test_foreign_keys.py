@@ -94,6 +94,7 @@ REQUESTS = {"no_overlap": book_room, "fenced_lease": fenced_write}
 def runs() -> Iterator[Any]:
     visible = [step for step in topics()["foreign_keys"] if not step.details_only]
     codes = {code for step in visible if "recipe" not in step.when for code in step.when["code"]}
+    codes.remove("at_most_once")  # It holds no transaction, so the reader's own one locks first.
     for pattern in sorted(codes.union(IN_CI).intersection(selected_patterns())):
         for stack in LANGUAGES:
             if pattern == "conditional_update/claim_row" and stack in ("python", "php"):
