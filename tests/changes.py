@@ -36,6 +36,16 @@ COVERED_BY: dict[str, set[str]] = {
     "lockcourse/kit/exercises.toml": {"course"},
     "lockcourse/kit/outlines/": {"course", "workbook"},
     "lockcourse/workbook/progress.toml": CHAPTERS | {"releases"},
+    # Every group uses the checker, but they take hours, so CI and the release run the others.
+    "locklab/": {"engine"},
+    "locklab/command/": {"programs"},
+    "locklab/compat/": {"releases"},
+    "locklab/drawing/": {"engine", "widgets"},
+    "locklab/programs/": {"programs"},
+    "locklab/servers/": {"stores"},
+    "locklab/skills/": {"programs"},
+    "locklab/sql/": {"engine", "stores"},
+    "locklab/stores/": {"stores"},
     "tests/lockcourse/checklist/patterns/": {"patterns", "checklist", "contract"},
 }
 #: A chapter's notebook, slides, graders, or their tests.

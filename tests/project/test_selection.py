@@ -24,7 +24,6 @@ def test_the_tables_name_only_existing_paths_and_groups():
 @pytest.mark.parametrize(
     "path",
     [
-        "locklab/engine/explore.py",
         "requirements.lock",
         "lockcourse/browser/package-lock.json",
         "a-new-folder/file.txt",
@@ -32,10 +31,25 @@ def test_the_tables_name_only_existing_paths_and_groups():
         "tests/notebooks/listings.py",
     ],
 )
-def test_the_checker_a_lock_file_an_unmapped_path_or_shared_test_code_selects_everything(path):
+def test_a_lock_file_an_unmapped_path_or_shared_test_code_selects_everything(path):
     selection = select([CHAPTER, PATTERN, path])
     assert selection.groups == list(GROUPS)
     assert selection.patterns == selection.other_chapters == []
+
+
+@pytest.mark.parametrize(
+    ("path", "tests"),
+    [
+        ("locklab/engine/explore.py", "tests/locklab/engine/"),
+        ("locklab/locks/__init__.py", "tests/locklab/locks/"),
+        ("locklab/command/result.py", "tests/locklab/programs/test_console.py"),
+        ("locklab/programs/worker.py", "tests/locklab/programs/"),
+        ("locklab/servers/launcher.py", "tests/locklab/servers/"),
+        ("locklab/stores/recovery.py", "tests/locklab/stores/"),
+    ],
+)
+def test_a_part_of_the_checker_selects_only_the_group_of_its_tests(path, tests):
+    assert select([path]).groups == [group_of(tests), "project"]
 
 
 def test_a_file_of_tests_selects_its_group_and_the_linters():
