@@ -7,6 +7,7 @@ from tests.generated_locks.generator import NAMES, USES, Program, generate
 pytestmark = pytest.mark.slow(portable=True)
 
 
+@pytest.mark.repeat
 def test_one_lock_of_each_use_gets_no_false_verdict():
     grades = {str(program): program.grade() for program in generate(len(USES), seed=1)}
     others = {name: grade for name, grade in grades.items() if grade != "right"}

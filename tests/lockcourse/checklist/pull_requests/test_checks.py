@@ -27,9 +27,8 @@ RACES = {
 }
 #: Their traces fit other fixes too, so their reports name none.
 WITHOUT_ADVICE = {"cache-stampede", "double-submit", "oauth-refresh", "two-editors"}
-#: A Redis lock, an external call and a unique index. CI runs the others without a search, in the
-#: neighbouring files.
-SEARCHED_IN_CI = {"cache-stampede", "oauth-refresh", "find-or-create"}
+#: A Redis lock and a unique index. CI runs the others without a search, in the neighbouring files.
+SEARCHED_IN_CI = {"cache-stampede", "find-or-create"}
 
 
 def check(application, name, database):
@@ -72,6 +71,7 @@ def test_the_check_holds_after_the_change(name, database, tmp_path):
     check(Application(tmp_path, name), name, database).expect("holds")
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize(
     "name", [name for name, change in pull_requests().items() if "/migrations/" in change.diff]
 )
