@@ -193,6 +193,21 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
 
 
 @pytest.mark.needs("mysql")
+def test_a_payment_during_the_cancellation_restocks_once() -> None:
+    def steps(shop: Shop) -> None:
+        shop.lab.sql("CREATE TABLE restocked (flag CHAR(8) PRIMARY KEY)")
+        shop.backfill("first", "subtracted")
+        shop.call("release", "first")
+        assert shop.confirm("first") == "confirmed"  # Before the cancellation reads the status.
+        for place in "callback", "cancel":
+            flag = "order" if "Guard both with one flag" in shop.steps else place
+            shop.lab.sql(f"INSERT IGNORE INTO restocked VALUES ('{flag}')")
+        assert shop.stock + 2 * shop.lab.value("SELECT COUNT(*) FROM restocked") == 2
+
+    run(steps, 0, "python", "order")
+
+
+@pytest.mark.needs("mysql")
 def test_only_unfinished_jobs_get_their_cost_back() -> None:
     def steps(shop: Shop) -> None:
         shop.recipe = "balance_overdrawn"
