@@ -2,6 +2,8 @@
 
 import json
 import re
+from contextlib import nullcontext
+from functools import partial
 from types import SimpleNamespace
 from typing import Any
 
@@ -14,7 +16,8 @@ from lockcourse.checklist.code.scenario import Case, CodeError
 from lockcourse.checklist.code.texts import load_text
 from lockcourse.checklist.view.result import result_view
 from tests.lockcourse.checklist.patterns.harness.catalogue import requirements, scenario
-from tests.lockcourse.checklist.patterns.harness.lab import Lab
+from tests.lockcourse.checklist.patterns.harness.lab import Lab, Violation
+from tests.lockcourse.checklist.patterns.harness.scheduler import sweep
 from tests.tiers import repeat_unless
 
 pytestmark = pytest.mark.slow
@@ -60,7 +63,8 @@ class Shop:
         [status] = re.findall(
             {
                 "paid": r"`(\w+)` only if the old code has already recorded the payment",
-                "refunded": r"`(\w+)` if it was refunded",
+                "refunded": r"`(\w+)` if the amount is not subtracted, and the order was refunded",
+                "refunded, still subtracted": r"`(\w+)` only if [^.]* or a refund",
                 "webhook waiting": r"webhook is waiting, is `(\w+)`",
                 "subtracted": r"`(\w+)` if its amount is subtracted",
                 "not subtracted": r"otherwise `(\w+)`",
@@ -177,7 +181,7 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
             if status == restocked:
                 shop.lab.sql(f"UPDATE {shop.table} SET available = available + 2")
 
-        for kind in "paid", "webhook waiting":
+        for kind in "paid", "refunded, still subtracted", "webhook waiting":
             before = shop.stock
             shop.backfill(kind, kind)
             shop.call("release", kind)
@@ -187,24 +191,61 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
         if "in your callback if a late payment confirms a cancelled order" in shop.steps:
             restock_if(*shop.saved)
         shop.expire_all_due()
-        assert shop.stock == 4
+        assert shop.stock == 6
 
     run(steps, 0, framework, variant)
 
 
 @pytest.mark.needs("mysql")
-def test_a_payment_during_the_cancellation_restocks_once() -> None:
-    def steps(shop: Shop) -> None:
-        shop.lab.sql("CREATE TABLE restocked (flag CHAR(8) PRIMARY KEY)")
-        shop.backfill("first", "subtracted")
-        shop.call("release", "first")
-        assert shop.confirm("first") == "confirmed"  # Before the cancellation reads the status.
-        for place in "callback", "cancel":
-            flag = "order" if "Guard both with one flag" in shop.steps else place
-            shop.lab.sql(f"INSERT IGNORE INTO restocked VALUES ('{flag}')")
-        assert shop.stock + 2 * shop.lab.value("SELECT COUNT(*) FROM restocked") == 2
+@pytest.mark.parametrize(
+    "flag, is_right",
+    [("{hold}", True), ("order", False), ("{hold} {place}", False)],
+    ids=["one flag per hold, as advised", "one for the order", "one in each place"],
+)
+def test_a_cancellation_that_races_a_payment_restocks_once(flag: str, is_right: bool) -> None:
+    """The order has two holds. A cancels it while B confirms the second."""
+    assert "one flag per hold" in load_text("reservation").steps[-1].text
 
-    run(steps, 0, "python", "order")
+    def setup(lab: Lab) -> None:
+        lab.sql("CREATE TABLE IF NOT EXISTS flags (name VARCHAR(20) PRIMARY KEY, is_set INT)")
+        lab.sql("DELETE FROM flags")
+        lab.sql("INSERT INTO flags VALUES ('cancelled', 0)")
+        shop = Shop(SimpleNamespace(lab=lab), 0)
+        shop.backfill("first", "paid")
+        shop.backfill("second", "subtracted")
+
+    def restock(worker: Any, hold: str, place: str) -> None:
+        insert = f"INSERT IGNORE INTO flags VALUES ('{flag.format(hold=hold, place=place)}', 1)"
+        if worker.db.cursor().execute(insert).rowcount:
+            worker.sql("UPDATE inventory SET available = available + 2")
+
+    def cancel(worker: Any) -> None:
+        worker.sql("UPDATE flags SET is_set = 1 WHERE name = 'cancelled'")
+        for hold in "first", "second":
+            worker.call("release_order", worker.db, hold)
+            if worker.sql(
+                f"SELECT 1 FROM order_holds WHERE id = '{hold}' AND status = 'confirmed'"
+            ):
+                worker.transaction(partial(restock, worker, hold, "cancel"))
+
+    def pay(worker: Any) -> None:
+        def save(_: str) -> None:
+            if worker.sql("SELECT is_set FROM flags WHERE name = 'cancelled' FOR UPDATE")[0][0]:
+                restock(worker, "second", "callback")
+
+        worker.call("confirm_order", worker.db, "second", save)
+
+    def check(lab: Lab) -> str:
+        assert lab.value("SELECT available FROM inventory") == 4
+        return ""
+
+    def work(worker: Any) -> None:
+        (cancel if worker.name == "A" else pay)(worker)
+
+    case = Case("cancel", work, check, setup, variant="order")
+    outcome = nullcontext() if is_right else pytest.raises(Violation)
+    with Lab("reservation", case, "python", "mysql") as lab, outcome:
+        sweep(lab, work, ["switch"])
 
 
 @pytest.mark.needs("mysql")

@@ -154,24 +154,39 @@ def test_a_narrower_lock_keeps_the_invariant_only_as_the_steps_say(program, reci
     assert verdict(" ".join(view["lead"]["steps"])) == "holds within bounds"
 
 
+CHILDREN = """
+INSERT INTO items VALUES (2, 1);
+CREATE TABLE notes (order_id INT, FOREIGN KEY (order_id) REFERENCES orders (id));
+"""
+DETACH = "UPDATE items SET order_id = NULL WHERE id = {}".format
+
+
 @pytest.mark.needs("mariadb")
-def test_a_lock_by_id_does_not_deadlock_with_a_lock_on_all_children():
-    """A changes the items in the order of an index, while B changes them by ID."""
+@pytest.mark.parametrize(
+    "words, other_transaction",
+    [
+        ("locks that parent or those rows", [DETACH(1), DETACH(2)]),
+        ("inserts a child of it in any table", [DETACH(1), "INSERT INTO notes VALUES (1)"]),
+    ],
+    ids=["changes the items by ID", "inserts into another table"],
+)
+def test_other_transactions_deadlock_unless_they_lock_the_parent_too(words, other_transaction):
+    """A locks the order, and then changes all of its items in the order of an index."""
     stack = {"stack_framework": "laravel", "stack_database": "mysql"}
     view = result_view({"recipe": "deadlock_found", "deadlock_found.work": "database"} | stack)
 
     def setup(lab):
-        lab.shared.db = mysql(SCHEMA + "INSERT INTO items VALUES (2, 1);")
+        lab.shared.db = mysql(SCHEMA + CHILDREN)
 
     def verdict(steps):
         def worker(me):
             db = me.shared.db
             db.execute("BEGIN")
-            if me.name == "A" or "in every other transaction that locks" in steps:
+            if me.name == "A" or words in steps:
                 db.execute("SELECT id FROM orders WHERE id = 1 FOR UPDATE")
             # One statement for each row, because the checker cannot stop inside a statement.
-            for item in (2, 1) if me.name == "A" else (1, 2):
-                db.execute("UPDATE items SET order_id = NULL WHERE id = ?", item)
+            for statement in [DETACH(2), DETACH(1)] if me.name == "A" else other_transaction:
+                db.execute(statement)
             db.execute("COMMIT")
 
         def check(lab):
