@@ -175,7 +175,7 @@ def test_old_code_that_subtracts_at_shipping(framework: str, variant: str) -> No
 @on_each_stack
 def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
     def steps(shop: Shop) -> None:
-        [restocked] = re.findall(r"if the hold is `(\w+)` after that call", shop.steps)
+        [restocked] = re.findall(r"if the hold is `(\w+)` after any release", shop.steps)
 
         def restock_if(status: object) -> None:
             if status == restocked:
@@ -200,11 +200,11 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
 @pytest.mark.parametrize(
     "flag, is_right",
     [("{hold}", True), ("order", False), ("{hold} {place}", False)],
-    ids=["one flag per hold, as advised", "one for the order", "one in each place"],
+    ids=["one flag on each line, as advised", "one for the order", "one in each place"],
 )
 def test_a_cancellation_that_races_a_payment_restocks_once(flag: str, is_right: bool) -> None:
-    """The order has two holds. A cancels it while B confirms the second."""
-    assert "one flag per hold" in load_text("reservation").steps[-1].text
+    """The order has two lines, with a hold each. A cancels it while B confirms the second."""
+    assert "one flag on each order line" in load_text("reservation").steps[-1].text
 
     def setup(lab: Lab) -> None:
         lab.sql("CREATE TABLE IF NOT EXISTS flags (name VARCHAR(20) PRIMARY KEY, is_set INT)")
