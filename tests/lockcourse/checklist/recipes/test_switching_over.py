@@ -3,7 +3,6 @@
 import json
 import re
 from contextlib import nullcontext
-from functools import partial
 from types import SimpleNamespace
 from typing import Any
 
@@ -188,7 +187,7 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
             restock_if(shop.lab.value(f"SELECT status FROM {shop.holds} WHERE id = '{kind}'"))
             assert shop.stock == before + 2
         shop.confirm("webhook waiting")
-        if "in your callback if a late payment confirms a cancelled order" in shop.steps:
+        if "in your callback if a late payment confirms cancelled units" in shop.steps:
             restock_if(*shop.saved)
         shop.expire_all_due()
         assert shop.stock == 6
@@ -197,53 +196,43 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
 
 
 @pytest.mark.needs("mysql")
-@pytest.mark.parametrize(
-    "flag, is_right",
-    [("{hold}", True), ("order", False), ("{hold} {place}", False)],
-    ids=["one flag on each line, as advised", "one for the order", "one in each place"],
-)
-def test_a_cancellation_that_races_a_payment_restocks_once(flag: str, is_right: bool) -> None:
-    """The order has two lines, with a hold each. A cancels it while B confirms the second."""
-    assert "one flag on each order line" in load_text("reservation").steps[-1].text
+@pytest.mark.parametrize("is_counted", [True, False], ids=["as advised", "without the count"])
+def test_cancellations_that_race_a_payment_restock_once(is_counted: bool) -> None:
+    """Of three units, the old code restocked one. A cancels the others singly, while B pays."""
+    advice = " ".join(step.text for step in load_text("reservation").steps)
+    assert "already restocked out of these holds" in advice
+    assert "including those that the old code restocked" in advice
 
     def setup(lab: Lab) -> None:
-        lab.sql("CREATE TABLE IF NOT EXISTS flags (name VARCHAR(20) PRIMARY KEY, is_set INT)")
-        lab.sql("DELETE FROM flags")
-        lab.sql("INSERT INTO flags VALUES ('cancelled', 0)")
-        shop = Shop(SimpleNamespace(lab=lab), 0)
-        shop.backfill("first", "paid")
-        shop.backfill("second", "subtracted")
+        lab.sql(
+            "CREATE TABLE IF NOT EXISTS line (id INT PRIMARY KEY, cancelled INT, restocked INT)"
+        )
+        lab.sql("REPLACE INTO line VALUES (1, 1, 1)")
+        Shop(SimpleNamespace(lab=lab), 1).backfill("first", "subtracted")
 
-    def restock(worker: Any, hold: str, place: str) -> None:
-        insert = f"INSERT IGNORE INTO flags VALUES ('{flag.format(hold=hold, place=place)}', 1)"
-        if worker.db.cursor().execute(insert).rowcount:
-            worker.sql("UPDATE inventory SET available = available + 2")
-
-    def cancel(worker: Any) -> None:
-        worker.sql("UPDATE flags SET is_set = 1 WHERE name = 'cancelled'")
-        for hold in "first", "second":
-            worker.call("release_order", worker.db, hold)
-            if worker.sql(
-                f"SELECT 1 FROM order_holds WHERE id = '{hold}' AND status = 'confirmed'"
-            ):
-                worker.transaction(partial(restock, worker, hold, "cancel"))
-
-    def pay(worker: Any) -> None:
-        def save(_: str) -> None:
-            if worker.sql("SELECT is_set FROM flags WHERE name = 'cancelled' FOR UPDATE")[0][0]:
-                restock(worker, "second", "callback")
-
-        worker.call("confirm_order", worker.db, "second", save)
-
-    def check(lab: Lab) -> str:
-        assert lab.value("SELECT available FROM inventory") == 4
-        return ""
+    def restock(worker: Any) -> None:
+        [(rest,)] = worker.sql("SELECT cancelled - restocked FROM line FOR UPDATE")
+        worker.sql(f"UPDATE inventory SET available = available + {rest}")
+        if is_counted:
+            worker.sql("UPDATE line SET restocked = cancelled")
 
     def work(worker: Any) -> None:
-        (cancel if worker.name == "A" else pay)(worker)
+        if worker.name == "B":
+            worker.call("confirm_order", worker.db, "first", lambda _: restock(worker))
+            return
+        for cancelled in 2, 3:
+            worker.sql(f"UPDATE line SET cancelled = {cancelled}")
+            if cancelled == 3:
+                worker.call("release_order", worker.db, "first")
+            if worker.sql("SELECT 1 FROM order_holds WHERE status = 'confirmed'"):
+                worker.transaction(lambda: restock(worker))
+
+    def check(lab: Lab) -> str:
+        assert lab.value("SELECT available FROM inventory") == 3
+        return ""
 
     case = Case("cancel", work, check, setup, variant="order")
-    outcome = nullcontext() if is_right else pytest.raises(Violation)
+    outcome = nullcontext() if is_counted else pytest.raises(Violation)
     with Lab("reservation", case, "python", "mysql") as lab, outcome:
         sweep(lab, work, ["switch"])
 
