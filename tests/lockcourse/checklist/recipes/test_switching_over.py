@@ -198,10 +198,10 @@ def test_a_cancelled_order_restocks_once(framework: str, variant: str) -> None:
 @pytest.mark.needs("mysql")
 @pytest.mark.parametrize("is_counted", [True, False], ids=["as advised", "without the count"])
 def test_cancellations_that_race_a_payment_restock_once(is_counted: bool) -> None:
-    """Of three units, the old code restocked one. A cancels the others singly, while B pays."""
+    """Of three units, one was cancelled earlier. A cancels the others singly, while B pays."""
     advice = " ".join(step.text for step in load_text("reservation").steps)
-    assert "already restocked out of these holds" in advice
-    assert "including those that the old code restocked" in advice
+    assert "leave cancelled units out of these holds" in advice
+    assert "starting from the units that are already cancelled" in advice
 
     def setup(lab: Lab) -> None:
         lab.sql(
